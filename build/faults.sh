@@ -2,6 +2,7 @@
 # Breaks a cluster on the lab in one way after the other, and measures what its clients see; docs/reliability.md says how.
 #
 #   build/faults.sh [FAULT...] [--runs N=1] [--version 15|17|18]     all faults where none is named
+#                     [--transaction-pooling]                        in place of the example's session pooling
 #   build/faults.sh --random SEED [--minutes N=10]                   faults at random, one after the other; a seed repeats their order
 #                     [--etcd-host-port]                             with etcd.hostPort in the manifest
 #   build/faults.sh --hand-written [FAULT...] [--runs N=1]           the hand-written stack, to compare with

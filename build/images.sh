@@ -1,11 +1,11 @@
 #!/usr/bin/env bash
 # Builds the product's own images on the engine that DOCKER_HOST names, from the sources of this repository.
 #
-#   build/images.sh [MAJOR...] [cli] [backup-servers] [hand-written]
+#   build/images.sh [MAJOR...] [cli] [backup-servers] [hand-written] [postgres-16]
 #
 # MAJOR is a version of PostgreSQL: 15, 17 (the default), 18. cli is the image of hapg. The others are none of the product. backup-servers is
 # an S3 server and an SSH server, with which the tests try repositories away from the swarm; hand-written needs 17 and has what
-# build/faults.sh --hand-written compares with.
+# build/faults.sh --hand-written compares with; postgres-16 is a server alone, of conda-forge, since Debian has none (needs micromamba).
 #
 # Where no registry answers, the Debian base images are made with debootstrap (build/base-image.sh).
 set -euo pipefail
@@ -27,7 +27,7 @@ suite_of() { # MAJOR
 # Tests of single images find those that were made last under one tag.
 build() { # ARGUMENT of templates/images/build.sh...
   local built name version
-  built=$("$here/../templates/images/build.sh" "$@" | tee /dev/stderr)
+  built=$("$here/../templates/images/build.sh" "$@" | tee >(cat >&2))
   while read -r name _; do
     version=
     [[ $name != *-pg* ]] || version=-pg${name##*-pg}
@@ -54,8 +54,18 @@ for what in "${@:-17}"; do
       docker build --quiet --network host --build-arg "TAG=$latest" --target "$part" --tag "hapostgres/test-hand-written-$part:1" \
         "$here/../tests/lab/hand-written"
     done
+  elif [[ $what == postgres-16 ]]; then
+    server=/var/tmp/hapostgres-postgres-16 # Its programs know where they were installed.
+    trap 'rm -rf "$server"' EXIT
+    micromamba create --quiet --yes --prefix "$server" --channel conda-forge postgresql=16 >&2
+    docker build --quiet --network host --tag hapostgres/test-postgres:16 --file - "$server" <<END
+FROM debian:trixie-slim
+COPY . $server
+RUN useradd --uid 999 postgres && mkdir /usr/lib/postgresql && ln -s $server /usr/lib/postgresql/16
+ENV PATH=$server/bin:/usr/bin:/bin
+END
   else
     "$here/base-image.sh" "$(suite_of "$what")"
-    build --pg "$what" etcd patroni pgbouncer haproxy metrics
+    build --pg "$what" etcd patroni pgbouncer haproxy metrics prometheus
   fi
 done

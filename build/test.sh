@@ -22,7 +22,9 @@ fi
 passed=0 failed=0 skipped=0 status=0
 log=$(mktemp)
 failures=$(mktemp)
-trap 'rm -f "$log" "$failures"' EXIT
+images=$(mktemp)
+making=
+trap 'rm -f "$log" "$failures" "$images"; [[ -z $making ]] || kill "$making" 2>/dev/null || true' EXIT
 
 # Adds up what the runner counted; its summary says "succeeded: 12" and so on, once per run.
 count() {
@@ -58,17 +60,11 @@ if ! dotnet csharpier check .; then
   echo "files that are not formatted: dotnet csharpier check . names them, dotnet csharpier format . formats them" >>"$failures"
 fi
 
-echo "== build"
-dotnet build HAPostgres.sln
-
-if [[ $what == units ]]; then
-  run --solution HAPostgres.sln --filter-not-trait Category=Cluster --filter-not-trait Category=Tools --filter-not-trait Category=Build --filter-not-trait Category=Slow
-else
-  echo "== scripts, engine and images"
+if [[ $what != units ]]; then
+  echo "== engine and images"
   build/packages.sh --why "the tests check every script with it" shellcheck
   build/packages.sh --why "the client's tests have two servers, and the tutorial uses psql and curl" postgresql curl
   build/packages.sh --why "its promtool tries the alerts" prometheus
-  git ls-files -z '*.sh' .ci/run | xargs -0 shellcheck
   # A variable of its own: the exit status of a substitution inside eval is lost.
   engine=$(build/engine.sh up)
   eval "$engine"
@@ -77,12 +73,37 @@ else
     export HAPOSTGRES_LONG_TESTS=1 HAPOSTGRES_CUTS=${HAPOSTGRES_CUTS-20}
     versions=(15 17 18)
   fi
-  build/images.sh "${versions[@]}" cli backup-servers
+  # Beside the build: it waits for packages most of the time.
+  build/images.sh "${versions[@]}" backup-servers >"$images" 2>&1 &
+  making=$!
+fi
+
+echo "== build"
+dotnet build HAPostgres.sln
+
+if [[ $what == units ]]; then
+  run --solution HAPostgres.sln --filter-not-trait Category=Cluster --filter-not-trait Category=Tools --filter-not-trait Category=Build --filter-not-trait Category=Slow
+else
+  echo "== scripts and images"
+  git ls-files -z '*.sh' .ci/run | xargs -0 shellcheck
+  if ! wait "$making"; then
+    cat "$images"
+    exit 1
+  fi
+  making=
+  cat "$images"
+  build/images.sh cli
 
   echo "== everything that needs no swarm"
   run --solution HAPostgres.sln --filter-not-trait Category=Cluster
 
   if [[ $what == long ]]; then
+    for provider in 9.0.4 10.0.3; do
+      echo "== the client with Npgsql's provider $provider of Entity Framework"
+      dotnet build tests/HAPostgres.Client.Tests -p:Provider=$provider
+      run --project tests/HAPostgres.Client.Tests
+    done
+
     # No part of the solution: the driver of the browser takes 900 MB.
     echo "== the status page in a browser"
     build/packages.sh --why "the tests look at the status page with it" chromium

@@ -11,8 +11,6 @@ public static class ArtifactRenderer
     /// <summary>For <c>"$schema"</c> in the manifest.</summary>
     private const string ManifestSchema = "cluster.hapg.schema.json";
 
-    private const string AlertmanagerExample = "monitoring/alertmanager.example.yml";
-
     private static readonly string[] s_texts =
     [
         ".env.example",
@@ -28,11 +26,17 @@ public static class ArtifactRenderer
     ];
 
     /// <summary>Renders with the templates that are part of this assembly.</summary>
+    /// <param name="sqlFiles">The texts of the databases' SQL files, by their paths from the manifest.</param>
     /// <returns>Ordered by path (ordinal).</returns>
     /// <exception cref="TemplateException">A template does not fit the topology; with file, line and column.</exception>
-    public static IReadOnlyList<Artifact> Render(ClusterTopology topology) => Render(topology, TemplateSet.Embedded);
+    public static IReadOnlyList<Artifact> Render(ClusterTopology topology, IReadOnlyDictionary<string, string>? sqlFiles = null) =>
+        Render(topology, TemplateSet.Embedded, sqlFiles);
 
-    internal static IReadOnlyList<Artifact> Render(ClusterTopology topology, TemplateSet templates)
+    internal static IReadOnlyList<Artifact> Render(
+        ClusterTopology topology,
+        TemplateSet templates,
+        IReadOnlyDictionary<string, string>? sqlFiles = null
+    )
     {
         TemplateRenderer text = new(templates, TemplateModel.Of(topology));
         ConfigFiles configs = new(topology, text);
@@ -42,7 +46,11 @@ public static class ArtifactRenderer
             .. configs.All.Select(static c => c.Artifact),
             .. s_texts.Select(path => Artifact.From(path, text.Render(path))),
             Artifact.From("topology.svg", TopologyDrawing.Render(topology, DrawnState.Planned(topology), stacked: false)),
-            .. topology.Monitoring is null ? [] : Monitoring(topology, text),
+            .. (sqlFiles ?? new Dictionary<string, string>()).Select(static f => new Artifact(SqlFiles.ArtifactOf(f.Key), f.Value, false)),
+            .. topology.Monitoring is null
+                ? []
+                : Monitoring(topology, text)
+                    .ExceptBy(configs.Prometheus.Select(static c => c.Artifact.RelativePath), static a => a.RelativePath),
             .. templates.Below(ManifestSchema).Select(static file => Artifact.From(file.Path, file.Text)),
             .. templates
                 .Below("images/")
@@ -62,7 +70,8 @@ public static class ArtifactRenderer
     private static IEnumerable<Artifact> Monitoring(ClusterTopology topology, TemplateRenderer text) =>
         [
             .. PrometheusFiles.Render(topology),
-            Artifact.From(AlertmanagerExample, text.Render(AlertmanagerExample)),
+            Artifact.From(PrometheusFiles.Alertmanager, text.Render(PrometheusFiles.Alertmanager)),
+            AlertPage.Render(topology),
             .. Dashboards.Render(topology),
         ];
 

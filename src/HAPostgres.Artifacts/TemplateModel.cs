@@ -12,9 +12,14 @@ internal static class TemplateModel
 {
     private static readonly ObjectScript s_firstStart = new(isFirstStart: true);
 
-    public static ScriptObject Of(ClusterTopology topology) =>
-        new()
+    public static ScriptObject Of(ClusterTopology topology)
+    {
+        // The role of the connection strings in the README.
+        string owner = topology.Postgres.Databases is [var first, ..] ? first.Owner : "";
+        return new()
         {
+            ["pools_session"] = topology.PoolModeOf(owner) == PoolMode.Session,
+            ["client_pool_size"] = topology.ClientPoolSizeOf(owner),
             ["cluster"] = topology,
             ["recovery"] = RecoveryEstimate.Of(topology),
             ["budgets"] = HostBudget.Of(topology),
@@ -24,6 +29,11 @@ internal static class TemplateModel
             ["sql_objects"] = s_firstStart.All(topology),
             ["stack_file"] = StackFile.Path,
             ["version"] = ProductVersion.Full,
+            ["pool_users"] = topology
+                .Postgres.Roles.Select(r => (r.Name, Settings: PoolSettings(topology, r)))
+                .Where(static r => r.Settings != "")
+                .Select(static r => $"{r.Name} = {r.Settings}")
+                .ToArray(),
             ["pool_port"] = ContainerPorts.Pool,
             ["primary_port"] = ContainerPorts.Primary,
             ["replicas_port"] = ContainerPorts.Replicas,
@@ -35,6 +45,10 @@ internal static class TemplateModel
             ["login_timeout"] = LoginTimeout(topology),
             ["tls_ciphers"] = TlsCiphers.Text,
             ["socket_path"] = ProxySocket.Path,
+            ["socket_directory"] = ProxySocket.Directory,
+            ["replicas_socket_path"] = ProxySocket.ReplicasPath,
+            ["replicas_socket_port"] = ProxySocket.ReplicasPort,
+            ["read_suffix"] = PgBouncerTopology.ReadSuffix,
             ["state_socket"] = ProxySocket.State,
             ["metrics_socket"] = MetricsService.Socket,
             ["leader_name"] = PgBouncerService.LeaderName(topology),
@@ -44,7 +58,26 @@ internal static class TemplateModel
             ["backup_client_name"] = ServiceNames.BackupClient,
             ["proxy_socket_volume"] = ServiceNames.ProxySocketVolume,
             ["repository_network"] = ServiceNames.RepositoryNetwork,
+            ["prometheus"] = topology.Monitoring?.Prometheus,
+            ["prometheus_name"] = $"{ServiceNames.Prometheus}.{topology.Domain}",
+            ["prometheus_port"] = PrometheusTopology.Port,
+            ["alertmanager_port"] = PrometheusTopology.AlertmanagerPort,
+            ["prometheus_network"] = ServiceNames.PrometheusNetwork,
         };
+    }
+
+    /// <summary>What the pooler does for one role in another way than for the others.</summary>
+    private static string PoolSettings(ClusterTopology topology, RoleTopology role) =>
+        string.Join(
+            " ",
+            new[]
+            {
+                role.PoolMode is { } mode ? $"pool_mode={mode.ToString().ToLowerInvariant()}" : null,
+                topology.PgBouncer.RolePools.FirstOrDefault(p => p.Role == role.Name) is { } own
+                    ? FormattableString.Invariant($"pool_size={own.Size} reserve_pool_size=0")
+                    : null,
+            }.OfType<string>()
+        );
 
     private static Duration LoginTimeout(ClusterTopology topology)
     {

@@ -28,12 +28,23 @@ public sealed class RenderArtifacts : Microsoft.Build.Utilities.Task
     /// <summary>What the compiler wrote, with the generated classes in it; empty where the language has no source generators.</summary>
     public string Assembly { get; set; } = "";
 
+    /// <summary>Files that the manifests name, there or not: the targets watch them.</summary>
+    [Output]
+    public ITaskItem[] SqlFiles { get; set; } = [];
+
     public override bool Execute()
     {
         List<RenderedCluster> clusters = Together(
             [.. Manifests.Select(static m => (m.GetMetadata("FullPath"), m.GetMetadata("Overlay")))],
             Compile
         );
+        SqlFiles =
+        [
+            .. clusters.SelectMany(static c =>
+                c.Topology.Postgres.Databases.SelectMany(static d => d.SqlFiles)
+                    .Select(f => new Microsoft.Build.Utilities.TaskItem(Path.Combine(Path.GetDirectoryName(c.ManifestPath)!, f)))
+            ),
+        ];
         CheckNames(clusters);
         if (!Log.HasLoggedErrors)
             CheckTogether(clusters);
@@ -104,8 +115,12 @@ public sealed class RenderArtifacts : Microsoft.Build.Utilities.Task
             // The generator has reported the errors, unless it was disabled. Warnings are reported by the generator only.
             if (result.HasErrors || result.Topology is null)
                 return (null, [.. result.Diagnostics.Where(static d => d.Rule.Severity == RuleSeverity.Error)]);
+            HAPostgres.SqlFiles sql = HAPostgres.SqlFiles.Read(result.Topology, manifest, overlay);
             string root = OutputRoot.Length > 0 ? OutputRoot : Path.Combine(Path.GetDirectoryName(path)!, "artifacts");
-            return (new(new(path, result.Topology, result.Suppressed), manifest, overlay, Path.GetFullPath(root)), []);
+            return (
+                new(new(path, result.Topology, result.Suppressed), manifest, overlay, Path.GetFullPath(root)) { SqlFiles = sql.Texts },
+                sql.Errors
+            );
         }
         catch (Exception exception) when (exception is not OperationCanceledException)
         {
@@ -117,7 +132,7 @@ public sealed class RenderArtifacts : Microsoft.Build.Utilities.Task
     {
         try
         {
-            return (cluster with { Artifacts = ArtifactRenderer.Render(cluster.Topology) }, []);
+            return (cluster with { Artifacts = ArtifactRenderer.Render(cluster.Topology, cluster.SqlFiles) }, []);
         }
         catch (Exception exception) when (exception is not OperationCanceledException)
         {

@@ -10,6 +10,9 @@ internal sealed record RenderedCluster(ProjectManifest Manifest, ManifestFile Te
     /// <summary>Null where what lies in the folder is still what would be rendered.</summary>
     public IReadOnlyList<Artifact>? Artifacts { get; init; }
 
+    /// <summary>The texts of the databases' SQL files, by their paths from the manifest.</summary>
+    public required IReadOnlyDictionary<string, string> SqlFiles { get; init; }
+
     public string Digest { get; } = TopologyDigest.Of(Manifest.Topology);
 
     public string ManifestPath => Manifest.Path;

@@ -43,7 +43,9 @@ internal sealed class RenderedState(string file)
 
     /// <exception cref="IOException">A file cannot be looked at.</exception>
     private static string Fingerprint(RenderedCluster cluster) =>
-        FormattableString.Invariant($"{cluster.Digest}-{s_renderer:x}-{Snapshot(cluster.Directory)}");
+        FormattableString.Invariant(
+            $"{cluster.Digest}-{s_renderer:x}-{Hash(string.Concat(cluster.SqlFiles.Values))}-{Snapshot(cluster.Directory)}"
+        );
 
     /// <summary>
     /// Size and time of every file that was written: an edit changes at least one of them, and so does an older file in its
@@ -57,6 +59,8 @@ internal sealed class RenderedState(string file)
             FileInfo info = new(Path.Combine(directory, path));
             text.Append(CultureInfo.InvariantCulture, $"{path}|{(info.Exists ? info.Length : -1)}|{info.LastWriteTimeUtc.Ticks}\n");
         }
-        return Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text.ToString())))[..16];
+        return Hash(text.ToString());
     }
+
+    private static string Hash(string text) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)))[..16];
 }

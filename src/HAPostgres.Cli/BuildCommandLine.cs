@@ -2,9 +2,9 @@ using System.CommandLine;
 using HAPostgres.Artifacts;
 using HAPostgres.Artifacts.Writing;
 using HAPostgres.Runtime;
-using HAPostgres.Runtime.Checking;
 using HAPostgres.Runtime.Cli;
 using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Commands.Checking;
 using HAPostgres.Runtime.Output;
 
 namespace HAPostgres.Cli;
@@ -41,6 +41,7 @@ internal static class BuildCommandLine
                 RunOptions run = GlobalOptions.Read(parsed);
                 Reporter report = new(run.Json);
                 return FailureReport.GuardAsync(
+                    command.Name,
                     report,
                     run.Verbose,
                     () => RunAsync(ManifestOptions.Read(parsed, cluster: null), parsed.GetValue(s_output), run.Json, report),
@@ -70,11 +71,11 @@ internal static class BuildCommandLine
                 $"Two manifests have a cluster {same.First().Topology.Name}, and both would be rendered to {same.Key}.",
                 "Render them one by one, each with an --output of its own."
             );
-        foreach ((string directory, ClusterTopology topology) in clusters)
+        foreach (((string directory, ClusterTopology topology), SqlFiles files) in clusters.Zip(check.Files))
         {
             foreach (string file in Artifacts.Writing.ArtifactSums.Edited(directory))
                 report.Warn("artifacts", $"{Path.Combine(directory, file)} was edited since it was rendered, and is written again");
-            WriteResult result = ArtifactWriter.Write(directory, ArtifactRenderer.Render(topology));
+            WriteResult result = ArtifactWriter.Write(directory, ArtifactRenderer.Render(topology, files.Texts));
             report.Good("artifacts", $"{directory}: {result.Written.Count} files written, {result.Deleted.Count} deleted");
         }
         return ExitCode.Success;

@@ -1,7 +1,7 @@
 using System.CommandLine;
 using HAPostgres.Cli;
 using HAPostgres.Runtime;
-using HAPostgres.Runtime.Cli;
+using HAPostgres.Runtime.Commands;
 
 RootCommand root = CommandLine.Build(compiled: null);
 root.Subcommands.Add(BuildCommandLine.Build());

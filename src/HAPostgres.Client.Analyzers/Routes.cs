@@ -24,7 +24,7 @@ internal sealed class Routes(Compilation compilation)
     private readonly Lazy<Pool?> _pool = new(() => Pool.OfAll(compilation, CancellationToken.None));
 
     /// <summary>As the client connects by itself.</summary>
-    public Route OfClient => new(Port.Pool, _pool.Value);
+    public Route OfClient => new(Port.Pool, _pool.Value?.For(default));
 
     public Route Of(IOperation? operation) =>
         operation switch
@@ -71,7 +71,7 @@ internal sealed class Routes(Compilation compilation)
             { Name: "ConnectionString" or "UnverifiedConnectionString", ContainingType: { ContainingType: { } endpoints } port }
                 when Pool.Of(endpoints) is { } pool => port.Name switch
             {
-                "Pool" => new(Port.Pool, pool, Said: NameOf(call)),
+                "Pool" => new(Port.Pool, pool.For(UsernameOf(call)), Said: NameOf(call)),
                 "Primary" => new(Port.Leader),
                 "Replicas" => new(Port.Replicas, Said: NameOf(call)),
                 _ => default,
@@ -92,6 +92,9 @@ internal sealed class Routes(Compilation compilation)
             } => Of(call.Instance),
             _ => default,
         };
+
+    private static Optional<object?> UsernameOf(IInvocationOperation call) =>
+        call.Arguments.FirstOrDefault(static a => a.Parameter?.Name == "username")?.Value.ConstantValue ?? default;
 
     private static ExpressionSyntax? NameOf(IInvocationOperation call) => (call.Syntax as InvocationExpressionSyntax)?.Expression;
 

@@ -31,7 +31,7 @@ internal sealed class CommitInterceptor(HAPostgresDataSource database)
         InterceptionResult<DbTransaction> result
     )
     {
-        database.PrepareAsync(CancellationToken.None).GetAwaiter().GetResult();
+        database.PrepareAsync((NpgsqlConnection)connection, CancellationToken.None).GetAwaiter().GetResult();
         return result;
     }
 
@@ -42,7 +42,7 @@ internal sealed class CommitInterceptor(HAPostgresDataSource database)
         CancellationToken cancellationToken = default
     )
     {
-        await database.PrepareAsync(cancellationToken).ConfigureAwait(false);
+        await database.PrepareAsync((NpgsqlConnection)connection, cancellationToken).ConfigureAwait(false);
         return result;
     }
 
@@ -77,7 +77,7 @@ internal sealed class CommitInterceptor(HAPostgresDataSource database)
     {
         if (!NeedsTransaction(command, eventData))
             return result;
-        await database.PrepareAsync(cancellationToken).ConfigureAwait(false);
+        await database.PrepareAsync((NpgsqlConnection)command.Connection!, cancellationToken).ConfigureAwait(false);
         await using DbTransaction transaction = await command.Connection!.BeginTransactionAsync(cancellationToken).ConfigureAwait(false);
         int rows = await command.ExecuteNonQueryAsync(cancellationToken).ConfigureAwait(false);
         await CommitAsync(command.Connection).ConfigureAwait(false);
@@ -88,6 +88,14 @@ internal sealed class CommitInterceptor(HAPostgresDataSource database)
         NeedsTransaction(command, eventData)
             ? NonQueryExecutingAsync(command, eventData, result).AsTask().GetAwaiter().GetResult()
             : result;
+
+    public void CommandFailed(DbCommand command, CommandErrorEventData eventData) => database.Advise(eventData.Exception);
+
+    public Task CommandFailedAsync(DbCommand command, CommandErrorEventData eventData, CancellationToken cancellationToken = default)
+    {
+        CommandFailed(command, eventData);
+        return Task.CompletedTask;
+    }
 
     public Task ConnectionFailedAsync(
         DbConnection connection,
@@ -111,9 +119,5 @@ internal sealed class CommitInterceptor(HAPostgresDataSource database)
     /// <summary>Not the transaction's own: that is gone with a connection that broke.</summary>
     private static DbConnection ConnectionOf(TransactionEventData eventData) => eventData.Context!.Database.GetDbConnection();
 
-    private async Task CommitAsync(DbConnection connection)
-    {
-        if (!await database.CommitAsync((NpgsqlConnection)connection).ConfigureAwait(false))
-            throw new NotCommittedException();
-    }
+    private Task CommitAsync(DbConnection connection) => database.CommitAsync((NpgsqlConnection)connection);
 }

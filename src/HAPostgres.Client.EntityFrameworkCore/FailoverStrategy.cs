@@ -25,8 +25,5 @@ internal sealed class FailoverStrategy(ExecutionStrategyDependencies dependencie
         Dependencies.CurrentContext.Context.Database.SetDbConnection(database.Pool.CreateConnection(), contextOwnsConnection: true);
     }
 
-    protected override bool ShouldRetryOn(Exception exception) => exception is NotCommittedException || Failures.MayPass(exception);
+    protected override bool ShouldRetryOn(Exception exception) => Failures.MayPass(exception);
 }
-
-/// <summary>A COMMIT did not take place, through no fault of the transaction's.</summary>
-internal sealed class NotCommittedException() : Exception("The leader was lost before it committed.");

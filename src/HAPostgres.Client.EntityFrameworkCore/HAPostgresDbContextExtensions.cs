@@ -44,7 +44,7 @@ public static class HAPostgresDbContextExtensions
                     configure?.Invoke(npgsql);
                 }
             )
-            .AddInterceptors(new CommitInterceptor(database));
+            .AddInterceptors(new CommitInterceptor(database), new EnsureCreatedInterceptor());
 
     /// <summary>
     /// Runs several steps as one transaction that commits exactly once. After a failover they run again, with nothing tracked: load inside

@@ -11,31 +11,52 @@ internal sealed class Endpoints(ClusterDatabase database, HAPostgresOptions opti
 
     private ClusterTopology Cluster => database.Cluster;
 
-    public HostsDataSource Pool(Log log) =>
-        Source(
+    public HostsDataSource Pool(Log log)
+    {
+        PgBouncerTopology pool = Cluster.PgBouncer;
+        return Source(
             log,
             ServiceNames.PgBouncer,
-            Cluster.PgBouncer.Hosts,
-            Cluster.PgBouncer.Port,
-            Cluster.PgBouncer.ClientPoolSize,
-            Cluster.PgBouncer.PoolMode != PoolMode.Session
+            pool.Unpublished ? null : pool.Hosts,
+            pool.Port,
+            ContainerPorts.Pool,
+            Cluster.ClientPoolSizeOf(database.Role.Name),
+            Cluster.PoolModeOf(database.Role.Name) != PoolMode.Session
+        );
+    }
+
+    public HostsDataSource Leader(Log log) => Proxy(log, Cluster.HAProxy.PrimaryPort, ContainerPorts.Primary);
+
+    public HostsDataSource Replicas(Log log) => Proxy(log, Cluster.HAProxy.ReplicasPort, ContainerPorts.Replicas);
+
+    private HostsDataSource Proxy(Log log, int published, int inside) =>
+        Source(
+            log,
+            ServiceNames.HAProxy,
+            Cluster.HAProxy.Unpublished ? null : Cluster.HAProxy.Hosts,
+            published,
+            inside,
+            Cluster.HAProxy.ClientPoolSize,
+            sharesSessions: false
         );
 
-    public HostsDataSource Leader(Log log) => Proxy(log, Cluster.HAProxy.PrimaryPort);
-
-    public HostsDataSource Replicas(Log log) => Proxy(log, Cluster.HAProxy.ReplicasPort);
-
-    private HostsDataSource Proxy(Log log, int port) =>
-        Source(log, ServiceNames.HAProxy, Cluster.HAProxy.Hosts, port, Cluster.HAProxy.ClientPoolSize, sharesSessions: false);
-
-    private HostsDataSource Source(Log log, string service, IEnumerable<string> hosts, int port, int connections, bool sharesSessions)
+    /// <param name="hosts">Null where none publishes the port.</param>
+    private HostsDataSource Source(
+        Log log,
+        string service,
+        IEnumerable<string>? hosts,
+        int published,
+        int inside,
+        int connections,
+        bool sharesSessions
+    )
     {
         NpgsqlConnectionStringBuilder text = options.ConnectionString is { } own
             ? new(own)
             : new()
             {
-                Host = Stated ?? InSwarm(service) ?? string.Join(',', hosts),
-                Port = port,
+                Host = Stated ?? InSwarm(service, inside, hosts is null) ?? string.Join(',', hosts!),
+                Port = published,
                 Database = database.Name,
                 Username = database.Role.Name,
                 SslMode = SslMode.VerifyFull,
@@ -77,20 +98,32 @@ internal sealed class Endpoints(ClusterDatabase database, HAPostgresOptions opti
         return new(builder.Build(), builder.ConnectionStringBuilder.Host, builder.ConnectionStringBuilder.Port, log);
     }
 
-    /// <summary>The service's own name, where the application runs in the swarm and on the cluster's application network.</summary>
-    private string? InSwarm(string service)
+    /// <summary>Whether a name leads to a container of a network that this one is on, too.</summary>
+    public Func<string, bool> IsBeside { get; init; } = Resolves;
+
+    /// <summary>
+    /// The service's own name and port, where the application runs in the swarm and on the cluster's application network. Nothing is
+    /// translated there: the port is the container's, whatever the hosts publish it as.
+    /// </summary>
+    /// <param name="only">Whether there is no other way.</param>
+    private string? InSwarm(string service, int port, bool only)
+    {
+        string name = $"{service}.{Cluster.Domain}";
+        return only || IsBeside(name) ? FormattableString.Invariant($"{name}:{port}") : null;
+    }
+
+    private static bool Resolves(string name)
     {
         if (Environment.GetEnvironmentVariable("DOTNET_RUNNING_IN_CONTAINER") != "true")
-            return null;
-        string name = $"{service}.{Cluster.Domain}";
+            return false;
         try
         {
-            return Dns.GetHostAddresses(name).Length > 0 ? name : null;
+            return Dns.GetHostAddresses(name).Length > 0;
         }
         catch (SocketException)
         {
             // The published ports lead to the same place, also from inside of the swarm.
-            return null;
+            return false;
         }
     }
 

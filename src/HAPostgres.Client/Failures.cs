@@ -10,8 +10,7 @@ internal static class Failures
     public static bool MayPass(Exception error) =>
         error switch
         {
-            PostgresException e => e.SqlState[..2] is "08" or "40" or "53" or "57"
-                && e.SqlState is not (PostgresErrorCodes.QueryCanceled or PostgresErrorCodes.DiskFull)
+            PostgresException e => e.SqlState[..2] is "08" or "40" or "53" or "57" && e.SqlState is not PostgresErrorCodes.QueryCanceled
                 || e.SqlState is PostgresErrorCodes.ReadOnlySqlTransaction,
             NpgsqlException => true,
             _ => false,

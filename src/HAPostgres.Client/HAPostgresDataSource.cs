@@ -6,7 +6,7 @@ using Npgsql;
 namespace HAPostgres.Client;
 
 /// <summary>A database of a cluster. Work that it runs waits a failover out.</summary>
-public sealed class HAPostgresDataSource : IAsyncDisposable
+public sealed class HAPostgresDataSource : IAsyncDisposable, IDisposable
 {
     private readonly TimeSpan _maxWait;
     private readonly Log _log;
@@ -49,28 +49,18 @@ public sealed class HAPostgresDataSource : IAsyncDisposable
     /// not undo, such as sending mail.
     /// </summary>
     /// <exception cref="CommitOutcomeUnknownException">It may have committed, and nobody could tell in time.</exception>
-    public async Task<T> RunAsync<T>(Func<NpgsqlConnection, CancellationToken, Task<T>> work, CancellationToken cancellationToken = default)
-    {
-        (bool committed, T result) = (false, default!);
-        Retries retries = NewRetries();
-        await PrepareAsync(cancellationToken).ConfigureAwait(false);
-        while (!committed)
-        {
-            (committed, result) = await AttemptAsync(
-                    Pool,
-                    retries,
-                    async (connection, cancel) =>
-                    {
-                        await using NpgsqlTransaction transaction = await connection.BeginTransactionAsync(cancel).ConfigureAwait(false);
-                        T done = await work(connection, cancel).ConfigureAwait(false);
-                        return (await CommitAsync(connection).ConfigureAwait(false), done);
-                    },
-                    cancellationToken
-                )
-                .ConfigureAwait(false);
-        }
-        return result;
-    }
+    public Task<T> RunAsync<T>(Func<NpgsqlConnection, CancellationToken, Task<T>> work, CancellationToken cancellationToken = default) =>
+        AttemptAsync(
+            async (connection, cancel) =>
+            {
+                await PrepareAsync(connection, cancel).ConfigureAwait(false);
+                await using NpgsqlTransaction transaction = await connection.BeginTransactionAsync(cancel).ConfigureAwait(false);
+                T done = await work(connection, cancel).ConfigureAwait(false);
+                await CommitAsync(connection).ConfigureAwait(false);
+                return done;
+            },
+            cancellationToken
+        );
 
     /// <inheritdoc cref="RunAsync{T}"/>
     public Task RunAsync(Func<NpgsqlConnection, CancellationToken, Task> work, CancellationToken cancellationToken = default) =>
@@ -85,7 +75,7 @@ public sealed class HAPostgresDataSource : IAsyncDisposable
 
     /// <summary>Reads from the leader, and again when that is lost meanwhile.</summary>
     public Task<T> ReadAsync<T>(Func<NpgsqlConnection, CancellationToken, Task<T>> read, CancellationToken cancellationToken = default) =>
-        AttemptAsync(Pool, NewRetries(), read, cancellationToken);
+        AttemptAsync(read, cancellationToken);
 
     /// <summary>Whether the transaction of a <see cref="CommitOutcomeUnknownException"/> has committed; if it has not, it never will.</summary>
     public Task<bool> ResolveAsync(Guid token, CancellationToken cancellationToken = default) =>
@@ -93,12 +83,15 @@ public sealed class HAPostgresDataSource : IAsyncDisposable
 
     internal Retries NewRetries() => new(_maxWait, _log);
 
+    /// <inheritdoc cref="Log.Advise"/>
+    internal void Advise(Exception error) => _log.Advise(error);
+
     /// <inheritdoc cref="Outcomes.PrepareAsync"/>
-    internal Task PrepareAsync(CancellationToken cancel) => _outcomes.PrepareAsync(cancel);
+    internal Task PrepareAsync(NpgsqlConnection connection, CancellationToken cancel) => _outcomes.PrepareAsync(connection, cancel);
 
     /// <summary>Commits the transaction of a connection that was made by <see cref="Pool"/>.</summary>
     /// <inheritdoc cref="Outcomes.CommitAsync"/>
-    internal Task<bool> CommitAsync(NpgsqlConnection connection) => _outcomes.CommitAsync(connection);
+    internal Task CommitAsync(NpgsqlConnection connection) => _outcomes.CommitAsync(connection);
 
     /// <inheritdoc cref="Outcomes.ForgetAsync"/>
     internal Task ForgetOutcomesAsync() => _outcomes.ForgetAsync();
@@ -112,16 +105,12 @@ public sealed class HAPostgresDataSource : IAsyncDisposable
     }
 
     /// <summary>Repeats what can be repeated, until it is through or it is too late.</summary>
-    private static async Task<T> AttemptAsync<T>(
-        HostsDataSource source,
-        Retries retries,
-        Func<NpgsqlConnection, CancellationToken, Task<T>> attempt,
-        CancellationToken cancel
-    )
+    private async Task<T> AttemptAsync<T>(Func<NpgsqlConnection, CancellationToken, Task<T>> attempt, CancellationToken cancel)
     {
+        Retries retries = NewRetries();
         while (true)
         {
-            Session session = await source.OpenAsync(retries, cancel).ConfigureAwait(false);
+            Session session = await Pool.OpenAsync(retries, cancel).ConfigureAwait(false);
             await using (session.ConfigureAwait(false))
             {
                 try
@@ -132,8 +121,19 @@ public sealed class HAPostgresDataSource : IAsyncDisposable
                 {
                     await retries.WaitAsync(e, cancel).ConfigureAwait(false);
                 }
+                catch (PostgresException e)
+                {
+                    Advise(e);
+                    throw;
+                }
             }
         }
+    }
+
+    public void Dispose()
+    {
+        foreach (DbDataSource source in new[] { Pool, Leader, Replicas })
+            source.Dispose();
     }
 
     public async ValueTask DisposeAsync()

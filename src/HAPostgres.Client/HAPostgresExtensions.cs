@@ -35,6 +35,13 @@ public static class HAPostgresExtensions
         Action<NpgsqlDataSourceBuilder>? configure = null
     )
     {
+        if (services.Any(s => s.ServiceType == typeof(HAPostgresDataSource) && database.Name.Equals(s.ServiceKey)))
+            throw new InvalidOperationException(
+                $"A database '{database.Name}' was added already, and this one (cluster "
+                    + $"{database.Cluster.Name}, role {database.Role.Name}) "
+                    + "would take its place. Give it a key of your own: AddKeyedSingleton(key, new "
+                    + "HAPostgresDataSource(database, options))."
+            );
         bool isFirst = services.All(static s => s.ServiceType != typeof(HAPostgresDataSource));
         services.AddKeyedSingleton(
             database.Name,

@@ -9,14 +9,20 @@ namespace HAPostgres.Client;
 /// </summary>
 public sealed class HAPostgresOptions
 {
+    private IConfiguration? _section;
+
     /// <summary>Hosts in place of the manifest's, such as "a,b,c": another cluster that was made from the same manifest.</summary>
     public string? Hosts { get; set; }
 
     /// <summary>A connection string of Npgsql in place of all that the manifest says, such as for a server on a laptop.</summary>
     public string? ConnectionString { get; set; }
 
-    /// <summary>The role's password.</summary>
-    public string? Password { get; set; }
+    /// <summary>The role's password. One of the configuration is read for each new connection.</summary>
+    public string? Password
+    {
+        get => field ?? _section?[nameof(Password)];
+        set;
+    }
 
     /// <summary>
     /// The file that holds the role's password. It is read for each new connection, so that a changed password needs no restart.
@@ -38,7 +44,7 @@ public sealed class HAPostgresOptions
         {
             Hosts = section[nameof(Hosts)],
             ConnectionString = section[nameof(ConnectionString)],
-            Password = section[nameof(Password)],
+            _section = section,
             PasswordFile = section[nameof(PasswordFile)],
             RootCertificate = section[nameof(RootCertificate)],
             MaxWait = section[nameof(MaxWait)] is { } text ? TimeSpan.Parse(text, CultureInfo.InvariantCulture) : null,

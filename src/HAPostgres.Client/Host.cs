@@ -33,6 +33,8 @@ internal sealed class Host : IAsyncDisposable, IDisposable
     /// <summary>Whether no connection could be made or one has become silent, and nothing has listened there since.</summary>
     public bool IsAway { get; private set; }
 
+    public bool Is(string? name, int port) => (_name, _port) == (name, port);
+
     /// <summary>A connection that is not open yet, and breaks when the host is cut off.</summary>
     public NpgsqlConnection Connect()
     {

@@ -32,8 +32,12 @@ public sealed class HostsDataSource : DbDataSource
     /// <summary>To a host that is there, as far as is known; opening it is the caller's business.</summary>
     protected override DbConnection CreateDbConnection() => InTurn().First().Connect();
 
-    /// <summary>Through which host a connection leads, open or not.</summary>
-    internal Host HostOf(NpgsqlConnection connection) => _hosts.First(h => h.ConnectionString == connection.ConnectionString);
+    /// <summary>Through which host a connection leads, open or not. Entity Framework makes copies with other settings.</summary>
+    internal Host HostOf(NpgsqlConnection connection)
+    {
+        NpgsqlConnectionStringBuilder text = new(connection.ConnectionString);
+        return _hosts.First(h => h.Is(text.Host, text.Port));
+    }
 
     internal async Task<Session> OpenAsync(Retries retries, CancellationToken cancel)
     {
@@ -73,7 +77,7 @@ public sealed class HostsDataSource : DbDataSource
     /// <summary>Hosts that are away come last: nobody waits for one while another is there.</summary>
     private IEnumerable<Host> InTurn()
     {
-        int first = Interlocked.Increment(ref _turn) & int.MaxValue;
+        int first = (Interlocked.Increment(ref _turn) & int.MaxValue) % _hosts.Length;
         return Enumerable.Range(0, _hosts.Length).Select(i => _hosts[(first + i) % _hosts.Length]).OrderBy(static h => h.IsAway);
     }
 

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Microsoft.Extensions.Logging;
+using Npgsql;
 
 namespace HAPostgres.Client;
 
@@ -18,6 +19,13 @@ internal sealed partial class Log(ILogger logger, string cluster)
 
     public void Resolved(Guid token, bool committed) =>
         Resolved(logger, cluster, token, committed ? "committed" : "not committed, and is run again");
+
+    /// <summary>Names the remedy of an error that goes to the application, where that is a command of the cluster.</summary>
+    public void Advise(Exception error)
+    {
+        if (error is PostgresException { SqlState: PostgresErrorCodes.FeatureNotSupported, Routine: "RevalidateCachedQuery" })
+            StaleStatement(logger, cluster);
+    }
 
     public void Kept(Exception error) => Kept(logger, cluster, Reason(error));
 
@@ -45,4 +53,11 @@ internal sealed partial class Log(ILogger logger, string cluster)
         "Cluster {Cluster}: what waits for a host that is cut off will wait for the command's time-out with this version of Npgsql: {Reason}"
     )]
     private static partial void Deaf(ILogger logger, string cluster, string reason);
+
+    [LoggerMessage(
+        5,
+        LogLevel.Error,
+        "Cluster {Cluster}: a statement was prepared before its table changed. Run 'restart --poolers' of the deployment after a migration."
+    )]
+    private static partial void StaleStatement(ILogger logger, string cluster);
 }

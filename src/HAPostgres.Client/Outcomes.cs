@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Data;
+using System.Runtime.ExceptionServices;
 using Npgsql;
 using NpgsqlTypes;
 
@@ -40,37 +41,30 @@ internal sealed class Outcomes(HostsDataSource pool, TimeSpan maxWait, Log log)
 
     private bool _isThere;
 
-    /// <summary>Makes the table where it is missing; once, and not in a transaction of the caller's.</summary>
-    public async Task PrepareAsync(CancellationToken cancel)
+    /// <summary>Makes the table where it is missing, once.</summary>
+    /// <param name="connection">The caller's, before its transaction begins: the pool may have no other one left.</param>
+    /// <param name="cancel">Ends the look for it.</param>
+    public async Task PrepareAsync(NpgsqlConnection connection, CancellationToken cancel)
     {
-        Retries retries = new(maxWait, log);
-        while (!_isThere)
-        {
-            try
-            {
-                await using Session session = await pool.OpenAsync(retries, cancel).ConfigureAwait(false);
-                await using NpgsqlCommand command = new("SELECT to_regclass('hapostgres.outcome') IS NOT NULL", session.Connection);
-                if (!(bool)(await command.ExecuteScalarAsync(cancel).ConfigureAwait(false))!)
-                    await MakeAsync(session.Connection).ConfigureAwait(false);
-                _isThere = true;
-            }
-            catch (NpgsqlException e) when (Failures.MayPass(e))
-            {
-                await retries.WaitAsync(e, cancel).ConfigureAwait(false);
-            }
-        }
+        if (_isThere)
+            return;
+        await using NpgsqlCommand command = new("SELECT to_regclass('hapostgres.outcome') IS NOT NULL", connection);
+        if (!(bool)(await command.ExecuteScalarAsync(cancel).ConfigureAwait(false))!)
+            await MakeAsync(connection).ConfigureAwait(false);
+        _isThere = true;
     }
 
     /// <summary>Commits the transaction of a connection, and finds out whether it took place where that was not said.</summary>
-    /// <returns>False where it is known not to have taken place, through no fault of its own.</returns>
+    /// <exception cref="NpgsqlException">It is known not to have taken place, through no fault of its own.</exception>
     /// <exception cref="PostgresException">PostgreSQL refuses it.</exception>
     /// <exception cref="CommitOutcomeUnknownException">Nobody could tell in time.</exception>
-    public async Task<bool> CommitAsync(NpgsqlConnection connection)
+    public async Task CommitAsync(NpgsqlConnection connection)
     {
         // It broke within the work, which did not say so.
         if (connection.State != ConnectionState.Open)
-            return false;
+            throw NotCommitted(null);
         Guid token = NewToken();
+        Exception? error = null;
         try
         {
             using Warnings warnings = new(connection);
@@ -80,24 +74,31 @@ internal sealed class Outcomes(HostsDataSource pool, TimeSpan maxWait, Log log)
             if (!warnings.Any)
             {
                 ForgetInTime();
-                return true;
+                return;
             }
         }
         catch (PostgresException e) when (Failures.IsMissing(e) && e.MessageText.Contains("hapostgres", StringComparison.Ordinal))
         {
             // Since the last look: the database was restored, or made anew.
             _isThere = false;
-            await PrepareAsync(CancellationToken.None).ConfigureAwait(false);
-            return false;
+            throw NotCommitted(e);
         }
         catch (Exception e) when (e is not PostgresException refused || !Failures.RefusesCommit(refused))
         {
-            // Whether it took place is asked below.
+            error = e;
         }
+        // The question needs a connection, and each one of the pool may be at this point. One that breaks meanwhile is given back, too.
+        await connection.CloseAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         bool committed = await ResolveAsync(token, CancellationToken.None).ConfigureAwait(false);
+        // Such as that of a deferred trigger, which every other attempt would meet, too.
+        if (!committed && error is PostgresException { InvariantSeverity: "ERROR" } && !Failures.MayPass(error))
+            ExceptionDispatchInfo.Throw(error);
         log.Resolved(token, committed);
-        return committed;
+        if (!committed)
+            throw NotCommitted(error);
     }
+
+    private static NpgsqlException NotCommitted(Exception? reason) => new("The transaction was not committed", reason);
 
     /// <summary>Whether the transaction with the token has committed; if it has not, it never will.</summary>
     public async Task<bool> ResolveAsync(Guid token, CancellationToken cancel)
@@ -108,8 +109,8 @@ internal sealed class Outcomes(HostsDataSource pool, TimeSpan maxWait, Log log)
             Exception reason;
             try
             {
-                await PrepareAsync(cancel).ConfigureAwait(false);
                 await using Session session = await pool.OpenAsync(retries, cancel).ConfigureAwait(false);
+                await PrepareAsync(session.Connection, cancel).ConfigureAwait(false);
                 using Warnings warnings = new(session.Connection);
                 await using NpgsqlCommand command = new(Ask, session.Connection)
                 {

@@ -3,8 +3,7 @@ using YamlDotNet.Serialization;
 namespace HAPostgres.Compose;
 
 /// <summary>
-/// What <c>docker stack deploy</c> takes, as far as rendered stacks use it: property names are the keys in snake_case, in this order. What
-/// is <c>required</c> is in every file that was rendered, so a file without it was not.
+/// What <c>docker stack deploy</c> takes, as far as rendered stacks use it: property names are the keys in snake_case, in this order.
 /// </summary>
 internal sealed record ComposeFile
 {
@@ -37,6 +36,9 @@ internal sealed record ComposeOrigin
 
 internal sealed record ComposeNetwork
 {
+    /// <summary>Of Docker's network drivers, for that of overlay networks: the MTU between the hosts.</summary>
+    public const string MtuOption = "com.docker.network.driver.mtu";
+
     public string? Name { get; init; }
 
     public bool? External { get; init; }
@@ -45,9 +47,21 @@ internal sealed record ComposeNetwork
 
     public OrderedDictionary<string, string>? DriverOpts { get; init; }
 
+    public ComposeIpam? Ipam { get; init; }
+
     public bool? Internal { get; init; }
 
     public bool? Attachable { get; init; }
+}
+
+internal sealed record ComposeIpam
+{
+    public required List<ComposeSubnet> Config { get; init; }
+}
+
+internal sealed record ComposeSubnet
+{
+    public required string Subnet { get; init; }
 }
 
 internal sealed record ComposeVolume

@@ -16,7 +16,7 @@ public static class DeployProgram
     /// <returns>An <see cref="ExitCode"/>.</returns>
     [RequiresUnreferencedCode(Reflection.Needed)]
     [RequiresDynamicCode(Reflection.Needed)]
-    public static Task<int> RunAsync(ClusterTopology topology, string[] args) => RunAsync(Cli.CommandLine.Build(topology), args);
+    public static Task<int> RunAsync(ClusterTopology topology, string[] args) => RunAsync(Commands.CommandLine.Build(topology), args);
 
     [RequiresUnreferencedCode(Reflection.Needed)]
     [RequiresDynamicCode(Reflection.Needed)]
@@ -36,8 +36,12 @@ public static class DeployProgram
             await Console.Error.WriteLineAsync("See --help, or --help after a command.");
             return (int)ExitCode.BadUsage;
         }
-        return await parsed.InvokeAsync(
-            new InvocationConfiguration { EnableDefaultExceptionHandler = false, ProcessTerminationTimeout = s_cleanUp }
-        );
+        Task<int> InvokeAsync() =>
+            parsed.InvokeAsync(
+                new InvocationConfiguration { EnableDefaultExceptionHandler = false, ProcessTerminationTimeout = s_cleanUp }
+            );
+        return string.IsNullOrEmpty(Environment.GetEnvironmentVariable(Cli.TraceExport.Endpoint))
+            ? await InvokeAsync()
+            : await Cli.TraceExport.RunAsync(InvokeAsync);
     }
 }

@@ -70,8 +70,10 @@ internal static class Observation
         {
             return await look();
         }
-        catch (Exception e) when (!cancel.IsCancellationRequested && MayFail(e))
+        catch (Exception e) when (cancel.IsCancellationRequested || MayFail(e))
         {
+            // However a read ends that nobody waits for any more, it is no failure to tell of.
+            cancel.ThrowIfCancellationRequested();
             return NotSeen<T>(Reason(e));
         }
     }

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Builds the images of the cluster from the folders beside this file. Needs bash and the docker command.
 #
-#   build.sh [--pg MAJOR] [--tag TAG] [--registry PREFIX] [--network NETWORK] [--program DIR] [--push] [etcd|patroni|pgbouncer|haproxy|metrics|cli]...
+#   build.sh [--pg MAJOR] [--tag TAG] [--registry PREFIX] [--network NETWORK] [--program DIR] [--push] [etcd|patroni|pgbouncer|haproxy|metrics|prometheus|cli]...
 #
 #   --pg MAJOR          15, 17 or 18                                          (HAPG_PG_MAJOR, 17)
 #   --tag TAG           tag of all images, as images.tag in the manifest; Patroni's gets -pgMAJOR added
@@ -149,12 +149,9 @@ $(tail -n 3 "$log")"
 updates() { # NAME
   local image found
   image=$(image_of "$1")
-  # Without the mode apt-get succeeds where it reached no server.
-  found=$(docker run --rm --network "$network" --user 0:0 --entrypoint bash "$image" -c \
-    'apt-get -o APT::Update::Error-Mode=any -qq update >&2 && apt-get --simulate dist-upgrade' 2>"$log") ||
+  found=$(docker run --rm --network "$network" --entrypoint bash "$image" -c "$(<"$here/security-updates.sh")" 2>"$log") ||
     fail "whether $image has updates is not known:
 $(tail -n 3 "$log")"
-  found=$(sed -n 's/^Inst \([^ ]*\) .*Debian-Security.*/\1/p' <<<"$found")
   printf '%-48s %s\n' "$image" "${found:+security updates: ${found//$'\n'/, }}"
   [[ -z $found ]] || status=1
 }
@@ -188,7 +185,7 @@ while (($#)); do
       sed -n '2,/^set /{/^#/s/^# \{0,1\}//p}' "$0"
       exit 0
       ;;
-    etcd | patroni | pgbouncer | haproxy | metrics | cli)
+    etcd | patroni | pgbouncer | haproxy | metrics | prometheus | cli)
       names+=("$1")
       shift
       ;;
@@ -200,7 +197,7 @@ suite_of "$pg" >/dev/null
 ((${#fresh[@]} == 0)) || [[ -n $tag ]] ||
   fail "--no-cache needs --tag, as in --tag $(date +%F), and the same images.tag in the manifest: hosts keep the image that they have under a name"
 if ((${#names[@]} == 0)); then
-  names=(etcd patroni pgbouncer haproxy metrics)
+  names=(etcd patroni pgbouncer haproxy metrics prometheus)
   if command -v dotnet >/dev/null; then
     names+=(cli)
   else

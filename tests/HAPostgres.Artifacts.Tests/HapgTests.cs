@@ -111,4 +111,23 @@ public sealed class HapgTests : IDisposable
         using var document = JsonDocument.Parse(output);
         Assert.NotEmpty(document.RootElement.EnumerateObject());
     }
+
+    [Fact]
+    public async Task A_command_that_no_collector_asks_for_loads_no_library_for_traces()
+    {
+        Manifest("""{ "name": "orders", "hosts": ["a", "b", "c"] }""");
+        foreach (string file in Directory.EnumerateFiles(Path.GetDirectoryName(s_program)!, "*.*"))
+            // Without the list of its libraries a program misses one only when it loads it.
+            if (
+                Path.GetFileName(file) is { } name
+                && !name.StartsWith("OpenTelemetry", StringComparison.Ordinal)
+                && name != "hapg.deps.json"
+            )
+                File.Copy(file, Path.Combine(_directory, name));
+        (int code, string output) = await Tool.Run(
+            "dotnet",
+            [Path.Combine(_directory, "hapg.dll"), "check", "--manifest", Path.Combine(_directory, "cluster.hapg.json")]
+        );
+        Assert.True(code == 0, output);
+    }
 }

@@ -34,6 +34,26 @@ public class StackTests
             Example.Stack().At("services")!.Keys()
         );
 
+    [Theory]
+    [InlineData("", "6432", "5000 5001 7000")]
+    [InlineData("\"pgbouncer\": { \"published\": false }", "", "5000 5001 7000")]
+    [InlineData("\"haproxy\": { \"published\": false }", "6432", "7000")]
+    public void Hosts_publish_what_the_manifest_says(string settings, string pool, string proxy)
+    {
+        ClusterTopology topology = Example.Compile(
+            $$"""{ "name": "orders", "hosts": ["a", "b", "c"]{{(settings.Length > 0 ? ", " : "")}}{{settings}} }"""
+        );
+        Assert.Equal((pool, proxy), (Published("pgbouncer"), Published("haproxy")));
+
+        string Published(string service) =>
+            string.Join(
+                ' ',
+                (Example.Stack(topology).At($"services/{service}/ports") as YamlSequenceNode ?? []).Select(static p =>
+                    p.Scalar("published")
+                )
+            );
+    }
+
     [Fact]
     public void Every_member_is_pinned_to_its_host() =>
         Assert.Equal(["node.labels.patroni == node2"], Example.Stack().Scalars("services/patroni-node2/deploy/placement/constraints"));
@@ -207,12 +227,18 @@ public class StackTests
         );
 
     [Theory]
-    [InlineData("session", "SIGQUIT")]
-    [InlineData("transaction", "SIGINT")]
-    public void A_pooler_ends_in_the_way_that_its_pool_mode_allows(string mode, string signal)
+    [InlineData("session", "session", "SIGQUIT")]
+    [InlineData("transaction", "transaction", "SIGINT")]
+    [InlineData("transaction", "session", "SIGQUIT")]
+    public void A_pooler_ends_in_the_way_that_its_pool_modes_allow(string mode, string ofRole, string signal)
     {
         ClusterTopology topology = Example.Compile(
-            $$"""{ "name": "orders", "hosts": ["a", "b", "c"], "pgbouncer": { "poolMode": "{{mode}}" } }"""
+            $$"""
+            {
+              "name": "orders", "hosts": ["a", "b", "c"], "pgbouncer": { "poolMode": "{{mode}}" },
+              "postgres": { "roles": ["app", { "name": "jobs", "poolMode": "{{ofRole}}" }] }
+            }
+            """
         );
         Assert.Equal(signal, Example.Stack(topology).Scalar("services/pgbouncer/stop_signal"));
     }

@@ -1,5 +1,5 @@
 using HAPostgres.Runtime.Cluster;
-using HAPostgres.Runtime.Status.Page;
+using HAPostgres.Runtime.Commands;
 using HAPostgres.Runtime.Tests;
 using HAPostgres.Testing;
 using Microsoft.Playwright;

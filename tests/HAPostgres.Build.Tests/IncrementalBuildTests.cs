@@ -38,6 +38,26 @@ public class IncrementalBuildTests
     }
 
     [Fact]
+    public void An_SQL_file_that_was_edited_or_deleted_is_noticed()
+    {
+        using ThrowAwayProject project = new();
+        project.Write(
+            "app/cluster.hapg.json",
+            """{ "name": "orders", "hosts": ["a", "b", "c"], "postgres": { "databases": [{ "name": "shop", "sqlFiles": ["tables.sql"] }] } }"""
+        );
+        project.Write("app/tables.sql", "SELECT 1;");
+        Assert.True(project.Build().Succeeded().Rendered);
+        Assert.False(project.Build("--no-restore").Succeeded().Rendered);
+
+        project.Write("app/tables.sql", "SELECT 22;");
+        Assert.True(project.Build("--no-restore").Succeeded().Rendered);
+        Assert.Equal("SELECT 22;", project.Read("app/artifacts/orders/sql/tables.sql"));
+
+        project.Delete("app/tables.sql");
+        Assert.Contains("HAPG0094", project.Build("--no-restore").Output, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void A_program_has_the_files_beside_itself_only_where_it_would_not_find_them_above()
     {
         using ThrowAwayProject project = new();

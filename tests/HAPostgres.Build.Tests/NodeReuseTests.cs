@@ -54,6 +54,8 @@ public class NodeReuseTests
                 public string? OutputRoot { get; set; }
                 public string? RulePages { get; set; }
                 public string? Assembly { get; set; }
+                [Output]
+                public ITaskItem[] SqlFiles { get; set; } = [];
                 public override bool Execute()
                 {
                     System.IO.File.WriteAllText(ListFile, "");

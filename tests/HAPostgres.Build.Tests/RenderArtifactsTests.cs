@@ -96,6 +96,44 @@ public sealed class RenderArtifactsTests : IDisposable
     }
 
     [Fact]
+    public void SQL_files_lie_among_the_rendered_ones_and_an_edit_reaches_them()
+    {
+        TaskItem manifest = Manifest("cluster.hapg.json", WithFile("sql/tables.sql"));
+        Manifest("sql/tables.sql", "CREATE TABLE a ();\r\n");
+        Assert.True(Render(manifest));
+        string rendered = Path.Combine(_root, "artifacts/orders/sql/sql/tables.sql");
+        Assert.Equal("CREATE TABLE a ();\n", File.ReadAllText(rendered));
+
+        Manifest("sql/tables.sql", "CREATE TABLE b ();\n");
+        Assert.True(Render(manifest));
+        Assert.Equal("CREATE TABLE b ();\n", File.ReadAllText(rendered));
+    }
+
+    [Theory]
+    [InlineData("missing.sql", 0, "cannot be read: Could not find file")]
+    [InlineData("empty.sql", 0, "is empty")]
+    [InlineData("large.sql", 1000 * 1024, "and Docker Swarm carries less than 1024000")]
+    [InlineData("binary.sql", -1, "is not in UTF-8")]
+    public void An_SQL_file_that_cannot_be_used_is_an_error_at_its_place(string file, int size, string reason)
+    {
+        if (file != "missing.sql")
+            File.WriteAllBytes(Path.Combine(_root, file), size < 0 ? [0xe4, 0x20] : [.. Enumerable.Repeat((byte)'-', size)]);
+
+        Assert.False(Render(Manifest("cluster.hapg.json", WithFile(file))));
+
+        Microsoft.Build.Framework.BuildErrorEventArgs error = Assert.Single(_log.Errors);
+        Assert.Equal(("HAPG0094", 2, 48), (error.Code, error.LineNumber, error.ColumnNumber));
+        Assert.Contains(reason, error.Message, StringComparison.Ordinal);
+        Assert.False(Directory.Exists(Path.Combine(_root, "artifacts")));
+    }
+
+    private static string WithFile(string file) =>
+        $$"""
+            { "name": "orders", "hosts": ["a", "b", "c"], "postgres": {
+              "databases": [{ "name": "shop", "sqlFiles": ["{{file}}"] }] } }
+            """;
+
+    [Fact]
     public void A_folder_that_cannot_be_written_is_an_error_that_names_it()
     {
         string inTheWay = Path.Combine(_root, "artifacts/orders");

@@ -70,12 +70,13 @@ internal static class Application
     }
 
     /// <summary>The class of a cluster, as its generator writes it.</summary>
-    public static string[] Cluster(string name, string poolMode, int postgres = 17)
+    public static string[] Cluster(string name, string poolMode, int postgres = 17, string? ofJobs = null)
     {
         string manifest = $$"""
             {
               "name": "{{name}}", "hosts": ["a", "b", "c"], "pgbouncer": { "poolMode": "{{poolMode}}" },
-              "postgres": { "version": {{postgres}}, "roles": ["shop"], "databases": [{ "name": "shop", "owner": "shop" }] }
+              "postgres": { "version": {{postgres}}, "roles": ["shop", { "name": "jobs", "poolMode": "{{ofJobs
+                ?? poolMode}}" }], "databases": [{ "name": "shop", "owner": "shop" }] }
             }
             """;
         return GeneratedCode.Write(ManifestCompiler.Compile(new("cluster.hapg.json", manifest)).Topology!);

@@ -54,6 +54,23 @@ public sealed class PoolTests
     public void What_ends_with_its_transaction_is_not(string sql) =>
         Assert.Empty(Application.Check($"await shop.RunAsync((connection, cancel) => connection.ExecuteAsync(\"{sql}\"));"));
 
+    [Theory]
+    [InlineData("\"jobs\"", 0)]
+    [InlineData("\"shop\"", 1)]
+    [InlineData("args[0]", 0)]
+    public void A_role_may_keep_its_sessions(string role, int findings)
+    {
+        string code = $$"""
+            await using NpgsqlConnection connection = new(Orders.Endpoints.Pool.ConnectionString("shop", {{role}}, "x", "ca.crt"));
+            await connection.ExecuteAsync("LISTEN orders");
+            """;
+
+        Assert.Equal(
+            findings,
+            Application.Check([Application.Before + "\n" + code], Application.Cluster("orders", "transaction", ofJobs: "session")).Length
+        );
+    }
+
     [Fact]
     public void The_pool_keeps_the_schema_since_PostgreSQL_18()
     {

@@ -27,6 +27,63 @@ public sealed class EndpointTests
     }
 
     [Fact]
+    public async Task On_the_application_network_ports_are_those_of_the_containers_whatever_the_hosts_publish()
+    {
+        ClusterTopology cluster = Servers.Shop.Cluster;
+        ClusterTopology published = cluster with
+        {
+            PgBouncer = cluster.PgBouncer with { Port = 16432 },
+            HAProxy = cluster.HAProxy with { PrimaryPort = 15000, ReplicasPort = 15001 },
+        };
+        Endpoints endpoints = new(
+            Servers.Shop with
+            {
+                Cluster = published,
+            },
+            new() { Password = "x", RootCertificate = "/etc/ca.crt" },
+            null
+        )
+        {
+            IsBeside = static name => name.EndsWith(".orders.internal", StringComparison.Ordinal),
+        };
+        Log log = new(Microsoft.Extensions.Logging.Abstractions.NullLogger.Instance, "orders");
+
+        Assert.Equal(("pgbouncer.orders.internal", 6432), await PlaceAsync(endpoints.Pool(log)));
+        Assert.Equal(("haproxy.orders.internal", 5000), await PlaceAsync(endpoints.Leader(log)));
+        Assert.Equal(("haproxy.orders.internal", 5001), await PlaceAsync(endpoints.Replicas(log)));
+
+        static async Task<(string?, int)> PlaceAsync(HostsDataSource source)
+        {
+            await using HostsDataSource _ = source;
+            NpgsqlConnectionStringBuilder text = new(source.ConnectionString);
+            return (text.Host, text.Port);
+        }
+    }
+
+    /// <summary>Also before the application is on that network: its error names the right place then.</summary>
+    [Fact]
+    public async Task What_no_host_publishes_is_looked_for_on_the_application_network()
+    {
+        ClusterTopology cluster = Servers.Shop.Cluster;
+        Endpoints endpoints = new(
+            Servers.Shop with
+            {
+                Cluster = cluster with { PgBouncer = cluster.PgBouncer with { Port = 16432, Unpublished = true } },
+            },
+            new() { Password = "x", RootCertificate = "/etc/ca.crt" },
+            null
+        )
+        {
+            IsBeside = static _ => false,
+        };
+        Log log = new(Microsoft.Extensions.Logging.Abstractions.NullLogger.Instance, "orders");
+        await using HostsDataSource pool = endpoints.Pool(log),
+            leader = endpoints.Leader(log);
+        Assert.Contains("pgbouncer.orders.internal;Port=6432", pool.ConnectionString, StringComparison.Ordinal);
+        Assert.DoesNotContain("internal", leader.ConnectionString, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task The_configuration_of_an_application_comes_first()
     {
         HostApplicationBuilder builder = Microsoft.Extensions.Hosting.Host.CreateEmptyApplicationBuilder(null);

@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using HAPostgres.Runtime.Stack;
+using HAPostgres.Runtime.Swarm;
 using Xunit;
 
 namespace HAPostgres.Cluster;

@@ -27,9 +27,18 @@ public sealed class HostLogTests(EmptySwarm empty) : IAsyncLifetime
         (await Lab.Docker("node1", "node", "demote", Host)).Succeeded();
         try
         {
-            await LoseTheFirstOfTwoConnections();
             await WriteOnTheHost();
-            Assert.Contains("is not available", (await Lab.Docker("node1", "service", "logs", Service)).Output, StringComparison.Ordinal);
+            await Until(
+                "refused its logs",
+                async () =>
+                {
+                    await LoseTheFirstOfTwoConnections();
+                    return (await Lab.Docker("node1", "service", "logs", Service)).Output.Contains(
+                        "is not available",
+                        StringComparison.Ordinal
+                    );
+                }
+            );
 
             (await empty.Swarm.Deploy("setup", "--yes")).Succeeded();
         }
@@ -57,7 +66,8 @@ public sealed class HostLogTests(EmptySwarm empty) : IAsyncLifetime
         (await Lab.Exec(first.Manager, ["iptables", "-I", .. rule])).Succeeded();
         try
         {
-            // Some seconds after its demotion the host also connects for a moment to get a certificate, and keeps the first connection.
+            // Some seconds after its demotion the host also connects for a moment to get a certificate, and keeps the first connection:
+            // where that one was lost instead, the logs are still there, and the next connection is lost.
             await Until("rid of its first connection", async () => !(await Connections(Host, "dport")).Contains($":{first.Port} "));
             await Until("connected a second time", async () => (await Accepted()).Any(c => c != first));
         }

@@ -75,6 +75,8 @@ public class OperationsTests(DeployedCluster cluster)
         ShellResult restart = await cluster.Swarm.Deploy("restart", "--role", "replica", "--yes");
 
         Assert.True(restart.ExitCode == 0, restart.Output);
+        string recorded = (await cluster.Swarm.Deploy("history", "--commands", "--json")).Succeeded().Output;
+        Assert.Matches(@"restart --role replica --yes.*\s+.exitCode.: 0", recorded);
         await cluster.WaitUntilHealthy(s_bound);
         Assert.All(
             await Started(),

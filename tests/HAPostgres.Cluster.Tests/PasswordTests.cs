@@ -37,7 +37,7 @@ public sealed class PasswordTests(DeployedCluster cluster)
         (await cluster.Swarm.Deploy("secrets", "rotate", role.Name, "--yes")).Succeeded();
 
         Dictionary<string, string> after = Passwords();
-        Assert.Equal(before.Keys.Order(), after.Keys.Order());
+        Assert.Equal(before.Keys.Append($"{variable}_PREVIOUS").Order(), after.Keys.Order());
         Assert.All(
             // Those of roles that another test had in its manifest stay.
             before.Where(p =>
@@ -64,6 +64,9 @@ public sealed class PasswordTests(DeployedCluster cluster)
             Assert.Equal("28P01", refused.SqlState);
         }
         await AssertNowhere(before.Values.Concat(after.Values).Distinct());
+
+        (await cluster.Swarm.Deploy("secrets", "rotate", "--rollback", "--yes")).Succeeded();
+        await LogIn(application);
     }
 
     /// <summary>Whoever may ask an engine sees none of them.</summary>

@@ -1,4 +1,4 @@
-using HAPostgres.Runtime.Stack;
+using HAPostgres.Runtime.Swarm;
 using Npgsql;
 using Xunit;
 

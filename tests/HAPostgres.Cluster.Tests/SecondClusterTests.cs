@@ -49,7 +49,7 @@ public class SecondClusterTests
         ClusterTests.SkipUnlessLongWanted(Why);
         await using ClusterPair pair = await ClusterPair.Boot();
         pair.Declare("orders", 0, "");
-        pair.Declare("orders-dr", 10, Follows("orders", 5000));
+        pair.Declare("orders-dr", 10, Follows(pair, "orders", 5000));
         (await pair.Run("orders", "up", "--yes")).Succeeded();
         await BackupTests.Execute(pair.Leader("orders"), "CREATE TABLE kept AS SELECT g FROM generate_series(1, 1000) g");
         (await pair.Run("orders-dr", "up", "--yes")).Succeeded();
@@ -62,7 +62,7 @@ public class SecondClusterTests
         Assert.Contains("orders still takes writes", tooEarly.Output, StringComparison.Ordinal);
 
         // They change places under writes. Only now there is another cluster that orders can follow.
-        pair.Declare("orders", 0, Follows("orders-dr", 5010));
+        pair.Declare("orders", 0, Follows(pair, "orders-dr", 5010));
         (await pair.Run("orders", "deploy", "--yes")).Succeeded();
         await using (MeasuringWriter writer = await MeasuringWriter.Start(pair.Leader("orders")))
         {
@@ -80,14 +80,36 @@ public class SecondClusterTests
         // Its replica reports the new timeline later than the leader.
         await DeployedCluster.Until(async () => (await pair.Run("orders", "verify")).ExitCode == 0, "orders is not verified");
         (await pair.Run("orders-dr", "verify")).Succeeded();
+    }
 
-        string Follows(string cluster, int port)
-        {
-            (string one, string two) = (pair.Lab.AddressOf("node1"), pair.Lab.AddressOf("node2"));
-            return $$"""
-                "standbyOf": { "cluster": "{{cluster}}", "hosts": ["{{one}}", "{{two}}"], "port": {{port}}, "slot": "standby" }
-                """;
-        }
+    [Fact]
+    public async Task A_standby_cluster_takes_over_the_passwords_that_the_other_one_has_changed()
+    {
+        ClusterTests.SkipUnlessLongWanted(Why);
+        await using ClusterPair pair = await ClusterPair.Boot();
+        pair.Declare("orders", 0, "");
+        pair.Declare("orders-dr", 10, Follows(pair, "orders", 5000));
+        (await pair.Run("orders", "up", "--yes")).Succeeded();
+        await BackupTests.Execute(pair.Leader("orders"), "CREATE TABLE kept AS SELECT g FROM generate_series(1, 1000) g");
+        (await pair.Run("orders-dr", "up", "--yes")).Succeeded();
+
+        ShellResult changed = await pair.Run("orders", "secrets", "rotate", "--yes");
+        Assert.Contains("run 'secrets rotate' for that cluster, too", changed.Succeeded().Output, StringComparison.Ordinal);
+        // Whoever restarts before it has the new ones cannot log in at orders any more.
+        (await pair.Run("orders-dr", "secrets", "rotate", "--yes")).Succeeded();
+        Assert.Contains(
+            "orders-dr has the passwords of orders",
+            (await pair.Run("orders-dr", "secrets", "rotate", "--yes")).Succeeded().Output,
+            StringComparison.Ordinal
+        );
+        (await pair.Run("orders-dr", "restart", "--yes")).Succeeded();
+        await BackupTests.Execute(pair.Leader("orders"), "INSERT INTO kept SELECT g FROM generate_series(1001, 2000) g");
+        await DeployedCluster.Until(
+            async () => await BackupTests.Ask(pair.Leader("orders-dr"), "SELECT count(*) FROM kept") == "2000",
+            "orders-dr does not follow"
+        );
+        (await pair.Run("orders-dr", "verify")).Succeeded();
+        Assert.Equal(0, (await pair.Run("orders-dr", "plan")).ExitCode);
     }
 
     [Fact]
@@ -123,5 +145,13 @@ public class SecondClusterTests
         Assert.Equal("3000", await BackupTests.Ask(pair.Leader("orders-dr"), "SELECT count(*) FROM kept"));
         await BackupTests.Execute(pair.Leader("orders-dr"), "INSERT INTO kept VALUES (3001)");
         (await pair.Run("orders-dr", "verify")).Succeeded();
+    }
+
+    private static string Follows(ClusterPair pair, string cluster, int port)
+    {
+        (string one, string two) = (pair.Lab.AddressOf("node1"), pair.Lab.AddressOf("node2"));
+        return $$"""
+            "standbyOf": { "cluster": "{{cluster}}", "hosts": ["{{one}}", "{{two}}"], "port": {{port}}, "slot": "standby" }
+            """;
     }
 }

@@ -6,7 +6,6 @@ using HAPostgres.Runtime.Output;
 using HAPostgres.Runtime.Planning;
 using HAPostgres.Runtime.Rollout;
 using HAPostgres.Runtime.Secrets;
-using HAPostgres.Runtime.Stack;
 using HAPostgres.Runtime.Swarm;
 using Xunit;
 
@@ -83,18 +82,10 @@ public class SpecificationTests(DeployedCluster cluster)
                 new Reporter(json: true),
                 new RunOptions()
             );
-            DesiredState desired = WithoutTasks(DesiredState.Of(variant.Topology, artifacts, artifacts.ReadStack(variant.Topology)));
+            DesiredState desired = WithoutTasks(DesiredState.Of(variant.Topology));
             try
             {
-                await swarm.Api.Networks.CreateNetworkAsync(
-                    new NetworksCreateParameters
-                    {
-                        Name = variant.Topology.Networks.Application,
-                        Driver = "overlay",
-                        Attachable = true,
-                    },
-                    cancel
-                );
+                await swarm.Api.Networks.CreateNetworkAsync(DesiredState.ApplicationNetwork(variant.Topology.Networks), cancel);
                 foreach (string secret in desired.Secrets)
                     await swarm.Api.Secrets.CreateAsync(new SwarmSecretSpec { Name = secret, Data = "none"u8.ToArray() }, cancel);
                 StackApplier applier = new(session);
@@ -192,6 +183,14 @@ public class SpecificationTests(DeployedCluster cluster)
             };
         if (random.Next(2) == 0)
             manifest["etcd"] = new JsonObject { ["resources"] = Resources() };
+        if (random.Next(2) == 0)
+            manifest["networks"] = new JsonObject
+            {
+                ["application"] = new JsonObject { ["subnet"] = "192.168.140.0/23" },
+                ["internal"] = new JsonObject { ["subnet"] = "192.168.142.0/24" },
+                ["backend"] = "behind",
+                ["mtu"] = random.Next(1280, 1500),
+            };
         return manifest.ToJsonString();
     }
 

@@ -41,6 +41,36 @@ public class PageTests
     }
 
     [Fact]
+    public void The_page_has_what_applications_saw_of_each_fault()
+    {
+        UnitsOfWork unseen = new(9, [], 0, 0, 20);
+        RunResult run = Sample.Run() with
+        {
+            Units = unseen,
+            Others = new Dictionary<ApplicationKind, UnitsOfWork>
+            {
+                [ApplicationKind.ClientWithEntityFramework] = unseen,
+                [ApplicationKind.Npgsql] = new(9, ["timeout", "57P01"], 0, 0, 5),
+                [ApplicationKind.EntityFramework] = new(9, [], 1, 2, 5),
+            },
+        };
+
+        string page = ReliabilityPage.Of([Sample.Result(run, run, Sample.Run())]);
+
+        Assert.Contains("| `host-cut-40` | 2 | 0 | 0 | 4 exceptions | 0 exceptions, 2 lost, 4 doubled |\n", page, StringComparison.Ordinal);
+        Assert.Contains("| all | 2 | 0 | 0 |", page, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Transaction_pooling_has_a_table_of_its_own()
+    {
+        string page = ReliabilityPage.Of([Sample.Result(Sample.Run(19)), Sample.Result(Sample.Run(31)) with { TransactionPooling = true }]);
+
+        Assert.Matches(@"(?s)PostgreSQL 17:.*\| 19\.0 \|.*PostgreSQL 17, transaction pooling:.*\| 31\.0 \|", page);
+        Assert.Contains("- host-cut-40, transaction pooling, run 1: no write for 31.0 s", page, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void A_run_that_was_not_judged_is_told_and_counts_for_nothing()
     {
         FaultResult result = Sample.Result(
@@ -71,7 +101,7 @@ public class PageTests
         string page = ReliabilityPage.Of([Sample.Result(Sample.Run(gap: 31), Sample.Run() with { Lost = 2 })]);
 
         Assert.Contains(
-            "- host-cut-40, run 1: no write for 31.0 s, and the computed worst case is 30.0 s\n",
+            "- host-cut-40, run 1: no write for 31.0 s, and the computed worst case is 30.0 s; the machine's load was 1.5 before\n",
             page,
             StringComparison.Ordinal
         );

@@ -46,6 +46,28 @@ public class VerdictTests
         );
 
     [Fact]
+    public void Entity_Framework_on_the_client_is_held_to_the_same_and_applications_without_it_are_not()
+    {
+        UnitsOfWork seen = new(9, ["timeout"], 1, 2, 1);
+        Says(
+            "lost 1 rows, doubled 2, and met timeout",
+            Sample.Run() with
+            {
+                Others = new Dictionary<ApplicationKind, UnitsOfWork> { [ApplicationKind.ClientWithEntityFramework] = seen },
+            }
+        );
+        RunResult others = Sample.Run() with
+        {
+            Others = new Dictionary<ApplicationKind, UnitsOfWork>
+            {
+                [ApplicationKind.Npgsql] = seen,
+                [ApplicationKind.EntityFramework] = seen,
+            },
+        };
+        Assert.Empty(Verdict.Of(Sample.Result(others)));
+    }
+
+    [Fact]
     public void Two_servers_on_one_directory_are_said() =>
         Says("two containers on x", Sample.Run() with { DirectoryFaults = ["two containers on x"] });
 

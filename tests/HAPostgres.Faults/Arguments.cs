@@ -11,6 +11,7 @@ internal sealed record Arguments(IReadOnlyList<string> Faults, int Runs, int Ver
     private const int MostMinutes = 1000;
     private const string HandWrittenOption = "--hand-written";
     private const string EtcdHostPortOption = "--etcd-host-port";
+    private const string TransactionPoolingOption = "--transaction-pooling";
 
     /// <summary>Of a series of faults at random; null for single ones.</summary>
     public int? Seed { get; private init; }
@@ -20,6 +21,9 @@ internal sealed record Arguments(IReadOnlyList<string> Faults, int Runs, int Ver
 
     /// <summary>Whether etcd's members have <c>etcd.hostPort</c> in a series.</summary>
     public bool EtcdHostPort { get; private init; }
+
+    /// <summary>In place of the example's session pooling.</summary>
+    public bool TransactionPooling { get; private init; }
 
     /// <param name="known">The names of all faults, which are run where none is named.</param>
     public static Arguments Parse(IReadOnlyList<string> args, IReadOnlyList<string> known)
@@ -49,7 +53,7 @@ internal sealed record Arguments(IReadOnlyList<string> Faults, int Runs, int Ver
                     return Wrong($"{wrong}, not '{value}'");
                 numbers[argument] = number;
             }
-            else if (argument is HandWrittenOption or EtcdHostPortOption)
+            else if (argument is HandWrittenOption or EtcdHostPortOption or TransactionPoolingOption)
             {
                 continue;
             }
@@ -57,7 +61,7 @@ internal sealed record Arguments(IReadOnlyList<string> Faults, int Runs, int Ver
             {
                 return Wrong(
                     $"there is no option '{argument}'; there are --runs N, --version 15|17|18, --random SEED, --minutes N, "
-                        + $"{EtcdHostPortOption}, {HandWrittenOption}, --list and --page"
+                        + $"{EtcdHostPortOption}, {TransactionPoolingOption}, {HandWrittenOption}, --list and --page"
                 );
             }
             else if (!known.Contains(argument))
@@ -89,6 +93,7 @@ internal sealed record Arguments(IReadOnlyList<string> Faults, int Runs, int Ver
             Seed = seed,
             Minutes = numbers.GetValueOrDefault("--minutes", 10),
             EtcdHostPort = etcdHostPort,
+            TransactionPooling = args.Contains(TransactionPoolingOption),
         };
     }
 

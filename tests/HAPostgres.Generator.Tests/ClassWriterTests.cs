@@ -78,20 +78,31 @@ public class ClassWriterTests
     }
 
     [Theory]
-    [InlineData("Pool", 6432)]
-    [InlineData("Primary", 5000)]
-    [InlineData("Replicas", 5001)]
-    public void Npgsql_reads_the_connection_string_of_an_endpoint(string endpoint, int port)
+    [InlineData("Pool", 16432, "a,b,c")]
+    [InlineData("Primary", 15000, "a,b,c")]
+    [InlineData("Replicas", 15001, "a,b,c")]
+    // What no host publishes is reached on the application network.
+    [InlineData("Pool", 6432, "pgbouncer.orders.internal")]
+    [InlineData("Primary", 5000, "haproxy.orders.internal")]
+    [InlineData("Replicas", 5001, "haproxy.orders.internal")]
+    public void Npgsql_reads_the_connection_string_of_an_endpoint(string endpoint, int port, string hosts)
     {
         const string Password = "p;w='\"= {0} é\\";
-        Assembly assembly = GeneratedCode.Load(GeneratedCode.Write(Samples.Cluster("orders", "a", "b", "c")));
+        ClusterTopology topology = Samples.Cluster("orders", "a", "b", "c");
+        bool unpublished = hosts != "a,b,c";
+        topology = topology with
+        {
+            PgBouncer = topology.PgBouncer with { Port = 16432, Unpublished = unpublished },
+            HAProxy = topology.HAProxy with { PrimaryPort = 15000, ReplicasPort = 15001, Unpublished = unpublished },
+        };
+        Assembly assembly = GeneratedCode.Load(GeneratedCode.Write(topology));
         string type = $"Acme.Orders+Endpoints+{endpoint}";
 
         string text = assembly.Call<string>(type, "UnverifiedConnectionString", "shop", "app", Password);
 
         NpgsqlConnectionStringBuilder read = new(text);
         Assert.Equal(port, assembly.Constant(type, "Port"));
-        Assert.Equal(("a,b,c", port, "shop", "app", Password), (read.Host, read.Port, read.Database, read.Username, read.Password));
+        Assert.Equal((hosts, port, "shop", "app", Password), (read.Host, read.Port, read.Database, read.Username, read.Password));
         Assert.Equal((SslMode.Require, true), (read.SslMode, read.LoadBalanceHosts));
         Assert.Equal(endpoint == "Pool", read.NoResetOnClose);
         // A failover ends the sessions through every host. By default Npgsql then has "no suitable host" for ten seconds.
@@ -127,14 +138,19 @@ public class ClassWriterTests
     }
 
     [Theory]
-    [InlineData("session")]
-    [InlineData("transaction")]
-    public void The_rendered_README_has_the_same_connection_string(string poolMode)
+    [InlineData("session", "transaction")]
+    [InlineData("session", "session")]
+    [InlineData("transaction", "session")]
+    [InlineData("transaction", "statement")]
+    public void The_rendered_README_has_the_same_connection_string(string poolMode, string ofRole)
     {
         string manifest = $$"""
             {
               "name": "orders", "hosts": ["a", "b", "c"], "pgbouncer": { "poolMode": "{{poolMode}}" },
-              "postgres": { "roles": ["app"], "databases": [{ "name": "shop", "owner": "app" }] }
+              "postgres": {
+                "roles": ["jobs", { "name": "app", "poolMode": "{{ofRole}}" }],
+                "databases": [{ "name": "shop", "owner": "app" }]
+              }
             }
             """;
         ClusterTopology topology = ManifestCompiler.Compile(new("cluster.hapg.json", manifest)).Topology!;
@@ -145,6 +161,41 @@ public class ClassWriterTests
         string generated = assembly.Call<string>("Acme.Orders+Endpoints+Pool", "ConnectionString", "shop", "app", "…", "tls/ca.crt");
         string rendered = readme.Split('\n').Single(static line => line.StartsWith("Host=", StringComparison.Ordinal));
         Assert.True(new NpgsqlConnectionStringBuilder(generated).EquivalentTo(new NpgsqlConnectionStringBuilder(rendered)), rendered);
+        Assert.Equal(ofRole != "session", new NpgsqlConnectionStringBuilder(generated).NoResetOnClose);
+        string others = assembly.Call<string>("Acme.Orders+Endpoints+Pool", "ConnectionString", "shop", "jobs", "…", "tls/ca.crt");
+        Assert.Equal(poolMode != "session", new NpgsqlConnectionStringBuilder(others).NoResetOnClose);
+    }
+
+    [Fact]
+    public void A_connection_string_asks_for_no_more_than_the_pool_of_its_role_has()
+    {
+        const string Manifest = """
+            {
+              "name": "orders", "hosts": ["a", "b", "c"],
+              "postgres": {
+                "roles": ["shop", { "name": "app", "poolSize": 8 }, { "name": "jobs", "poolSize": 1 }, { "name": "web", "poolMode": "transaction" }],
+                "databases": [{ "name": "shop", "owner": "app" }]
+              }
+            }
+            """;
+        ClusterTopology topology = ManifestCompiler.Compile(new("cluster.hapg.json", Manifest)).Topology!;
+        Assembly assembly = GeneratedCode.Load(GeneratedCode.Write(topology));
+
+        NpgsqlConnectionStringBuilder[] read =
+        [
+            .. topology.Postgres.Roles.Select(r => new NpgsqlConnectionStringBuilder(
+                assembly.Call<string>("Acme.Orders+Endpoints+Pool", "ConnectionString", "shop", r.Name, "x", "ca.crt")
+            )),
+        ];
+
+        // Half of what the role's pool has, and in transaction pooling not less for that.
+        Assert.Equal([12, 4, 1, 100], read.Select(static r => r.MaxPoolSize));
+        Assert.Equal([false, false, false, true], read.Select(static r => r.NoResetOnClose));
+        Assert.Contains(
+            "Maximum Pool Size=4;",
+            ArtifactRenderer.Render(topology).Single(static a => a.RelativePath == "README.md").Text,
+            StringComparison.Ordinal
+        );
     }
 
     [Theory]

@@ -11,8 +11,12 @@ public class DifferentialTests
 {
     private const int Seed = 20_260;
 
+    /// <summary>Choices of these are missing in conda-forge's build, which is all that there is of 16, and not in Debian's of the others.</summary>
+    private static readonly string[] s_ofBuild = ["default_toast_compression", "huge_page_size", "wal_compression"];
+
     [Theory]
     [InlineData(15)]
+    [InlineData(16)]
     [InlineData(17)]
     [InlineData(18)]
     public async Task Every_verdict_and_value_is_that_of_PostgreSQL(int version)
@@ -20,7 +24,10 @@ public class DifferentialTests
         var watch = Stopwatch.StartNew();
         IReadOnlyList<Pair> pairs = PairGenerator.Generate(version, Seed);
         ParameterVerdict[] ours = [.. pairs.Select(p => ParameterJudge.Judge(p.Facts, version, p.Value))];
-        Pair[] judged = [.. pairs.Where(p => ours[p.Index].Outcome != ParameterOutcome.NotJudged)];
+        Pair[] judged =
+        [
+            .. pairs.Where(p => ours[p.Index].Outcome != ParameterOutcome.NotJudged && !(version == 16 && s_ofBuild.Contains(p.Name))),
+        ];
 
         await using PostgresServer server = await PostgresServer.Start(version);
         var phases = new List<string>();
@@ -98,6 +105,7 @@ public class DifferentialTests
 
     [Theory]
     [InlineData(15)]
+    [InlineData(16)]
     [InlineData(17)]
     [InlineData(18)]
     public async Task A_name_passes_where_PostgreSQL_lets_it_pass(int version)

@@ -96,6 +96,8 @@ public class InventoryTests
           psql -XAtq -c "SELECT '$1' || E'\t' || $2 FROM $3 ORDER BY $2 COLLATE \"C\""
         done
         psql -XAtq -c "SELECT 'text search configuration' || E'\t' || cfgname FROM pg_ts_config ORDER BY 1"
+        psql -XAtq -c "SELECT DISTINCT 'icu language' || E'\t' || split_part(coalesce(to_jsonb(c) ->> 'colllocale', to_jsonb(c) ->> 'colliculocale'), '-', 1)
+          FROM pg_collation c WHERE collprovider = 'i' ORDER BY 1"
         down
         locale -a | sed 's/^/locale\t/'
         find /usr/share/postgresql/"$version"/timezonesets -type f ! -name '*.txt' -printf 'timezone abbreviations\t%f\n' | sort

@@ -1,6 +1,8 @@
+using Xunit;
+
 namespace HAPostgres.Parameters;
 
-/// <summary>The product's own image with one major version of PostgreSQL.</summary>
+/// <summary>The product's own image with one major version of PostgreSQL; of 16, which Debian does not have, a server alone.</summary>
 internal static class ProductImage
 {
     private static readonly TimeSpan s_bound = TimeSpan.FromMinutes(15);
@@ -12,6 +14,11 @@ internal static class ProductImage
     /// <returns>Its name, and the environment with which the docker command finds it.</returns>
     public static async Task<(string Name, IReadOnlyDictionary<string, string> Environment)> Of(int version)
     {
+        Assert.SkipUnless(
+            version != 16
+                || Environment.GetEnvironmentVariable("PATH")!.Split(':').Any(static d => File.Exists(Path.Combine(d, "micromamba"))),
+            "no release of Debian has PostgreSQL 16, and micromamba, which brings that of conda-forge, is not there"
+        );
         await s_one.WaitAsync();
         try
         {
@@ -20,9 +27,12 @@ internal static class ProductImage
             {
                 ["DOCKER_HOST"] = up.Trim().Replace("export DOCKER_HOST=", "", StringComparison.Ordinal),
             };
-            string image = $"hapostgres/patroni:{ProductVersion.Text}-pg{version}";
+            (string image, string name) =
+                version == 16
+                    ? ("hapostgres/test-postgres:16", "postgres-16")
+                    : ($"hapostgres/patroni:{ProductVersion.Text}-pg{version}", $"{version}");
             if ((await Run(environment, "docker", "image", "ls", "-q", image)).Trim().Length == 0)
-                await Run(environment, Path.Combine(Programs.Root, "build/images.sh"), $"{version}");
+                await Run(environment, Path.Combine(Programs.Root, "build/images.sh"), name);
             return (image, environment);
         }
         finally

@@ -1,4 +1,4 @@
-using HAPostgres.Runtime.Cli.Commands;
+using HAPostgres.Runtime.Commands;
 using HAPostgres.Testing;
 using Xunit;
 
@@ -32,13 +32,13 @@ public class ArchiveOwnershipTests
             await cluster.RefusesAsync(
                 ExitCode.NotConfirmed,
                 "The archive in backup-c is of a cluster in another swarm. This one takes it over if no WAL arrives there for 4 min",
-                RestoreCommandLine.Definition,
+                RestoreCommand.Definition,
                 "--confirm",
                 "x"
             );
             Assert.Empty(cluster.Repository.Done);
 
-            CommandAnswer answer = await cluster.RunAsync(RestoreCommandLine.Definition, "--confirm", "orders");
+            CommandAnswer answer = await cluster.RunAsync(RestoreCommand.Definition, "--confirm", "orders");
 
             Assert.Equal(ExitCode.Success, answer.ExitCode);
             Assert.Equal(("leave", "take 240"), (cluster.Repository.Done[0], cluster.Repository.Done[^1]));
@@ -50,7 +50,7 @@ public class ArchiveOwnershipTests
         VirtualTime.Run(static async clock =>
         {
             using InMemoryCluster cluster = await UpAsync(clock);
-            Assert.Equal(ExitCode.Success, (await cluster.RunAsync(RestoreCommandLine.Definition, "--confirm", "orders")).ExitCode);
+            Assert.Equal(ExitCode.Success, (await cluster.RunAsync(RestoreCommand.Definition, "--confirm", "orders")).ExitCode);
             Assert.DoesNotContain(cluster.Repository.Done, static d => d is "leave" || d.StartsWith("take", StringComparison.Ordinal));
         });
 
@@ -59,25 +59,14 @@ public class ArchiveOwnershipTests
         VirtualTime.Run(static async clock =>
         {
             using InMemoryCluster cluster = await UpAsync(clock);
-            Assert.Equal(ExitCode.Success, (await cluster.RunAsync(BackupCommandLine.Definition, "take-over")).ExitCode);
+            Assert.Equal(ExitCode.Success, (await cluster.RunAsync(BackupCommand.Definition, "take-over")).ExitCode);
             cluster.Repository.Owner = "others";
-            await cluster.RefusesAsync(
-                ExitCode.NotConfirmed,
-                "is of a cluster in another swarm",
-                BackupCommandLine.Definition,
-                "take-over"
-            );
+            await cluster.RefusesAsync(ExitCode.NotConfirmed, "is of a cluster in another swarm", BackupCommand.Definition, "take-over");
             Assert.Empty(cluster.Repository.Done);
             cluster.Repository.HasForeignWal = true;
-            Assert.Equal(
-                ExitCode.Failed,
-                (await cluster.RunAsync(BackupCommandLine.Definition, "take-over", "--confirm", "orders")).ExitCode
-            );
+            Assert.Equal(ExitCode.Failed, (await cluster.RunAsync(BackupCommand.Definition, "take-over", "--confirm", "orders")).ExitCode);
             cluster.Repository.HasForeignWal = false;
-            Assert.Equal(
-                ExitCode.Success,
-                (await cluster.RunAsync(BackupCommandLine.Definition, "take-over", "--confirm", "orders")).ExitCode
-            );
+            Assert.Equal(ExitCode.Success, (await cluster.RunAsync(BackupCommand.Definition, "take-over", "--confirm", "orders")).ExitCode);
             Assert.Equal("ours", cluster.Repository.Owner);
         });
 
@@ -87,13 +76,13 @@ public class ArchiveOwnershipTests
         {
             using InMemoryCluster cluster = await UpAsync(clock);
             cluster.Repository.Faults["archive-owner"] = "no answer within 60 s";
-            CommandAnswer answer = await cluster.RunAsync(BackupCommandLine.Definition, "take-over", "--confirm", "orders");
+            CommandAnswer answer = await cluster.RunAsync(BackupCommand.Definition, "take-over", "--confirm", "orders");
             Assert.Equal((ExitCode.Failed, false), (answer.ExitCode, answer.Json.GetProperty("taken").GetBoolean()));
             Assert.Contains("whose archive it holds could not be read: no answer within 60 s", answer.Said, StringComparison.Ordinal);
             await cluster.RefusesAsync(
                 ExitCode.NotConfirmed,
                 "Whose archive backup-c holds could not be read. If another cluster still writes there, give this one another path",
-                RestoreCommandLine.Definition,
+                RestoreCommand.Definition,
                 "--confirm",
                 "x"
             );
@@ -105,7 +94,7 @@ public class ArchiveOwnershipTests
         {
             using InMemoryCluster cluster = await UpAsync(clock);
             cluster.Repository.Refusal = "its archive is of a cluster in the swarm x";
-            CommandAnswer answer = await cluster.RunAsync(BackupsCommandLine.Definition);
+            CommandAnswer answer = await cluster.RunAsync(BackupsCommand.Definition);
             Assert.Equal(
                 (ExitCode.Failed, cluster.Repository.Refusal),
                 (answer.ExitCode, answer.Json.GetProperty("repositories")[0].GetProperty("fault").GetString())

@@ -1,7 +1,8 @@
-using HAPostgres.Runtime.Operations.Doctor;
+using HAPostgres.Runtime.Backups;
+using HAPostgres.Runtime.Planning;
 using HAPostgres.Runtime.Repositories;
-using HAPostgres.Runtime.State;
 using HAPostgres.Runtime.Status;
+using HAPostgres.Runtime.Status.Doctor;
 using Xunit;
 
 namespace HAPostgres.Runtime.Tests;
@@ -256,7 +257,7 @@ public class BackupFindingsTests
             Members = Observation.Seen(new Cluster.ClusterView([], false)),
             Etcd = Observation.Seen<IReadOnlyList<Cluster.EtcdView>>([]),
             StoredAsLearners = Observation.Seen<IReadOnlyList<string>>([]),
-            Poolers = Observation.Seen<IReadOnlyList<Switchovers.PoolerState>>([]),
+            Poolers = Observation.Seen<IReadOnlyList<Proxies.PoolerState>>([]),
             Database = Observation.Seen(s_database),
             Backups = Observation.Seen(
                 new BackupReport(

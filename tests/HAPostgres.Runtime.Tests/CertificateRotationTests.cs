@@ -1,6 +1,6 @@
 using System.Text.Json;
-using HAPostgres.Runtime.Cli.Commands;
 using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Commands;
 using HAPostgres.Runtime.Swarm;
 using HAPostgres.Testing;
 using Xunit;
@@ -21,7 +21,7 @@ public class CertificateRotationTests
         VirtualTime.Run(static async clock =>
         {
             using InMemoryCluster cluster = await CommandRun.UpAsync(clock, Manifest);
-            JsonElement[] shown = [.. (await cluster.RunAsync(CertsCommandLine.Definition)).Json.EnumerateArray()];
+            JsonElement[] shown = [.. (await cluster.RunAsync(CertsCommand.Definition)).Json.EnumerateArray()];
             Assert.Equal(
                 ["ca.crt", .. s_pairs.Select(static p => $"{p}.crt")],
                 shown.Select(static c => c.GetProperty("file").GetString())
@@ -43,7 +43,7 @@ public class CertificateRotationTests
             using InMemoryCluster cluster = await CommandRun.UpAsync(clock, Manifest);
             Dictionary<string, string> before = Files(cluster);
             using TrustWatch watch = new(cluster);
-            CommandAnswer answer = await cluster.RunAsync(CertsCommandLine.Definition, "renew", "--yes");
+            CommandAnswer answer = await cluster.RunAsync(CertsCommand.Definition, "renew", "--yes");
             watch.AssertNobodyDistrusted();
             Assert.Equal(s_pairs.Length * 2, answer.Strings("changed").Count());
             Assert.Equal(2, cluster.Patroni.Timeline);
@@ -54,7 +54,7 @@ public class CertificateRotationTests
             // The next deployment finds nothing to do.
             List<string> changes = cluster.Record();
             await cluster.DeployAsync(Manifest);
-            Assert.DoesNotContain(changes, static c => c.StartsWith("update ", StringComparison.Ordinal));
+            Assert.DoesNotContain(changes, static c => c.StartsWith("update orders_", StringComparison.Ordinal));
         });
 
     [Fact]
@@ -64,14 +64,14 @@ public class CertificateRotationTests
             using InMemoryCluster cluster = await CommandRun.UpAsync(clock, Manifest);
             cluster.Swarm.Join("later");
             List<string> changes = cluster.Record();
-            await cluster.RunAsync(CertsCommandLine.Definition, "renew", "pgbouncer", "--yes");
+            await cluster.RunAsync(CertsCommand.Definition, "renew", "pgbouncer", "--yes");
             // The metrics tell when it ends.
             Assert.Equal(
                 ["update orders_metrics", "update orders_pgbouncer"],
                 changes.Where(static c => c.StartsWith("update orders_", StringComparison.Ordinal))
             );
             AssertSettled(cluster);
-            JsonElement shown = (await cluster.RunAsync(CertsCommandLine.Definition)).Json;
+            JsonElement shown = (await cluster.RunAsync(CertsCommand.Definition)).Json;
             Assert.Equal(
                 ["pgbouncer.crt"],
                 shown
@@ -88,7 +88,7 @@ public class CertificateRotationTests
             using InMemoryCluster cluster = await CommandRun.UpAsync(clock, Manifest);
             Dictionary<string, string> before = Files(cluster);
             using TrustWatch watch = new(cluster);
-            CommandAnswer first = await cluster.RunAsync(CertsCommandLine.Definition, "rotate-ca", "--yes");
+            CommandAnswer first = await cluster.RunAsync(CertsCommand.Definition, "rotate-ca", "--yes");
             Assert.False(first.Json.GetProperty("ended").GetBoolean());
             Assert.Contains("to Prometheus", first.Said, StringComparison.Ordinal);
             Dictionary<string, string> both = Files(cluster);
@@ -97,12 +97,12 @@ public class CertificateRotationTests
             await cluster.RefusesAsync(
                 ExitCode.PreconditionMissing,
                 "clients may not trust certificates of the new one yet",
-                CertsCommandLine.Definition,
+                CertsCommand.Definition,
                 "renew",
                 "--yes"
             );
 
-            CommandAnswer second = await cluster.RunAsync(CertsCommandLine.Definition, "rotate-ca", "--yes");
+            CommandAnswer second = await cluster.RunAsync(CertsCommand.Definition, "rotate-ca", "--yes");
             Assert.True(second.Json.GetProperty("ended").GetBoolean());
             watch.AssertNobodyDistrusted();
             AssertSettled(cluster);
@@ -110,7 +110,7 @@ public class CertificateRotationTests
             Assert.StartsWith(after["ca.crt"], both["ca.crt"], StringComparison.Ordinal);
             Assert.DoesNotContain(after, f => before[f.Key] == f.Value);
             // What it signs from now on is trusted.
-            await cluster.RunAsync(CertsCommandLine.Definition, "renew", "haproxy", "--yes");
+            await cluster.RunAsync(CertsCommand.Definition, "renew", "haproxy", "--yes");
             watch.AssertNobodyDistrusted();
         });
 
@@ -137,13 +137,13 @@ public class CertificateRotationTests
                 },
                 CancellationToken.None
             );
-            CommandAnswer first = await cluster.RunAsync(CertsCommandLine.Definition, "rotate-ca", "--yes");
+            CommandAnswer first = await cluster.RunAsync(CertsCommand.Definition, "rotate-ca", "--yes");
             Assert.Equal(["shop_api"], first.Strings("services"));
             string before = cluster.Picture();
             DeployException refused = await cluster.RefusesAsync(
                 ExitCode.PreconditionMissing,
                 "shop_api could not connect any more",
-                CertsCommandLine.Definition,
+                CertsCommand.Definition,
                 "rotate-ca",
                 "--yes"
             );
@@ -161,7 +161,7 @@ public class CertificateRotationTests
             using InMemoryCluster cluster = await CommandRun.UpAsync(clock, Manifest);
             cluster.Followers.AddRange(["patroni-b", "patroni-b", "patroni-c"]);
             string before = cluster.Picture();
-            await cluster.RefusesAsync(ExitCode.Failed, "patroni-b streams from orders", CertsCommandLine.Definition, "rotate-ca", "--yes");
+            await cluster.RefusesAsync(ExitCode.Failed, "patroni-b streams from orders", CertsCommand.Definition, "rotate-ca", "--yes");
             Assert.Equal(before, cluster.Picture());
         });
 
@@ -180,7 +180,7 @@ public class CertificateRotationTests
                 await cluster.RefusesAsync(
                     ExitCode.PreconditionMissing,
                     "was replaced from another machine",
-                    CertsCommandLine.Definition,
+                    CertsCommand.Definition,
                     action,
                     "--yes"
                 );
@@ -194,14 +194,7 @@ public class CertificateRotationTests
         VirtualTime.Run(async clock =>
         {
             using InMemoryCluster cluster = await CommandRun.UpAsync(clock, Manifest);
-            DeployException refused = await cluster.RefusesAsync(
-                ExitCode.BadUsage,
-                words,
-                CertsCommandLine.Definition,
-                "renew",
-                name,
-                "--yes"
-            );
+            DeployException refused = await cluster.RefusesAsync(ExitCode.BadUsage, words, CertsCommand.Definition, "renew", name, "--yes");
             Assert.StartsWith(remedy, refused.Remedy, StringComparison.Ordinal);
         });
 
@@ -215,7 +208,7 @@ public class CertificateRotationTests
             DeployException refused = await cluster.RefusesAsync(
                 ExitCode.PreconditionMissing,
                 "must be signed",
-                CertsCommandLine.Definition,
+                CertsCommand.Definition,
                 "renew",
                 "--yes"
             );

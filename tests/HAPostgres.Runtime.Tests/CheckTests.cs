@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using HAPostgres.Rules;
-using HAPostgres.Runtime.Checking;
+using HAPostgres.Runtime.Cli;
+using HAPostgres.Runtime.Commands.Checking;
 using NJsonSchema;
 using Xunit;
 

@@ -1,3 +1,4 @@
+using HAPostgres.Runtime.Cli;
 using HAPostgres.Runtime.Client;
 using HAPostgres.Runtime.Output;
 using HAPostgres.Runtime.Planning;

@@ -1,5 +1,5 @@
+using HAPostgres.Runtime.Cli;
 using HAPostgres.Runtime.Cluster;
-using HAPostgres.Runtime.Guarding;
 using HAPostgres.Testing;
 using Xunit;
 
@@ -80,10 +80,5 @@ public class ClusterLockTests
     private CommandContext NewSession() => Example.NewContext(_swarm);
 
     private Task<ExitCode> GuardedAsync(string command, Func<CancellationToken, Task<ExitCode>> work) =>
-        ClusterGuard.RunAsync(
-            NewSession(),
-            new GuardRequest(command, CommandGuards.Of(command), BreakLock: false, MaintenanceUnseen: false),
-            work,
-            s_cancel
-        );
+        ClusterGuard.RunAsync(NewSession(), InMemoryRun.Request(command), work, s_cancel);
 }

@@ -1,5 +1,5 @@
 using HAPostgres.Runtime.Cli;
-using HAPostgres.Runtime.Cli.Commands;
+using HAPostgres.Runtime.Commands;
 using HAPostgres.Testing;
 using Xunit;
 
@@ -10,14 +10,14 @@ public class CommandGuardTests
 {
     private static readonly Dictionary<string, (CommandDefinition Command, string[] Arguments)> s_commands = new()
     {
-        ["switchover"] = (SwitchoverCommandLine.Definition, ["--yes"]),
-        ["failover"] = (FailoverCommandLine.Definition, ["--to", "patroni-b", "--confirm", "patroni-b", "--yes"]),
-        ["restart"] = (RestartCommandLine.Definition, ["--yes"]),
-        ["reinit"] = (ReinitCommandLine.Definition, ["patroni-c", "--confirm", "patroni-c"]),
-        ["pause"] = (PauseCommandLine.Definition, ["--yes"]),
-        ["resume"] = (ResumeCommandLine.Definition, []),
-        ["restore"] = (RestoreCommandLine.Definition, ["--confirm", "orders"]),
-        ["drill"] = (DrillCommandLine.Definition, ["--yes"]),
+        ["switchover"] = (SwitchoverCommand.Definition, ["--yes"]),
+        ["failover"] = (FailoverCommand.Definition, ["--to", "patroni-b", "--confirm", "patroni-b", "--yes"]),
+        ["restart"] = (RestartCommand.Definition, ["--yes"]),
+        ["reinit"] = (ReinitCommand.Definition, ["patroni-c", "--confirm", "patroni-c"]),
+        ["pause"] = (PauseCommand.Definition, ["--yes"]),
+        ["resume"] = (ResumeCommand.Definition, []),
+        ["restore"] = (RestoreCommand.Definition, ["--confirm", "orders"]),
+        ["drill"] = (DrillCommand.Definition, ["--yes"]),
     };
 
     public static TheoryData<string> All => [.. s_commands.Keys];
@@ -97,7 +97,7 @@ public class CommandGuardTests
         {
             using InMemoryCluster cluster = await CommandRun.UpAsync(clock);
             string other = await cluster.LeaveJobAsync("switchover");
-            Task<CommandAnswer> restart = cluster.RunAsync(RestartCommandLine.Definition, "patroni-c", "--yes");
+            Task<CommandAnswer> restart = cluster.RunAsync(RestartCommand.Definition, "patroni-c", "--yes");
             await clock.PassAsync(TimeSpan.FromSeconds(20));
             Assert.Equal(3, cluster.Patroni.Starts.Count);
             cluster.Swarm.RemoveService(other);
@@ -115,7 +115,7 @@ public class CommandGuardTests
             await cluster.RefusesAsync(
                 ExitCode.TimedOut,
                 $"A switchover is still under way after 30 s: the one-shot service {other}. Nothing was changed",
-                RestartCommandLine.Definition,
+                RestartCommand.Definition,
                 "--yes",
                 "--timeout",
                 "30s"
@@ -130,15 +130,12 @@ public class CommandGuardTests
             using InMemoryCluster cluster = await CommandRun.UpAsync(clock);
             string[] before = [.. cluster.Swarm.Names];
             // The lock is the first change, and the look at maintenance mode is the second.
-            await new Interruption(Step: 1, Killed: true).RunAsync(
-                cluster,
-                _ => cluster.RunAsync(SwitchoverCommandLine.Definition, "--yes")
-            );
+            await new Interruption(Step: 1, Killed: true).RunAsync(cluster, _ => cluster.RunAsync(SwitchoverCommand.Definition, "--yes"));
             Assert.Contains("service orders-deploy-lock", cluster.Swarm.Names);
             Assert.Contains(cluster.Swarm.Names, static n => n.StartsWith("service orders-member-probe-", StringComparison.Ordinal));
             foreach (string pooler in cluster.Poolers.Addresses)
                 cluster.Poolers.Pause(pooler);
-            CommandAnswer answer = await cluster.RunAsync(RestartCommandLine.Definition, "patroni-c", "--yes");
+            CommandAnswer answer = await cluster.RunAsync(RestartCommand.Definition, "patroni-c", "--yes");
             Assert.Contains("whose program no longer runs", answer.Said, StringComparison.Ordinal);
             Assert.Contains("3 were still paused, and are resumed", answer.Said, StringComparison.Ordinal);
             Assert.Empty(cluster.Poolers.Paused);

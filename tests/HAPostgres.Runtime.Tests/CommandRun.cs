@@ -2,7 +2,7 @@ using System.CommandLine;
 using System.Text.Json;
 using HAPostgres.Runtime.Cli;
 using HAPostgres.Runtime.Cluster;
-using HAPostgres.Runtime.Guarding;
+using HAPostgres.Runtime.Commands;
 using HAPostgres.Runtime.Output;
 using HAPostgres.Runtime.Swarm;
 using HAPostgres.Testing;
@@ -47,7 +47,7 @@ internal static class CommandRun
         };
         ExitCode code = await ClusterGuard.RunAsync(
             context,
-            command.Guard(parsed),
+            command.Request(parsed),
             token => command.Work(context, parsed, token),
             CancellationToken.None
         );

@@ -91,6 +91,22 @@ public class DeployTests
         });
 
     [Fact]
+    public void SQL_files_run_once_each_in_order_and_from_where_one_failed() =>
+        VirtualTime.Run(static async clock =>
+        {
+            using InMemoryCluster cluster = await InMemoryRun.UpAsync(clock, InMemoryRun.Manifest, "a", "b", "c");
+            cluster.BrokenFile = "sql/b.sql";
+            DeployException failed = await Assert.ThrowsAsync<DeployException>(() => cluster.DeployAsync(InMemoryRun.WithSqlFiles));
+            Assert.Contains("sql/b.sql failed in the database app, and nothing of it is there", failed.Message, StringComparison.Ordinal);
+            cluster.BrokenFile = null;
+            await cluster.DeployAsync(InMemoryRun.WithSqlFiles);
+            await cluster.DeployAsync(InMemoryRun.WithSqlFiles);
+            Assert.Equal(["c.sql", "sql/b.sql", "a.sql"], cluster.SqlFiles.Select(static f => f.File));
+            Assert.Equal(3, cluster.Patroni.Starts.Count);
+            Assert.DoesNotContain(cluster.Swarm.Names, static n => n.Contains("_sql_", StringComparison.Ordinal));
+        });
+
+    [Fact]
     public void Monitoring_comes_and_goes_without_a_restart_of_a_member() =>
         VirtualTime.Run(static async clock =>
         {
@@ -103,6 +119,23 @@ public class DeployTests
             await cluster.DeployAsync(InMemoryRun.Manifest);
             Assert.Contains("remove orders_metrics", changes);
             Assert.Equal(3, cluster.Patroni.Starts.Count);
+        });
+
+    /// <summary>Only the swarm knows where its hosts are, and a container does not read its host's own list.</summary>
+    [Fact]
+    public void Prometheus_comes_with_the_addresses_of_the_proxies_and_goes_with_its_data() =>
+        VirtualTime.Run(static async clock =>
+        {
+            using InMemoryCluster cluster = await InMemoryRun.UpAsync(clock, InMemoryRun.Monitored, "a", "b", "c");
+            await cluster.SetupAsync(InMemoryRun.WithPrometheus);
+            await cluster.DeployAsync(InMemoryRun.WithPrometheus);
+            Assert.Equal(
+                cluster.Swarm.Nodes.Select(SwarmNode.From).Select(static n => $"{n.Address} {n.Hostname}"),
+                cluster.Swarm.Inspect("orders_prometheus").Spec!.TaskTemplate!.ContainerSpec!.Hosts
+            );
+            Assert.Equal(3, cluster.Patroni.Starts.Count);
+            await cluster.RemoveAsync(InMemoryRun.WithPrometheus);
+            Assert.Contains("prometheus=/var/lib/prometheus/orders", cluster.Hosts.Deleted);
         });
 
     [Fact]

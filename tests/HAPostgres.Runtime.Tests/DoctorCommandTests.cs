@@ -1,5 +1,5 @@
 using System.Text.Json;
-using HAPostgres.Runtime.Cli.Commands;
+using HAPostgres.Runtime.Commands;
 using HAPostgres.Testing;
 using Xunit;
 
@@ -19,7 +19,7 @@ public class DoctorCommandTests
         {
             using InMemoryCluster cluster = await CommandRun.UpAsync(clock);
             string before = cluster.Picture();
-            CommandAnswer answer = await cluster.RunAsync(DoctorCommandLine.Definition);
+            CommandAnswer answer = await cluster.RunAsync(DoctorCommand.Definition);
             Assert.Equal(ExitCode.Failed, answer.ExitCode);
             Assert.Contains(Database, Assert.Single(Of(answer), static f => f.Severity == "problem").What, StringComparison.Ordinal);
             Assert.Equal(before, cluster.Picture());
@@ -31,7 +31,7 @@ public class DoctorCommandTests
         {
             using InMemoryCluster cluster = await CommandRun.UpAsync(clock);
             cluster.Patroni.Broken.UnionWith(["patroni-b", "patroni-c"]);
-            List<Found> found = Of(await cluster.RunAsync(DoctorCommandLine.Definition));
+            List<Found> found = Of(await cluster.RunAsync(DoctorCommand.Definition));
             Assert.Contains(new Found("problem", "patroni-b", "does not stream (state starting)"), found);
             Assert.Contains(new Found("problem", "patroni-c", "does not stream (state starting)"), found);
             Assert.Contains(
@@ -48,7 +48,7 @@ public class DoctorCommandTests
             cluster.Patroni.Broken.UnionWith(CommandRun.Members);
             Assert.Contains(
                 new Found("problem", "patroni-a", "leads, but its PostgreSQL does not run (state starting): nothing can be written"),
-                Of(await cluster.RunAsync(DoctorCommandLine.Definition))
+                Of(await cluster.RunAsync(DoctorCommand.Definition))
             );
         });
 
@@ -58,7 +58,7 @@ public class DoctorCommandTests
         {
             using InMemoryCluster cluster = await CommandRun.UpAsync(clock);
             cluster.Swarm.SetState("c", "down");
-            List<Found> found = Of(await cluster.RunAsync(DoctorCommandLine.Definition));
+            List<Found> found = Of(await cluster.RunAsync(DoctorCommand.Definition));
             Assert.Contains(new Found("problem", "c", "is down, as the swarm sees it"), found);
             Assert.Contains(new Found("problem", "patroni-c", "is down"), found);
             Assert.Contains(new Found("problem", "etcd-c", "does not answer a read that needs the quorum"), found);
@@ -69,7 +69,7 @@ public class DoctorCommandTests
         VirtualTime.Run(static async clock =>
         {
             using InMemoryCluster cluster = await CommandRun.LeaderlessAsync(clock);
-            CommandAnswer answer = await cluster.RunAsync(DoctorCommandLine.Definition);
+            CommandAnswer answer = await cluster.RunAsync(DoctorCommand.Definition);
             Assert.Contains(new Found("problem", "patroni", "has no leader: nothing can be written"), Of(answer));
             Assert.Contains("'resume' lets Patroni find one", answer.Said, StringComparison.Ordinal);
             Assert.Contains(
@@ -86,7 +86,7 @@ public class DoctorCommandTests
             cluster.Patroni.Silent.UnionWith(CommandRun.Members);
             cluster.Refuse("facts", host: "b");
             cluster.Poolers.Silent.Add(cluster.Poolers.Addresses[0]);
-            List<Found> found = Of(await cluster.RunAsync(DoctorCommandLine.Definition));
+            List<Found> found = Of(await cluster.RunAsync(DoctorCommand.Definition));
             Assert.All(
                 (string[])[Database, "Patroni's members: ", "b: "],
                 part =>
@@ -112,7 +112,7 @@ public class DoctorCommandTests
             using InMemoryCluster cluster = await CommandRun.UpAsync(clock);
             string pooler = cluster.Poolers.Addresses[2];
             cluster.Poolers.Pause(pooler);
-            List<Found> found = Of(await cluster.RunAsync(DoctorCommandLine.Definition));
+            List<Found> found = Of(await cluster.RunAsync(DoctorCommand.Definition));
             Assert.Contains(
                 found,
                 f =>
@@ -134,7 +134,7 @@ public class DoctorCommandTests
             await clock.PassAsync(TimeSpan.FromMinutes(1));
             string pooler = cluster.Poolers.Addresses[0];
             cluster.Poolers.Pause(pooler);
-            List<Found> found = Of(await cluster.RunAsync(DoctorCommandLine.Definition));
+            List<Found> found = Of(await cluster.RunAsync(DoctorCommand.Definition));
             Assert.Contains(new Found("problem", $"pooler at {pooler}", "is paused: queries wait"), found);
             Assert.Contains(pooler, cluster.Poolers.Paused);
             await deploy;
@@ -146,7 +146,7 @@ public class DoctorCommandTests
         {
             using InMemoryCluster cluster = await CommandRun.UpAsync(clock);
             cluster.Hosts.DiskUse["b"] = 95;
-            List<Found> found = Of(await cluster.RunAsync(DoctorCommandLine.Definition));
+            List<Found> found = Of(await cluster.RunAsync(DoctorCommand.Definition));
             string directory = Example.Topology.Patroni.Members.Single(static m => m.Host == "b").DataDirectory;
             Assert.Equal(
                 ["the disk of /var/lib/docker is 95 % full", $"the disk of {directory} is 95 % full"],
@@ -161,9 +161,9 @@ public class DoctorCommandTests
             using InMemoryCluster cluster = await CommandRun.UpAsync(clock);
             string left = await cluster.LeaveJobAsync("api");
             Found expected = new("advice", left, "is a one-shot service that a killed program left behind");
-            Assert.DoesNotContain(expected, Of(await cluster.RunAsync(DoctorCommandLine.Definition)));
+            Assert.DoesNotContain(expected, Of(await cluster.RunAsync(DoctorCommand.Definition)));
             await clock.PassAsync(TimeSpan.FromMinutes(10));
-            Assert.Contains(expected, Of(await cluster.RunAsync(DoctorCommandLine.Definition)));
+            Assert.Contains(expected, Of(await cluster.RunAsync(DoctorCommand.Definition)));
             Assert.Contains($"service {left}", cluster.Swarm.Names);
         });
 

@@ -1,9 +1,11 @@
 using Docker.DotNet.Models;
+using HAPostgres.Objects;
 using HAPostgres.Runtime.Cluster;
-using HAPostgres.Runtime.Operations.Doctor;
-using HAPostgres.Runtime.State;
+using HAPostgres.Runtime.Planning;
+using HAPostgres.Runtime.Postgres;
+using HAPostgres.Runtime.Proxies;
+using HAPostgres.Runtime.Status.Doctor;
 using HAPostgres.Runtime.Swarm;
-using HAPostgres.Runtime.Switchovers;
 using Xunit;
 
 namespace HAPostgres.Runtime.Tests;
@@ -138,6 +140,16 @@ public class DoctorTests
             (Seeing(new PoolerState("10.0.0.3", "resumed")), Severity.Warning, "is resumed now"),
             (Seeing(Facts([new SlotState("old", false, 1 << 30)], [])), Severity.Warning, "pg_drop_replication_slot('old')"),
             (Seeing(Facts([new SlotState("patroni_c", false, 1 << 30)], [])), Severity.Warning, "'reinit'"),
+            (
+                Seeing(static c =>
+                    c with
+                    {
+                        Objects = Observation.Seen(new DeclaredObjects(new Dictionary<ItemKey, string>(), Follows: false)),
+                    }
+                ),
+                Severity.Warning,
+                "database template1 open to every role: no"
+            ),
             (Seeing(Facts([], ["shop"])), Severity.Problem, "REFRESH COLLATION VERSION"),
             (Healthy with { SecretNames = [.. Healthy.SecretNames.Where(n => n != first)] }, Severity.Problem, "does not have"),
             (Healthy with { SecretNames = [.. Healthy.SecretNames, "orders_superuser_password_v0"] }, Severity.Advice, "docker secret rm"),

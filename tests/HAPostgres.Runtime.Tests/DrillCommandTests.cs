@@ -1,8 +1,7 @@
 using Docker.DotNet.Models;
-using HAPostgres.Runtime.Cli;
-using HAPostgres.Runtime.Cli.Commands;
 using HAPostgres.Runtime.Cluster;
-using HAPostgres.Runtime.State;
+using HAPostgres.Runtime.Commands;
+using HAPostgres.Runtime.Planning;
 using HAPostgres.Testing;
 using Xunit;
 
@@ -27,7 +26,7 @@ public class DrillCommandTests
             else
                 cluster.Patroni.Broken.UnionWith(fault == "starting" ? ["patroni-c"] : CommandRun.Members);
             string before = cluster.Picture();
-            await cluster.RefusesAsync(ExitCode.Failed, words, DrillCommandLine.Definition, "--yes");
+            await cluster.RefusesAsync(ExitCode.Failed, words, DrillCommand.Definition, "--yes");
             Assert.Equal(before, cluster.Picture());
         });
 
@@ -45,7 +44,7 @@ public class DrillCommandTests
             await cluster.RefusesAsync(
                 ExitCode.PreconditionMissing,
                 $"carries the label {Example.Topology.LabelPrefix}pgbouncer",
-                DrillCommandLine.Definition,
+                DrillCommand.Definition,
                 "--yes"
             );
             Assert.Equal(before, cluster.Picture());
@@ -60,7 +59,7 @@ public class DrillCommandTests
             await cluster.RefusesAsync(
                 ExitCode.Failed,
                 "The drill's own session through the pool failed",
-                DrillCommandLine.Definition,
+                DrillCommand.Definition,
                 "--only",
                 "switchover",
                 "--yes"
@@ -80,7 +79,7 @@ public class DrillCommandTests
             await history.WriteAsync([Run("switchover", 2), Run("switchover", 3)], CancellationToken.None);
             await cluster.DeployAsync(cluster.Manifest);
 
-            CommandAnswer status = await cluster.RunAsync(StatusCommandLine.Definition);
+            CommandAnswer status = await cluster.RunAsync(StatusCommand.Definition);
 
             Assert.Equal(
                 ["replica 1 1 True", "switchover 2 3 True"],

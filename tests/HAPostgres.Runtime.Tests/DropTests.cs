@@ -1,4 +1,4 @@
-using HAPostgres.Runtime.Cli.Commands;
+using HAPostgres.Runtime.Commands;
 using HAPostgres.Runtime.Membership;
 using HAPostgres.Runtime.Rollout;
 using HAPostgres.Testing;
@@ -68,7 +68,7 @@ public class DropTests
             await cluster.RefusesAsync(
                 ExitCode.BadUsage,
                 "--rollback changes no roles and databases",
-                DeployCommandLine.Definition,
+                DeployCommand.Definition,
                 "--rollback",
                 "--drop"
             );

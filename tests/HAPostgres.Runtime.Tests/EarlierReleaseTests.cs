@@ -2,7 +2,7 @@ using System.CommandLine;
 using System.Text;
 using System.Text.Json.Nodes;
 using Docker.DotNet.Models;
-using HAPostgres.Runtime.Cli;
+using HAPostgres.Runtime.Commands;
 using HAPostgres.Runtime.Planning;
 using Xunit;
 

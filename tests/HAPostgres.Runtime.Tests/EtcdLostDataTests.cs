@@ -1,5 +1,5 @@
 using Docker.DotNet.Models;
-using HAPostgres.Runtime.Membership;
+using HAPostgres.Runtime.Etcd;
 using Xunit;
 using SwarmTaskStatus = Docker.DotNet.Models.TaskStatus;
 

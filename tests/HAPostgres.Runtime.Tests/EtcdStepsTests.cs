@@ -1,4 +1,4 @@
-using HAPostgres.Runtime.Membership;
+using HAPostgres.Runtime.Etcd;
 using Xunit;
 
 namespace HAPostgres.Runtime.Tests;

@@ -1,7 +1,7 @@
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Output;
 using HAPostgres.Runtime.Secrets;
-using HAPostgres.Runtime.Stack;
+using HAPostgres.Runtime.Swarm;
 using HAPostgres.Testing;
 
 namespace HAPostgres.Runtime.Tests;

@@ -1,4 +1,4 @@
-using HAPostgres.Runtime.Cli.Commands;
+using HAPostgres.Runtime.Commands;
 using HAPostgres.Testing;
 using Xunit;
 
@@ -12,7 +12,7 @@ public class FailoverCommandTests
         VirtualTime.Run(static async clock =>
         {
             using InMemoryCluster cluster = await CommandRun.LeaderlessAsync(clock);
-            CommandAnswer answer = await cluster.RunAsync(FailoverCommandLine.Definition, "--yes");
+            CommandAnswer answer = await cluster.RunAsync(FailoverCommand.Definition, "--yes");
             Assert.Equal("patroni-b", answer.Text("leader"));
             Assert.Contains("Successfully failed over to \"patroni-b\"", answer.Said, StringComparison.Ordinal);
             Assert.Equal("patroni-b", cluster.Patroni.Leader);
@@ -29,11 +29,11 @@ public class FailoverCommandTests
             await cluster.RefusesAsync(
                 ExitCode.NotConfirmed,
                 "rows that were acknowledged and did not reach it are lost for good",
-                FailoverCommandLine.Definition,
+                FailoverCommand.Definition,
                 ["--to", "patroni-c", "--yes", .. confirmation]
             );
             Assert.Equal(before, cluster.Picture());
-            CommandAnswer answer = await cluster.RunAsync(FailoverCommandLine.Definition, "--to", "patroni-c", "--confirm", "patroni-c");
+            CommandAnswer answer = await cluster.RunAsync(FailoverCommand.Definition, "--to", "patroni-c", "--confirm", "patroni-c");
             Assert.Equal("patroni-c", answer.Text("leader"));
             Assert.Equal("patroni-c", cluster.Patroni.Leader);
         });
@@ -43,7 +43,7 @@ public class FailoverCommandTests
         VirtualTime.Run(static async clock =>
         {
             using InMemoryCluster cluster = await CommandRun.LeaderlessAsync(clock);
-            await cluster.RefusesAsync(ExitCode.NotConfirmed, "Make patroni-b the leader?", FailoverCommandLine.Definition);
+            await cluster.RefusesAsync(ExitCode.NotConfirmed, "Make patroni-b the leader?", FailoverCommand.Definition);
             Assert.Null(cluster.Patroni.Leader);
         });
 
@@ -56,7 +56,7 @@ public class FailoverCommandTests
             DeployException refused = await cluster.RefusesAsync(
                 ExitCode.Failed,
                 "patroni-a leads and runs",
-                FailoverCommandLine.Definition,
+                FailoverCommand.Definition,
                 "--yes"
             );
             Assert.Contains("'switchover'", refused.Remedy, StringComparison.Ordinal);
@@ -69,7 +69,7 @@ public class FailoverCommandTests
         {
             using InMemoryCluster cluster = await CommandRun.LeaderlessAsync(clock);
             cluster.Once(before: false, "orders-member-probe-", () => cluster.Patroni.Promote("patroni-c"));
-            await cluster.RefusesAsync(ExitCode.Failed, "patroni-c leads and runs", FailoverCommandLine.Definition, "--yes");
+            await cluster.RefusesAsync(ExitCode.Failed, "patroni-c leads and runs", FailoverCommand.Definition, "--yes");
             Assert.Equal(("patroni-c", 2L), (cluster.Patroni.Leader, cluster.Patroni.Timeline));
         });
 
@@ -82,7 +82,7 @@ public class FailoverCommandTests
             await cluster.RefusesAsync(
                 ExitCode.NotConfirmed,
                 "patroni-b was not synchronous, unlike when you were asked",
-                FailoverCommandLine.Definition,
+                FailoverCommand.Definition,
                 "--yes"
             );
             Assert.Null(cluster.Patroni.Leader);
@@ -94,7 +94,7 @@ public class FailoverCommandTests
         {
             using InMemoryCluster cluster = await CommandRun.LeaderlessAsync(clock, InMemoryRun.Quorum);
             cluster.Patroni.Behind["patroni-b"] = 8;
-            CommandAnswer answer = await cluster.RunAsync(FailoverCommandLine.Definition, "--yes");
+            CommandAnswer answer = await cluster.RunAsync(FailoverCommand.Definition, "--yes");
             Assert.Equal("patroni-c", answer.Text("leader"));
         });
 
@@ -115,7 +115,7 @@ public class FailoverCommandTests
             await cluster.RefusesAsync(
                 ExitCode.NotConfirmed,
                 "patroni-b is not known to have received as much",
-                FailoverCommandLine.Definition,
+                FailoverCommand.Definition,
                 "--to",
                 "patroni-b",
                 "--yes"
@@ -134,7 +134,7 @@ public class FailoverCommandTests
             await cluster.RefusesAsync(
                 ExitCode.NotConfirmed,
                 "patroni-b is not known to have received as much",
-                FailoverCommandLine.Definition,
+                FailoverCommand.Definition,
                 "--to",
                 "patroni-b",
                 "--yes"
@@ -150,7 +150,7 @@ public class FailoverCommandTests
             await cluster.RefusesAsync(
                 ExitCode.NotConfirmed,
                 "timeline 1, 0/2FFFFF8",
-                FailoverCommandLine.Definition,
+                FailoverCommand.Definition,
                 "--to",
                 "patroni-b",
                 "--yes"
@@ -166,7 +166,7 @@ public class FailoverCommandTests
         {
             using InMemoryCluster cluster = await CommandRun.LeaderlessAsync(clock);
             string before = cluster.Picture();
-            await cluster.RefusesAsync(code, words, FailoverCommandLine.Definition, "--to", to, "--confirm", to);
+            await cluster.RefusesAsync(code, words, FailoverCommand.Definition, "--to", to, "--confirm", to);
             Assert.Equal(before, cluster.Picture());
         });
 
@@ -179,7 +179,7 @@ public class FailoverCommandTests
             await cluster.RefusesAsync(
                 ExitCode.Failed,
                 "Patroni does not answer on patroni-b: curl: (28)",
-                FailoverCommandLine.Definition,
+                FailoverCommand.Definition,
                 "--yes"
             );
             Assert.Null(cluster.Patroni.Leader);
@@ -194,7 +194,7 @@ public class FailoverCommandTests
             await cluster.RefusesAsync(
                 ExitCode.Failed,
                 "refused by patroni-b, with status 412: failover is not possible: no good candidates have been found",
-                FailoverCommandLine.Definition,
+                FailoverCommand.Definition,
                 "--to",
                 "patroni-b",
                 "--confirm",
@@ -212,7 +212,7 @@ public class FailoverCommandTests
             await cluster.RefusesAsync(
                 ExitCode.TimedOut,
                 "The cluster is not healthy after 60 s: patroni-c is starting",
-                FailoverCommandLine.Definition,
+                FailoverCommand.Definition,
                 "--yes",
                 "--timeout",
                 "60s"

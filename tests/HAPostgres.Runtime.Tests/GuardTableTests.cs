@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Docker.DotNet.Models;
-using HAPostgres.Runtime.Guarding;
+using HAPostgres.Runtime.Cli;
+using HAPostgres.Runtime.Commands;
 using Xunit;
 
 namespace HAPostgres.Runtime.Tests;
@@ -10,7 +11,7 @@ public class GuardTableTests
     /// <summary>A new command gets a line here only after somebody has decided what it may disturb.</summary>
     private static readonly Dictionary<string, string> s_expected = new()
     {
-        ["setup"] = "locks",
+        ["setup"] = "locks, works on a stopped cluster",
         ["plan"] = "",
         ["deploy"] = "locks, refused in maintenance unless unseen is accepted",
         ["verify"] = "",
@@ -35,47 +36,41 @@ public class GuardTableTests
         ["promote"] = "locks, refused in maintenance, refused in a rollout",
         ["demote"] = "locks, refused in maintenance, refused in a rollout",
         ["drill"] = "locks, refused in maintenance, refused in a rollout",
-        ["remove"] = "locks",
+        ["stop"] = "locks, refused in maintenance, refused in a rollout, works on a stopped cluster",
+        ["start"] = "locks, works on a stopped cluster",
+        ["remove"] = "locks, works on a stopped cluster",
         ["up"] = "locks, refused in maintenance unless unseen is accepted",
-        ["check"] = "",
-        ["completion"] = "",
     };
 
     [Fact]
     public void Every_command_has_its_guard()
     {
-        Command[] commands = [.. Cli.CommandLine.Build(Example.Topology).Subcommands];
-        Assert.Equal(s_expected.Keys.Order(StringComparer.Ordinal), commands.Select(static c => c.Name).Order(StringComparer.Ordinal));
-        Assert.Equal(s_expected.Keys.Order(StringComparer.Ordinal), CommandGuards.Commands.Order(StringComparer.Ordinal));
+        Assert.Equal(
+            s_expected.Keys.Order(StringComparer.Ordinal),
+            CommandLine.Commands.Select(static c => c.Name).Order(StringComparer.Ordinal)
+        );
         Assert.All(
-            commands,
+            CommandLine.Commands,
             static c =>
             {
-                CommandGuard guard = CommandGuards.Of(c.Name);
+                CommandGuard guard = c.Guard;
+                Command built = c.Build(Example.Topology);
                 Assert.Equal(s_expected[c.Name], Describe(guard));
                 Assert.NotEmpty(guard.Why);
-                Assert.Equal(guard.Locks, c.Options.Any(static o => o.Name == "--break-lock"));
+                Assert.Equal(guard.Locks, built.Options.Any(static o => o.Name == "--break-lock"));
                 Assert.Equal(
                     guard.Maintenance == InMaintenance.RefusedWhenSeen,
-                    c.Options.Any(static o => o.Name == "--maintenance-unseen")
+                    built.Options.Any(static o => o.Name == "--maintenance-unseen")
                 );
             }
         );
     }
 
-    [Fact]
-    public void A_command_without_a_row_is_refused() =>
-        Assert.Contains(
-            "vacuum",
-            Assert.Throws<InvalidOperationException>(static () => CommandGuards.Of("vacuum")).Message,
-            StringComparison.Ordinal
-        );
-
     // The lock is what the other refusals rest on: what was seen without it may change before the command begins.
     [Fact]
     public void Whatever_is_refused_in_some_state_takes_the_lock() =>
         Assert.All(
-            CommandGuards.Commands.Select(CommandGuards.Of),
+            CommandLine.Commands.Select(static c => c.Guard),
             static g => Assert.True(g.Locks || (g.Maintenance == InMaintenance.Allowed && !g.RefusedInRollout))
         );
 
@@ -93,7 +88,11 @@ public class GuardTableTests
     )
     {
         DeployException refused = Assert.Throws<DeployException>(() =>
-            ClusterGuard.Refuse(Example.NewContext(Example.NewSwarm()), Request(command), Maintenance(paused, "no answer from 10.0.0.1"))
+            ClusterGuard.Refuse(
+                Example.NewContext(Example.NewSwarm()),
+                InMemoryRun.Request(command),
+                Maintenance(paused, "no answer from 10.0.0.1")
+            )
         );
         Assert.Equal(code, refused.ExitCode);
         Assert.Contains(what, refused.Message, StringComparison.Ordinal);
@@ -106,7 +105,7 @@ public class GuardTableTests
     {
         ClusterGuard.Refuse(
             Example.NewContext(Example.NewSwarm()),
-            Request("deploy") with
+            InMemoryRun.Request("deploy") with
             {
                 MaintenanceUnseen = true,
             },
@@ -115,7 +114,7 @@ public class GuardTableTests
         Assert.Throws<DeployException>(static () =>
             ClusterGuard.Refuse(
                 Example.NewContext(Example.NewSwarm()),
-                Request("deploy") with
+                InMemoryRun.Request("deploy") with
                 {
                     MaintenanceUnseen = true,
                 },
@@ -149,9 +148,6 @@ public class GuardTableTests
         Assert.Equal(under ? ["patroni-a"] : [], ClusterGuard.Updating(Example.Topology, [member]));
     }
 
-    private static GuardRequest Request(string command) =>
-        new(command, CommandGuards.Of(command), BreakLock: false, MaintenanceUnseen: false);
-
     private static string Describe(CommandGuard guard) =>
         string.Join(
             ", ",
@@ -165,6 +161,7 @@ public class GuardTableTests
                     _ => "",
                 },
                 guard.RefusedInRollout ? "refused in a rollout" : "",
+                guard.WorksStopped ? "works on a stopped cluster" : "",
             }.Where(static t => t.Length > 0)
         );
 }

@@ -1,10 +1,8 @@
+using HAPostgres.Runtime.Cli;
 using HAPostgres.Runtime.Cluster;
-using HAPostgres.Runtime.Guarding;
-using HAPostgres.Runtime.Operations.Rotation;
+using HAPostgres.Runtime.Commands;
 using HAPostgres.Runtime.Planning;
-using HAPostgres.Runtime.Removal;
 using HAPostgres.Runtime.Rollout;
-using HAPostgres.Runtime.Setup;
 using HAPostgres.Testing;
 using Xunit;
 
@@ -39,7 +37,12 @@ internal static class InMemoryRun
     public const string MoreObjects =
         $$"""{ {{Three}}, "patroni": { {{On}} }, "postgres": { "roles": ["app", "report"], "databases": ["app", { "name": "reports", "owner": "report" }] } }""";
 
+    public const string WithSqlFiles =
+        $$"""{ {{Three}}, "patroni": { {{On}} }, "postgres": { "databases": [{ "name": "app", "sqlFiles": ["c.sql", "sql/b.sql", "a.sql"] }] } }""";
+
     public const string Monitored = $$"""{ {{Three}}, "patroni": { {{On}} }, "monitoring": { "enabled": true } }""";
+
+    public const string WithPrometheus = $$"""{ {{Three}}, "patroni": { {{On}} }, "monitoring": { "prometheus": "c" } }""";
 
     private const string Three = """ "name": "orders", "hosts": ["a", "b", "c"] """;
     private const string On = """ "synchronousMode": "on" """;
@@ -52,7 +55,7 @@ internal static class InMemoryRun
         GuardedAsync(cluster, manifest, "setup", static (context, token) => SetupCommand.RunAsync(context, [], token), cancel);
 
     public static Task RotateUntilAsync(this InMemoryCluster cluster, string[] names, CancellationToken cancel) =>
-        GuardedAsync(cluster, cluster.Manifest, "secrets", (context, token) => RotateCommand.RunAsync(context, names, token), cancel);
+        GuardedAsync(cluster, cluster.Manifest, "secrets", (context, token) => SecretsCommand.RunAsync(context, names, token), cancel);
 
     public static Task RenewUntilAsync(this InMemoryCluster cluster, CancellationToken cancel) =>
         GuardedAsync(cluster, cluster.Manifest, "certs", static (context, token) => RenewCommand.RunAsync(context, [], token), cancel);
@@ -65,6 +68,12 @@ internal static class InMemoryRun
             static (context, token) => RotateAuthorityCommand.RunAsync(context, token),
             cancel
         );
+
+    public static Task StopUntilAsync(this InMemoryCluster cluster, CancellationToken cancel) =>
+        GuardedAsync(cluster, cluster.Manifest, "stop", static (context, token) => StopCommand.RunAsync(context, "orders", token), cancel);
+
+    public static Task StartUntilAsync(this InMemoryCluster cluster, CancellationToken cancel) =>
+        GuardedAsync(cluster, cluster.Manifest, "start", static (context, token) => StartCommand.RunAsync(context, token), cancel);
 
     /// <summary>Removes everything, data and labels included.</summary>
     public static Task RemoveAsync(this InMemoryCluster cluster, string manifest) => cluster.RemoveUntilAsync(manifest, Never);
@@ -168,7 +177,7 @@ internal static class InMemoryRun
         using CommandContext context = cluster.Open(manifest);
         await ClusterGuard.RunAsync(
             context,
-            new GuardRequest(command, CommandGuards.Of(command), BreakLock: false, MaintenanceUnseen: false),
+            Request(command),
             async token =>
             {
                 await run(context, token);
@@ -177,4 +186,8 @@ internal static class InMemoryRun
             cancel
         );
     }
+
+    /// <summary>What a command's guard is asked for without options.</summary>
+    public static GuardRequest Request(string command) =>
+        new(command, CommandLine.Commands.Single(c => c.Name == command).Guard, BreakLock: false, MaintenanceUnseen: false);
 }

@@ -1,5 +1,6 @@
 using System.Text;
 using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Patroni;
 using HAPostgres.Runtime.Swarm;
 using Xunit;
 

@@ -1,4 +1,4 @@
-using HAPostgres.Runtime.Cli.Commands;
+using HAPostgres.Runtime.Commands;
 using HAPostgres.Testing;
 using Xunit;
 
@@ -41,7 +41,7 @@ public class LogsCommandTests
         {
             using InMemoryCluster cluster = await LoggedAsync(clock);
             cluster.Swarm.LogsAreAway = static () => true;
-            await cluster.RefusesAsync(ExitCode.Failed, "gets no log", LogsCommandLine.Definition);
+            await cluster.RefusesAsync(ExitCode.Failed, "gets no log", LogsCommand.Definition);
         });
 
     [Fact]
@@ -49,7 +49,7 @@ public class LogsCommandTests
         VirtualTime.Run(static async clock =>
         {
             using InMemoryCluster cluster = await LoggedAsync(clock);
-            await cluster.RefusesAsync(ExitCode.BadUsage, "--follow", LogsCommandLine.Definition, "--follow");
+            await cluster.RefusesAsync(ExitCode.BadUsage, "--follow", LogsCommand.Definition, "--follow");
         });
 
     private static async Task<InMemoryCluster> LoggedAsync(VirtualTime clock)
@@ -68,7 +68,7 @@ public class LogsCommandTests
     }
 
     private static async Task<IEnumerable<string?>> TextsAsync(InMemoryCluster cluster, params string[] arguments) =>
-        (await cluster.RunAsync(LogsCommandLine.Definition, arguments))
+        (await cluster.RunAsync(LogsCommand.Definition, arguments))
             .Json.EnumerateArray()
             .Select(static l => l.GetProperty("text").GetString());
 }

@@ -1,5 +1,5 @@
-using HAPostgres.Runtime.Cli.Commands;
-using HAPostgres.Runtime.Operations;
+using HAPostgres.Runtime.Commands;
+using HAPostgres.Runtime.Commands.Logs;
 using HAPostgres.Testing;
 using Xunit;
 
@@ -13,29 +13,42 @@ public class LogsTests
     private const string Writer =
         "com.docker.swarm.node.id=kz5m1s2v8n0q4r7t9w3x6y1a2,com.docker.swarm.service.id=kz5m1s2v8n0q4r7t9w3x6y1a2,com.docker.swarm.task.id=";
 
-    /// <summary>Lines as the images write them.</summary>
+    /// <summary>Lines as the images write them, and their levels.</summary>
+    public static TheoryData<string, string?> Lines { get; } =
+        new()
+        {
+            { "2026-12-24 10:00:00.123 UTC [71] LOG:  database system is ready to accept connections", "info" },
+            { "2026-12-24 10:00:00.123 UTC [71] shop@shop FATAL:  password authentication failed for user \"shop\"", "error" },
+            { "2026-12-24 10:00:00.123 UTC [71] shop@shop LOG:  statement: SELECT 'ERROR:  none'", "info" },
+            { "2026-12-24 10:00:00.123 UTC [1] WARNING C-0x55d: shop/shop@10.0.0.1:4711 pooler error: no such user: x", "warning" },
+            { "2026-12-24 10:00:00.123 UTC [1] LOG C-0x55d: shop/shop@10.0.0.1:4711 closing because: client close request", "info" },
+            { "2026-12-24 10:00:00,123 INFO: no action. I am (patroni-a), the leader with the lock", "info" },
+            { "2026-12-24 10:00:00,123 CRITICAL: system ID mismatch", "error" },
+            { "2026-12-24 10:00:00.123 P00   WARN: unable to check pg2", "warning" },
+            { "P01  ERROR: [056]: unable to find primary cluster", "error" },
+            { """{"level":"warn","ts":"2026-12-24T10:00:00.123Z","msg":"apply request took too long"}""", "warning" },
+            { """{"level":"fatal","ts":"2026-12-24T10:00:00.123Z","msg":"discovery failed"}""", "error" },
+            { "time=2026-12-24T10:00:00.123Z level=ERROR source=collector.go:141 msg=\"error\"", "error" },
+            { "entrypoint: /run/secrets/ca.crt is missing", null },
+        };
+
     [Theory]
-    [InlineData("2026-12-24 10:00:00.123 UTC [71] LOG:  database system is ready to accept connections", "info")]
-    [InlineData("2026-12-24 10:00:00.123 UTC [71] shop@shop FATAL:  password authentication failed for user \"shop\"", "error")]
-    [InlineData("2026-12-24 10:00:00.123 UTC [71] shop@shop LOG:  statement: SELECT 'ERROR:  none'", "info")]
-    [InlineData("2026-12-24 10:00:00.123 UTC [1] WARNING C-0x55d: shop/shop@10.0.0.1:4711 pooler error: no such user: x", "warning")]
-    [InlineData("2026-12-24 10:00:00.123 UTC [1] LOG C-0x55d: shop/shop@10.0.0.1:4711 closing because: client close request", "info")]
-    [InlineData("2026-12-24 10:00:00,123 INFO: no action. I am (patroni-a), the leader with the lock", "info")]
-    [InlineData("2026-12-24 10:00:00,123 CRITICAL: system ID mismatch", "error")]
-    [InlineData("2026-12-24 10:00:00.123 P00   WARN: unable to check pg2", "warning")]
-    [InlineData("P01  ERROR: [056]: unable to find primary cluster", "error")]
-    [InlineData("""{"level":"warn","ts":"2026-12-24T10:00:00.123Z","msg":"apply request took too long"}""", "warning")]
-    [InlineData("""{"level":"fatal","ts":"2026-12-24T10:00:00.123Z","msg":"discovery failed"}""", "error")]
-    [InlineData("time=2026-12-24T10:00:00.123Z level=ERROR source=collector.go:141 msg=\"error\"", "error")]
-    [InlineData("entrypoint: /run/secrets/ca.crt is missing", null)]
+    [MemberData(nameof(Lines))]
     public void Each_program_has_its_own_words_for_levels(string text, string? level) =>
         Assert.Equal(level, new LogLevels("patroni-a").Of(text));
 
+    /// <summary>Of the proxy, likewise.</summary>
+    public static TheoryData<string, string> ProxyLines { get; } =
+        new()
+        {
+            { "10.0.0.1:4711 primary-clients -> patroni-a 10.0.1.5:4712, 12 ms, 90 bytes, --", "info" },
+            { "[ALERT]    (1) : config : 'bind :5000' : cannot bind socket", "error" },
+            { "Server replicas/patroni-a is DOWN, reason: Layer7 wrong status, code: 503", "warning" },
+            { "backend primary has no server available!", "error" },
+        };
+
     [Theory]
-    [InlineData("10.0.0.1:4711 primary-clients -> patroni-a 10.0.1.5:4712, 12 ms, 90 bytes, --", "info")]
-    [InlineData("[ALERT]    (1) : config : 'bind :5000' : cannot bind socket", "error")]
-    [InlineData("Server replicas/patroni-a is DOWN, reason: Layer7 wrong status, code: 503", "warning")]
-    [InlineData("backend primary has no server available!", "error")]
+    [MemberData(nameof(ProxyLines))]
     public void A_line_of_the_proxy_without_a_level_is_information(string text, string level)
     {
         LogLevels levels = new("haproxy");
@@ -70,7 +83,7 @@ public class LogsTests
             );
             async Task<string[]> Logs(params string[] arguments) =>
                 [
-                    .. (await cluster.RunAsync(LogsCommandLine.Definition, arguments))
+                    .. (await cluster.RunAsync(LogsCommand.Definition, arguments))
                         .Json.EnumerateArray()
                         .Select(static l => $"{l.GetProperty("time").GetString()![17..19]} {l.GetProperty("level")}"),
                 ];

@@ -1,4 +1,4 @@
-using HAPostgres.Runtime.Cli.Commands;
+using HAPostgres.Runtime.Commands;
 using HAPostgres.Testing;
 using Xunit;
 
@@ -13,9 +13,9 @@ public class MaintenanceCommandTests
         {
             using InMemoryCluster cluster = await CommandRun.UpAsync(clock);
             string before = cluster.Picture();
-            Assert.True((await cluster.RunAsync(PauseCommandLine.Definition, "--yes")).Json.GetProperty("paused").GetBoolean());
+            Assert.True((await cluster.RunAsync(PauseCommand.Definition, "--yes")).Json.GetProperty("paused").GetBoolean());
             Assert.True(cluster.Patroni.Paused);
-            Assert.False((await cluster.RunAsync(ResumeCommandLine.Definition)).Json.GetProperty("paused").GetBoolean());
+            Assert.False((await cluster.RunAsync(ResumeCommand.Definition)).Json.GetProperty("paused").GetBoolean());
             Assert.Equal(before, cluster.Picture());
         });
 
@@ -25,11 +25,11 @@ public class MaintenanceCommandTests
         {
             using InMemoryCluster cluster = await CommandRun.UpAsync(clock);
             List<string> changes = cluster.Record();
-            CommandAnswer answer = await cluster.RunAsync(ResumeCommandLine.Definition);
+            CommandAnswer answer = await cluster.RunAsync(ResumeCommand.Definition);
             Assert.False(answer.Json.GetProperty("paused").GetBoolean());
             cluster.Patroni.Paused = true;
             // Without an answer to the question that it need not ask.
-            answer = await cluster.RunAsync(PauseCommandLine.Definition);
+            answer = await cluster.RunAsync(PauseCommand.Definition);
             Assert.True(answer.Json.GetProperty("paused").GetBoolean());
             Assert.Contains("in maintenance mode already", answer.Said, StringComparison.Ordinal);
             Assert.NotEmpty(changes);
@@ -41,7 +41,7 @@ public class MaintenanceCommandTests
         VirtualTime.Run(static async clock =>
         {
             using InMemoryCluster cluster = await CommandRun.LeaderlessAsync(clock);
-            CommandAnswer answer = await cluster.RunAsync(ResumeCommandLine.Definition);
+            CommandAnswer answer = await cluster.RunAsync(ResumeCommand.Definition);
             Assert.Contains("Patroni manages the cluster again", answer.Said, StringComparison.Ordinal);
             Assert.Equal(("patroni-b", 2L), (cluster.Patroni.Leader, cluster.Patroni.Timeline));
         });
@@ -52,7 +52,7 @@ public class MaintenanceCommandTests
         {
             using InMemoryCluster cluster = await CommandRun.UpAsync(clock);
             cluster.Patroni.Silent.Add("patroni-a");
-            Assert.Equal(ExitCode.Success, (await cluster.RunAsync(PauseCommandLine.Definition, "--yes")).ExitCode);
+            Assert.Equal(ExitCode.Success, (await cluster.RunAsync(PauseCommand.Definition, "--yes")).ExitCode);
             Assert.True(cluster.Patroni.Paused);
         });
 
@@ -63,7 +63,7 @@ public class MaintenanceCommandTests
             using InMemoryCluster cluster = await CommandRun.UpAsync(clock);
             cluster.Swarm.SetState("b", "down");
             cluster.Swarm.SetState("c", "down");
-            await cluster.RefusesAsync(ExitCode.Failed, "patroni-a: etcd does not answer", PauseCommandLine.Definition, "--yes");
+            await cluster.RefusesAsync(ExitCode.Failed, "patroni-a: etcd does not answer", PauseCommand.Definition, "--yes");
             Assert.False(cluster.Patroni.Paused);
         });
 
@@ -76,7 +76,7 @@ public class MaintenanceCommandTests
             await cluster.RefusesAsync(
                 ExitCode.TimedOut,
                 "The members did not confirm it within 45 s",
-                PauseCommandLine.Definition,
+                PauseCommand.Definition,
                 "--yes",
                 "--timeout",
                 "45s"

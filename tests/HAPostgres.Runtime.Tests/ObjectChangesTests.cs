@@ -1,7 +1,6 @@
 using HAPostgres.Objects;
-using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Planning;
-using HAPostgres.Runtime.State;
+using HAPostgres.Runtime.Postgres;
 using Xunit;
 using static HAPostgres.Runtime.Tests.PlanExample;
 
@@ -20,6 +19,19 @@ public class ObjectChangesTests
             """.ReplaceLineEndings("\n"),
             Changes(follows: false)
         );
+
+    [Fact]
+    public void What_a_database_keeps_is_said_with_what_to_do_instead()
+    {
+        Dictionary<ItemKey, string> found = new() { [new(ItemKey.Database, "app", "encoding")] = "UTF8" };
+        ClusterTopology edited = Topology(""" "databases": [{ "name": "app", "encoding": "LATIN1" }] """);
+
+        Assert.Equal(
+            "the encoding of the database app is UTF8, and cannot become LATIN1; write UTF8 into the manifest, or add a database of another name "
+                + "and move the data by pg_dump and pg_restore",
+            Assert.Single(ObjectChanges.Fixed(edited, With(Observation.Seen(new DeclaredObjects(found, Follows: false)))))
+        );
+    }
 
     [Fact]
     public void A_cluster_that_follows_another_one_gets_them_from_there() => Assert.Equal("", Changes(follows: true));

@@ -1,5 +1,5 @@
+using HAPostgres.Runtime.Planning;
 using HAPostgres.Runtime.Repositories;
-using HAPostgres.Runtime.State;
 using HAPostgres.Runtime.Status;
 using HAPostgres.Runtime.Status.Page;
 using Xunit;

@@ -1,11 +1,12 @@
 using Docker.DotNet.Models;
-using HAPostgres.Runtime.Cli.Commands;
 using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Commands;
+using HAPostgres.Runtime.Etcd;
 using HAPostgres.Runtime.Hosts;
 using HAPostgres.Runtime.Output;
+using HAPostgres.Runtime.Proxies;
 using HAPostgres.Runtime.Status;
 using HAPostgres.Runtime.Swarm;
-using HAPostgres.Runtime.Verification;
 using HAPostgres.Testing;
 using Xunit;
 using SwarmTaskStatus = Docker.DotNet.Models.TaskStatus;
@@ -59,9 +60,8 @@ public class ObservationTests
         );
 
         await cancel.CancelAsync();
-        await Assert.ThrowsAsync<OperationCanceledException>(() =>
-            Observation.OfAsync<int>(() => throw new OperationCanceledException(cancel.Token), cancel.Token)
-        );
+        foreach (Exception end in new Exception[] { new OperationCanceledException(cancel.Token), new Npgsql.NpgsqlException("refused") })
+            await Assert.ThrowsAsync<OperationCanceledException>(() => Observation.OfAsync<int>(() => throw end, cancel.Token));
     }
 
     [Fact]
@@ -108,9 +108,9 @@ public class ObservationTests
             DateTimeOffset back = clock.GetUtcNow().AddSeconds(seconds);
             cluster.Swarm.LogsAreAway = () => clock.GetUtcNow() < back;
             if (expected == ExitCode.Success)
-                Assert.Equal(expected, (await cluster.RunAsync(RestorePointCommandLine.Definition, "now")).ExitCode);
+                Assert.Equal(expected, (await cluster.RunAsync(RestorePointCommand.Definition, "now")).ExitCode);
             else
-                await cluster.RefusesAsync(expected, "manager got no log from the host", RestorePointCommandLine.Definition, "now");
+                await cluster.RefusesAsync(expected, "manager got no log from the host", RestorePointCommand.Definition, "now");
         });
 
     [Fact]
@@ -119,7 +119,7 @@ public class ObservationTests
         {
             using InMemoryCluster cluster = await CommandRun.UpAsync(clock);
             cluster.Swarm.LogsAreAway = static () => true;
-            await cluster.RefusesAsync(ExitCode.Failed, "gets no log from a host of orders_", LogsCommandLine.Definition);
+            await cluster.RefusesAsync(ExitCode.Failed, "gets no log from a host of orders_", LogsCommand.Definition);
         });
 
     [Theory]

@@ -1,13 +1,13 @@
 using System.CommandLine;
 using System.Globalization;
 using HAPostgres.Runtime.Cli;
-using HAPostgres.Runtime.Cli.Commands;
 using HAPostgres.Runtime.Cluster;
-using HAPostgres.Runtime.Operations;
-using HAPostgres.Runtime.Operations.Drill;
-using HAPostgres.Runtime.State;
+using HAPostgres.Runtime.Commands;
+using HAPostgres.Runtime.Commands.Drill;
+using HAPostgres.Runtime.Patroni;
+using HAPostgres.Runtime.Planning;
+using HAPostgres.Runtime.Proxies;
 using HAPostgres.Runtime.Swarm;
-using HAPostgres.Runtime.Switchovers;
 using Xunit;
 
 namespace HAPostgres.Runtime.Tests;
@@ -174,12 +174,10 @@ public class OperationsTests
     public void Psql_gets_every_host_the_role_and_no_password()
     {
         string text = PsqlCommand.ConnectionString(
-            Example.Topology,
             [("sslrootcert", "/tls/it's.crt")],
-            ["10.0.0.1", "10.0.0.2"],
+            [("10.0.0.1", 5001), ("10.0.0.2", 5001)],
             "app",
-            "shop",
-            replica: true
+            "shop"
         );
         Assert.Contains("host=10.0.0.1,10.0.0.2 port=5001", text, StringComparison.Ordinal);
         Assert.Contains(@"sslrootcert='/tls/it\'s.crt'", text, StringComparison.Ordinal);
@@ -230,12 +228,12 @@ public class OperationsTests
     {
         Assert.Contains(
             "'/opt/it'\\''s/Deploy' \"[suggest:$COMP_POINT]\"",
-            CompletionCommandLine.Script("/opt/it's/Deploy.dll", "/opt/it's/Deploy"),
+            CompletionCommand.Script("/opt/it's/Deploy.dll", "/opt/it's/Deploy"),
             StringComparison.Ordinal
         );
         Assert.Contains(
             "'/usr/bin/dotnet' '/opt/Deploy.dll'",
-            CompletionCommandLine.Script("/opt/Deploy.dll", "/usr/bin/dotnet"),
+            CompletionCommand.Script("/opt/Deploy.dll", "/usr/bin/dotnet"),
             StringComparison.Ordinal
         );
     }

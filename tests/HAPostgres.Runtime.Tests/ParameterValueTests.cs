@@ -1,4 +1,4 @@
-using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Postgres;
 using Xunit;
 
 namespace HAPostgres.Runtime.Tests;

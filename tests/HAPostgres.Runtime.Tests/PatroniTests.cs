@@ -2,7 +2,9 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Output;
-using HAPostgres.Runtime.Verification;
+using HAPostgres.Runtime.Patroni;
+using HAPostgres.Runtime.Postgres;
+using HAPostgres.Runtime.Status;
 using Xunit;
 
 namespace HAPostgres.Runtime.Tests;

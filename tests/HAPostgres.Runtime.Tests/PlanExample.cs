@@ -1,9 +1,9 @@
 using System.Text.Json.Nodes;
 using Docker.DotNet.Models;
 using HAPostgres.Runtime.Cluster;
-using HAPostgres.Runtime.Membership;
+using HAPostgres.Runtime.Etcd;
 using HAPostgres.Runtime.Planning;
-using HAPostgres.Runtime.State;
+using HAPostgres.Runtime.Postgres;
 using HAPostgres.Runtime.Swarm;
 
 namespace HAPostgres.Runtime.Tests;

@@ -199,6 +199,35 @@ public class PlannerTests
         }
     }
 
+    [Theory]
+    [InlineData("10.9.0.0/24", null)]
+    [InlineData("10.0.9.0/24", "orders_new is to have the subnet 10.0.9.0/24, and shop has 10.0.8.0/22")]
+    public void A_network_that_Swarm_would_give_no_addresses_blocks(string subnet, string? blocker)
+    {
+        DesiredState desired = Desired(All);
+        NetworksCreateParameters wanted = new() { Name = "orders_new", IPAM = Addresses(subnet) };
+        PlanBasis snapshot = Snapshot(All);
+        NetworkResponse[] others =
+        [
+            new() { Name = "six", IPAM = Addresses("fd00::/64") },
+            new() { Name = "shop", IPAM = Addresses("10.0.8.0/22") },
+        ];
+        Plan plan = Make(
+            desired with
+            {
+                Networks = desired.Networks.Values.Append(wanted).ToDictionary(static n => n.Name!),
+            },
+            snapshot with
+            {
+                Networks = snapshot.Networks.Values.Concat(others).ToDictionary(static n => n.Name!),
+            }
+        );
+        Assert.Equal(blocker is null, plan.Blockers.Count == 0);
+        Assert.Contains(blocker ?? "", string.Concat(plan.Blockers.Select(static b => b.Text)), StringComparison.Ordinal);
+
+        static IPAM Addresses(string subnet) => new() { Config = [new IPAMConfig { Subnet = subnet }] };
+    }
+
     [Fact]
     public void A_record_says_the_same_when_it_is_read_again()
     {

@@ -1,8 +1,9 @@
 using Docker.DotNet.Models;
 using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Etcd;
 using HAPostgres.Runtime.Planning;
+using HAPostgres.Runtime.Proxies;
 using HAPostgres.Runtime.Rollout;
-using HAPostgres.Runtime.State;
 using Xunit;
 
 namespace HAPostgres.Runtime.Tests;

@@ -1,4 +1,4 @@
-using HAPostgres.Runtime.Cli.Commands;
+using HAPostgres.Runtime.Commands;
 using HAPostgres.Testing;
 using Xunit;
 
@@ -17,7 +17,7 @@ public class ReinitCommandTests
             using ServiceWatch watch = new(cluster);
             cluster.Patroni.CopyTime = TimeSpan.FromMinutes(1);
             DateTimeOffset begin = clock.GetUtcNow();
-            CommandAnswer answer = await cluster.RunAsync(ReinitCommandLine.Definition, s_replica);
+            CommandAnswer answer = await cluster.RunAsync(ReinitCommand.Definition, s_replica);
             Assert.Equal("patroni-c", answer.Text("reinitialized"));
             Assert.True(clock.GetUtcNow() - begin >= TimeSpan.FromMinutes(1), $"{clock.GetUtcNow() - begin}");
             Assert.Equal(["patroni-c"], cluster.Patroni.Copies);
@@ -33,7 +33,7 @@ public class ReinitCommandTests
             cluster.Patroni.Broken.Add("patroni-c");
             cluster.Settle();
             Assert.Equal(["patroni-a", "patroni-b"], cluster.Patroni.Running);
-            Assert.Equal(ExitCode.Success, (await cluster.RunAsync(ReinitCommandLine.Definition, s_replica)).ExitCode);
+            Assert.Equal(ExitCode.Success, (await cluster.RunAsync(ReinitCommand.Definition, s_replica)).ExitCode);
             Assert.Equal(CommandRun.Members, cluster.Patroni.Running);
         });
 
@@ -47,7 +47,7 @@ public class ReinitCommandTests
             using InMemoryCluster cluster = await CommandRun.UpAsync(clock);
             cluster.Swarm.SetState("c", "down");
             string before = cluster.Picture();
-            await cluster.RefusesAsync(code, words, ReinitCommandLine.Definition, member, "--confirm", member);
+            await cluster.RefusesAsync(code, words, ReinitCommand.Definition, member, "--confirm", member);
             Assert.Equal(before, cluster.Picture());
         });
 
@@ -60,7 +60,7 @@ public class ReinitCommandTests
             await cluster.RefusesAsync(
                 ExitCode.NotConfirmed,
                 "All data of patroni-c will be deleted and copied anew from patroni-a",
-                ReinitCommandLine.Definition,
+                ReinitCommand.Definition,
                 ["patroni-c", .. given.Split(' ')]
             );
             Assert.Equal(before, cluster.Picture());
@@ -73,7 +73,7 @@ public class ReinitCommandTests
             using InMemoryCluster cluster = await CommandRun.UpAsync(clock);
             cluster.Patroni.Broken.UnionWith(CommandRun.Members);
             string before = cluster.Picture();
-            await cluster.RefusesAsync(ExitCode.Failed, "There is no leader to copy from", ReinitCommandLine.Definition, s_replica);
+            await cluster.RefusesAsync(ExitCode.Failed, "There is no leader to copy from", ReinitCommand.Definition, s_replica);
             Assert.Equal(before, cluster.Picture());
         });
 
@@ -86,7 +86,7 @@ public class ReinitCommandTests
             await cluster.RefusesAsync(
                 ExitCode.Failed,
                 "Patroni does not answer on patroni-c: curl: (28)",
-                ReinitCommandLine.Definition,
+                ReinitCommand.Definition,
                 s_replica
             );
             Assert.Empty(cluster.Patroni.Copies);
@@ -101,7 +101,7 @@ public class ReinitCommandTests
             await cluster.RefusesAsync(
                 ExitCode.Failed,
                 "refused by patroni-c, with status 503: I am the leader, can not reinitialize",
-                ReinitCommandLine.Definition,
+                ReinitCommand.Definition,
                 s_replica
             );
             Assert.Empty(cluster.Patroni.Copies);
@@ -116,7 +116,7 @@ public class ReinitCommandTests
             await cluster.RefusesAsync(
                 ExitCode.TimedOut,
                 "The cluster is not healthy after 300 s: patroni-c is creating replica",
-                ReinitCommandLine.Definition,
+                ReinitCommand.Definition,
                 [.. s_replica, "--timeout", "5min"]
             );
             Assert.Equal(["patroni-a", "patroni-b"], cluster.Patroni.Running);

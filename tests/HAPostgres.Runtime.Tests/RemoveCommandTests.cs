@@ -1,7 +1,6 @@
-using HAPostgres.Runtime.Cli.Commands;
 using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Commands;
 using HAPostgres.Runtime.Output;
-using HAPostgres.Runtime.Removal;
 using HAPostgres.Testing;
 using Xunit;
 
@@ -22,7 +21,7 @@ public class RemoveCommandTests
             await cluster.RefusesAsync(
                 ExitCode.NotConfirmed,
                 "the deletion of all data was not confirmed",
-                RemoveCommandLine.Definition,
+                RemoveCommand.Definition,
                 ["--all-data", .. arguments]
             );
             Assert.Equal(before, cluster.Picture());

@@ -1,6 +1,6 @@
+using HAPostgres.Runtime.Commands.Setup;
 using HAPostgres.Runtime.Hosts;
 using HAPostgres.Runtime.Secrets;
-using HAPostgres.Runtime.Setup;
 using Xunit;
 
 namespace HAPostgres.Runtime.Tests;
@@ -57,6 +57,24 @@ public sealed class RepositoryCredentialsTests : IDisposable
         Assert.Throws<DeployException>(() => Store().CheckCredentials(s_empty));
     }
 
+    /// <summary>It has the receivers' credentials, and no repository has anything to do with it.</summary>
+    [Fact]
+    public void Setup_says_how_the_secret_of_alertmanager_is_made()
+    {
+        const string manifest = """
+            {
+              "name": "orders", "hosts": ["a", "b", "c"], "monitoring": { "prometheus": "c" },
+              "secrets": { "names": { "alertmanager.yml": "on-call-2" } }
+            }
+            """;
+        SecretStore store = Store(ManifestCompiler.Compile(new ManifestFile("cluster.hapg.json", manifest)).Topology);
+
+        DeployException refused = Assert.Throws<DeployException>(() => store.CheckCredentials(s_empty));
+
+        Assert.Contains("docker secret create on-call-2 alertmanager.yml", refused.Remedy, StringComparison.Ordinal);
+        store.CheckCredentials(new HashSet<string> { "on-call-2" });
+    }
+
     /// <summary>It is the bucket's, and was not signed by an authority of the cluster that is lost.</summary>
     [Fact]
     public void The_authority_of_a_bucket_may_be_there_before_the_clusters_own()
@@ -75,10 +93,10 @@ public sealed class RepositoryCredentialsTests : IDisposable
         Assert.DoesNotContain("orders.repository", NodeLabels.Of(Topology("""{ "host": "c" }"""), "a").Keys);
     }
 
-    private SecretStore Store() =>
+    private SecretStore Store(ClusterTopology? topology = null) =>
         new(
             null!,
-            s_topology,
+            topology ?? s_topology,
             SecretsDirectory.Find(_directory, "orders", Path.Combine(_directory, "artifacts"), name => _environment.GetValueOrDefault(name))
         );
 

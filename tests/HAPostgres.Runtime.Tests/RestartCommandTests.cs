@@ -1,5 +1,5 @@
 using System.Text.Json.Nodes;
-using HAPostgres.Runtime.Cli.Commands;
+using HAPostgres.Runtime.Commands;
 using HAPostgres.Testing;
 using Xunit;
 
@@ -14,7 +14,7 @@ public class RestartCommandTests
         {
             using InMemoryCluster cluster = await CommandRun.UpAsync(clock);
             using ServiceWatch watch = new(cluster);
-            CommandAnswer answer = await cluster.RunAsync(RestartCommandLine.Definition, "--yes");
+            CommandAnswer answer = await cluster.RunAsync(RestartCommand.Definition, "--yes");
             Assert.Equal(["patroni-c", "patroni-b", "patroni-a"], answer.Strings("restarted"));
             Assert.Equal(["patroni-c", "patroni-b", "patroni-a"], cluster.Patroni.Starts.Skip(3));
             Assert.Equal(("patroni-b", 2L), (cluster.Patroni.Leader, cluster.Patroni.Timeline));
@@ -30,7 +30,7 @@ public class RestartCommandTests
         VirtualTime.Run(async clock =>
         {
             using InMemoryCluster cluster = await CommandRun.UpAsync(clock);
-            CommandAnswer answer = await cluster.RunAsync(RestartCommandLine.Definition, [.. arguments.Split(' '), "--yes"]);
+            CommandAnswer answer = await cluster.RunAsync(RestartCommand.Definition, [.. arguments.Split(' '), "--yes"]);
             Assert.Equal(restarted.Split(' '), answer.Strings("restarted"));
             Assert.Equal(restarted.Split(' '), cluster.Patroni.Starts.Skip(3));
             Assert.Equal(("patroni-a", 1L), (cluster.Patroni.Leader, cluster.Patroni.Timeline));
@@ -41,13 +41,13 @@ public class RestartCommandTests
         VirtualTime.Run(static async clock =>
         {
             using InMemoryCluster cluster = await CommandRun.UpAsync(clock);
-            Assert.Empty((await cluster.RunAsync(RestartCommandLine.Definition, "--pending", "--yes")).Strings("restarted"));
+            Assert.Empty((await cluster.RunAsync(RestartCommand.Definition, "--pending", "--yes")).Strings("restarted"));
             Assert.Equal(3, cluster.Patroni.Starts.Count);
             cluster.Patroni.Patch(
                 new JsonObject { ["postgresql"] = new JsonObject { ["parameters"] = new JsonObject { ["max_worker_processes"] = "16" } } }
             );
-            await cluster.RunAsync(RestartCommandLine.Definition, "patroni-c", "--yes");
-            CommandAnswer answer = await cluster.RunAsync(RestartCommandLine.Definition, "--pending", "--yes");
+            await cluster.RunAsync(RestartCommand.Definition, "patroni-c", "--yes");
+            CommandAnswer answer = await cluster.RunAsync(RestartCommand.Definition, "--pending", "--yes");
             Assert.Equal(["patroni-b", "patroni-a"], answer.Strings("restarted"));
             Assert.All(CommandRun.Members, m => Assert.False(cluster.Patroni.Waits(m)));
         });
@@ -58,7 +58,7 @@ public class RestartCommandTests
         {
             using InMemoryCluster cluster = await CommandRun.UpAsync(clock);
             cluster.Once(before: false, "orders-api-", () => cluster.Patroni.Promote("patroni-b"));
-            CommandAnswer answer = await cluster.RunAsync(RestartCommandLine.Definition, "--yes");
+            CommandAnswer answer = await cluster.RunAsync(RestartCommand.Definition, "--yes");
             Assert.Equal(["patroni-c", "patroni-a", "patroni-b"], answer.Strings("restarted"));
             // The first leader twice: when it lost its role, and when it was its turn.
             Assert.Equal(["patroni-c", "patroni-a", "patroni-a", "patroni-b"], cluster.Patroni.Starts.Skip(3));
@@ -73,7 +73,7 @@ public class RestartCommandTests
         {
             using InMemoryCluster cluster = await CommandRun.UpAsync(clock);
             cluster.Once(before: false, "orders-api-", () => cluster.Patroni.Promote("patroni-b"));
-            CommandAnswer answer = await cluster.RunAsync(RestartCommandLine.Definition, [.. $"--role replica --yes{inPlace}".Split(' ')]);
+            CommandAnswer answer = await cluster.RunAsync(RestartCommand.Definition, [.. $"--role replica --yes{inPlace}".Split(' ')]);
             Assert.Equal(["patroni-c"], answer.Strings("restarted"));
             Assert.Contains("patroni-b is not restarted: it has become the leader", answer.Said, StringComparison.Ordinal);
             // The former leader has only followed: it was a leader when replicas were asked for.
@@ -88,7 +88,7 @@ public class RestartCommandTests
             using InMemoryCluster cluster = await CommandRun.UpAsync(clock);
             cluster.Patroni.LeaderlessUntil = clock.GetUtcNow() + TimeSpan.FromSeconds(15);
             cluster.Once(before: true, "orders-api-", () => Assert.NotNull(cluster.Patroni.Leader));
-            CommandAnswer answer = await cluster.RunAsync(RestartCommandLine.Definition, "--role", "replica", "--yes");
+            CommandAnswer answer = await cluster.RunAsync(RestartCommand.Definition, "--role", "replica", "--yes");
             Assert.Equal(2, answer.Strings("restarted").Count());
         });
 
@@ -100,7 +100,7 @@ public class RestartCommandTests
             DateTimeOffset serves = clock.GetUtcNow() + TimeSpan.FromSeconds(15);
             cluster.Patroni.LeaderStartsUntil = serves;
             cluster.Once(before: true, "orders-api-", () => Assert.True(clock.GetUtcNow() >= serves));
-            CommandAnswer answer = await cluster.RunAsync(RestartCommandLine.Definition, "--role", "replica", "--yes");
+            CommandAnswer answer = await cluster.RunAsync(RestartCommand.Definition, "--role", "replica", "--yes");
             Assert.Equal(2, answer.Strings("restarted").Count());
         });
 
@@ -113,7 +113,7 @@ public class RestartCommandTests
             await cluster.RefusesAsync(
                 ExitCode.Failed,
                 "There is no leader, and each member may be the next one; not restarted: patroni-b, patroni-c.",
-                RestartCommandLine.Definition,
+                RestartCommand.Definition,
                 "patroni-b",
                 "patroni-c",
                 "--yes"
@@ -130,7 +130,7 @@ public class RestartCommandTests
             using InMemoryCluster cluster = await CommandRun.UpAsync(clock);
             cluster.Swarm.SetState("c", "down");
             string before = cluster.Picture();
-            await cluster.RefusesAsync(code, words, RestartCommandLine.Definition, "patroni-b", member, "--yes");
+            await cluster.RefusesAsync(code, words, RestartCommand.Definition, "patroni-b", member, "--yes");
             Assert.Equal(before, cluster.Picture());
         });
 
@@ -144,7 +144,7 @@ public class RestartCommandTests
             await cluster.RefusesAsync(
                 ExitCode.Failed,
                 "No replica can take over from patroni-a: patroni-b does not stream (state starting); patroni-c does not stream",
-                RestartCommandLine.Definition,
+                RestartCommand.Definition,
                 "--yes"
             );
             Assert.Equal(before, cluster.Picture());
@@ -159,7 +159,7 @@ public class RestartCommandTests
             await cluster.RefusesAsync(
                 ExitCode.Failed,
                 "Patroni does not answer on patroni-b: curl: (28)",
-                RestartCommandLine.Definition,
+                RestartCommand.Definition,
                 "--yes"
             );
             Assert.Equal(["patroni-c"], cluster.Patroni.Starts.Skip(3));
@@ -175,7 +175,7 @@ public class RestartCommandTests
             await cluster.RefusesAsync(
                 ExitCode.Failed,
                 "The restart of patroni-c was refused by patroni-c, with status 503: postgres is still starting",
-                RestartCommandLine.Definition,
+                RestartCommand.Definition,
                 "--yes"
             );
             Assert.Equal(3, cluster.Patroni.Starts.Count);
@@ -192,7 +192,7 @@ public class RestartCommandTests
             await cluster.RefusesAsync(
                 ExitCode.TimedOut,
                 "The cluster is not healthy after 60 s: patroni-c is starting",
-                RestartCommandLine.Definition,
+                RestartCommand.Definition,
                 "--yes",
                 "--timeout",
                 "60s"

@@ -1,6 +1,6 @@
-using HAPostgres.Runtime.Backup;
-using HAPostgres.Runtime.Cli.Commands;
 using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Commands;
+using HAPostgres.Runtime.Commands.Restore;
 using HAPostgres.Runtime.Output;
 using HAPostgres.Testing;
 using Xunit;
@@ -40,7 +40,7 @@ public class RestoreCommandTests
             };
 
             CommandAnswer answer = await cluster.RunAsync(
-                RestoreCommandLine.Definition,
+                RestoreCommand.Definition,
                 "--time",
                 "2026-11-30 10:41:59+00",
                 "--confirm",
@@ -79,7 +79,7 @@ public class RestoreCommandTests
             await cluster.RefusesAsync(
                 ExitCode.Failed,
                 "its host has been down for 10 min",
-                RestoreCommandLine.Definition,
+                RestoreCommand.Definition,
                 "--confirm",
                 "orders"
             );
@@ -101,7 +101,7 @@ public class RestoreCommandTests
                 if (job.Purpose == "restore")
                     cluster.Patroni.Broken.Add(leader);
             };
-            await cluster.RefusesAsync(ExitCode.TimedOut, $"{leader} does not lead", RestoreCommandLine.Definition, "--confirm", "orders");
+            await cluster.RefusesAsync(ExitCode.TimedOut, $"{leader} does not lead", RestoreCommand.Definition, "--confirm", "orders");
             Assert.Equal([$"restore {leader[^1..]}"], cluster.Repository.Done);
         });
 
@@ -150,7 +150,7 @@ public class RestoreCommandTests
                 if (call == "update" && name == "orders_patroni-a" && !cluster.Patroni.Running.Any())
                     throw new IOException("the manager is away");
             };
-            await cluster.RefusesAsync(ExitCode.Failed, "PostgreSQL did not recover", RestoreCommandLine.Definition, "--confirm", "orders");
+            await cluster.RefusesAsync(ExitCode.Failed, "PostgreSQL did not recover", RestoreCommand.Definition, "--confirm", "orders");
             cluster.Swarm.BeforeChange = static (_, _) => { };
             await clock.PassAsync(TimeSpan.FromSeconds(20));
             cluster.Settle();
@@ -167,7 +167,7 @@ public class RestoreCommandTests
             DeployException failed = await cluster.RefusesAsync(
                 ExitCode.Failed,
                 "recovery ended before configured recovery target was reached",
-                RestoreCommandLine.Definition,
+                RestoreCommand.Definition,
                 "--confirm",
                 "orders"
             );
@@ -190,13 +190,13 @@ public class RestoreCommandTests
             await cluster.RefusesAsync(
                 ExitCode.NotConfirmed,
                 "--restore stock does not name this cluster",
-                UpCommandLine.Definition,
+                UpCommand.Definition,
                 "--yes",
                 "--restore",
                 "stock"
             );
             Assert.Empty(cluster.Swarm.Services);
-            await cluster.RunAsync(UpCommandLine.Definition, "--yes", "--restore", "orders");
+            await cluster.RunAsync(UpCommand.Definition, "--yes", "--restore", "orders");
             Assert.StartsWith("restore ", cluster.Repository.Done[0], StringComparison.Ordinal);
             cluster.Settle();
             Assert.Equal(CommandRun.Members, cluster.Patroni.Running);
@@ -210,10 +210,10 @@ public class RestoreCommandTests
             using InMemoryCluster cluster = await UpAsync(clock);
             string leader = cluster.Patroni.Leader!;
             cluster.Repository.Faults["aside"] = "No space left on device";
-            await cluster.RefusesAsync(ExitCode.Failed, "No space left on device", RestoreCommandLine.Definition, "--confirm", "orders");
+            await cluster.RefusesAsync(ExitCode.Failed, "No space left on device", RestoreCommand.Definition, "--confirm", "orders");
             Assert.Equal([leader], cluster.Patroni.Running);
             cluster.Repository.Faults.Clear();
-            CommandAnswer answer = await cluster.RunAsync(RestoreCommandLine.Definition, "--confirm", "orders");
+            CommandAnswer answer = await cluster.RunAsync(RestoreCommand.Definition, "--confirm", "orders");
             Assert.Equal(ExitCode.Success, answer.ExitCode);
             Assert.Equal(CommandRun.Members, cluster.Patroni.Running);
         });
@@ -231,7 +231,7 @@ public class RestoreCommandTests
             DeployException refused = await cluster.RefusesAsync(
                 code,
                 "The target cannot be reached: no backup is that old.",
-                RestoreCommandLine.Definition,
+                RestoreCommand.Definition,
                 "--confirm",
                 "orders"
             );
@@ -249,7 +249,7 @@ public class RestoreCommandTests
             await cluster.RefusesAsync(
                 ExitCode.NotConfirmed,
                 $"from backup-c's backup {Label}, which HOLDS DAMAGED PAGES",
-                RestoreCommandLine.Definition,
+                RestoreCommand.Definition,
                 "--backup",
                 Label
             );
@@ -274,7 +274,7 @@ public class RestoreCommandTests
         {
             using InMemoryCluster cluster = await UpAsync(clock);
             string before = cluster.Picture();
-            await cluster.RefusesAsync(code, words, RestoreCommandLine.Definition, arguments);
+            await cluster.RefusesAsync(code, words, RestoreCommand.Definition, arguments);
             Assert.Equal(before, cluster.Picture());
             Assert.Empty(cluster.Repository.Done);
         });
@@ -287,7 +287,7 @@ public class RestoreCommandTests
             await cluster.RefusesAsync(
                 ExitCode.PreconditionMissing,
                 "orders has no backup",
-                RestoreCommandLine.Definition,
+                RestoreCommand.Definition,
                 "--confirm",
                 "orders"
             );
@@ -298,7 +298,7 @@ public class RestoreCommandTests
         VirtualTime.Run(static async clock =>
         {
             using InMemoryCluster cluster = await UpAsync(clock);
-            await cluster.RunAsync(RestoreCommandLine.Definition, "--discard", "--confirm", "orders");
+            await cluster.RunAsync(RestoreCommand.Definition, "--discard", "--confirm", "orders");
             Assert.Equal(["discard a", "discard b", "discard c"], cluster.Repository.Done.Order());
         });
 
@@ -307,10 +307,10 @@ public class RestoreCommandTests
         VirtualTime.Run(static async clock =>
         {
             using InMemoryCluster cluster = await UpAsync(clock);
-            CommandAnswer fine = await cluster.RunAsync(BackupsCommandLine.Definition);
+            CommandAnswer fine = await cluster.RunAsync(BackupsCommand.Definition);
             Assert.Equal((ExitCode.Success, Label), (fine.ExitCode, fine.Json.GetProperty("backups")[0].GetProperty("label").GetString()));
             cluster.Repository.Info = "[]";
-            Assert.Equal(ExitCode.Failed, (await cluster.RunAsync(BackupsCommandLine.Definition)).ExitCode);
+            Assert.Equal(ExitCode.Failed, (await cluster.RunAsync(BackupsCommand.Definition)).ExitCode);
         });
 
     [Fact]
@@ -319,13 +319,13 @@ public class RestoreCommandTests
         {
             using InMemoryCluster cluster = await UpAsync(clock);
             cluster.Repository.Gaps = """[["000000010000000000000003", "000000010000000000000004"]]""";
-            CommandAnswer missing = await cluster.RunAsync(BackupsCommandLine.Definition);
+            CommandAnswer missing = await cluster.RunAsync(BackupsCommand.Definition);
             Assert.Equal(
                 (ExitCode.Failed, "000000010000000000000004"),
                 (missing.ExitCode, missing.Json.GetProperty("gaps")[0].GetProperty("last").GetString())
             );
             cluster.Repository.Silence = "No such file or directory";
-            CommandAnswer silent = await cluster.RunAsync(BackupsCommandLine.Definition);
+            CommandAnswer silent = await cluster.RunAsync(BackupsCommand.Definition);
             Assert.Equal(
                 (ExitCode.Failed, 0, "backup-c: No such file or directory"),
                 (silent.ExitCode, silent.Json.GetProperty("gaps").GetArrayLength(), silent.Json.GetProperty("notKnown")[0].GetString())
@@ -337,10 +337,10 @@ public class RestoreCommandTests
         VirtualTime.Run(static async clock =>
         {
             using InMemoryCluster cluster = await UpAsync(clock);
-            Assert.Equal(ExitCode.Success, (await cluster.RunAsync(BackupCommandLine.Definition, "check")).ExitCode);
+            Assert.Equal(ExitCode.Success, (await cluster.RunAsync(BackupCommand.Definition, "check")).ExitCode);
             Assert.Equal(["archive-check c"], cluster.Repository.Done);
             cluster.Repository.Faults["archive-check"] = "ERROR: [082]: WAL segment was not archived before the 60000ms timeout";
-            CommandAnswer late = await cluster.RunAsync(BackupCommandLine.Definition, "check");
+            CommandAnswer late = await cluster.RunAsync(BackupCommand.Definition, "check");
             Assert.Equal(ExitCode.Failed, late.ExitCode);
             Assert.Contains("was not archived", late.Json[0].GetProperty("detail").GetString(), StringComparison.Ordinal);
         });
@@ -352,7 +352,7 @@ public class RestoreCommandTests
             using InMemoryCluster cluster = await UpAsync(clock);
             Dictionary<string, JobRequest> jobs = [];
             cluster.Repository.During = job => jobs[job.Purpose] = job;
-            CommandAnswer made = await cluster.RunAsync(RestorePointCommandLine.Definition, "before 42");
+            CommandAnswer made = await cluster.RunAsync(RestorePointCommand.Definition, "before 42");
             JobRequest asked = jobs["restore-point"];
             Assert.Equal((ExitCode.Success, "0/6000128"), (made.ExitCode, made.Json.GetProperty("position").GetString()));
             Assert.Equal(
@@ -362,12 +362,12 @@ public class RestoreCommandTests
             Assert.Equal("restore-point-6265666f7265203432=0/6000128 2026-11-30 10:41:58.123", jobs["restore-point-note"]["HAPG_NOTE"]);
             // The point is there, whatever a repository knows of it.
             cluster.Repository.Faults["restore-point-note"] = "a backup is under way";
-            CommandAnswer unknown = await cluster.RunAsync(RestorePointCommandLine.Definition, "before 42");
+            CommandAnswer unknown = await cluster.RunAsync(RestorePointCommand.Definition, "before 42");
             Assert.Equal(ExitCode.Success, unknown.ExitCode);
             Assert.Contains("'restore --lsn 0/6000128' goes back to it", unknown.Said, StringComparison.Ordinal);
             cluster.Repository.Faults["restore-point"] = "could not connect to server";
-            await cluster.RefusesAsync(ExitCode.Failed, "could not connect to server", RestorePointCommandLine.Definition, "x");
-            await cluster.RefusesAsync(ExitCode.BadUsage, "1 to 63 bytes", RestorePointCommandLine.Definition, new string('é', 32));
+            await cluster.RefusesAsync(ExitCode.Failed, "could not connect to server", RestorePointCommand.Definition, "x");
+            await cluster.RefusesAsync(ExitCode.BadUsage, "1 to 63 bytes", RestorePointCommand.Definition, new string('é', 32));
         });
 
     [Fact]
@@ -377,11 +377,11 @@ public class RestoreCommandTests
             using InMemoryCluster cluster = await UpAsync(clock);
             string? kind = null;
             cluster.Repository.During = job => kind = job["HAPG_TYPE"];
-            await cluster.RunAsync(BackupCommandLine.Definition, "--full");
+            await cluster.RunAsync(BackupCommand.Definition, "--full");
             Assert.Equal(["backup c"], cluster.Repository.Done);
             Assert.Equal("full", kind);
-            await cluster.RefusesAsync(ExitCode.BadUsage, "exclude each other", BackupCommandLine.Definition, "--full", "--diff");
-            await cluster.RefusesAsync(ExitCode.BadUsage, "exclude each other", BackupCommandLine.Definition, "check", "--full");
+            await cluster.RefusesAsync(ExitCode.BadUsage, "exclude each other", BackupCommand.Definition, "--full", "--diff");
+            await cluster.RefusesAsync(ExitCode.BadUsage, "exclude each other", BackupCommand.Definition, "check", "--full");
         });
 
     [Theory]
@@ -393,10 +393,10 @@ public class RestoreCommandTests
             using InMemoryCluster cluster = await UpAsync(clock);
             cluster.Repository.Verified =
                 $$"""{"ok": {{(passed ? "true" : "false")}}, "message": "{{message}}", "recovered": "", "started": 1796032800, "ended": 1796032900}""";
-            CommandAnswer verified = await cluster.RunAsync(RestoreCommandLine.Definition, "--verify");
+            CommandAnswer verified = await cluster.RunAsync(RestoreCommand.Definition, "--verify");
             Assert.Equal((code, passed), (verified.ExitCode, verified.Json[0].GetProperty("passed").GetBoolean()));
             Assert.Equal(["verify-backup c"], cluster.Repository.Done);
-            CommandAnswer backups = await cluster.RunAsync(BackupsCommandLine.Definition);
+            CommandAnswer backups = await cluster.RunAsync(BackupsCommand.Definition);
             Assert.Equal((code, 1), (backups.ExitCode, backups.Json.GetProperty("verified").GetArrayLength()));
         });
 
@@ -405,7 +405,7 @@ public class RestoreCommandTests
         VirtualTime.Run(static async clock =>
         {
             using InMemoryCluster cluster = await UpAsync(clock);
-            await cluster.RefusesAsync(ExitCode.Failed, "backup-c was not verified", RestoreCommandLine.Definition, "--verify");
+            await cluster.RefusesAsync(ExitCode.Failed, "backup-c was not verified", RestoreCommand.Definition, "--verify");
         });
 
     private static async Task<InMemoryCluster> UpAsync(TimeProvider clock)

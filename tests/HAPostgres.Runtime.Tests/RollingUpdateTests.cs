@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using Docker.DotNet.Models;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Planning;
+using HAPostgres.Runtime.Postgres;
 using HAPostgres.Runtime.Rollout;
 using HAPostgres.Runtime.Swarm;
 using Xunit;

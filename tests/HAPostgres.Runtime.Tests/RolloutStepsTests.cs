@@ -63,7 +63,7 @@ public class RolloutStepsTests
               "postgres": { "parameters": { {{parameters}} }{{(random.Next(3) == 0 ? """, "roles": ["app", "report"]""" : "")}} },
               "etcd": { {{Some(("resources", ["""{ "limits": { "cpus": 0.5 } }"""]), ("hostPort", ["2390"]))}} },
               "haproxy": { {{Some(("resources", ["""{ "limits": { "cpus": 0.5 } }"""]), ("primaryPort", ["5500"]))}} },
-              "monitoring": { "enabled": {{(random.Next(3) == 0 ? "true" : "false")}} }
+              "monitoring": { {{Some(("enabled", ["true", "false"]), ("prometheus", ["\"b\"", "\"c\""]))}} }
             }
             """
         );

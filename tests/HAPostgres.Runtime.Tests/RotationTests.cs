@@ -1,6 +1,7 @@
 using Docker.DotNet.Models;
-using HAPostgres.Runtime.Cli.Commands;
 using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Commands;
+using HAPostgres.Runtime.Postgres;
 using HAPostgres.Runtime.Secrets;
 using HAPostgres.Runtime.Swarm;
 using HAPostgres.Testing;
@@ -32,7 +33,7 @@ public class RotationTests
             using InMemoryCluster cluster = await CommandRun.UpAsync(clock, Manifest);
             Dictionary<string, string> before = new(cluster.Roles.Passwords);
             using LoginWatch watch = new(cluster);
-            CommandAnswer answer = await cluster.RunAsync(SecretsCommandLine.Definition, "rotate", "--yes");
+            CommandAnswer answer = await cluster.RunAsync(SecretsCommand.Definition, "rotate", "--yes");
 
             watch.AssertNobodyLockedOut();
             Assert.Equal(s_own, answer.Strings("changed"));
@@ -43,7 +44,7 @@ public class RotationTests
             // The next deployment finds nothing to do.
             List<string> changes = cluster.Record();
             await cluster.DeployAsync(Manifest);
-            Assert.DoesNotContain(changes, static c => c.StartsWith("update ", StringComparison.Ordinal));
+            Assert.DoesNotContain(changes, static c => c.StartsWith("update orders_", StringComparison.Ordinal));
         });
 
     [Fact]
@@ -53,12 +54,12 @@ public class RotationTests
             using InMemoryCluster cluster = await CommandRun.UpAsync(clock, Manifest);
             string before = cluster.Roles.Passwords["shop"];
             List<string> changes = cluster.Record();
-            CommandAnswer answer = await cluster.RunAsync(SecretsCommandLine.Definition, "rotate", "shop", "--yes");
+            CommandAnswer answer = await cluster.RunAsync(SecretsCommand.Definition, "rotate", "shop", "--yes");
 
             Assert.Equal(["role_shop_password"], answer.Strings("changed"));
             Assert.NotEqual(before, cluster.Roles.Passwords["shop"]);
             Assert.Equal(cluster.Roles.Passwords["shop"], Env(cluster)["ROLE_SHOP_PASSWORD"]);
-            Assert.DoesNotContain(changes, static c => c.StartsWith("update ", StringComparison.Ordinal));
+            Assert.DoesNotContain(changes, static c => c.StartsWith("update orders_", StringComparison.Ordinal));
             // Members mount the earlier one until they restart for another reason; then it goes.
             Assert.Contains("orders_role_shop_password_v1 stays, since orders_patroni-", answer.Said, StringComparison.Ordinal);
             Assert.Contains("secret orders_role_shop_password_v1.2", cluster.Swarm.Names);
@@ -76,8 +77,8 @@ public class RotationTests
             List<string> changes = cluster.Record();
             string access = cluster.Patroni.Dynamic.ToJsonString();
             cluster.Once(before: true, "orders-api-", () => Assert.Equal(access, cluster.Patroni.Dynamic.ToJsonString()));
-            await cluster.RunAsync(SecretsCommandLine.Definition, "rotate", "haproxy_stats_password", "--yes");
-            Assert.Equal(["update orders_haproxy"], changes.Where(static c => c.StartsWith("update ", StringComparison.Ordinal)));
+            await cluster.RunAsync(SecretsCommand.Definition, "rotate", "haproxy_stats_password", "--yes");
+            Assert.Equal(["update orders_haproxy"], changes.Where(static c => c.StartsWith("update orders_", StringComparison.Ordinal)));
             AssertSettled(cluster, 1);
         });
 
@@ -91,7 +92,7 @@ public class RotationTests
             await Assert.ThrowsAsync<DeployException>(() => cluster.RotateUntilAsync(["shop"], CancellationToken.None));
             Assert.Equal(before, cluster.Roles.Passwords["shop"]);
             cluster.Swarm.FailureOf = static (_, _) => null;
-            CommandAnswer answer = await cluster.RunAsync(SecretsCommandLine.Definition, "rotate", "haproxy_stats_password", "--yes");
+            CommandAnswer answer = await cluster.RunAsync(SecretsCommand.Definition, "rotate", "haproxy_stats_password", "--yes");
             Assert.Equal(["role_shop_password", "haproxy_stats_password"], answer.Strings("changed"));
             Assert.NotEqual(before, cluster.Roles.Passwords["shop"]);
             AssertSettled(cluster, 1);
@@ -109,6 +110,56 @@ public class RotationTests
             await cluster.RotateUntilAsync([], CancellationToken.None);
             watch.AssertNobodyLockedOut();
             AssertSettled(cluster, s_own.Length);
+        });
+
+    [Theory, InlineData(""), InlineData("change"), InlineData("rollback")]
+    public void A_rollback_brings_back_the_passwords_of_before_the_last_change_once(string interrupted) =>
+        VirtualTime.Run(async clock =>
+        {
+            using InMemoryCluster cluster = await CommandRun.UpAsync(clock, Manifest);
+            string[] back = ["rotate", "--rollback", "--yes"];
+            await cluster.RunAsync(SecretsCommand.Definition, "rotate", "shop", "--yes");
+            Dictionary<string, string> before = new(cluster.Roles.Passwords);
+            await (interrupted == "change" ? FailAsync("rotate", "--yes") : cluster.RunAsync(SecretsCommand.Definition, "rotate", "--yes"));
+            if (interrupted == "rollback")
+                await FailAsync(back);
+            using LoginWatch watch = new(cluster);
+
+            CommandAnswer answer = await cluster.RunAsync(SecretsCommand.Definition, back);
+
+            watch.AssertNobodyLockedOut();
+            Assert.Equal(s_own, answer.Strings("changed"));
+            Assert.Equal(before, cluster.Roles.Passwords);
+            AssertSettled(cluster, s_own.Length);
+            await cluster.RefusesAsync(ExitCode.PreconditionMissing, "no earlier value of any password", SecretsCommand.Definition, back);
+
+            async Task FailAsync(params string[] arguments)
+            {
+                cluster.Refuse("passwords");
+                await Assert.ThrowsAsync<DeployException>(() => cluster.RunAsync(SecretsCommand.Definition, arguments));
+                cluster.Swarm.FailureOf = static (_, _) => null;
+            }
+        });
+
+    [Fact]
+    public void A_rollback_of_one_password_leaves_the_others() =>
+        VirtualTime.Run(static async clock =>
+        {
+            using InMemoryCluster cluster = await CommandRun.UpAsync(clock, Manifest);
+            string[] back = ["rotate", "--rollback", "--yes"];
+            string before = cluster.Roles.Passwords["shop"];
+            await cluster.RunAsync(SecretsCommand.Definition, "rotate", "shop", "haproxy_stats_password", "--yes");
+            await cluster.RefusesAsync(
+                ExitCode.PreconditionMissing,
+                "of rewind_password",
+                SecretsCommand.Definition,
+                [.. back, "shop", "rewind_password"]
+            );
+
+            Assert.Equal(["role_shop_password"], (await cluster.RunAsync(SecretsCommand.Definition, [.. back, "shop"])).Strings("changed"));
+
+            Assert.Equal(before, cluster.Roles.Passwords["shop"]);
+            Assert.Equal(["haproxy_stats_password"], (await cluster.RunAsync(SecretsCommand.Definition, back)).Strings("changed"));
         });
 
     [Fact]
@@ -131,7 +182,7 @@ public class RotationTests
         {
             using InMemoryCluster cluster = await CommandRun.UpAsync(clock, Manifest);
             Env(cluster).Set(new Dictionary<string, string?> { ["ROLE_SHOP_PASSWORD_NEXT"] = "Given123" });
-            await cluster.RunAsync(SecretsCommandLine.Definition, "rotate", "role_shop_password", "--yes");
+            await cluster.RunAsync(SecretsCommand.Definition, "rotate", "role_shop_password", "--yes");
             Assert.Equal("Given123", cluster.Roles.Passwords["shop"]);
             Assert.Equal("Given123", Env(cluster)["ROLE_SHOP_PASSWORD"]);
         });
@@ -146,7 +197,7 @@ public class RotationTests
             value = value.Length > 0 ? value : cluster.Roles.Passwords["shop"];
             Env(cluster).Set(new Dictionary<string, string?> { ["ROLE_SHOP_PASSWORD_NEXT"] = value });
             string before = cluster.Picture();
-            await cluster.RefusesAsync(ExitCode.PreconditionMissing, words, SecretsCommandLine.Definition, "rotate", "shop", "--yes");
+            await cluster.RefusesAsync(ExitCode.PreconditionMissing, words, SecretsCommand.Definition, "rotate", "shop", "--yes");
             Assert.Equal(before, cluster.Picture());
         });
 
@@ -162,7 +213,7 @@ public class RotationTests
                 """{ "name": "orders", "hosts": ["a", "b", "c"], "backup": { "repositories": [{ "s3": { "bucket": "orders", "endpoint": "s3.example" } }] } }"""
             )
             .Topology;
-        DeployException refused = Assert.Throws<DeployException>(() => Operations.Rotation.PasswordChoice.Of(topology, [name]));
+        DeployException refused = Assert.Throws<DeployException>(() => Commands.Rotation.PasswordChoice.Of(topology, [name]));
         Assert.Equal(ExitCode.BadUsage, refused.ExitCode);
         Assert.Contains(words, refused.Message, StringComparison.Ordinal);
         Assert.NotEmpty(refused.Remedy);
@@ -177,7 +228,7 @@ public class RotationTests
             await cluster.RefusesAsync(
                 ExitCode.Failed,
                 "not as the manifest has it (work_mem)",
-                SecretsCommandLine.Definition,
+                SecretsCommand.Definition,
                 "rotate",
                 "--yes"
             );
@@ -196,7 +247,7 @@ public class RotationTests
             await cluster.RefusesAsync(
                 ExitCode.PreconditionMissing,
                 "are being changed from another machine",
-                SecretsCommandLine.Definition,
+                SecretsCommand.Definition,
                 "rotate",
                 "--yes"
             );

@@ -3,9 +3,9 @@ using System.Text;
 using System.Text.Json.Nodes;
 using Docker.DotNet.Models;
 using HAPostgres.Runtime.Cluster;
-using HAPostgres.Runtime.Membership;
+using HAPostgres.Runtime.Etcd;
 using HAPostgres.Runtime.Planning;
-using HAPostgres.Runtime.State;
+using HAPostgres.Runtime.Postgres;
 using Xunit;
 using static HAPostgres.Runtime.Tests.PlanExample;
 

@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using HAPostgres.Runtime.Operations;
+using HAPostgres.Runtime.Commands;
 using HAPostgres.Runtime.Output;
 using HAPostgres.Runtime.Secrets;
 using Xunit;

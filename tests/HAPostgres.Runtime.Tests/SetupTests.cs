@@ -2,7 +2,6 @@ using Docker.DotNet.Models;
 using HAPostgres.Runtime.Hosts;
 using HAPostgres.Runtime.Rollout;
 using HAPostgres.Runtime.Secrets;
-using HAPostgres.Runtime.Setup;
 using HAPostgres.Runtime.Swarm;
 using Xunit;
 

@@ -1,62 +1,113 @@
 using Docker.DotNet.Models;
 using HAPostgres.Compose;
-using HAPostgres.Runtime.Stack;
+using HAPostgres.Runtime.Swarm;
 using Xunit;
 
 namespace HAPostgres.Runtime.Tests;
 
 public class StackTests
 {
-    private const string Yaml = """
-        version: "3.9"
-        x-hapostgres: { topology: "abc", version: "0.1.0" }
-        services:
-          etcd1:
-            image: "etcd:1"
-            environment: { B: "2", A: "cost $$5" }
-            networks: { inside: { aliases: ["etcd1.orders.internal"] } }
-            volumes:
-              - { type: "volume", source: "data", target: "/var/lib/etcd" }
-              - { type: "tmpfs", target: "/dev/shm", tmpfs: { size: 1024 } }
-            secrets:
-              - { source: "ca", target: "ca.crt", uid: "999", gid: "999", mode: 0400 }
-            cap_drop: ["ALL"]
-            read_only: true
-            stop_grace_period: "1m30s"
-            healthcheck: { test: ["CMD", "check"], interval: "10s", timeout: "5s", retries: 6, start_period: "2m", start_interval: "2s" }
-            logging: { driver: "json-file", options: { max-size: "50m" } }
-            ports:
-              - { target: 5001, published: 5001, protocol: "tcp", mode: "host" }
-              - { target: 5000, published: 5000, protocol: "tcp", mode: "host" }
-            deploy:
-              mode: "replicated"
-              replicas: 1
-              endpoint_mode: "dnsrr"
-              placement: { constraints: ["node.labels.etcd == a"] }
-              resources: { limits: { cpus: "0.5", memory: "1GB", pids: 64 }, reservations: { cpus: "0.25", memory: "512MB" } }
-              restart_policy: { condition: "any", delay: "5s" }
-              update_config: { monitor: "30s", parallelism: 1, delay: "5s", order: "stop-first", failure_action: "pause" }
-              rollback_config: { monitor: "30s", parallelism: 1, delay: "5s", order: "stop-first", failure_action: "pause" }
-        networks: { inside: { driver: "overlay", internal: true } }
-        volumes: { data: { driver: "local" } }
-        secrets: { ca: { name: "orders_ca_v1", external: true } }
-        """;
-
-    private static ServiceSpec Translate(string yaml)
+    private static readonly ComposeUpdate s_update = new()
     {
-        ComposeFile file = ArtifactsDirectory.Parse(yaml, "test.yml");
+        Monitor = TimeSpan.FromSeconds(30),
+        Parallelism = 1,
+        Delay = TimeSpan.FromSeconds(5),
+        Order = "stop-first",
+        FailureAction = "pause",
+    };
+
+    private static readonly ComposeService s_service = new()
+    {
+        Image = "etcd:1",
+        Environment = new() { ["B"] = "2", ["A"] = "cost $5" },
+        Networks = new() { ["inside"] = new() { Aliases = ["etcd1.orders.internal"] } },
+        Volumes = [ComposeMount.Volume("data", "/var/lib/etcd"), ComposeMount.Memory("/dev/shm", 1024)],
+        Secrets =
+        [
+            new()
+            {
+                Source = "ca",
+                Target = "ca.crt",
+                Uid = "999",
+                Gid = "999",
+                Mode = UnixFileMode.UserRead,
+            },
+        ],
+        CapDrop = ["ALL"],
+        ReadOnly = true,
+        StopGracePeriod = TimeSpan.FromSeconds(90),
+        Healthcheck = new()
+        {
+            Test = ["CMD", "check"],
+            Interval = TimeSpan.FromSeconds(10),
+            Timeout = TimeSpan.FromSeconds(5),
+            Retries = 6,
+            StartPeriod = TimeSpan.FromMinutes(2),
+            StartInterval = TimeSpan.FromSeconds(2),
+        },
+        Logging = new()
+        {
+            Driver = "json-file",
+            Options = new() { ["max-size"] = "50m" },
+        },
+        Ports = [Port(5001), Port(5000)],
+        Deploy = new()
+        {
+            Mode = "replicated",
+            Replicas = 1,
+            EndpointMode = "dnsrr",
+            Placement = new() { Constraints = ["node.labels.etcd == a"] },
+            Resources = new()
+            {
+                Limits = new()
+                {
+                    Cpus = 0.5m,
+                    Memory = new(1L << 30),
+                    Pids = 64,
+                },
+                Reservations = new() { Cpus = 0.25m, Memory = new(512L << 20) },
+            },
+            RestartPolicy = new() { Condition = "any", Delay = TimeSpan.FromSeconds(5) },
+            UpdateConfig = s_update,
+            RollbackConfig = s_update,
+        },
+    };
+
+    private static ComposePort Port(uint number) =>
+        new()
+        {
+            Target = number,
+            Published = number,
+            Protocol = "tcp",
+            Mode = "host",
+        };
+
+    private static ServiceSpec Translate(ComposeService service, string secret = "orders_ca_v1")
+    {
+        ComposeFile file = new()
+        {
+            Networks = new()
+            {
+                ["inside"] = new() { Driver = "overlay", Internal = true },
+            },
+            Volumes = new() { ["data"] = new() { Driver = "local" } },
+            Secrets = new()
+            {
+                ["ca"] = new() { Name = secret, External = true },
+            },
+        };
         SwarmIds ids = new(
             new Dictionary<string, string> { ["orders_inside"] = "n1" },
             new Dictionary<string, string>(),
-            new Dictionary<string, string> { ["orders_ca_v1"] = "s1", ["orders_ca_v2"] = "s2" }
+            new Dictionary<string, string> { [secret] = "s1" }
         );
-        return new ServiceTranslator(new StackNames("orders", file), ids).Translate("etcd1", file.Services["etcd1"]);
+        return new ServiceTranslator(new StackNames("orders", file), ids).Translate("etcd1", service);
     }
 
     [Fact]
     public void A_service_becomes_the_specification_that_docker_stack_deploy_sends()
     {
-        ServiceSpec spec = Translate(Yaml);
+        ServiceSpec spec = Translate(s_service);
         ContainerSpec container = spec.TaskTemplate!.ContainerSpec!;
         Assert.Equal("orders_etcd1", spec.Name);
         Assert.Equal("orders", spec.Labels!["com.docker.stack.namespace"]);
@@ -78,25 +129,13 @@ public class StackTests
     [Fact]
     public void Equal_services_differ_nowhere_and_an_edit_is_named_by_its_path()
     {
-        Assert.Empty(SpecComparer.Differences(Translate(Yaml), Translate(Yaml)));
+        ServiceSpec service = Translate(s_service);
+        Assert.Empty(SpecComparer.Differences(service, Translate(s_service)));
         SpecDifference difference = Assert.Single(
-            SpecComparer.Differences(Translate(Yaml), Translate(Yaml.Replace("1m30s", "2m", StringComparison.Ordinal)))
+            SpecComparer.Differences(service, Translate(s_service with { StopGracePeriod = TimeSpan.FromMinutes(2) }))
         );
         Assert.Equal("TaskTemplate.ContainerSpec.StopGracePeriod", difference.Path);
-        SpecDifference version = Assert.Single(
-            SpecComparer.Differences(Translate(Yaml), Translate(Yaml.Replace("orders_ca_v1", "orders_ca_v2", StringComparison.Ordinal)))
-        );
+        SpecDifference version = Assert.Single(SpecComparer.Differences(service, Translate(s_service, "orders_ca_v2")));
         Assert.Equal(("SecretName=orders_ca_v1", "SecretName=orders_ca_v2"), (version.From, version.To));
-    }
-
-    [Theory]
-    [InlineData("services: { a: { image: \"x\", depends_on: [\"b\"] } }", "depends_on")]
-    [InlineData("services: { a: { image: \"$HOME\" } }", "$HOME")]
-    [InlineData("services: [", "test.yml(")]
-    public void What_would_be_ignored_or_guessed_is_refused(string yaml, string named)
-    {
-        DeployException refused = Assert.Throws<DeployException>(() => ArtifactsDirectory.Parse(yaml, "test.yml"));
-        Assert.Equal(ExitCode.ArtifactsDoNotFit, refused.ExitCode);
-        Assert.Contains(named, refused.Message, StringComparison.Ordinal);
     }
 }

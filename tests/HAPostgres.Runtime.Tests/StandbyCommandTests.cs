@@ -1,8 +1,9 @@
 using System.Text.Json.Nodes;
-using HAPostgres.Runtime.Cli.Commands;
 using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Commands;
+using HAPostgres.Runtime.Commands.Setup;
+using HAPostgres.Runtime.Postgres;
 using HAPostgres.Runtime.Secrets;
-using HAPostgres.Runtime.Setup;
 using HAPostgres.Testing;
 using Xunit;
 
@@ -24,7 +25,7 @@ public class StandbyCommandTests
             (cluster.Upstream.IsStandby, cluster.Upstream.Ahead) = (true, 4096);
             _ = Task.Delay(TimeSpan.FromSeconds(90), clock).ContinueWith(_ => cluster.Upstream.Ahead = 0, TaskScheduler.Default);
             DateTimeOffset begin = clock.GetUtcNow();
-            CommandAnswer answer = await cluster.RunAsync(PromoteCommandLine.Definition);
+            CommandAnswer answer = await cluster.RunAsync(PromoteCommand.Definition);
             Assert.Equal((ExitCode.Success, cluster.Patroni.Leader), (answer.ExitCode, answer.Text("leader")));
             Assert.True(clock.GetUtcNow() - begin >= TimeSpan.FromSeconds(90));
             Assert.False(cluster.Patroni.IsStandby);
@@ -34,14 +35,59 @@ public class StandbyCommandTests
             Assert.False(cluster.Patroni.IsStandby);
         });
 
+    /// <summary>The other cluster changed the passwords of its roles: with the data they are this cluster's, whose members have the earlier ones.</summary>
     [Fact]
-    public void Its_passwords_are_those_of_the_cluster_that_it_follows() =>
+    public void It_takes_over_the_passwords_that_the_other_cluster_has_changed() =>
         VirtualTime.Run(static async clock =>
         {
             using InMemoryCluster cluster = await UpAsync(clock);
-            string before = cluster.Picture();
-            await cluster.RefusesAsync(ExitCode.Failed, "orders-dr follows orders", SecretsCommandLine.Definition, "rotate", "--yes");
-            Assert.Equal(before, cluster.Picture());
+            using CommandContext context = cluster.Open(Manifest);
+            Dictionary<string, string> changed = RolePassword
+                .Own(context.Topology)
+                .ToDictionary(
+                    r => context.Topology.Secrets.Single(s => s.Target == r.Target).Variable,
+                    static r => $"next{r.Target.Replace('_', '0')}"
+                );
+            foreach (RolePassword role in RolePassword.Own(context.Topology))
+                cluster.Roles.Replay(role.Role, changed[context.Topology.Secrets.Single(s => s.Target == role.Target).Variable]);
+            Assert.NotEmpty(cluster.Roles.LockedOut());
+            context.ReadEnv().Set(changed.Skip(1).ToDictionary(static c => EnvFile.NextOf(c.Key), static c => (string?)c.Value));
+            string missing = changed.First().Key;
+            await cluster.RefusesAsync(ExitCode.PreconditionMissing, $"has no {missing}", SecretsCommand.Definition, "rotate", "--yes");
+            context.ReadEnv().Set(new Dictionary<string, string?> { [EnvFile.NextOf(missing)] = changed[missing] });
+
+            List<string> changes = cluster.Record();
+            CommandAnswer answer = await cluster.RunAsync(SecretsCommand.Definition, "rotate", "--yes");
+            cluster.Settle();
+            Assert.Equal(5, answer.Strings("changed").Count());
+            Assert.Empty(cluster.Roles.LockedOut());
+            // Nothing can be written here.
+            Assert.DoesNotContain(changes, static c => c.Contains("-passwords-", StringComparison.Ordinal));
+            Assert.All(changed, c => Assert.Equal(c.Value, context.ReadEnv()[c.Key]));
+            Assert.All(changed.Keys, k => Assert.Null(context.ReadEnv()[EnvFile.NextOf(k)]));
+            Assert.True(cluster.Patroni.IsStandby);
+            changes.Clear();
+            await cluster.DeployAsync(Manifest);
+            Assert.DoesNotContain(changes, static c => c.StartsWith("update orders", StringComparison.Ordinal));
+        });
+
+    /// <summary>No commit waits for its replicas, whatever the manifest says for the time after 'promote', and nobody uses its pool.</summary>
+    [Fact]
+    public void Its_members_restart_one_after_the_other_as_those_of_any_cluster() =>
+        VirtualTime.Run(static async clock =>
+        {
+            string pooled = Manifest.Replace(
+                "\"standbyOf\"",
+                "\"pgbouncer\": { \"poolMode\": \"transaction\" }, \"standbyOf\"",
+                StringComparison.Ordinal
+            );
+            using InMemoryCluster cluster = await UpAsync(clock, pooled);
+            string leader = cluster.Patroni.Leader!;
+            CommandAnswer answer = await cluster.RunAsync(SwitchoverCommand.Definition, "--yes");
+            Assert.False(answer.Json.GetProperty("paused").GetBoolean());
+            Assert.NotEqual(leader, cluster.Patroni.Leader);
+            await cluster.RunAsync(RestartCommand.Definition, "--yes");
+            Assert.True(cluster.Patroni.IsStandby);
         });
 
     [Fact]
@@ -58,7 +104,7 @@ public class StandbyCommandTests
             Assert.DoesNotContain(changes, static c => c.Contains("-objects-", StringComparison.Ordinal));
 
             cluster.Upstream.IsStandby = true;
-            await cluster.RunAsync(PromoteCommandLine.Definition);
+            await cluster.RunAsync(PromoteCommand.Definition);
             await cluster.SetupAsync(evenMore);
             await cluster.DeployAsync(evenMore);
             Assert.Contains(changes, static c => c.Contains("-objects-", StringComparison.Ordinal));
@@ -72,7 +118,7 @@ public class StandbyCommandTests
             DeployException refused = await cluster.RefusesAsync(
                 ExitCode.Failed,
                 "orders still takes writes",
-                PromoteCommandLine.Definition,
+                PromoteCommand.Definition,
                 "--confirm",
                 "orders"
             );
@@ -89,12 +135,12 @@ public class StandbyCommandTests
             DeployException refused = await cluster.RefusesAsync(
                 ExitCode.NotConfirmed,
                 "The last transaction that arrived from it is of 2026-11-30 10:41:58 UTC",
-                PromoteCommandLine.Definition,
+                PromoteCommand.Definition,
                 "--yes"
             );
             Assert.Contains("timeout expired", refused.Message, StringComparison.Ordinal);
             Assert.True(cluster.Patroni.IsStandby);
-            await cluster.RunAsync(PromoteCommandLine.Definition, "--confirm", "orders");
+            await cluster.RunAsync(PromoteCommand.Definition, "--confirm", "orders");
             Assert.False(cluster.Patroni.IsStandby);
         });
 
@@ -113,7 +159,7 @@ public class StandbyCommandTests
                     running.Add(string.Join(' ', cluster.Patroni.Running));
             };
             int failovers = cluster.Patroni.Failovers;
-            CommandAnswer answer = await cluster.RunAsync(DemoteCommandLine.Definition, "--yes");
+            CommandAnswer answer = await cluster.RunAsync(DemoteCommand.Definition, "--yes");
             Assert.Equal((ExitCode.Success, "orders"), (answer.ExitCode, answer.Text("follows")));
             Assert.Equal(leader, running[1]);
             Assert.Equal("", running[2]);
@@ -130,7 +176,7 @@ public class StandbyCommandTests
         {
             using InMemoryCluster cluster = await PrimaryAsync(clock);
             (cluster.Upstream.IsStandby, cluster.Upstream.Ahead) = (true, -200);
-            await cluster.RefusesAsync(ExitCode.TimedOut, "it lacks 80 bytes", DemoteCommandLine.Definition, "--yes");
+            await cluster.RefusesAsync(ExitCode.TimedOut, "it lacks 80 bytes", DemoteCommand.Definition, "--yes");
             cluster.Settle();
             Assert.False(cluster.Patroni.IsStandby);
             Assert.Equal(CommandRun.Members, cluster.Patroni.Running);
@@ -146,9 +192,7 @@ public class StandbyCommandTests
             using InMemoryCluster cluster = await PrimaryAsync(clock);
             (cluster.Upstream.IsStandby, cluster.Upstream.Silence) = (follows, silence);
             string before = cluster.Picture();
-            DeployException refused = await Assert.ThrowsAsync<DeployException>(() =>
-                cluster.RunAsync(DemoteCommandLine.Definition, "--yes")
-            );
+            DeployException refused = await Assert.ThrowsAsync<DeployException>(() => cluster.RunAsync(DemoteCommand.Definition, "--yes"));
             Assert.Contains(words, refused.Message, StringComparison.Ordinal);
             Assert.Equal(before, cluster.Picture());
         });
@@ -161,12 +205,12 @@ public class StandbyCommandTests
             await cluster.RefusesAsync(
                 ExitCode.NotConfirmed,
                 "did not reach orders before that one was promoted is deleted",
-                DemoteCommandLine.Definition,
+                DemoteCommand.Definition,
                 "--discard-writes",
                 "--yes"
             );
             Assert.False(cluster.Patroni.IsStandby);
-            await cluster.RunAsync(DemoteCommandLine.Definition, "--discard-writes", "--confirm", "orders-dr");
+            await cluster.RunAsync(DemoteCommand.Definition, "--discard-writes", "--confirm", "orders-dr");
             Assert.True(cluster.Patroni.IsStandby);
         });
 
@@ -187,7 +231,7 @@ public class StandbyCommandTests
             await cluster.RefusesAsync(
                 ExitCode.TimedOut,
                 "still lacks 16777216 bytes of the WAL that orders has archived",
-                PromoteCommandLine.Definition,
+                PromoteCommand.Definition,
                 "--confirm",
                 "orders"
             );
@@ -195,16 +239,16 @@ public class StandbyCommandTests
             await cluster.RefusesAsync(
                 ExitCode.NotConfirmed,
                 "not whether it still takes writes. The last transaction that arrived is of 2026-11-30 10:41:58 UTC",
-                PromoteCommandLine.Definition,
+                PromoteCommand.Definition,
                 "--yes"
             );
             Assert.True(cluster.Patroni.IsStandby);
-            await cluster.RunAsync(PromoteCommandLine.Definition, "--confirm", "orders");
+            await cluster.RunAsync(PromoteCommand.Definition, "--confirm", "orders");
             Assert.False(cluster.Patroni.IsStandby);
             await cluster.RefusesAsync(
                 ExitCode.PreconditionMissing,
                 "Of orders only a repository is known",
-                DemoteCommandLine.Definition,
+                DemoteCommand.Definition,
                 "--yes"
             );
         });
@@ -229,23 +273,23 @@ public class StandbyCommandTests
             DeployException refused = await cluster.RefusesAsync(
                 ExitCode.Failed,
                 "is on timeline 1 up to 0/3000000, and the history of orders, which is on timeline 3, left that at 0/2000000",
-                PromoteCommandLine.Definition,
+                PromoteCommand.Definition,
                 "--confirm",
                 "orders"
             );
             Assert.Contains("'demote --discard-writes' for orders-dr", refused.Remedy, StringComparison.Ordinal);
             Assert.True(cluster.Patroni.IsStandby);
 
-            await cluster.RefusesAsync(ExitCode.Failed, "left that at 0/2000000", DemoteCommandLine.Definition, "--yes");
+            await cluster.RefusesAsync(ExitCode.Failed, "left that at 0/2000000", DemoteCommand.Definition, "--yes");
             await cluster.RefusesAsync(
                 ExitCode.NotConfirmed,
                 "put their data aside",
-                DemoteCommandLine.Definition,
+                DemoteCommand.Definition,
                 "--discard-writes",
                 "--yes"
             );
             Assert.Empty(cluster.Repository.Done);
-            await cluster.RunAsync(DemoteCommandLine.Definition, "--discard-writes", "--confirm", "orders-dr");
+            await cluster.RunAsync(DemoteCommand.Definition, "--discard-writes", "--confirm", "orders-dr");
             Assert.Equal(["aside a", "aside b", "aside c"], cluster.Repository.Done.Order());
             Assert.Equal(CommandRun.Members, cluster.Patroni.Running);
             Assert.True(cluster.Patroni.IsStandby);
@@ -260,7 +304,7 @@ public class StandbyCommandTests
             await cluster.RefusesAsync(
                 ExitCode.PreconditionMissing,
                 "orders could not be read (timeout expired)",
-                DemoteCommandLine.Definition,
+                DemoteCommand.Definition,
                 "--discard-writes",
                 "--confirm",
                 "orders-dr"
@@ -273,7 +317,7 @@ public class StandbyCommandTests
         VirtualTime.Run(static async clock =>
         {
             using InMemoryCluster cluster = await UpAsync(clock);
-            CommandAnswer answer = await cluster.RunAsync(DemoteCommandLine.Definition, "--discard-writes", "--confirm", "orders-dr");
+            CommandAnswer answer = await cluster.RunAsync(DemoteCommand.Definition, "--discard-writes", "--confirm", "orders-dr");
             Assert.Equal("orders", answer.Text("follows"));
             Assert.Empty(cluster.Repository.Done);
         });
@@ -289,7 +333,7 @@ public class StandbyCommandTests
             DeployException refused = await cluster.RefusesAsync(
                 ExitCode.Failed,
                 "orders does not have what was written to orders-dr",
-                DemoteCommandLine.Definition,
+                DemoteCommand.Definition,
                 "--yes"
             );
             Assert.Contains("'demote --discard-writes' for orders copies", refused.Remedy, StringComparison.Ordinal);
@@ -308,7 +352,7 @@ public class StandbyCommandTests
                 if ($"{call} {name}" == "update orders-dr_patroni-b")
                     (cluster.Upstream.History, cluster.Upstream.Ahead) = ("2|1@0/2F00000", 4096);
             };
-            await cluster.RefusesAsync(ExitCode.TimedOut, "it is on timeline 2, which left that", DemoteCommandLine.Definition, "--yes");
+            await cluster.RefusesAsync(ExitCode.TimedOut, "it is on timeline 2, which left that", DemoteCommand.Definition, "--yes");
             cluster.Settle();
             Assert.False(cluster.Patroni.IsStandby);
         });

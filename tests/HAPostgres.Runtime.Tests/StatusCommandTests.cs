@@ -1,5 +1,5 @@
 using System.Text.Json;
-using HAPostgres.Runtime.Cli.Commands;
+using HAPostgres.Runtime.Commands;
 using HAPostgres.Testing;
 using Xunit;
 
@@ -17,7 +17,7 @@ public class StatusCommandTests
         {
             using InMemoryCluster cluster = await CommandRun.UpAsync(clock);
             string before = cluster.Picture();
-            CommandAnswer answer = await cluster.RunAsync(StatusCommandLine.Definition);
+            CommandAnswer answer = await cluster.RunAsync(StatusCommand.Definition);
             Assert.Equal(ExitCode.Success, answer.ExitCode);
             Assert.Equal(
                 ["patroni-a leader running", "patroni-b sync_standby streaming", "patroni-c replica streaming"],
@@ -43,7 +43,7 @@ public class StatusCommandTests
         VirtualTime.Run(static async clock =>
         {
             using InMemoryCluster cluster = await CommandRun.LeaderlessAsync(clock);
-            CommandAnswer answer = await cluster.RunAsync(StatusCommandLine.Definition);
+            CommandAnswer answer = await cluster.RunAsync(StatusCommand.Definition);
             Assert.Equal(ExitCode.Failed, answer.ExitCode);
             Assert.Equal(["patroni-b sync_standby running", "patroni-c replica running"], Rows(answer, "members", "name", "role", "state"));
             Assert.Contains("a down", Rows(answer, "nodes", "node", "state"));
@@ -57,7 +57,7 @@ public class StatusCommandTests
         {
             using InMemoryCluster cluster = await CommandRun.UpAsync(clock);
             cluster.Patroni.Broken.UnionWith(CommandRun.Members);
-            CommandAnswer answer = await cluster.RunAsync(StatusCommandLine.Definition);
+            CommandAnswer answer = await cluster.RunAsync(StatusCommand.Definition);
             Assert.Equal(ExitCode.Failed, answer.ExitCode);
             Assert.All(Rows(answer, "members", "state"), static s => Assert.Equal("starting", s));
             Assert.Equal(3, answer.Json.GetProperty("members").GetArrayLength());
@@ -71,7 +71,7 @@ public class StatusCommandTests
             cluster.Patroni.Silent.UnionWith(CommandRun.Members);
             cluster.Poolers.Silent.Add(cluster.Poolers.Addresses[0]);
             cluster.Refuse("stats", host: "b");
-            CommandAnswer answer = await cluster.RunAsync(StatusCommandLine.Definition);
+            CommandAnswer answer = await cluster.RunAsync(StatusCommand.Definition);
             Assert.Equal(ExitCode.Failed, answer.ExitCode);
             Assert.Equal(JsonValueKind.Null, answer.Json.GetProperty("members").ValueKind);
             Assert.Equal(3, answer.Json.GetProperty("etcd").GetArrayLength());
@@ -91,7 +91,7 @@ public class StatusCommandTests
         {
             using InMemoryCluster cluster = new(clock, "a", "b", "c");
             await cluster.SetupAsync(InMemoryRun.Manifest);
-            CommandAnswer answer = await cluster.RunAsync(StatusCommandLine.Definition);
+            CommandAnswer answer = await cluster.RunAsync(StatusCommand.Definition);
             Assert.Equal(ExitCode.Failed, answer.ExitCode);
             Assert.Equal(["the swarm has no service of orders: run 'deploy'"], answer.Strings("gaps"));
             Assert.Empty(Rows(answer, "members", "name"));
@@ -105,7 +105,7 @@ public class StatusCommandTests
             using InMemoryCluster cluster = await CommandRun.UpAsync(clock);
             cluster.Swarm.FailureOf = static (spec, _) => spec.Name == "orders_patroni-c" ? "task: non-zero exit (1)" : null;
             await Assert.ThrowsAsync<DeployException>(() => cluster.DeployAsync(InMemoryRun.RestartsTasks));
-            CommandAnswer answer = await cluster.RunAsync(StatusCommandLine.Definition);
+            CommandAnswer answer = await cluster.RunAsync(StatusCommand.Definition);
             Assert.Equal(ExitCode.Success, answer.ExitCode);
             Assert.Contains(
                 Rows(answer, "failures", "service", "node", "error"),

@@ -23,7 +23,7 @@ public class StatusFeedTests
                 async feed =>
                 {
                     Assert.Equal("Who leads is not known", feed.State.Summary.Text);
-                    await clock.PassAsync(s_looks);
+                    await ShownAsync(clock, () => feed.State.Certificates.Rows is not null);
                     PageState state = feed.State;
                     Assert.StartsWith("patroni-a leads; ", state.Summary.Text, StringComparison.Ordinal);
                     Assert.Equal(CommandRun.Members, state.Members.Rows!.Select(static m => m.Name));
@@ -49,9 +49,12 @@ public class StatusFeedTests
                 cluster,
                 async feed =>
                 {
-                    await clock.PassAsync(s_looks);
+                    await ShownAsync(clock, () => feed.State.Findings.Rows is not null);
                     cluster.Swarm.SetState("a", "down");
-                    await clock.PassAsync(s_looks);
+                    await ShownAsync(
+                        clock,
+                        () => feed.State.Summary.Text.StartsWith("patroni-b", StringComparison.Ordinal) && feed.State.Events.Count >= 3
+                    );
                     PageState state = feed.State;
                     Assert.StartsWith("patroni-b leads; ", state.Summary.Text, StringComparison.Ordinal);
                     Assert.Contains(state.Findings.Rows!, static f => f is { Severity: "problem", Where: "patroni-a", What: "is down" });
@@ -71,10 +74,10 @@ public class StatusFeedTests
                 cluster,
                 async feed =>
                 {
-                    await clock.PassAsync(s_looks);
+                    await ShownAsync(clock, () => feed.State.Members.Rows is not null);
                     DateTimeOffset cut = clock.GetUtcNow();
                     cluster.Patroni.Silent.UnionWith(CommandRun.Members);
-                    await clock.PassAsync(s_looks);
+                    await ShownAsync(clock, () => feed.State.Members.Unseen is not null);
                     PageState state = feed.State;
                     Assert.Equal(new PageSummary("unseen", "Who leads is not known"), state.Summary);
                     Assert.Equal(3, state.Members.Rows!.Count);
@@ -87,7 +90,7 @@ public class StatusFeedTests
                     Assert.Equal(DrawnLook.Unseen, drawn.Parts[("patroni-a", "a")].Look);
 
                     cluster.Patroni.Silent.Clear();
-                    await clock.PassAsync(s_looks);
+                    await ShownAsync(clock, () => feed.State.Members.Unseen is null);
                     Assert.StartsWith("patroni-a leads; ", feed.State.Summary.Text, StringComparison.Ordinal);
                     Assert.Equal("is seen again", feed.State.Events[0].What);
                 }
@@ -103,9 +106,9 @@ public class StatusFeedTests
                 cluster,
                 async feed =>
                 {
-                    await clock.PassAsync(s_looks);
+                    await ShownAsync(clock, () => feed.State.Certificates.Rows is not null);
                     cluster.Swarm.ManagerAnswers = false;
-                    await clock.PassAsync(TimeSpan.FromMinutes(2));
+                    await ShownAsync(clock, () => feed.State is { Nodes.Unseen: not null, Certificates.Unseen: not null });
                     PageState state = feed.State;
                     Assert.Equal("Who leads is not known", state.Summary.Text);
                     string?[] reasons =
@@ -135,7 +138,7 @@ public class StatusFeedTests
                 cluster,
                 async feed =>
                 {
-                    await clock.PassAsync(s_looks);
+                    await ShownAsync(clock, () => feed.State.Pools.Rows is not null);
                     Assert.Equal("Nobody leads: nothing can be written", feed.State.Summary.Text);
                     Assert.Empty(feed.State.Members.Rows!);
                     Assert.Empty(feed.State.Pools.Rows!);
@@ -172,6 +175,13 @@ public class StatusFeedTests
                 break;
         }
         return states;
+    }
+
+    /// <summary>Sockets do not know the virtual clock: on a busy machine a look may take any of its time.</summary>
+    private static async Task ShownAsync(VirtualTime clock, Func<bool> shown)
+    {
+        do await clock.PassAsync(s_looks);
+        while (!shown());
     }
 
     private static async Task WatchAsync(InMemoryCluster cluster, Func<StatusFeed, Task> look)

@@ -1,6 +1,6 @@
 using Docker.DotNet.Models;
 using HAPostgres.Runtime.Cluster;
-using HAPostgres.Runtime.State;
+using HAPostgres.Runtime.Planning;
 using HAPostgres.Runtime.Status;
 using Xunit;
 

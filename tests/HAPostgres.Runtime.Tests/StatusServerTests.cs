@@ -1,7 +1,7 @@
 using System.Net;
 using System.Text.Json;
-using HAPostgres.Runtime.Cli.Commands;
 using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Commands;
 using HAPostgres.Runtime.Status.Page;
 using HAPostgres.Testing;
 using Xunit;
@@ -113,7 +113,7 @@ public class StatusServerTests
             using InMemoryCluster cluster = new(clock, "a", "b", "c");
             await cluster.SetupAsync(InMemoryRun.Manifest);
             DeployException refused = await Assert.ThrowsAsync<DeployException>(() =>
-                cluster.RunAsync(StatusCommandLine.Definition, arguments)
+                cluster.RunAsync(StatusCommand.Definition, arguments)
             );
             Assert.Equal(ExitCode.BadUsage, refused.ExitCode);
             Assert.Contains(words, refused.Message + refused.Remedy, StringComparison.Ordinal);

@@ -1,4 +1,4 @@
-using HAPostgres.Runtime.Cli.Commands;
+using HAPostgres.Runtime.Commands;
 using HAPostgres.Testing;
 using Xunit;
 
@@ -18,7 +18,7 @@ public class SwitchoverCommandTests
         {
             using InMemoryCluster cluster = await CommandRun.UpAsync(clock, Pooling);
             using ServiceWatch watch = new(cluster);
-            CommandAnswer answer = await cluster.RunAsync(SwitchoverCommandLine.Definition, "--yes");
+            CommandAnswer answer = await cluster.RunAsync(SwitchoverCommand.Definition, "--yes");
             Assert.Equal(ExitCode.Success, answer.ExitCode);
             Assert.Equal(("patroni-a", "patroni-b"), (answer.Text("from"), answer.Text("to")));
             Assert.True(answer.Json.GetProperty("paused").GetBoolean());
@@ -40,7 +40,7 @@ public class SwitchoverCommandTests
             using InMemoryCluster cluster = await CommandRun.UpAsync(clock, Quorum);
             DateTimeOffset from = clock.GetUtcNow() + TimeSpan.FromSeconds(seconds);
             cluster.Patroni.CountedFrom["patroni-c"] = from;
-            await cluster.RunAsync(SwitchoverCommandLine.Definition, "--yes");
+            await cluster.RunAsync(SwitchoverCommand.Definition, "--yes");
             Assert.Equal("patroni-b", cluster.Patroni.Leader);
             Assert.Equal(counted, clock.GetUtcNow() >= from);
         });
@@ -50,7 +50,7 @@ public class SwitchoverCommandTests
         VirtualTime.Run(static async clock =>
         {
             using InMemoryCluster cluster = await CommandRun.UpAsync(clock, Pooling);
-            CommandAnswer answer = await cluster.RunAsync(SwitchoverCommandLine.Definition, "--to", "patroni-b", "--no-pause", "--yes");
+            CommandAnswer answer = await cluster.RunAsync(SwitchoverCommand.Definition, "--to", "patroni-b", "--no-pause", "--yes");
             Assert.False(answer.Json.GetProperty("paused").GetBoolean());
             Assert.Equal("patroni-b", cluster.Patroni.Leader);
             Assert.Empty(cluster.Poolers.Pauses);
@@ -61,7 +61,7 @@ public class SwitchoverCommandTests
         VirtualTime.Run(static async clock =>
         {
             using InMemoryCluster cluster = await CommandRun.UpAsync(clock);
-            CommandAnswer answer = await cluster.RunAsync(SwitchoverCommandLine.Definition, "--yes");
+            CommandAnswer answer = await cluster.RunAsync(SwitchoverCommand.Definition, "--yes");
             Assert.False(answer.Json.GetProperty("paused").GetBoolean());
             Assert.Equal("patroni-b", cluster.Patroni.Leader);
             Assert.Empty(cluster.Poolers.Pauses);
@@ -76,7 +76,7 @@ public class SwitchoverCommandTests
         {
             using InMemoryCluster cluster = await CommandRun.UpAsync(clock);
             string before = cluster.Picture();
-            await cluster.RefusesAsync(code, words, SwitchoverCommandLine.Definition, "--to", to, "--yes");
+            await cluster.RefusesAsync(code, words, SwitchoverCommand.Definition, "--to", to, "--yes");
             Assert.Equal(before, cluster.Picture());
         });
 
@@ -87,14 +87,7 @@ public class SwitchoverCommandTests
             using InMemoryCluster cluster = await CommandRun.UpAsync(clock);
             cluster.Swarm.SetState("b", "down");
             string before = cluster.Picture();
-            await cluster.RefusesAsync(
-                ExitCode.Failed,
-                "patroni-b is down",
-                SwitchoverCommandLine.Definition,
-                "--to",
-                "patroni-b",
-                "--yes"
-            );
+            await cluster.RefusesAsync(ExitCode.Failed, "patroni-b is down", SwitchoverCommand.Definition, "--to", "patroni-b", "--yes");
             Assert.Equal(before, cluster.Picture());
         });
 
@@ -109,7 +102,7 @@ public class SwitchoverCommandTests
             DeployException refused = await cluster.RefusesAsync(
                 ExitCode.Failed,
                 "There is no leader to switch over from",
-                SwitchoverCommandLine.Definition,
+                SwitchoverCommand.Definition,
                 "--yes"
             );
             Assert.Contains("'failover --to <member>'", refused.Remedy, StringComparison.Ordinal);
@@ -126,14 +119,14 @@ public class SwitchoverCommandTests
             DeployException refused = await cluster.RefusesAsync(
                 ExitCode.Failed,
                 $"the pooler at {busy} could not be paused within 5 s",
-                SwitchoverCommandLine.Definition,
+                SwitchoverCommand.Definition,
                 "--yes"
             );
             Assert.Contains("--no-pause", refused.Remedy, StringComparison.Ordinal);
             Assert.Equal("patroni-a", cluster.Patroni.Leader);
             Assert.Equal(2, cluster.Poolers.Pauses.Count);
             Assert.Empty(cluster.Poolers.Paused);
-            await cluster.RunAsync(SwitchoverCommandLine.Definition, "--no-pause", "--yes");
+            await cluster.RunAsync(SwitchoverCommand.Definition, "--no-pause", "--yes");
             Assert.Equal("patroni-b", cluster.Patroni.Leader);
         });
 
@@ -144,7 +137,7 @@ public class SwitchoverCommandTests
             using InMemoryCluster cluster = await CommandRun.UpAsync(clock);
             cluster.Swarm.RemoveService("orders_haproxy");
             string before = cluster.Picture();
-            await cluster.RefusesAsync(ExitCode.Failed, "no proxy reaches the leader", SwitchoverCommandLine.Definition, "--yes");
+            await cluster.RefusesAsync(ExitCode.Failed, "no proxy reaches the leader", SwitchoverCommand.Definition, "--yes");
             Assert.Equal(before, cluster.Picture());
         });
 
@@ -157,7 +150,7 @@ public class SwitchoverCommandTests
             await cluster.RefusesAsync(
                 ExitCode.Failed,
                 "Patroni did not take the switchover from patroni-a to patroni-b: Patroni answered 412: leader name does not match",
-                SwitchoverCommandLine.Definition,
+                SwitchoverCommand.Definition,
                 "--yes"
             );
             Assert.Equal("patroni-c", cluster.Patroni.Leader);
@@ -175,7 +168,7 @@ public class SwitchoverCommandTests
             DeployException failed = await cluster.RefusesAsync(
                 ExitCode.Failed,
                 "How the switchover from patroni-a to patroni-b ended could not be read",
-                SwitchoverCommandLine.Definition,
+                SwitchoverCommand.Definition,
                 "--yes"
             );
             Assert.Contains("No such image", failed.Message, StringComparison.Ordinal);
@@ -191,7 +184,7 @@ public class SwitchoverCommandTests
             await cluster.RefusesAsync(
                 ExitCode.TimedOut,
                 "The cluster is not healthy after 60 s: patroni-a is starting",
-                SwitchoverCommandLine.Definition,
+                SwitchoverCommand.Definition,
                 "--yes",
                 "--timeout",
                 "60s"

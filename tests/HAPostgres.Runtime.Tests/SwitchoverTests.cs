@@ -1,4 +1,5 @@
 using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Patroni;
 using HAPostgres.Runtime.Swarm;
 using HAPostgres.Runtime.Switchovers;
 using Xunit;

@@ -1,11 +1,11 @@
-using HAPostgres.Runtime.Cluster;
-using HAPostgres.Runtime.Operations.Doctor;
+using HAPostgres.Runtime.Backups;
 using HAPostgres.Runtime.Output;
+using HAPostgres.Runtime.Planning;
+using HAPostgres.Runtime.Postgres;
 using HAPostgres.Runtime.Repositories;
-using HAPostgres.Runtime.State;
 using HAPostgres.Runtime.Status;
+using HAPostgres.Runtime.Status.Doctor;
 using HAPostgres.Runtime.Swarm;
-using HAPostgres.Runtime.Verification;
 using Xunit;
 
 namespace HAPostgres.Runtime.Tests;

@@ -1,6 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using HAPostgres.Runtime.Cli.Commands;
+using HAPostgres.Runtime.Commands;
 using HAPostgres.Runtime.Output;
 using HAPostgres.Testing;
 using Xunit;
@@ -36,7 +36,7 @@ public class VerifyCommandTests
         {
             using InMemoryCluster cluster = await CommandRun.UpAsync(clock);
             string before = cluster.Picture();
-            CommandAnswer answer = await cluster.RunAsync(VerifyCommandLine.Definition);
+            CommandAnswer answer = await cluster.RunAsync(VerifyCommand.Definition);
             Assert.Equal(ExitCode.Failed, answer.ExitCode);
             Assert.False(answer.Json.GetProperty("passed").GetBoolean());
             List<Check> checks = Of(answer);
@@ -58,7 +58,7 @@ public class VerifyCommandTests
         {
             using InMemoryCluster cluster = await CommandRun.UpAsync(clock);
             cluster.Patroni.Broken.Add("patroni-c");
-            List<Check> checks = Of(await cluster.RunAsync(VerifyCommandLine.Definition));
+            List<Check> checks = Of(await cluster.RunAsync(VerifyCommand.Definition));
             Assert.Equal(["replicas", "timeline", "lag", "parameters of patroni-c"], Inside(checks));
             Assert.Contains(checks, static c => c.Detail == "not streaming: patroni-c replica starting");
             Assert.Contains(checks, static c => c is { Name: "parameters of patroni-c", Detail: "could not connect to server" });
@@ -70,7 +70,7 @@ public class VerifyCommandTests
         {
             using InMemoryCluster cluster = await CommandRun.UpAsync(clock);
             cluster.Swarm.SetState("c", "down");
-            List<Check> checks = Of(await cluster.RunAsync(VerifyCommandLine.Definition));
+            List<Check> checks = Of(await cluster.RunAsync(VerifyCommand.Definition));
             Assert.Equal(["replicas", "etcd", "parameters of patroni-c"], Inside(checks));
             Assert.Contains(new Check("replicas", false, "missing: patroni-c"), checks);
             Assert.Contains(new Check("etcd", false, "2 of 3 members healthy, not etcd-c"), checks);
@@ -91,7 +91,7 @@ public class VerifyCommandTests
                     },
                 }
             );
-            List<Check> checks = Of(await cluster.RunAsync(VerifyCommandLine.Definition));
+            List<Check> checks = Of(await cluster.RunAsync(VerifyCommand.Definition));
             Assert.Equal(["pause", "pending restart", .. CommandRun.Members.Select(static m => $"parameters of {m}")], Inside(checks));
             Check settings = Assert.Single(checks, static c => c.Name == "parameters of patroni-b");
             Assert.StartsWith("work_mem is 77MB, the manifest says ", settings.Detail, StringComparison.Ordinal);
@@ -104,7 +104,7 @@ public class VerifyCommandTests
             using InMemoryCluster cluster = await CommandRun.UpAsync(clock);
             cluster.Patroni.Silent.UnionWith(CommandRun.Members);
             cluster.Refuse("etcd");
-            List<Check> checks = Of(await cluster.RunAsync(VerifyCommandLine.Definition));
+            List<Check> checks = Of(await cluster.RunAsync(VerifyCommand.Definition));
             Assert.Equal(["patroni", "etcd"], Inside(checks));
             Assert.StartsWith(
                 "could not be read: ",

@@ -1,6 +1,6 @@
 using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Commands;
 using HAPostgres.Runtime.Output;
-using HAPostgres.Runtime.Verification;
 using Xunit;
 
 namespace HAPostgres.Runtime.Tests;

@@ -5,7 +5,6 @@ using HAPostgres.Objects;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Output;
 using HAPostgres.Runtime.Secrets;
-using HAPostgres.Runtime.Stack;
 using HAPostgres.Runtime.Swarm;
 
 namespace HAPostgres.Testing;
@@ -59,8 +58,17 @@ internal sealed class InMemoryCluster : IDisposable
     /// <summary>Roles and databases that the server has, such as "role shop".</summary>
     public SortedSet<string> RolesAndDatabases { get; } = new(StringComparer.Ordinal);
 
+    /// <summary>SQL files that ran, in this order.</summary>
+    public List<(string Database, string File, string Sum)> SqlFiles { get; } = [];
+
+    /// <summary>An SQL file that fails.</summary>
+    public string? BrokenFile { get; set; }
+
     /// <summary>Who uses what is to be dropped; empty for nobody.</summary>
     public string Use { get; set; } = "";
+
+    /// <summary>What each image answers when it is asked for its security updates.</summary>
+    public JobAnswer Updates { get; set; } = new("");
 
     public InMemoryEtcd? Etcd { get; private set; }
 
@@ -120,6 +128,7 @@ internal sealed class InMemoryCluster : IDisposable
             "members" => Etcd!.Administer(job),
             "free-room" => Etcd!.FreeRoom(),
             "probe" => Hosts.Probe(job),
+            "updates" => Updates,
             "pull" => new JobAnswer(""),
             "prepare" => Hosts.Prepare(job),
             "remove" => Hosts.Remove(job),
@@ -145,6 +154,7 @@ internal sealed class InMemoryCluster : IDisposable
             "followers" => new JobAnswer(string.Join('\n', Followers)),
             "catalogue" => Objects(),
             "objects" => Objects(_topology),
+            "sql-file" => RunFile(job),
             "drop" => Drop(job),
             "release" or "drop-slots" or "alter-system" or "damaged-relations" => new JobAnswer(""),
             _ => throw new NotSupportedException(job.Purpose),
@@ -162,9 +172,19 @@ internal sealed class InMemoryCluster : IDisposable
                 '\n',
                 DeclaredItems
                     .Of(_objects!)
-                    .Select(static i => JsonSerializer.Serialize(new[] { i.Key.Kind, i.Key.Name, i.Key.What, i.Key.Detail, i.Value }))
+                    .Select(static i => new[] { i.Key.Kind, i.Key.Name, i.Key.What, i.Key.Detail, i.Value })
+                    .Concat(SqlFiles.Select(static f => new[] { ItemKey.Database, f.Database, $"file {f.File}", "", f.Sum }))
+                    .Select(static l => JsonSerializer.Serialize(l))
             )
         );
+    }
+
+    private JobAnswer RunFile(JobRequest job)
+    {
+        if (job["HAPG_FILE"] == BrokenFile)
+            return new JobAnswer("", 3, $"psql:/etc/hapostgres/{BrokenFile}:1: ERROR:  syntax error");
+        SqlFiles.Add((job["HAPG_DATABASE"], job["HAPG_FILE"], job["HAPG_SUM"]));
+        return new JobAnswer("");
     }
 
     private JobAnswer Drop(JobRequest job)

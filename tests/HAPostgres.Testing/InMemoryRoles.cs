@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Docker.DotNet.Models;
 using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Postgres;
 using HAPostgres.Runtime.Swarm;
 
 namespace HAPostgres.Testing;
@@ -27,6 +28,9 @@ internal sealed class InMemoryRoles(InMemorySwarm swarm, Func<ClusterTopology> t
         foreach (RolePassword role in RolePassword.All(topology()))
             _passwords[role.Role] = mounted[role.Target];
     }
+
+    /// <summary>A change that comes with the data of the cluster that this one follows.</summary>
+    public void Replay(string role, string password) => _passwords[role] = password;
 
     public JobAnswer Change(JobRequest job)
     {

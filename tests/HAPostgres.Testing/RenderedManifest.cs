@@ -3,7 +3,7 @@ using System.Text.Json.Nodes;
 using HAPostgres.Artifacts;
 using HAPostgres.Artifacts.Writing;
 using HAPostgres.Runtime.Planning;
-using HAPostgres.Runtime.Stack;
+using HAPostgres.Runtime.Swarm;
 
 namespace HAPostgres.Testing;
 
@@ -29,7 +29,12 @@ internal sealed record RenderedManifest(ClusterTopology Topology, ArtifactsDirec
         if (result is not { HasErrors: false, Topology: { } topology })
             throw new InvalidOperationException(string.Join('\n', result.Diagnostics));
         ArtifactsDirectory artifacts = new(Directory.CreateTempSubdirectory("hapostgres-rendered-").FullName);
-        ArtifactWriter.Write(artifacts.FullPath, ArtifactRenderer.Render(topology));
-        return new RenderedManifest(topology, artifacts, DesiredState.Of(topology, artifacts, artifacts.ReadStack(topology)).Dynamic);
+        // SQL files would lie beside it.
+        Dictionary<string, string> files = topology
+            .Postgres.Databases.SelectMany(static d => d.SqlFiles)
+            .Distinct()
+            .ToDictionary(static f => f, static f => $"SELECT '{f}';\n");
+        ArtifactWriter.Write(artifacts.FullPath, ArtifactRenderer.Render(topology, files));
+        return new RenderedManifest(topology, artifacts, DesiredState.Of(topology).Dynamic);
     }
 }

@@ -104,6 +104,10 @@ public class BorderTests
                 """ "networks": { "application": "x", "internal": "y" } """,
                 """ "networks": { "backend": "patroni-internal" } """
             },
+            // 6 containers, as many beside them, 3 hosts and 3 that every network keeps.
+            { "HAPG1014", Subnet("internal", "10.9.0.0/27"), Subnet("internal", "10.9.0.0/28") },
+            { "HAPG1014", Subnet("backend", "10.9.8.0/21"), Subnet("backend", "10.9.9.0/21") },
+            { "HAPG1015", Subnets("10.9.0.0/25", "10.9.0.128/25"), Subnets("10.9.0.0/24", "10.9.0.128/25") },
             { "HAPG7006", Memory("effective_cache_size", "18022MB"), Memory("effective_cache_size", "18023MB") },
             { "HAPG7007", Memory("shared_buffers", "7208MB"), Memory("shared_buffers", "7209MB") },
             {
@@ -461,6 +465,11 @@ public class BorderTests
         $$""" "{{service}}": { "resources": { "limits": { "cpus": {{count}} } } } """;
 
     private static string Etcd(string image) => $$""" "etcd": { "image": "{{image}}" } """;
+
+    private static string Subnet(string network, string subnet) => $$""" "networks": { "{{network}}": { "subnet": "{{subnet}}" } } """;
+
+    private static string Subnets(string application, string internalOne) =>
+        $$""" "networks": { "application": { "subnet": "{{application}}" }, "internal": { "subnet": "{{internalOne}}" } } """;
 
     private static string Memory(string parameter, string value) =>
         $$""" "patroni": { "resources": { "limits": { "memory": "16GB" } } }, "postgres": { "parameters": { "{{parameter}}": "{{value}}" } } """;

@@ -50,7 +50,7 @@ public class HandWrittenStackTests
 
     [Fact]
     public void D09_an_external_network_that_the_stack_makes() =>
-        Refused("HAPG0004", "\"networks\": { \"application\": { \"name\": \"shop\", \"external\": false } }");
+        NoSuchSetting("\"networks\": { \"application\": { \"name\": \"shop\", \"external\": false } }");
 
     [Theory]
     [InlineData("\"haproxy\": { \"servers\": [\"patroni:5432\"] }")]

@@ -97,6 +97,68 @@ public class ObjectStepsTests
         Assert.Contains("\\getenv role_password HAPG_ROLE_READERS_PASSWORD\n", sql, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("", "")]
+    [InlineData(""" "encoding": "UTF8" """, " TEMPLATE \"template0\" ENCODING 'UTF8'")]
+    [InlineData(""" "encoding": "LATIN1" """, " TEMPLATE \"template0\" ENCODING 'LATIN1' LOCALE_PROVIDER libc LOCALE 'C'")]
+    [InlineData(""" "locale": "C" """, " TEMPLATE \"template0\" LOCALE_PROVIDER libc LOCALE 'C'")]
+    [InlineData(""" "localeProvider": "icu", "locale": "de" """, " TEMPLATE \"template0\" LOCALE_PROVIDER icu ICU_LOCALE 'de'")]
+    [InlineData(
+        """ "encoding": "LATIN1", "localeProvider": "icu", "locale": "de" """,
+        " TEMPLATE \"template0\" ENCODING 'LATIN1' LOCALE_PROVIDER icu ICU_LOCALE 'de' LOCALE 'C'"
+    )]
+    [InlineData(""" "template": "template0" """, " TEMPLATE \"template0\"")]
+    public void A_database_is_made_with_what_it_keeps(string settings, string options)
+    {
+        ClusterTopology topology = Topology($$""" "databases": [{ "name": "shop"{{(settings.Length > 0 ? "," : "")}}{{settings}} }] """);
+        Assert.StartsWith(
+            $"CREATE DATABASE \"shop\" OWNER \"app\"{options};\n",
+            ObjectSteps
+                .Of(topology, [], new Dictionary<ItemKey, string>())
+                .Single(static s => s.Key == new ItemKey(ItemKey.Database, "shop", ""))
+                .Sql,
+            StringComparison.Ordinal
+        );
+    }
+
+    [Theory]
+    [InlineData("UTF8", "icu de-DE-u-co-phonebk-kn", "")]
+    [InlineData("LATIN1", "icu de-DE-u-co-phonebk-kn", "database shop encoding: LATIN1 -> UTF8")]
+    [InlineData("UTF8", "icu de-DE", "database shop locale: icu de-DE -> icu de-DE-u-kn-true-co-phonebk")]
+    [InlineData("UTF8", "libc de-DE-u-co-phonebk-kn", "database shop locale: libc de-DE-u-co-phonebk-kn -> icu de-DE-u-kn-true-co-phonebk")]
+    public void What_a_database_keeps_is_told_and_no_step(string encoding, string locale, string expected)
+    {
+        const string Stated = """
+            "databases": [{ "name": "shop", "encoding": "UTF8", "localeProvider": "icu", "locale": "de-DE-u-kn-true-co-phonebk" }]
+            """;
+        Dictionary<ItemKey, string> found = Catalogue(Stated);
+        found[new(ItemKey.Database, "shop", "encoding")] = encoding;
+        found[new(ItemKey.Database, "shop", "locale")] = locale;
+
+        AssertSteps("", Stated, found);
+        Assert.Equal(expected, string.Join('\n', ObjectSteps.Fixed(Topology(Stated), found)));
+    }
+
+    [Fact]
+    public void A_copy_is_made_when_its_template_is_complete()
+    {
+        string[] steps =
+        [
+            .. ObjectSteps
+                .Of(
+                    Topology(
+                        """ "databases": ["model", { "name": "copy", "template": "model" }, { "name": "last", "extensions": ["citext"] }] """
+                    ),
+                    [],
+                    new Dictionary<ItemKey, string>()
+                )
+                .Where(static s => s.Key.Kind == ItemKey.Database)
+                .Select(static s => s.Key.Name)
+                .Distinct(),
+        ];
+        Assert.Equal(["template1", "model", "last", "copy"], steps);
+    }
+
     [Fact]
     public void What_somebody_dropped_is_made_again()
     {

@@ -10,6 +10,10 @@ public class PoolerSettingsTests
     [InlineData("\"pgbouncer\": { \"poolMode\": \"transaction\", \"maxPreparedStatements\": 1 }")]
     [InlineData("\"pgbouncer\": { \"maxUserConnections\": 0 }")]
     [InlineData("\"pgbouncer\": { \"expectedPools\": 1 }")]
+    [InlineData("\"pgbouncer\": { \"expectedPools\": 2, \"readPools\": true }")]
+    [InlineData(
+        "\"pgbouncer\": { \"readPools\": true }, \"postgres\": { \"databases\": [\"a23456789012345678901234567890123456789012345678901234\"] }"
+    )]
     [InlineData("\"pgbouncer\": { \"ignoreStartupParameters\": [\"extra_float_digits\", \"jit\", \"geqo\"] }")]
     [InlineData("\"postgres\": { \"version\": 18 }, \"pgbouncer\": { \"ignoreStartupParameters\": [\"search_path\"] }")]
     [InlineData(
@@ -21,6 +25,12 @@ public class PoolerSettingsTests
 
     [Theory]
     [InlineData("HAPG4009", "\"pgbouncer\": { \"expectedPools\": 1 }, \"postgres\": { \"databases\": [\"x\", \"y\"] }")]
+    [InlineData("HAPG4009", "\"pgbouncer\": { \"expectedPools\": 1, \"readPools\": true }")]
+    [InlineData("HAPG4012", "\"pgbouncer\": { \"readPools\": true }, \"postgres\": { \"version\": 15 }")]
+    [InlineData(
+        "HAPG4012",
+        "\"pgbouncer\": { \"readPools\": true }, \"postgres\": { \"databases\": [\"a234567890123456789012345678901234567890123456789012345\"] }"
+    )]
     [InlineData("HAPG5006", "\"haproxy\": { \"clientTimeout\": \"61min\" }")]
     [InlineData("HAPG4011", "\"pgbouncer\": { \"ignoreStartupParameters\": [\"extra_float_digits\", \"options\", \"search_path\"] }")]
     [InlineData("HAPG4011", "\"postgres\": { \"version\": 18 }, \"pgbouncer\": { \"ignoreStartupParameters\": [\"lock_timeout\"] }")]

@@ -20,6 +20,14 @@ public class ProjectRulesTests
     }
 
     [Fact]
+    public void A_port_that_no_host_publishes_is_nobodys() =>
+        Assert.DoesNotContain(
+            "(pgbouncer.port)",
+            Project.Check(Manifest("orders", "\"pgbouncer\": { \"published\": false }"), Manifest("stock"))[0].Message,
+            StringComparison.Ordinal
+        );
+
+    [Fact]
     public void Clusters_of_different_swarms_do_not_meet() =>
         Assert.Empty(Project.Check(Manifest("orders", "\"swarm\": \"production\""), Manifest("stock", "\"swarm\": \"test\"")));
 

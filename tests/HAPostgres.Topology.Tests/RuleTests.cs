@@ -103,6 +103,17 @@ public class RuleTests
     [InlineData("HAPG3009", "\"postgres\": { \"parameters\": { \"autovacuum\": \"o\" } }")]
     [InlineData("HAPG3009", "\"postgres\": { \"parameters\": { \"synchronous_commit\": \"remote\" } }")]
     [InlineData("HAPG3008", "\"postgres\": { \"databases\": [\"x\", \"x\"] }")]
+    [InlineData("HAPG3089", "\"postgres\": { \"databases\": [{ \"name\": \"x\", \"localeProvider\": \"icu\" }] }")]
+    [InlineData("HAPG3089", "\"postgres\": { \"databases\": [{ \"name\": \"x\", \"localeProvider\": \"icu\", \"locale\": \"germany\" }] }")]
+    [InlineData("HAPG3089", "\"postgres\": { \"databases\": [{ \"name\": \"x\", \"locale\": \"C.UTF-8\", \"encoding\": \"LATIN1\" }] }")]
+    [InlineData("HAPG3089", "\"postgres\": { \"databases\": [{ \"name\": \"x\", \"template\": \"y\" }, \"y\"] }")]
+    [InlineData("HAPG3089", "\"postgres\": { \"databases\": [\"y\", { \"name\": \"x\", \"template\": \"y\", \"encoding\": \"UTF8\" }] }")]
+    [InlineData("HAPG3086", "\"postgres\": { \"databases\": [{ \"name\": \"x\", \"sqlFiles\": [\"a.sql\", \"b.sql\", \"a.sql\"] }] }")]
+    [InlineData(
+        "HAPG3086",
+        "\"postgres\": { \"roles\": [{ \"name\": \"g\", \"login\": false }], \"databases\": [{ \"name\": \"x\", \"sqlFiles\": [\"a.sql\"] }] }"
+    )]
+    [InlineData("HAPG0006", "\"postgres\": { \"databases\": [{ \"name\": \"x\", \"sqlFiles\": [\"../a.sql\"] }] }")]
     [InlineData("HAPG3008", "\"postgres\": { \"databases\": [\"postgres\"] }")]
     [InlineData("HAPG3008", "\"postgres\": { \"roles\": [\"x\", \"x\"] }")]
     [InlineData("HAPG3008", "\"postgres\": { \"superuser\": \"replicator\" }")]

@@ -62,6 +62,27 @@ public class TopologyChangesTests
         static string Image(string image) => image.Length == 0 ? "" : $$"""  "etcd": { "image": "{{image}}" } """;
     }
 
+    [Theory]
+    [InlineData("", """ "networks": { "mtu": 1400 } """, "HAPG7202: networks.mtu changes from Docker's 1500 to 1400")]
+    [InlineData(
+        """ "networks": { "backend": { "subnet": "10.9.1.0/24" } } """,
+        "",
+        "HAPG7202: networks.backend.subnet changes from 10.9.1.0/24 to Docker's choice"
+    )]
+    [InlineData(
+        "",
+        """ "networks": { "application": { "subnet": "10.9.1.0/24" } } """,
+        "HAPG7203: networks.application.subnet changes from Docker's choice to 10.9.1.0/24"
+    )]
+    // The network is new, and can have any.
+    [InlineData("", """ "etcd": { "hostPort": 2380 }, "networks": { "etcdHosts": { "subnet": "10.9.1.0/24" } } """, null)]
+    public void A_network_keeps_its_addresses_and_its_MTU(string before, string now, string? finding)
+    {
+        ChangeFinding? found = Check(before, now).FirstOrDefault(static f => f.Rule.Id is "HAPG7202" or "HAPG7203");
+        Assert.Equal(finding is null, found is null);
+        Assert.StartsWith(finding ?? ": ", $"{found?.Rule.Id}: {found?.Message}", StringComparison.Ordinal);
+    }
+
     [Fact]
     public void A_member_that_moves_is_named_with_both_places()
     {

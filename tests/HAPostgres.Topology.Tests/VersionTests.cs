@@ -45,7 +45,7 @@ public partial class VersionTests
         string list = string.Concat(
             new[] { kind, shares ? "shared" : kind }
                 .Distinct()
-                .SelectMany(f => Directory.GetFiles(Path.Combine(folder, f)))
+                .SelectMany(f => Directory.GetFiles(Path.Combine(folder, f), "*", SearchOption.AllDirectories))
                 .Select(f => (Name: Path.GetRelativePath(folder, f).Replace('\\', '/'), Hash: Sha256(File.ReadAllBytes(f))))
                 .OrderBy(static f => f.Name, StringComparer.Ordinal)
                 .Select(static f => $"{f.Hash}  {f.Name}\n")

@@ -2,7 +2,7 @@ using System.CommandLine;
 using System.Text;
 using HAPostgres.Cli;
 using HAPostgres.Runtime.Cli;
-using HAPostgres.Runtime.Guarding;
+using HAPostgres.Runtime.Commands;
 
 namespace HAPostgres.Pages;
 
@@ -69,7 +69,7 @@ internal static class CommandsPage
         page.Append("\n## Options of every command\n\n");
         Options(page, root.Options);
         page.Append(ExitCodes.ReplaceLineEndings("\n")).Append(Guards.ReplaceLineEndings("\n"));
-        foreach ((string name, CommandGuard guard) in CommandGuards.Commands.Select(static c => (c, CommandGuards.Of(c))))
+        foreach ((string name, CommandGuard guard) in CommandLine.Commands.Select(static c => (c.Name, c.Guard)))
         {
             if (guard.Locks)
                 page.Append(

@@ -80,7 +80,7 @@ internal static class ManifestSchema
         }
         if (setting.IsMap)
             return Map(setting);
-        return setting.IsObject ? Object(setting.Type) : Scalar(setting);
+        return setting.IsObject ? Item(setting.Type) : Scalar(setting);
     }
 
     /// <summary>A plain string may stand for an object with one property.</summary>

@@ -1,11 +1,9 @@
-using System.Text;
-using System.Text.RegularExpressions;
 using HAPostgres.Artifacts.Monitoring;
 
 namespace HAPostgres.Pages;
 
 /// <summary>How Prometheus gets the metrics of a cluster, and what to do about each of its alerts.</summary>
-internal static partial class MonitoringPage
+internal static class MonitoringPage
 {
     public static string Write()
     {
@@ -22,8 +20,7 @@ internal static partial class MonitoringPage
                 )
             )
             .Topology!;
-        StringBuilder page = new(
-            """
+        string page = """
             # Monitoring
 
             Prometheus gets metrics of PostgreSQL, Patroni, etcd, PgBouncer, HAProxy, disks, certificates and backups, and alerts with the limits of your manifest. Off by default.
@@ -31,23 +28,80 @@ internal static partial class MonitoringPage
 
             ## Switch it on
 
-            1. Write `"monitoring": { "enabled": true }` into the manifest, and build.
-            2. Build the image `hapostgres/metrics`: `artifacts/orders/images/build.sh metrics`, on each host or with `--push`.
+            1. Write one of the two into the manifest, and build:
+               - `"monitoring": { "prometheus": "c" }` where you have no Prometheus: host `c` [runs it](#prometheus-of-the-stack), with Alertmanager;
+               - `"monitoring": { "enabled": true }` where you have one.
+            2. Build the images `hapostgres/metrics` and, for the first, `hapostgres/prometheus`: `artifacts/orders/images/build.sh metrics prometheus`, on each host or with `--push`.
             3. `setup`, then `deploy`: proxies and poolers restart one after the other, and backup repositories; members of PostgreSQL and etcd do not.
-            4. Give Prometheus the directory `artifacts/orders/monitoring`, and put two files beside `prometheus.yml`: `ca.crt` from `tls/` of the secrets directory, and `password` with the value
+            4. Give a Prometheus of your own the directory `artifacts/orders/monitoring`, and put two files beside `prometheus.yml`: `ca.crt` from `tls/` of the secrets directory, and `password` with the value
                of `HAPROXY_STATS_PASSWORD` in its `.env`.
 
             | file | what it is |
             |---|---|
             | `prometheus.yml` | a whole configuration, with every member of the cluster as a target |
             | `rules.yml` | the alerts below |
-            | `alertmanager.example.yml` | an example: critical alerts at once, the others in working hours |
+            | `alerts.md` | what to do about each alert. Name the address at which you show it, `"monitoring": { "alertPage": "https://…/alerts.md" }`, and each alert has a link to its entry |
+            | `alertmanager.example.yml` | an example: critical alerts at once, the others in working hours; without receivers |
             | `dashboard.json`, `dashboard-….json` | the cluster at a glance, and PostgreSQL, connections, failover and backups: for Grafana 10 or later, by Dashboards, New, Import |
 
             **A Prometheus that is there already** takes the one entry of `scrape_configs` and the path of `rules.yml` under `rule_files`. Every series has the labels `cluster`, `component`, `host` and
             `instance`, and every alert asks for its own cluster, so that one Prometheus can watch several. After a change of the manifest, build, and give it the new files.
 
             Prometheus may run anywhere from where it reaches `haproxy.statsPort` (7000) of the hosts by the names in the manifest. Keep it off the cluster's hosts: it would be lost with them.
+
+            ## Prometheus of the stack
+
+            | address | what is there |
+            |---|---|
+            | `https://HOST:7000/prometheus/` | Prometheus: its graphs, targets and alerts |
+            | `https://HOST:7000/alertmanager/` | the API of Alertmanager, for `amtool` and Grafana. Debian's package has no page |
+
+            HOST is any host with a proxy, and the login that of the status page. Nothing but silences can be changed there, and no other port is published.
+
+            **Who is told.** Nobody, until Alertmanager has your receivers. Their credentials make its configuration a secret:
+
+            ```
+            cp artifacts/orders/monitoring/alertmanager.example.yml alertmanager.yml    # and put your receivers in
+            docker secret create orders-alertmanager-1 alertmanager.yml
+            ```
+
+            Name the secret in the manifest, `"secrets": { "names": { "alertmanager.yml": "orders-alertmanager-1" } }`, then build and `deploy`. Another configuration is another secret.
+
+            **Silence an alert** in Grafana, or on the host that runs Alertmanager:
+
+            ```
+            docker exec $(docker ps --quiet --filter name=orders_prometheus) amtool silence add alertname=BackupLate --duration=8h --author=me --comment='the bucket moves'
+            ```
+
+            **What it keeps** is in `/var/lib/prometheus/orders` of its host: 15 days (`retention`), and no more than 5GB or a tenth of the disk (`maxSize`). `remove --all-data` deletes it.
+
+            **With its host the alerts are lost**, and nobody is told. Let something outside ask `https://HOST:7000/prometheus/-/healthy`, or name a host that runs no member.
+
+            ## Grafana
+
+            It is not part of the stack. Any Grafana from 10 on takes the dashboards of `artifacts/orders/monitoring` and the Prometheus above by these two files:
+
+            ```yaml
+            # /etc/grafana/provisioning/datasources/orders.yml
+            apiVersion: 1
+            datasources:
+              - name: orders
+                type: prometheus
+                url: https://a:7000/prometheus
+                basicAuth: true
+                basicAuthUser: admin
+                jsonData: { tlsAuthWithCACert: true, timeInterval: 15s }
+                secureJsonData: { basicAuthPassword: '$__file{/run/secrets/haproxy_stats_password}', tlsCACert: '$__file{/run/secrets/ca.crt}' }
+            ```
+
+            ```yaml
+            # /etc/grafana/provisioning/dashboards/orders.yml
+            apiVersion: 1
+            providers:
+              - name: orders
+                type: file
+                options: { path: /var/lib/grafana/dashboards }    # with dashboard*.json in it
+            ```
 
             ## Endpoints
 
@@ -93,6 +147,7 @@ internal static partial class MonitoringPage
 
             Waits for locks that last a second are logged without either. The members restart one after the other when one of the two is switched on or off, and `audit` needs a new image
             (`images/build.sh patroni`). `logs --grep "duration|AUDIT"` shows the lines.
+            [Fluent Bit or Vector](logs.md) sends them, as all logs, to a store of your own.
 
             ## Status page
 
@@ -107,28 +162,36 @@ internal static partial class MonitoringPage
             - The page changes nothing, holds no password, and is served on the loopback interface alone, without a login: every user of this machine can open it. From another one:
               `ssh -L 7080:localhost:7080 manager`.
 
+            ## Traces of commands
+
+            The program sends each command as one trace of OpenTelemetry to the collector that the standard variables name:
+
+            ```
+            export OTEL_EXPORTER_OTLP_ENDPOINT=http://collector:4318 OTEL_EXPORTER_OTLP_PROTOCOL=http/protobuf
+            dotnet run --project deploy -- deploy --yes
+            ```
+
+            | span | its attributes |
+            |---|---|
+            | the command, such as `deploy` | `hapostgres.cluster` |
+            | each part that the command's summary lists, such as `check`, `apply`, `wait` | |
+            | each numbered step that `plan` shows, such as `patroni-c restarts`, until its member is healthy again | `hapostgres.member`, `hapostgres.reason` |
+
+            - The status of each is `Ok`, or `Error` with the message that the command shows.
+            - `service.name` is `hapostgres` unless `OTEL_SERVICE_NAME` says otherwise. `OTEL_RESOURCE_ATTRIBUTES` are added.
+            - A collector that does not answer delays the end of a command by 3 s at most. A line says so, and the exit code stays the same.
+            - Code that uses [the library](commands.md) gets the parts and steps in its own traces by `AddSource("HAPostgres")`.
+
             ## Alerts
 
-            The limits below are those of three hosts and no other settings. Those of a cluster are in its `rules.yml`. Commands are those of the program
+            The limits below are those of three hosts and no other settings. Those of a cluster are in its `alerts.md`. Commands are those of the program
             ([commands.md](commands.md)).
 
+            Each is tried with series in which it fires and others in which it stays silent (`promtool test rules`). Two have been seen for their real cause: `PostgresNotSeen` on a swarm
+            whose leader ended, with no other beside it, and `ProxyNotSeen`. Each reached Alertmanager, and went when its cause was over.
 
-            """.ReplaceLineEndings("\n")
-        );
-        foreach (Alert alert in Alerts.Of(example))
-        {
-            string after = alert.After.Milliseconds > 0 ? $", after {alert.After}" : "";
-            page.Append($"### {alert.Name}\n\n");
-            page.Append($"{alert.Severity}{after}: {Plain(alert.Summary)}. {alert.Meaning}\n\n");
-            page.Append($"What to do: {alert.Remedy}\n\n");
-            page.Append($"```promql\n{alert.Expression.Replace("{$,", "{").Replace("{$}", "")}\n```\n\n");
-        }
-        return page.ToString().TrimEnd('\n') + "\n";
+
+            """.ReplaceLineEndings("\n");
+        return page + AlertPage.Entries(example, "###");
     }
-
-    /// <summary>What Prometheus fills in, as a name.</summary>
-    private static string Plain(string summary) => Label().Replace(summary, static m => m.Groups[1].Value.ToUpperInvariant());
-
-    [GeneratedRegex(@"\{\{ \$(?:labels\.)?([a-z_]+)[^}]*\}\}")]
-    private static partial Regex Label();
 }

@@ -14,11 +14,7 @@ internal sealed record Alert(
     string Summary,
     string Meaning,
     string Remedy
-)
-{
-    /// <summary>The page that says what to do, below the repository's root.</summary>
-    public string Page => $"docs/monitoring.md#{Name.ToLowerInvariant()}";
-}
+);
 
 internal enum Severity
 {

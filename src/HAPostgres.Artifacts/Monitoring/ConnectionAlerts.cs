@@ -32,11 +32,11 @@ internal static class ConnectionAlerts
             "PoolFull",
             Warning,
             FiveMinutes,
-            $"pgbouncer_pools_server_active_connections{{$}} >= {pool.DefaultPoolSize} "
-                + "and pgbouncer_pools_client_waiting_connections{$} > 0",
+            $"{FullPools(pool)} and pgbouncer_pools_client_waiting_connections{{$}} > 0",
             $"The pool {{{{ $labels.user }}}}@{{{{ $labels.database }}}} of {Host} is full, and clients wait",
             "All its connections are at work.",
-            "Look for long transactions first, then raise pgbouncer.defaultPoolSize."
+            "Look for long transactions first, then raise "
+                + $"{(pool.RolePools.Count > 0 ? "the role's poolSize or " : "")}pgbouncer.defaultPoolSize."
         );
         yield return new(
             "ClientsWaitLong",
@@ -87,5 +87,15 @@ internal static class ConnectionAlerts
                     : "Clients of the replicas' port get no connection.",
                 "`status` shows the replicas and how far they are behind."
             );
+    }
+
+    private static string FullPools(PgBouncerTopology pool)
+    {
+        const string Active = "pgbouncer_pools_server_active_connections";
+        if (pool.RolePools.Count == 0)
+            return $"{Active}{{$}} >= {pool.DefaultPoolSize}";
+        string others = string.Join("|", pool.RolePools.Select(static p => p.Role));
+        IEnumerable<string> ofRoles = pool.RolePools.Select(static p => $"{Active}{{$,user=\"{p.Role}\"}} >= {p.Size}");
+        return $"({string.Join(" or ", ofRoles.Prepend($"{Active}{{$,user!~\"{others}\"}} >= {pool.DefaultPoolSize}"))})";
     }
 }

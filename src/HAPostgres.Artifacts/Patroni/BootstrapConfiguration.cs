@@ -46,7 +46,7 @@ internal static class BootstrapConfiguration
         return options;
     }
 
-    private static YamlMap Dynamic(ClusterTopology topology)
+    public static YamlMap Dynamic(ClusterTopology topology)
     {
         PatroniTopology patroni = topology.Patroni;
         YamlMap dynamic = new()

@@ -1,3 +1,4 @@
+using HAPostgres.Artifacts.Monitoring;
 using HAPostgres.Artifacts.Patroni;
 using HAPostgres.Artifacts.Templates;
 
@@ -70,6 +71,13 @@ internal sealed class ConfigFiles
                 new("metrics_cfg", "/etc/hapostgres/metrics.cfg", Rendered(text, "monitoring/metrics.cfg")),
                 new("metrics_cluster", "/etc/hapostgres/cluster.prom", Rendered(text, "monitoring/cluster.prom")),
             ];
+        if (topology.Monitoring?.Prometheus is not null)
+            Prometheus =
+            [
+                .. PrometheusFiles.Render(topology).Select(static f => OfPrometheus(Path.GetFileName(f.RelativePath), f)),
+                // Under the name of the user's own, for which it stands until there is one.
+                OfPrometheus(SecretFile.Alertmanager, Rendered(text, PrometheusFiles.Alertmanager)),
+            ];
         Topology = new("topology", "", Artifact.From("topology.json", TopologyJson.Write(topology)));
         All =
         [
@@ -81,6 +89,7 @@ internal sealed class ConfigFiles
             .. topology.Patroni.Members.Select(m => _members[m.Name]),
             .. new[] { BackupClient, UpstreamClient, Upstream }.OfType<ConfigFile>(),
             .. Metrics,
+            .. Prometheus,
             .. _repositories.Values,
         ];
     }
@@ -106,6 +115,9 @@ internal sealed class ConfigFiles
     /// <summary>What is asked for metrics, and where, and what the manifest promises; empty where nothing is asked.</summary>
     public IReadOnlyList<ConfigFile> Metrics { get; } = [];
 
+    /// <summary>Of Prometheus and Alertmanager in the stack; empty where they run elsewhere.</summary>
+    public IReadOnlyList<ConfigFile> Prometheus { get; } = [];
+
     /// <summary>What the stack was rendered from. No container reads it: the next deployment does, to see what it would change.</summary>
     public ConfigFile Topology { get; }
 
@@ -119,6 +131,9 @@ internal sealed class ConfigFiles
     /// <summary>Where a repository is, in pgBackRest's options.</summary>
     private static string Location(TemplateRenderer text, BackupRepository repository, int number, bool encrypted) =>
         text.Render("pgbackrest/location.conf", ("repository", repository), ("number", number), ("encrypted", encrypted)).TrimEnd();
+
+    private static ConfigFile OfPrometheus(string name, Artifact file) =>
+        new($"prometheus_{name.Replace('.', '_')}", $"/etc/prometheus/{name}", file);
 
     private static Artifact Rendered(TemplateRenderer text, string path) => Artifact.From(path, text.Render(path));
 }

@@ -20,8 +20,13 @@ internal static class HAProxyService
             },
             Ports =
             [
-                ServiceParts.Port(ContainerPorts.Primary, proxy.PrimaryPort),
-                ServiceParts.Port(ContainerPorts.Replicas, proxy.ReplicasPort),
+                .. proxy.Unpublished
+                    ? Array.Empty<ComposePort>()
+                    :
+                    [
+                        ServiceParts.Port(ContainerPorts.Primary, proxy.PrimaryPort),
+                        ServiceParts.Port(ContainerPorts.Replicas, proxy.ReplicasPort),
+                    ],
                 ServiceParts.Port(ContainerPorts.Stats, proxy.StatsPort),
             ],
             Configs = [ServiceParts.Mount(configs.HAProxy)],

@@ -22,7 +22,7 @@ internal static class PgBouncerService
                 [topology.Networks.Application] = new() { Aliases = [$"{ServiceNames.PgBouncer}.{topology.Domain}"] },
                 [topology.Networks.Backend] = new(),
             },
-            Ports = [ServiceParts.Port(ContainerPorts.Pool, pool.Port)],
+            Ports = pool.Unpublished ? [] : [ServiceParts.Port(ContainerPorts.Pool, pool.Port)],
             Configs = [ServiceParts.Mount(configs.PgBouncer)],
             Secrets = ServiceParts.Secrets(topology, ServiceRole.PgBouncer),
             Volumes =
@@ -37,7 +37,7 @@ internal static class PgBouncerService
             Ulimits = ServiceParts.OpenFiles(pool.MaxClientConnections + pool.ServerConnections + 1024),
             // SIGINT waits until every server connection is released. In session pooling that is when the client leaves, which may be
             // never: SIGQUIT ends at once, and clients reconnect to the pooler of another host.
-            StopSignal = pool.PoolMode == PoolMode.Session ? "SIGQUIT" : "SIGINT",
+            StopSignal = topology.PoolsSessions ? "SIGQUIT" : "SIGINT",
             StopGracePeriod = ServiceParts.StopGracePeriod,
             Healthcheck = ServiceParts.Healthcheck(patience: Duration.FromSeconds(30), start: Duration.FromSeconds(30)),
             Logging = ServiceParts.Logging(topology),

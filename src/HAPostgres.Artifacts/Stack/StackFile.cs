@@ -1,4 +1,6 @@
+using System.Globalization;
 using HAPostgres.Compose;
+using HAPostgres.Compose.Yaml;
 
 namespace HAPostgres.Artifacts.Stack;
 
@@ -10,9 +12,9 @@ internal static class StackFile
     private static readonly ComposeVolume s_local = new() { Driver = "local" };
 
     public static Artifact Render(ClusterTopology topology, ConfigFiles configs) =>
-        Artifact.From(Path, ComposeText.Write(Build(topology, configs)));
+        Artifact.From(Path, YamlText.Of(Build(topology, configs), ComposeValues.Write));
 
-    private static ComposeFile Build(ClusterTopology topology, ConfigFiles configs) =>
+    public static ComposeFile Build(ClusterTopology topology, ConfigFiles configs) =>
         new()
         {
             Origin = new() { Topology = TopologyDigest.Of(topology), Version = ProductVersion.Full },
@@ -24,6 +26,9 @@ internal static class StackFile
                 .. topology.Monitoring is { } monitoring
                     ? [(ServiceNames.Metrics, MetricsService.Of(topology, monitoring, configs.Metrics))]
                     : Array.Empty<(string, ComposeService)>(),
+                .. topology.Monitoring?.Prometheus is { } prometheus
+                    ? [(ServiceNames.Prometheus, PrometheusService.Of(topology, prometheus, configs.Prometheus))]
+                    : Array.Empty<(string, ComposeService)>(),
                 .. topology.Backup is { } backup
                     ? backup.Repositories.Select(r => (r.Name, BackupService.Of(topology, backup, r, configs)))
                     : [],
@@ -33,13 +38,16 @@ internal static class StackFile
             ]),
             Networks = Ordered([
                 (topology.Networks.Application, new ComposeNetwork { Name = topology.Networks.Application, External = true }),
-                (topology.Networks.Internal, Inside(topology)),
-                (topology.Networks.Backend, Inside(topology)),
+                (topology.Networks.Internal, Inside(topology, topology.Networks.InternalSubnet)),
+                (topology.Networks.Backend, Inside(topology, topology.Networks.BackendSubnet)),
                 .. topology.HasRemoteRepository
-                    ? [(ServiceNames.RepositoryNetwork, Inside(topology) with { Internal = false })]
+                    ? [(ServiceNames.RepositoryNetwork, WithWayOut(topology, topology.Networks.RepositoryEgressSubnet))]
                     : Array.Empty<(string, ComposeNetwork)>(),
                 .. topology.Etcd.HostPort is not null
-                    ? [(ServiceNames.EtcdHostsNetwork, Inside(topology) with { Internal = false })]
+                    ? [(ServiceNames.EtcdHostsNetwork, WithWayOut(topology, topology.Networks.EtcdHostsSubnet))]
+                    : Array.Empty<(string, ComposeNetwork)>(),
+                .. topology.Monitoring?.Prometheus is not null
+                    ? [(ServiceNames.PrometheusNetwork, WithWayOut(topology, topology.Networks.PrometheusEgressSubnet))]
                     : Array.Empty<(string, ComposeNetwork)>(),
             ]),
             Volumes = Ordered([
@@ -56,15 +64,31 @@ internal static class StackFile
         };
 
     /// <summary>Internal, and only for services: a container that is started by hand cannot join.</summary>
-    private static ComposeNetwork Inside(ClusterTopology topology) =>
+    private static ComposeNetwork Inside(ClusterTopology topology, string? subnet) =>
         new()
         {
             Driver = "overlay",
-            // An option without a value is how Docker's overlay driver has it.
-            DriverOpts = topology.Networks.Encrypted ? new() { ["encrypted"] = "" } : null,
+            DriverOpts = Options(topology.Networks) is { Count: > 0 } options ? options : null,
+            Ipam = subnet is null ? null : new() { Config = [new() { Subnet = subnet }] },
             Internal = true,
             Attachable = false,
         };
+
+    private static ComposeNetwork WithWayOut(ClusterTopology topology, string? subnet) =>
+        Inside(topology, subnet) with
+        {
+            Internal = false,
+        };
+
+    private static OrderedDictionary<string, string> Options(NetworkTopology networks)
+    {
+        OrderedDictionary<string, string> options = [];
+        if (networks.Encrypted)
+            options.Add("encrypted", ""); // An option without a value is how Docker's overlay driver has it.
+        if (networks.Mtu is int mtu)
+            options.Add(ComposeNetwork.MtuOption, mtu.ToString(CultureInfo.InvariantCulture));
+        return options;
+    }
 
     private static OrderedDictionary<string, T> Ordered<T>(IEnumerable<(string Key, T Value)> entries) =>
         new(entries.Select(static e => KeyValuePair.Create(e.Key, e.Value)));

@@ -1,3 +1,6 @@
+using System.Globalization;
+using HAPostgres.Estimates;
+
 namespace HAPostgres.Changes;
 
 internal sealed class InnerNetworkChangesRule : ChangeRule
@@ -6,19 +9,33 @@ internal sealed class InnerNetworkChangesRule : ChangeRule
 
     public override IEnumerable<string> Check(TopologyChange change)
     {
+        (NetworkTopology before, NetworkTopology now) = (change.Deployed.Networks, change.Wanted.Networks);
         (string Setting, string Before, string Now)[] networks =
         [
-            ("networks.internal", change.Deployed.Networks.Internal, change.Wanted.Networks.Internal),
-            ("networks.backend", change.Deployed.Networks.Backend, change.Wanted.Networks.Backend),
-            ("networks.encrypted", Text(change.Deployed.Networks.Encrypted), Text(change.Wanted.Networks.Encrypted)),
+            ("networks.internal", before.Internal, now.Internal),
+            ("networks.backend", before.Backend, now.Backend),
+            ("networks.encrypted", Text(before.Encrypted), Text(now.Encrypted)),
         ];
         return networks
             .Where(static n => n.Before != n.Now)
             .Select(static n =>
                 $"{n.Setting} changes from {n.Before} to {n.Now}: services are updated one after the other, and those on the new network "
                 + $"cannot reach those still on the old one, so that etcd loses its quorum. Restore {n.Before}"
-            );
+            )
+            .Concat(
+                SubnetChange
+                    .Of(change)
+                    .Where(static s => s.Network != OverlayNetwork.Application)
+                    .Select(static s => Fixed($"{s.Network}.subnet", s.Before, s.Now))
+            )
+            .Concat(before.Mtu == now.Mtu ? [] : [Fixed("networks.mtu", Text(before.Mtu), Text(now.Mtu))]);
     }
 
+    private static string Fixed(string setting, string before, string now) =>
+        $"{setting} changes from {before} to {now}, and Swarm changes no network that is there. Restore {before}; or 'remove' the cluster, "
+        + "which keeps its data, and deploy it again";
+
     private static string Text(bool value) => value ? "true" : "false";
+
+    private static string Text(int? mtu) => mtu?.ToString(CultureInfo.InvariantCulture) ?? "Docker's 1500";
 }

@@ -13,7 +13,10 @@ public static class BuildRules
 
     public static readonly RuleDescriptor NotGenerated = new("HAPG0093", "The source generator did not run", RuleSeverity.Error);
 
-    public static IReadOnlyList<RuleDescriptor> All { get; } = [InternalError, Unreadable, OverlayNotFound, NameTaken, NotGenerated];
+    public static readonly RuleDescriptor SqlFile = new("HAPG0094", "An SQL file of a database cannot be used", RuleSeverity.Error);
+
+    public static IReadOnlyList<RuleDescriptor> All { get; } =
+    [InternalError, Unreadable, OverlayNotFound, NameTaken, NotGenerated, SqlFile];
 
     /// <param name="rule">The rule whose check threw; null where none had begun.</param>
     public static ManifestDiagnostic Bug(string path, Exception exception, RuleDescriptor? rule = null) =>

@@ -47,7 +47,8 @@ internal sealed record HostCard(DrawnBlock Header, IReadOnlyList<DrawnService> S
     private static string Purpose(ClusterTopology topology, ServiceRole role) =>
         role switch
         {
-            ServiceRole.PgBouncer => $"pool on port {topology.PgBouncer.Port}",
+            ServiceRole.PgBouncer => topology.PgBouncer.Unpublished ? "pool, not published" : $"pool on port {topology.PgBouncer.Port}",
+            ServiceRole.HAProxy when topology.HAProxy.Unpublished => "leader and replicas, not published",
             ServiceRole.HAProxy => $"ports: {topology.HAProxy.PrimaryPort} leader, {topology.HAProxy.ReplicasPort} replicas",
             ServiceRole.Patroni => $"PostgreSQL {topology.Postgres.Version}",
             ServiceRole.Etcd => "etcd",

@@ -16,7 +16,7 @@ internal static class PooledConnections
             most = Math.Min(most, (long)users * pool.MaxUserConnections);
         if (!postgres.Roles.Any(static r => r.CreateDatabase))
         {
-            long databases = Math.Max(postgres.Databases.Count, (pool.ExpectedPools + users - 1) / users);
+            long databases = Math.Max(postgres.Databases.Count * (pool.ReadPools ? 2 : 1), (pool.ExpectedPools + users - 1) / users);
             most = Math.Min(most, databases * pool.MaxDatabaseConnections);
         }
         return (int)most;

@@ -8,11 +8,23 @@ internal sealed class HAProxySettings
     )]
     public List<string>? Hosts { get; set; }
 
-    [Setting("The published port that reaches the leader.", Default = "5000", Min = "1", Max = "65535")]
+    [Setting(
+        "The published port that reaches the leader, at each address of a host, as pgbouncer.port.",
+        Default = "5000",
+        Min = "1",
+        Max = "65535"
+    )]
     public int PrimaryPort { get; set; }
 
     [Setting("The published port that reaches the replicas.", Default = "5001", Min = "1", Max = "65535")]
     public int ReplicasPort { get; set; }
+
+    [Setting(
+        "Whether hosts publish these two ports. Otherwise only containers on networks.application reach "
+            + "them: as haproxy.<cluster>.internal, ports 5000 and 5001. statsPort is published all the same.",
+        Default = "true"
+    )]
+    public bool Published { get; set; }
 
     [Setting(
         "A replica that is this much WAL behind gets no connections: its data would be stale.",

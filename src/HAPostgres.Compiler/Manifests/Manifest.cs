@@ -46,7 +46,7 @@ internal sealed class Manifest
     [Setting("The proxy that follows the leader.")]
     public HAProxySettings HAProxy { get; set; } = new();
 
-    [Setting("Names of the overlay networks.")]
+    [Setting("The overlay networks.")]
     public NetworkSettings Networks { get; set; } = new();
 
     [Setting("Where images come from.")]
@@ -124,41 +124,6 @@ internal sealed class ResourceAmounts
     public ByteSize? Memory { get; set; }
 }
 
-internal sealed class NetworkSettings
-{
-    [Setting(
-        "The network on which applications of the same swarm reach pool and proxy. It exists outside of the stack, under exactly this "
-            + "name.",
-        Derived = "the cluster's name and \"-network\"",
-        Pattern = NamePatterns.NetworkName,
-        PatternText = NamePatterns.NetworkNameText
-    )]
-    public string? Application { get; set; }
-
-    [Setting(
-        "The network of etcd and Patroni, inside the stack.",
-        Default = "patroni-internal",
-        Pattern = NamePatterns.NetworkName,
-        PatternText = NamePatterns.NetworkNameText
-    )]
-    public string Internal { get; set; } = "";
-
-    [Setting(
-        "The network between proxy and Patroni, inside the stack.",
-        Default = "pgbouncer-backend",
-        Pattern = NamePatterns.NetworkName,
-        PatternText = NamePatterns.NetworkNameText
-    )]
-    public string Backend { get; set; } = "";
-
-    [Setting(
-        "Whether the hosts encrypt what they send each other on the internal and the backend network (IPsec). Needed where others can "
-            + "send packets to a host's port 4789/udp.",
-        Default = "false"
-    )]
-    public bool Encrypted { get; set; }
-}
-
 internal sealed class ImageSettings
 {
     [Setting(
@@ -216,9 +181,38 @@ internal sealed class MonitoringSettings
     [Setting(
         "Whether Prometheus gets metrics of every component, at /metrics of haproxy.statsPort, and the build renders its configuration and "
             + "alerts (docs/monitoring.md).",
-        Default = "false"
+        Derived = "false; true where prometheus names a host"
     )]
-    public bool Enabled { get; set; }
+    public bool? Enabled { get; set; }
+
+    [Setting(
+        "The address at which you show the rendered monitoring/alerts.md, such as in a forge or a wiki: each alert has a link to its entry "
+            + "there (runbook_url).",
+        Pattern = "https?://[^\\s\"'<>#]+",
+        PatternText = "an address that begins with https:// or http://, without a # in it"
+    )]
+    public string? AlertPage { get; set; }
+
+    [Setting("Prometheus and Alertmanager as a service of the stack. A plain name stands for the host that runs them.")]
+    public PrometheusSettings Prometheus { get; set; } = new();
+}
+
+[Shorthand(nameof(Host))]
+internal sealed class PrometheusSettings
+{
+    [Setting("The host that runs them and keeps the metrics, in /var/lib/prometheus. Its loss takes the alerts along.", Required = true)]
+    public string? Host { get; set; }
+
+    [Setting("How long metrics are kept.", Default = "15d", Min = "1d", Max = "3650d")]
+    public Duration Retention { get; set; }
+
+    [Setting(
+        "How much room metrics take. Beyond it the oldest go before their time.",
+        Derived = "a tenth of the host's disk, at most 5GB",
+        Min = "512MB",
+        Max = "64TB"
+    )]
+    public ByteSize? MaxSize { get; set; }
 }
 
 internal sealed class SuppressionSettings

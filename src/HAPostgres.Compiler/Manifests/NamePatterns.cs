@@ -39,6 +39,26 @@ internal static class NamePatterns
 
     public const string DatabaseNameText = "lower-case letters, digits, underscores and dashes, at most 63 characters";
 
+    /// <summary>Those that a server can have (PostgreSQL's manual, "Character Set Support").</summary>
+    public const string Encoding =
+        "UTF8|SQL_ASCII|EUC_(CN|JP|KR|TW|JIS_2004)|ISO_8859_[5-8]|KOI8[RU]|LATIN([1-9]|10)|MULE_INTERNAL|WIN(866|874|125[0-8])";
+
+    public const string EncodingText = "an encoding by PostgreSQL's name for it, such as UTF8, LATIN1, WIN1252 or SQL_ASCII";
+
+    public const string Locale = "[a-zA-Z][a-zA-Z0-9._@=-]{0,62}";
+
+    public const string LocaleText = "a locale's name, as in \"de-DE\" or \"C.UTF-8\"";
+
+    public const string SqlFile = "(?!.*\\.\\.)[a-zA-Z0-9_][a-zA-Z0-9_-]*([./][a-zA-Z0-9_-]+)*\\.sql";
+
+    public const string SqlFileText =
+        "a file beside the manifest or below it that ends in .sql, of letters, digits, dots, dashes and underscores, "
+        + "as in \"sql/tables.sql\"";
+
+    public const string ExtensionVersion = "[a-zA-Z0-9][a-zA-Z0-9._+-]{0,62}";
+
+    public const string ExtensionVersionText = "a version of pg_available_extension_versions, as in \"1.6\"";
+
     public const string ExtensionName = "[a-zA-Z_][a-zA-Z0-9_-]{0,62}";
 
     public const string ExtensionNameText = "letters, digits, underscores and dashes, at most 63 characters";
@@ -46,6 +66,12 @@ internal static class NamePatterns
     public const string NetworkName = "[a-zA-Z0-9][a-zA-Z0-9_.-]{0,62}";
 
     public const string NetworkNameText = "letters, digits, dots, dashes and underscores, at most 63 characters";
+
+    private const string Octet = "(25[0-5]|2[0-4][0-9]|1[0-9]{2}|[1-9]?[0-9])";
+
+    public const string Subnet = $"({Octet}\\.){{3}}{Octet}/([89]|[12][0-9]|30)";
+
+    public const string SubnetText = "an IPv4 network, as in \"172.28.1.0/24\"";
 
     public const string LabelPrefix = "([a-zA-Z0-9]([a-zA-Z0-9.-]*)?)?";
 

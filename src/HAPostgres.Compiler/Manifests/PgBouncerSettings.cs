@@ -7,11 +7,30 @@ internal sealed class PgBouncerSettings
     [Setting("The hosts that run a pooler.", Derived = "every host")]
     public List<string>? Hosts { get; set; }
 
-    [Setting("The port published on every one of them.", Default = "6432", Min = "1", Max = "65535")]
+    [Setting(
+        "The port published on every one of them, at each of its addresses. Swarm cannot publish at one alone; a firewall can "
+            + "(docs/security.md).",
+        Default = "6432",
+        Min = "1",
+        Max = "65535"
+    )]
     public int Port { get; set; }
+
+    [Setting(
+        "Whether hosts publish the port. Otherwise only containers on networks.application reach the pool: as "
+            + "pgbouncer.<cluster>.internal, port 6432.",
+        Default = "true"
+    )]
+    public bool Published { get; set; }
 
     [Setting("How long a client keeps its server connection: session, transaction or statement.", Default = "session")]
     public PoolMode PoolMode { get; set; }
+
+    [Setting(
+        "Whether the pool has each declared database under a second name, NAME_replicas, which leads to the replicas. From PostgreSQL 17.",
+        Default = "false"
+    )]
+    public bool ReadPools { get; set; }
 
     [Setting("How clients authenticate.", Default = "scram-sha-256")]
     public AuthMethod AuthMethod { get; set; }
@@ -59,7 +78,7 @@ internal sealed class PgBouncerSettings
 
     [Setting(
         "How many pools (pairs of user and database) are in use at once. PgBouncer accepts every database, so it cannot be derived.",
-        Derived = "the number of declared databases",
+        Derived = "the number of declared databases, twice that with readPools, and the further pools of roles with a poolSize",
         Min = "1",
         Max = "100000"
     )]

@@ -2,7 +2,7 @@ namespace HAPostgres.Manifests;
 
 internal sealed class PostgresSettings
 {
-    [Setting("Major version: 15, 17 or 18.", Default = "17")]
+    [Setting("Major version: 15, 17 or 18, or 16 with an image of your own (patroni.image).", Default = "17")]
     public int Version { get; set; }
 
     [Setting(
@@ -65,6 +65,15 @@ internal sealed class RoleSettings
     [Setting("Whether the role may create databases (Odoo and other multi-tenant applications need it).", Default = "false")]
     public bool CreateDatabase { get; set; }
 
+    [Setting("Whether the role may create other roles (CREATEROLE).", Default = "false")]
+    public bool CreateRole { get; set; }
+
+    [Setting(
+        "Whether the role may use logical replication and manage slots (REPLICATION), as change data capture does.",
+        Default = "false"
+    )]
+    public bool Replication { get; set; }
+
     [Setting(
         "How many connections the role may have at once, through the pools and directly.",
         Derived = "what all pools may open, and half of the direct connections",
@@ -94,6 +103,20 @@ internal sealed class RoleSettings
         PatternText = NamePatterns.DayText
     )]
     public string? ValidUntil { get; set; }
+
+    [Setting(
+        "How long the role keeps a server connection of the pool, where that differs from other roles: session, transaction or statement.",
+        Derived = "pgbouncer.poolMode"
+    )]
+    public PoolMode? PoolMode { get; set; }
+
+    [Setting(
+        "Server connections of the role, per database and pooler: at most so many, without a reserve.",
+        Derived = "pgbouncer.defaultPoolSize and pgbouncer.reservePoolSize",
+        Min = "1",
+        Max = "10000"
+    )]
+    public int? PoolSize { get; set; }
 }
 
 [Shorthand(nameof(Name))]
@@ -107,11 +130,9 @@ internal sealed class DatabaseSettings
 
     [Setting(
         "Extensions that the database gets, with those that they need. Libraries that must be loaded for them at the start are, unless "
-            + "shared_preload_libraries is stated.",
-        Pattern = NamePatterns.ExtensionName,
-        PatternText = NamePatterns.ExtensionNameText
+            + "shared_preload_libraries is stated."
     )]
-    public List<string> Extensions { get; set; } = [];
+    public List<ExtensionSettings> Extensions { get; set; } = [];
 
     [Setting(
         "How many connections the database takes at once, from all roles, through the pools and directly.",
@@ -121,6 +142,34 @@ internal sealed class DatabaseSettings
     )]
     public int? ConnectionLimit { get; set; }
 
+    [Setting(
+        "The encoding that the database is made with. It cannot change later, nor can the locale.",
+        Derived = "UTF8",
+        Pattern = NamePatterns.Encoding,
+        PatternText = NamePatterns.EncodingText
+    )]
+    public string? Encoding { get; set; }
+
+    [Setting("Whose locale it is: that of the C library, or ICU's, which has all languages.", Default = "libc")]
+    public LocaleProvider LocaleProvider { get; set; }
+
+    [Setting(
+        "The locale that the database is made with, and sorts text by: \"C\" and \"C.UTF-8\" of the C library, a language tag such as "
+            + "\"de-DE\" of ICU.",
+        Derived = "by the codes of characters",
+        Pattern = NamePatterns.Locale,
+        PatternText = NamePatterns.LocaleText
+    )]
+    public string? Locale { get; set; }
+
+    [Setting(
+        "The database that this one is made as a copy of: template0, template1, or an earlier one of the list.",
+        Derived = "template1, which is empty; template0 where an encoding or locale is stated",
+        Pattern = NamePatterns.DatabaseName,
+        PatternText = NamePatterns.DatabaseNameText
+    )]
+    public string? Template { get; set; }
+
     [Setting("Parameters that sessions in the database begin with, by name. Those of a role outrank them.")]
     public Dictionary<string, string> Settings { get; set; } = [];
 
@@ -129,6 +178,42 @@ internal sealed class DatabaseSettings
 
     [Setting("What other roles than the owner may do in the database. Nobody else may connect to it.")]
     public List<GrantSettings> Grants { get; set; } = [];
+
+    [Setting(
+        "SQL files, by their paths from the manifest. 'deploy' runs each of them once, in this order, as the database's owner and in one "
+            + "transaction. No place for secrets.",
+        Pattern = NamePatterns.SqlFile,
+        PatternText = NamePatterns.SqlFileText
+    )]
+    public List<string> SqlFiles { get; set; } = [];
+}
+
+[Shorthand(nameof(Name))]
+internal sealed class ExtensionSettings
+{
+    [Setting(
+        "As CREATE EXTENSION takes it.",
+        Required = true,
+        Pattern = NamePatterns.ExtensionName,
+        PatternText = NamePatterns.ExtensionNameText
+    )]
+    public string? Name { get; set; }
+
+    [Setting(
+        "The version that it is created in, or updated to (ALTER EXTENSION UPDATE).",
+        Derived = "the image's when it is created, and never updated",
+        Pattern = NamePatterns.ExtensionVersion,
+        PatternText = NamePatterns.ExtensionVersionText
+    )]
+    public string? Version { get; set; }
+
+    [Setting(
+        "The schema that it is created in, or moved to: public, or one of the database's schemas.",
+        Derived = "the one that the extension demands, or public",
+        Pattern = NamePatterns.RoleName,
+        PatternText = NamePatterns.RoleNameText
+    )]
+    public string? Schema { get; set; }
 }
 
 [Shorthand(nameof(Name))]

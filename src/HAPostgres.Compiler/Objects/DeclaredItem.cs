@@ -21,6 +21,9 @@ internal sealed record DeclaredItem(ItemKey Key, string Value, string Set)
     /// <summary>Whether the statement that makes the role or database says it as well.</summary>
     public bool IsMadeWithIt { get; init; }
 
+    /// <summary>Whether it can never change after that.</summary>
+    public bool IsFixed { get; init; }
+
     /// <summary>Takes it back when it has left the manifest; null for what then stays.</summary>
     public string? Unset { get; init; }
 

@@ -15,12 +15,18 @@ internal static class DeclaredItems
             // A role may be a member of a later one.
             .Concat(postgres.Roles.SelectMany(r => DeclaredSettings.Of(new(ItemKey.Role, r.Name, ""), r.Settings, postgres.Version)))
             .Concat(postgres.Roles.SelectMany(Memberships))
-            .Concat(postgres.Databases.SelectMany(OfDatabase))
-            .Concat(
-                postgres.Databases.SelectMany(d => DeclaredSettings.Of(new(ItemKey.Database, d.Name, ""), d.Settings, postgres.Version))
-            )
-            .Concat(postgres.Databases.SelectMany(InDatabase));
+            .Concat(OfDatabases([.. postgres.Databases.Where(d => !IsCopy(d))], postgres.Version))
+            // What they copy has to be complete.
+            .Concat(postgres.Databases.Where(IsCopy).SelectMany(d => OfDatabases([d], postgres.Version)));
+
+        bool IsCopy(DatabaseTopology database) => postgres.Databases.Any(d => d.Name == database.Template);
     }
+
+    private static IEnumerable<DeclaredItem> OfDatabases(IReadOnlyList<DatabaseTopology> databases, int version) =>
+        databases
+            .SelectMany(OfDatabase)
+            .Concat(databases.SelectMany(d => DeclaredSettings.Of(new(ItemKey.Database, d.Name, ""), d.Settings, version)))
+            .Concat(databases.SelectMany(InDatabase));
 
     private static IEnumerable<DeclaredItem> OfRole(RoleTopology role, int limit)
     {
@@ -68,11 +74,18 @@ internal static class DeclaredItems
         {
             IsMadeWithIt = true,
         };
+        if (role.CreateRole)
+            yield return Attribute("createRole", "CREATEROLE");
+        if (role.Replication)
+            yield return Attribute("replication", "REPLICATION");
         if (role.ValidUntil is { } day)
             yield return new(key with { What = "validUntil" }, day, $"ALTER ROLE {name} VALID UNTIL '{day} 00:00:00+00';")
             {
                 Unset = $"ALTER ROLE {name} VALID UNTIL 'infinity';",
             };
+
+        DeclaredItem Attribute(string setting, string word) =>
+            new(key with { What = setting }, "yes", $"ALTER ROLE {name} {word};") { Unset = $"ALTER ROLE {name} NO{word};" };
     }
 
     private static IEnumerable<DeclaredItem> Memberships(RoleTopology role) =>
@@ -88,7 +101,9 @@ internal static class DeclaredItems
             owner = Name(database.Owner);
         // Without the second statement every role of the cluster may connect. The way may end between the two.
         string close = $"REVOKE ALL ON DATABASE {name} FROM PUBLIC;";
-        yield return new(key, "", $"CREATE DATABASE {name} OWNER {owner};\n{close}");
+        yield return new(key, "", $"CREATE DATABASE {name} OWNER {owner}{DeclaredLocale.Options(database)};\n{close}");
+        foreach (DeclaredItem item in DeclaredLocale.Of(database))
+            yield return item;
         yield return new(key with { What = "open to every role" }, "no", close) { IsMadeWithIt = true };
         yield return new(key with { What = "owner" }, database.Owner, $"ALTER DATABASE {name} OWNER TO {owner};") { IsMadeWithIt = true };
         if (database.ConnectionLimit is { } limit)
@@ -110,20 +125,26 @@ internal static class DeclaredItems
                 s.Owner,
                 $"CREATE SCHEMA IF NOT EXISTS {Name(s.Name)};\nALTER SCHEMA {Name(s.Name)} OWNER TO {Name(s.Owner)};"
             ))
-            .Concat(
-                database.Extensions.Select(e => new DeclaredItem(
-                    key with
-                    {
-                        What = $"extension {e}",
-                    },
-                    "",
-                    $"CREATE EXTENSION IF NOT EXISTS {Name(e)} CASCADE;"
-                ))
-            )
+            .Concat(database.Extensions.SelectMany(e => OfExtension(database, e)))
             .Append(new(key with { What = "table hapostgres.outcome" }, "", OutcomesOf(database.Owner)))
             .Concat(database.Grants.SelectMany(g => DeclaredGrants.Of(database, g)))
             .GroupBy(static i => i.Key)
             .Select(g => g.First() with { Database = database.Name });
+    }
+
+    private static IEnumerable<DeclaredItem> OfExtension(DatabaseTopology database, string extension)
+    {
+        (_, string? version, string? schema) =
+            database.ExtensionOptions.FirstOrDefault(o => o.Name == extension) ?? new(extension, null, null);
+        string name = Name(extension),
+            options = (schema is null ? "" : $" SCHEMA {Name(schema)}") + (version is null ? "" : $" VERSION {Literal(version)}");
+        yield return new(Key(""), "", $"CREATE EXTENSION IF NOT EXISTS {name}{options} CASCADE;");
+        if (version is not null)
+            yield return new(Key(" version"), version, $"ALTER EXTENSION {name} UPDATE TO {Literal(version)};");
+        if (schema is not null)
+            yield return new(Key(" schema"), schema, $"ALTER EXTENSION {name} SET SCHEMA {Name(schema)};");
+
+        ItemKey Key(string part) => new(ItemKey.Database, database.Name, $"extension {extension}{part}");
     }
 
     private static string OutcomesOf(string owner) => $"SET ROLE {Name(owner)};\nBEGIN;\n{s_outcomes.Value}COMMIT;\nRESET ROLE;";

@@ -24,10 +24,19 @@ internal static class ObjectSteps
                 .Where(i => i.Unset is not null && !keys.Contains(i.Key) && keys.Contains(i.Key.Whole) && found.ContainsKey(i.Key))
                 .Select(i => new ObjectStep(i.Key, found[i.Key], null, i.Database, i.Unset!)),
             .. items
-                .Where(i => Differs(i, wanted.Postgres.Version, found))
+                .Where(i => !i.IsFixed && Differs(i, wanted.Postgres.Version, found))
                 .Select(i => new ObjectStep(i.Key, Value(i.Key, found), Text(i.Value), i.Database, i.Set)),
         ];
     }
+
+    /// <summary>Where the server differs from the manifest, and no statement can change it.</summary>
+    public static IReadOnlyList<ObjectStep> Fixed(ClusterTopology wanted, IReadOnlyDictionary<ItemKey, string> found) =>
+        [
+            .. DeclaredItems
+                .Of(wanted)
+                .Where(i => i.IsFixed && found.TryGetValue(i.Key, out string? there) && !DeclaredLocale.IsSame(there, i.Value))
+                .Select(i => new ObjectStep(i.Key, found[i.Key], i.Value, i.Database, "")),
+        ];
 
     private static bool Differs(DeclaredItem item, int version, IReadOnlyDictionary<ItemKey, string> found)
     {

@@ -21,7 +21,7 @@ internal sealed class DebianPackages
 
     /// <returns>Null for a version without an image.</returns>
     public static DebianPackages? Of(int version) =>
-        ParameterCatalog.Versions.Contains(version) ? s_known.GetOrAdd(version, static v => new DebianPackages(v)) : null;
+        ImageInventory.Versions.Contains(version) ? s_known.GetOrAdd(version, static v => new DebianPackages(v)) : null;
 
     public bool HasLibrary(string name) => _libraries.ContainsKey(name);
 

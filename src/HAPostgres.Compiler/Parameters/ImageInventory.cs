@@ -28,11 +28,17 @@ internal sealed class ImageInventory
 
     public IEnumerable<string> TextSearchConfigurations => _names["text search configuration"];
 
+    /// <summary>Those that Debian has.</summary>
+    public static IReadOnlyList<int> Versions { get; } = [15, 17, 18];
+
     /// <returns>Null for a version without an image.</returns>
     public static ImageInventory? Of(int version) =>
-        ParameterCatalog.Versions.Contains(version) ? s_known.GetOrAdd(version, static v => new ImageInventory(v)) : null;
+        Versions.Contains(version) ? s_known.GetOrAdd(version, static v => new ImageInventory(v)) : null;
 
     public bool HasExtension(string name) => Set("extension", StringComparer.Ordinal).Contains(name);
+
+    /// <summary>Whether the library ICU knows the language, by its code.</summary>
+    public bool HasLanguage(string code) => Set("icu language", LibcParsing.IgnoringCase).Contains(code);
 
     public bool HasOwnLibrary(string name) => Set("library", StringComparer.Ordinal).Contains(name);
 

@@ -19,7 +19,8 @@ internal sealed class ParameterCatalog
         _byExactName = _byName.Values.ToDictionary(static p => p.Name, StringComparer.Ordinal);
     }
 
-    public static IReadOnlyList<int> Versions { get; } = [15, 17, 18];
+    /// <summary>16 is read off conda-forge's server, with the choices that Debian's packages have beside it.</summary>
+    public static IReadOnlyList<int> Versions { get; } = [15, 16, 17, 18];
 
     public IEnumerable<string> Names => _byName.Keys;
 

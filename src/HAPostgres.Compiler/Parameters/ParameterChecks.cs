@@ -59,7 +59,7 @@ internal static class ParameterChecks
             case "wal_buffers" when value is >= 0 and < 4:
                 return ParameterVerdict.Accept("4");
             case "autovacuum_work_mem" when value >= 0:
-                return ParameterVerdict.Accept(Math.Max(value, version < 16 ? 1024 : 64).ToString(CultureInfo.InvariantCulture));
+                return ParameterVerdict.Accept(Math.Max(value, version < 17 ? 1024 : 64).ToString(CultureInfo.InvariantCulture));
             case "tcp_keepalives_idle" or "tcp_keepalives_interval" or "tcp_keepalives_count" or "tcp_user_timeout":
                 // pg_settings asks the socket of its own session.
                 return ParameterVerdict.Accept(null);

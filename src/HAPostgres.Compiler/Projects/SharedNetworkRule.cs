@@ -6,10 +6,10 @@ internal sealed class SharedNetworkRule : ClaimRule
 
     protected override IEnumerable<Claim> ClaimsOf(ClusterTopology topology) =>
         [
-            new Claim(topology.Networks.Application, "networks.application", topology.Networks.Application),
+            new Claim(topology.Networks.Application, "networks.application.name", topology.Networks.Application),
             // The stack's own networks have its name before theirs.
-            InsideStack(topology.Name, topology.Networks.Internal, "networks.internal"),
-            InsideStack(topology.Name, topology.Networks.Backend, "networks.backend"),
+            InsideStack(topology.Name, topology.Networks.Internal, "networks.internal.name"),
+            InsideStack(topology.Name, topology.Networks.Backend, "networks.backend.name"),
         ];
 
     protected override string Describe(string second, string first, IReadOnlyList<string> claims) =>

@@ -9,9 +9,11 @@ internal sealed class SharedPortRule : ClaimRule
     {
         PgBouncerTopology pool = topology.PgBouncer;
         HAProxyTopology proxy = topology.HAProxy;
-        return Claims(pool.Hosts, pool.Port, "pgbouncer.port")
-            .Concat(Claims(proxy.Hosts, proxy.PrimaryPort, "haproxy.primaryPort"))
-            .Concat(Claims(proxy.Hosts, proxy.ReplicasPort, "haproxy.replicasPort"))
+        EquatableArray<string> pools = pool.Unpublished ? EquatableArray.Of<string>() : pool.Hosts,
+            proxies = proxy.Unpublished ? EquatableArray.Of<string>() : proxy.Hosts;
+        return Claims(pools, pool.Port, "pgbouncer.port")
+            .Concat(Claims(proxies, proxy.PrimaryPort, "haproxy.primaryPort"))
+            .Concat(Claims(proxies, proxy.ReplicasPort, "haproxy.replicasPort"))
             .Concat(Claims(proxy.Hosts, proxy.StatsPort, "haproxy.statsPort"))
             .Concat(
                 topology.Etcd.HostPort is int etcd

@@ -37,7 +37,13 @@ internal sealed class StandbyDiffersRule : ProjectRule
                 setting,
                 $"{setting} is {here}, and {there} in {other.Name}, whose data {standby.Name} copies byte for byte: write {there}"
             );
-        if (followed.Hosts.Count > 0 && followed.Port != other.HAProxy.PrimaryPort)
+        if (followed.Hosts.Count > 0 && other.HAProxy.Unpublished)
+            yield return (
+                "standbyOf.hosts",
+                "haproxy.published",
+                $"{other.Name} publishes no port of its leader, and {standby.Name} could not reach it: leave haproxy.published out there"
+            );
+        else if (followed.Hosts.Count > 0 && followed.Port != other.HAProxy.PrimaryPort)
             yield return (
                 "standbyOf.port",
                 "haproxy.primaryPort",

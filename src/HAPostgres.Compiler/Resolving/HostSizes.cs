@@ -24,6 +24,16 @@ internal sealed class HostSizes(ByteSize memory, decimal cpus)
             MemoryReservation = ByteSize.FromMegabytes(64),
         };
 
+    /// <summary>For the metrics of one cluster, with room for the start, at which it reads what it had not yet put in order.</summary>
+    public static ResourceTopology Prometheus { get; } =
+        new()
+        {
+            CpuLimit = 1,
+            MemoryLimit = ByteSize.FromMegabytes(512),
+            CpuReservation = 0.05m,
+            MemoryReservation = ByteSize.FromMegabytes(128),
+        };
+
     public static HostSizes Of(IReadOnlyList<HostSettings> hosts) =>
         new(
             hosts.Select(static h => h.Memory ?? AssumedMemory).DefaultIfEmpty(AssumedMemory).Min(),

@@ -17,10 +17,11 @@ internal static class Resolver
         IReadOnlyList<string> hostNames = [.. hosts.GroupBy(static h => ServiceNames.PartOf(h.Name!)).Select(static g => g.First().Name!)];
         var sizes = HostSizes.Of(hosts);
 
-        EquatableArray<RoleTopology> roles = RolesAndDatabases.Roles(manifest.Postgres);
+        EquatableArray<RoleTopology> roles = RolesAndDatabases.Roles(manifest);
         EquatableArray<DatabaseTopology> databases = RolesAndDatabases.Databases(manifest.Postgres, roles);
         BackupTopology? backup = Backup(manifest, sizes);
         StandbyTopology? standby = Standby(manifest.StandbyOf, sizes);
+        MonitoringTopology? monitoring = Monitoring(manifest);
         PgBouncerTopology pool = PgBouncer(manifest, hostNames, databases, sizes);
         EquatableArray<PatroniMember> members = PatroniMembers(manifest.Patroni, hostNames);
         ResourceTopology patroniResources = sizes.Patroni(manifest.Patroni.Resources);
@@ -82,13 +83,7 @@ internal static class Resolver
             Etcd = Etcd(manifest, hostNames, sizes),
             PgBouncer = pool,
             HAProxy = HAProxy(manifest, hostNames, sizes, budget),
-            Networks = new NetworkTopology
-            {
-                Application = manifest.Networks.Application ?? $"{name}-network",
-                Internal = manifest.Networks.Internal,
-                Backend = manifest.Networks.Backend,
-                Encrypted = manifest.Networks.Encrypted,
-            },
+            Networks = Networks.Resolve(manifest.Networks, name),
             CliImage = Image(manifest, "cli"),
             Logging = new LoggingTopology
             {
@@ -98,10 +93,8 @@ internal static class Resolver
             },
             Backup = backup,
             StandbyOf = standby,
-            Monitoring = manifest.Monitoring.Enabled
-                ? new MonitoringTopology { Image = Image(manifest, "metrics"), Resources = HostSizes.Metrics }
-                : null,
-            Secrets = SecretFiles.Of(name, manifest.Secrets, roles, backup, standby?.Repository, manifest.Monitoring.Enabled),
+            Monitoring = monitoring,
+            Secrets = SecretFiles.Of(name, manifest.Secrets, roles, backup, standby?.Repository, monitoring),
             Objectives = new ObjectivesTopology
             {
                 RecoveryTime = manifest.Objectives.RecoveryTime,
@@ -109,6 +102,32 @@ internal static class Resolver
                 RestoreTime = manifest.Objectives.RestoreTime,
                 DataLoss = manifest.Objectives.DataLoss,
             },
+        };
+    }
+
+    private static MonitoringTopology? Monitoring(Manifest manifest)
+    {
+        PrometheusSettings prometheus = manifest.Monitoring.Prometheus;
+        if (!(manifest.Monitoring.Enabled ?? prometheus.Host is not null))
+            return null;
+        var most = ByteSize.FromGigabytes(5);
+        ByteSize? share = manifest.Hosts.Find(h => h.Name == prometheus.Host)?.Disk / 10;
+        return new MonitoringTopology
+        {
+            Image = Image(manifest, "metrics"),
+            Resources = HostSizes.Metrics,
+            AlertPage = manifest.Monitoring.AlertPage,
+            Prometheus = prometheus.Host is { } host
+                ? new PrometheusTopology
+                {
+                    Image = Image(manifest, "prometheus"),
+                    Host = host,
+                    Directory = $"/var/lib/prometheus/{manifest.Name}",
+                    Retention = prometheus.Retention,
+                    MaxSize = prometheus.MaxSize ?? (share < most ? HostSizes.WholeMegabytes(share.Value) : most),
+                    Resources = HostSizes.Prometheus,
+                }
+                : null,
         };
     }
 
@@ -223,14 +242,17 @@ internal static class Resolver
     )
     {
         PgBouncerSettings pool = manifest.PgBouncer;
-        int pools = pool.ExpectedPools ?? Math.Max(1, databases.Count);
-        (int size, int reserve) = PoolSizes.Of(manifest, (pool.Hosts ?? hosts).Count, pools);
+        EquatableArray<RolePools> ofRoles = PoolSizes.Stated(manifest, databases);
+        int pools = pool.ExpectedPools ?? Math.Max(1, PoolSizes.Known(databases, ofRoles, pool.ReadPools));
+        (int size, int reserve) = PoolSizes.Of(manifest, (pool.Hosts ?? hosts).Count, pools, ofRoles);
         return new PgBouncerTopology
         {
             Image = pool.Image ?? Image(manifest, "pgbouncer"),
             Hosts = (pool.Hosts ?? hosts).ToEquatableArray(),
             Port = pool.Port,
+            Unpublished = !pool.Published,
             PoolMode = pool.PoolMode,
+            ReadPools = pool.ReadPools,
             MaxClientConnections = pool.MaxClientConnections,
             MaxConnectionsPerSource = pool.MaxConnectionsPerSource ?? Math.Max(1, pool.MaxClientConnections / 2),
             DefaultPoolSize = size,
@@ -243,6 +265,7 @@ internal static class Resolver
             // Npgsql and JDBC send it at every login.
             IgnoreStartupParameters = (pool.IgnoreStartupParameters ?? ["extra_float_digits"]).ToEquatableArray(),
             ExpectedPools = pools,
+            RolePools = ofRoles,
             ServerIdleTimeout = pool.ServerIdleTimeout,
             ServerLifetime = pool.ServerLifetime,
             ServerConnectTimeout = pool.ServerConnectTimeout,
@@ -263,6 +286,7 @@ internal static class Resolver
             Hosts = (proxy.Hosts ?? hosts).ToEquatableArray(),
             PrimaryPort = proxy.PrimaryPort,
             ReplicasPort = proxy.ReplicasPort,
+            Unpublished = !proxy.Published,
             ReplicasMaximumLag = proxy.ReplicasMaximumLag,
             ReplicasFallback = proxy.ReplicasFallback,
             StatsPort = proxy.StatsPort,

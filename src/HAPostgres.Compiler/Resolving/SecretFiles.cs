@@ -16,18 +16,19 @@ internal static class SecretFiles
 
     /// <param name="backup">Null where there is none.</param>
     /// <param name="upstream">Null where there is none.</param>
-    /// <param name="metrics">Whether a service collects metrics.</param>
+    /// <param name="monitoring">Null where there is none.</param>
     public static EquatableArray<SecretFile> Of(
         string cluster,
         SecretSettings settings,
         EquatableArray<RoleTopology> roles,
         BackupTopology? backup,
         UpstreamRepository? upstream,
-        bool metrics
+        MonitoringTopology? monitoring
     )
     {
         // It logs in as the monitor, asks etcd, which answers only who has a client's certificate, and tells when each certificate ends.
-        ServiceRole[] collector = metrics ? [ServiceRole.Metrics] : [];
+        ServiceRole[] collector = monitoring is null ? [] : [ServiceRole.Metrics];
+        ServiceRole[] prometheus = monitoring?.Prometheus is null ? [] : [ServiceRole.Prometheus];
 
         SecretFile Secret(string target, SecretKind kind, string variable, params ServiceRole[] mountedBy) =>
             new()
@@ -49,8 +50,8 @@ internal static class SecretFiles
             Secret("restapi_password", SecretKind.Password, "PATRONI_ADMIN_PASSWORD", ServiceRole.Patroni),
             Secret("monitor_password", SecretKind.Password, "HAPOSTGRES_MONITOR_PASSWORD", [ServiceRole.Patroni, .. collector]),
             Secret("pgbouncer_password", SecretKind.Password, "PGBOUNCER_AUTH_PASSWORD", ServiceRole.Patroni, ServiceRole.PgBouncer),
-            Secret("haproxy_stats_password", SecretKind.Password, "HAPROXY_STATS_PASSWORD", ServiceRole.HAProxy),
-            Secret("ca.crt", SecretKind.Certificate, "", s_everywhere),
+            Secret("haproxy_stats_password", SecretKind.Password, "HAPROXY_STATS_PASSWORD", [ServiceRole.HAProxy, .. prometheus]),
+            Secret("ca.crt", SecretKind.Certificate, "", [.. s_everywhere, .. prometheus]),
             // A pair for each component, so that the key of one container is not valid for another component.
             Secret("etcd.crt", SecretKind.Certificate, "", ServiceRole.Etcd),
             Secret("etcd.key", SecretKind.PrivateKey, "", ServiceRole.Etcd),
@@ -66,6 +67,7 @@ internal static class SecretFiles
             Secret("haproxy.crt.key", SecretKind.PrivateKey, "", ServiceRole.HAProxy),
         }
             .Concat(backup is null && upstream is null ? [] : Backup())
+            .Concat(prometheus.Length > 0 ? Prometheus() : [])
             .Concat(
                 roles
                     .Where(static r => !r.IsGroup)
@@ -74,6 +76,18 @@ internal static class SecretFiles
                     )
             )
             .ToEquatableArray();
+
+        IEnumerable<SecretFile> Prometheus()
+        {
+            yield return Secret("prometheus.crt", SecretKind.Certificate, "", prometheus);
+            yield return Secret("prometheus.key", SecretKind.PrivateKey, "", prometheus);
+            // Until the user names one, the rendered example serves.
+            if (settings.Names.ContainsKey(SecretFile.Alertmanager))
+                yield return Secret(SecretFile.Alertmanager, SecretKind.Configuration, "", prometheus) with
+                {
+                    Given = true,
+                };
+        }
 
         IEnumerable<SecretFile> Backup()
         {

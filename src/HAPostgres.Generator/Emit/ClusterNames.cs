@@ -18,7 +18,7 @@ internal sealed record ClusterNames(
             topology.Domain,
             topology.Patroni.Members,
             topology.Etcd.Members,
-            ClusterEndpoints.Of(topology.PgBouncer, topology.HAProxy, topology.Postgres.Version),
+            ClusterEndpoints.Of(topology),
             Sizing.Of(topology).ToEquatableArray(),
             topology.Secrets,
             topology.Postgres.Databases,
@@ -28,16 +28,19 @@ internal sealed record ClusterNames(
 }
 
 /// <summary>Where applications and people reach the cluster.</summary>
+/// <param name="OddRoles">Roles that use the pool in another way than others do.</param>
 internal sealed record ClusterEndpoints(
     EquatableArray<string> PoolHosts,
     int PoolPort,
     PoolMode PoolMode,
     string KeptSettings,
-    int PoolSize,
+    PoolUse PoolUse,
+    EquatableArray<OddRole> OddRoles,
     EquatableArray<string> ProxyHosts,
     int PrimaryPort,
     int ReplicasPort,
     int DirectPoolSize,
+    EquatableArray<string> StatsHosts,
     int StatsPort,
     string StatsUser
 )
@@ -45,18 +48,39 @@ internal sealed record ClusterEndpoints(
     /// <summary>What PgBouncer keeps for each client: its own list, and track_extra_parameters of its settings, as far as PostgreSQL reports them.</summary>
     private const string Kept = "application_name,client_encoding,DateStyle,IntervalStyle,standard_conforming_strings,TimeZone";
 
-    public static ClusterEndpoints Of(PgBouncerTopology pool, HAProxyTopology proxy, int postgresVersion) =>
-        new(
-            pool.Hosts,
-            pool.Port,
+    public static ClusterEndpoints Of(ClusterTopology topology)
+    {
+        PgBouncerTopology pool = topology.PgBouncer;
+        HAProxyTopology proxy = topology.HAProxy;
+        PoolUse usual = new(pool.PoolMode == PoolMode.Session, pool.ClientPoolSize);
+        // What no host publishes has one name for all, on the application network, and the containers' own ports.
+        return new(
+            pool.Unpublished ? EquatableArray.Of($"{ServiceNames.PgBouncer}.{topology.Domain}") : pool.Hosts,
+            pool.Unpublished ? ContainerPorts.Pool : pool.Port,
             pool.PoolMode,
-            postgresVersion < 18 ? Kept : $"{Kept},search_path",
-            pool.ClientPoolSize,
-            proxy.Hosts,
-            proxy.PrimaryPort,
-            proxy.ReplicasPort,
+            topology.Postgres.Version < 18 ? Kept : $"{Kept},search_path",
+            usual,
+            topology
+                .Postgres.Roles.Select(r => new OddRole(
+                    r.Name,
+                    new(topology.PoolModeOf(r.Name) == PoolMode.Session, topology.ClientPoolSizeOf(r.Name))
+                ))
+                .Where(r => r.Use != usual)
+                .ToEquatableArray(),
+            proxy.Unpublished ? EquatableArray.Of($"{ServiceNames.HAProxy}.{topology.Domain}") : proxy.Hosts,
+            proxy.Unpublished ? ContainerPorts.Primary : proxy.PrimaryPort,
+            proxy.Unpublished ? ContainerPorts.Replicas : proxy.ReplicasPort,
             proxy.ClientPoolSize,
+            proxy.Hosts,
             proxy.StatsPort,
             proxy.StatsUser
         );
+    }
 }
+
+/// <summary>How an application uses the pool.</summary>
+/// <param name="KeepsSessions">Whether each of its connections holds a session of PostgreSQL.</param>
+/// <param name="Connections">How many it opens at the most, to one pooler.</param>
+internal sealed record PoolUse(bool KeepsSessions, int Connections);
+
+internal sealed record OddRole(string Name, PoolUse Use);

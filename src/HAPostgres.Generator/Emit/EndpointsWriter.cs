@@ -20,10 +20,7 @@ internal static class EndpointsWriter
                             "The connection pool, which leads to the leader",
                             endpoints.PoolHosts,
                             endpoints.PoolPort,
-                            endpoints.PoolMode == PoolMode.Session
-                                ? Sessions(endpoints.PoolSize)
-                                // Resetting a session is the pooler's business where a session is not the client's for long.
-                                : $"{Limit(endpoints.PoolSize)};No Reset On Close=true",
+                            Pooled(endpoints),
                             () => WriteMode(code, endpoints)
                         ),
                     () =>
@@ -33,7 +30,7 @@ internal static class EndpointsWriter
                             "The leader, without a pool",
                             endpoints.ProxyHosts,
                             endpoints.PrimaryPort,
-                            Sessions(endpoints.DirectPoolSize)
+                            Literal.Of(Sessions(endpoints.DirectPoolSize))
                         ),
                     () =>
                         WriteDatabase(
@@ -42,12 +39,12 @@ internal static class EndpointsWriter
                             "The replicas, for reading",
                             endpoints.ProxyHosts,
                             endpoints.ReplicasPort,
-                            Sessions(endpoints.DirectPoolSize)
+                            Literal.Of(Sessions(endpoints.DirectPoolSize))
                         ),
                     () =>
                         code.Class(
                             "Stats",
-                            $"The proxy's https pages /stats and /cluster, on {List(endpoints.ProxyHosts)}.",
+                            $"The proxy's https pages /stats and /cluster, on {List(endpoints.StatsHosts)}.",
                             () =>
                                 code.Separated([
                                     () => code.Constant("Port", endpoints.StatsPort, $"{Literal.Of(endpoints.StatsPort)}, https."),
@@ -72,6 +69,22 @@ internal static class EndpointsWriter
 
     /// <summary>Where each connection holds a session of PostgreSQL, an idle one is given back after 15 s, and not after 300 s.</summary>
     private static string Sessions(int connections) => $"{Limit(connections)};Connection Idle Lifetime=15;Connection Pruning Interval=5";
+
+    /// <summary>An expression: some roles may use the pool in another way than others.</summary>
+    private static string Pooled(ClusterEndpoints endpoints)
+    {
+        string usual = Options(endpoints.PoolUse);
+        return endpoints.OddRoles.Count == 0
+            ? usual
+            : $"({string.Concat(endpoints.OddRoles.GroupBy(static r => r.Use).Select(Choice))}{usual})";
+
+        static string Choice(IGrouping<PoolUse, OddRole> roles) =>
+            $"{string.Join(" || ", roles.Select(static r => $"username == {Literal.Of(r.Name)}"))} ? {Options(roles.Key)} : ";
+
+        // Resetting a session is the pooler's business where a session is not the client's for long.
+        static string Options(PoolUse use) =>
+            Literal.Of(use.KeepsSessions ? Sessions(use.Connections) : $"{Limit(use.Connections)};No Reset On Close=true");
+    }
 
     private static void WriteDatabase(
         CodeBuilder code,
@@ -108,6 +121,9 @@ internal static class EndpointsWriter
                 endpoints.KeptSettings,
                 "The settings of a session that the pool keeps for each client, in every mode."
             );
+        string sessionRoles = string.Join(",", endpoints.OddRoles.Where(static r => r.Use.KeepsSessions).Select(static r => r.Name));
+        if (endpoints.PoolMode != PoolMode.Session && sessionRoles != "")
+            code.Line().Constant("SessionRoles", sessionRoles, "The roles that keep it for as long as they stay.");
     }
 
     /// <summary>Code without nullable annotations gets no less by passing null.</summary>
@@ -124,7 +140,7 @@ internal static class EndpointsWriter
             .Line("/// <param name=\"rootCertificate\">The file of the cluster's authority, ca.crt; setup made it.</param>")
             .Line("/// <returns>The connection string.</returns>")
             .Line("public static string ConnectionString(string database, string username, string password, string rootCertificate) =>")
-            .Indented(() => code.Line($"Connect(Hosts, Port, database, username, password, {Required}) + {Literal.Of(options)};"));
+            .Indented(() => code.Line($"Connect(Hosts, Port, database, username, password, {Required}) + {options};"));
 
     private static void Unverified(CodeBuilder code, string options) =>
         code.Summary(
@@ -136,7 +152,7 @@ internal static class EndpointsWriter
             .Line("/// <param name=\"password\">The role's password.</param>")
             .Line("/// <returns>The connection string.</returns>")
             .Line("public static string UnverifiedConnectionString(string database, string username, string password) =>")
-            .Indented(() => code.Line($"Connect(Hosts, Port, database, username, password, null) + {Literal.Of(options)};"));
+            .Indented(() => code.Line($"Connect(Hosts, Port, database, username, password, null) + {options};"));
 
     // Projects of the first release call it so.
     private static void Unspoken(CodeBuilder code) =>

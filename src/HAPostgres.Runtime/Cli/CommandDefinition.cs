@@ -1,20 +1,32 @@
 using System.CommandLine;
-using HAPostgres.Runtime.Client;
+using System.Diagnostics;
 using HAPostgres.Runtime.Cluster;
-using HAPostgres.Runtime.Guarding;
+using HAPostgres.Runtime.Commands;
 using HAPostgres.Runtime.Output;
+using HAPostgres.Runtime.Swarm;
 
 namespace HAPostgres.Runtime.Cli;
 
 /// <summary>A command that works with a manager of the swarm: its options and help, and what it does.</summary>
 /// <param name="Description">One sentence or two.</param>
-/// <param name="Work">Runs under the guard that <see cref="CommandGuards"/> has for the name, with the token that the guard gives.</param>
+/// <param name="Work">Runs under the command's guard, with the token that this gives.</param>
 internal sealed record CommandDefinition(
     string Name,
     string Description,
     Func<CommandContext, ParseResult, CancellationToken, Task<ExitCode>> Work
 )
 {
+    /// <summary>Of <c>setup</c> and <c>up</c>.</summary>
+    public static Option<bool> NewSwarm { get; } =
+        new("--new-swarm")
+        {
+            Description =
+                "The swarm for which the secrets on this machine were made is gone, and this one takes its place: "
+                + "give it the same passwords and certificates.",
+        };
+
+    public required CommandGuard Guard { get; init; }
+
     public IReadOnlyList<Argument> Arguments { get; init; } = [];
 
     public IReadOnlyList<Option> Options { get; init; } = [];
@@ -35,8 +47,7 @@ internal sealed record CommandDefinition(
     public Func<ParseResult, bool> Reads { get; init; } = static _ => false;
 
     /// <summary>What has to hold before these arguments may change anything.</summary>
-    public GuardRequest Guard(ParseResult parsed) =>
-        GuardOptions.Read(Reads(parsed) ? CommandGuards.Reads : CommandGuards.Of(Name), Name, parsed);
+    public GuardRequest Request(ParseResult parsed) => GuardOptions.Read(Reads(parsed) ? CommandGuard.Reads : Guard, Name, parsed);
 
     /// <param name="compiled">The cluster that the program was compiled for; null for one that reads the rendered files of any.</param>
     public Command Build(ClusterTopology? compiled)
@@ -44,7 +55,7 @@ internal sealed record CommandDefinition(
         DetailedCommand command = new(Name, Description, Details());
         foreach (Argument argument in Arguments)
             command.Arguments.Add(argument);
-        foreach (Option option in Options.Concat(GuardOptions.Of(CommandGuards.Of(Name))))
+        foreach (Option option in Options.Concat(GuardOptions.Of(Guard)))
             command.Options.Add(option);
         // What awaits is cancelled by Ctrl-C; what blocks gets it itself.
         if (OwnsTerminal)
@@ -66,15 +77,19 @@ internal sealed record CommandDefinition(
         RunOptions run = GlobalOptions.Read(parsed);
         Reporter report = new(run.Json);
         return FailureReport.GuardAsync(
+            Name,
             report,
             run.Verbose,
             async () =>
             {
-                bool ofThisSwarm = parsed.GetResult(Commands.SetupCommandLine.NewSwarm) is null;
-                using ClusterClient client = await ClusterClient.OpenAsync(compiled, run, report, ofThisSwarm, cancel, NeedsStack);
+                bool ofThisSwarm = parsed.GetResult(NewSwarm) is null;
+                using CommandContext context = await ClusterSession.OpenAsync(compiled, run, report, ofThisSwarm, NeedsStack, cancel);
+                using SwarmClient swarm = context.Swarm;
+                Activity.Current?.SetTag("hapostgres.cluster", context.Topology.Name);
                 try
                 {
-                    return await ClusterGuard.RunAsync(client.Context, Guard(parsed), token => Work(client.Context, parsed, token), cancel);
+                    string line = string.Join(' ', parsed.Tokens.Select(static t => t.Value));
+                    return await AuditLog.RunAsync(context, Request(parsed), line, token => Work(context, parsed, token), cancel);
                 }
                 finally
                 {

@@ -1,4 +1,4 @@
-using HAPostgres.Runtime.Client;
+using System.Diagnostics;
 using HAPostgres.Runtime.Output;
 
 namespace HAPostgres.Runtime.Cli;
@@ -6,12 +6,22 @@ namespace HAPostgres.Runtime.Cli;
 /// <summary>Failures as a person reads them: what, and what to do.</summary>
 internal static class FailureReport
 {
-    /// <summary>The one place where failures become messages and exit codes.</summary>
-    public static async Task<int> GuardAsync(Reporter report, bool verbose, Func<Task<ExitCode>> work, CancellationToken cancel)
+    /// <summary>The one place where failures become messages and exit codes, and commands traces.</summary>
+    /// <param name="command">Its name.</param>
+    public static async Task<int> GuardAsync(
+        string command,
+        Reporter report,
+        bool verbose,
+        Func<Task<ExitCode>> work,
+        CancellationToken cancel
+    )
     {
+        using Activity? span = Traces.Source.StartActivity(command);
         try
         {
-            return (int)await work();
+            ExitCode code = await work();
+            span?.Result(passed: code is ExitCode.Success or ExitCode.ChangesPending, failure: null);
+            return (int)code;
         }
 #pragma warning disable CA1031 // Every other exception: a stack trace helps no operator, and the process must end with a documented code.
         catch (Exception e)
@@ -21,6 +31,7 @@ internal static class FailureReport
             report.Error(failure.ExitCode, failure.Message, failure.Remedy);
             if (verbose && !ReferenceEquals(failure, e))
                 report.Line("details", e.ToString());
+            span?.Result(passed: false, failure.Message);
             return (int)failure.ExitCode;
         }
     }

@@ -1,18 +1,12 @@
 using System.Diagnostics.CodeAnalysis;
-using HAPostgres.Runtime.Checking;
+using HAPostgres.Runtime.Cli;
 using HAPostgres.Runtime.Cluster;
-using HAPostgres.Runtime.Guarding;
-using HAPostgres.Runtime.Operations;
+using HAPostgres.Runtime.Commands;
 using HAPostgres.Runtime.Output;
 using HAPostgres.Runtime.Planning;
 using HAPostgres.Runtime.Rollout;
-using HAPostgres.Runtime.Secrets;
-using HAPostgres.Runtime.Setup;
-using HAPostgres.Runtime.Stack;
 using HAPostgres.Runtime.Status;
-using HAPostgres.Runtime.Swarm;
 using HAPostgres.Runtime.Switchovers;
-using HAPostgres.Runtime.Verification;
 
 namespace HAPostgres.Runtime.Client;
 
@@ -52,14 +46,27 @@ public sealed class ClusterClient : IDisposable
         if (!Reflection.IsThere)
             throw new DeployException(ExitCode.BadUsage, Reflection.Needed);
         RunOptions run = new(options ?? new ClusterOptions()) { Yes = true };
-        return ExplainedAsync(() => OpenAsync(topology, run, new Reporter(progress ?? new Nobody()), ofThisSwarm: true, cancel), cancel);
+        return ExplainedAsync(
+            async () =>
+                new ClusterClient(
+                    await ClusterSession.OpenAsync(
+                        topology,
+                        run,
+                        new Reporter(progress ?? new Nobody()),
+                        ofThisSwarm: true,
+                        needsStack: false,
+                        cancel
+                    )
+                ),
+            cancel
+        );
     }
 
     /// <summary>Labels hosts, makes directories, certificates, passwords and secrets, as far as they are missing; starts nothing.</summary>
     /// <exception cref="DeployException">A host is down or holds what is not the cluster's, or it was refused.</exception>
     public Task SetupAsync(CancellationToken cancel = default) =>
         RunAsync(
-            "setup",
+            SetupCommand.Definition,
             async token =>
             {
                 await SetupCommand.RunAsync(Context, [], token);
@@ -72,10 +79,10 @@ public sealed class ClusterClient : IDisposable
     /// <exception cref="DeployException">The rendered files do not fit, or the swarm cannot be read.</exception>
     public Task<Plan> PlanAsync(CancellationToken cancel = default) =>
         RunAsync(
-            "plan",
+            PlanCommand.Definition,
             token =>
             {
-                CheckStack(Context.Artifacts, Topology);
+                Context.Artifacts.Check(Topology, Context.Report);
                 return PlanCommand.MakeAsync(Context, token);
             },
             cancel
@@ -86,10 +93,10 @@ public sealed class ClusterClient : IDisposable
     /// <exception cref="DeployException">It was refused, a member did not come back, or a wait reached its limit.</exception>
     public Task DeployAsync(DeployOptions? options = null, CancellationToken cancel = default) =>
         RunAsync(
-            "deploy",
+            DeployCommand.Definition,
             async token =>
             {
-                CheckStack(Context.Artifacts, Topology);
+                Context.Artifacts.Check(Topology, Context.Report);
                 await DeployCommand.RunAsync(Context, options ?? new DeployOptions(), token);
                 return ExitCode.Success;
             },
@@ -99,20 +106,24 @@ public sealed class ClusterClient : IDisposable
     /// <summary>Reads the state of all parts. A part that cannot be read is named with its reason, and the others are there.</summary>
     /// <exception cref="DeployException">The swarm cannot be read.</exception>
     public Task<StatusReport> StatusAsync(CancellationToken cancel = default) =>
-        RunAsync("status", token => new StatusCollector(Context).CollectAsync(token), cancel);
+        RunAsync(StatusCommand.Definition, token => new StatusCollector(Context).CollectAsync(token), cancel);
 
     /// <summary>Checks that the cluster works and runs with the manifest's settings.</summary>
     /// <returns>Every check, those that failed included.</returns>
     /// <exception cref="DeployException">The swarm cannot be read.</exception>
     public Task<IReadOnlyList<Check>> VerifyAsync(CancellationToken cancel = default) =>
-        RunAsync("verify", token => VerifyCommand.ChecksAsync(Context, token), cancel);
+        RunAsync(VerifyCommand.Definition, token => VerifyCommand.ChecksAsync(Context, token), cancel);
 
     /// <summary>Hands the leader's role to a replica, and waits until all members stream again.</summary>
     /// <param name="request">Null for the best replica, with paused poolers where their mode allows it.</param>
     /// <exception cref="DeployException">It is not possible, was refused, or did not end in time; the message says who leads now, or how to
     /// see it.</exception>
     public Task<SwitchoverResult> SwitchoverAsync(SwitchoverRequest? request = null, CancellationToken cancel = default) =>
-        RunAsync("switchover", token => SwitchoverCommand.MoveAsync(Context, request ?? new SwitchoverRequest(), token), cancel);
+        RunAsync(
+            SwitchoverCommand.Definition,
+            token => SwitchoverCommand.MoveAsync(Context, request ?? new SwitchoverRequest(), token),
+            cancel
+        );
 
     /// <summary>Ends the connection to the manager.</summary>
     public void Dispose()
@@ -121,56 +132,10 @@ public sealed class ClusterClient : IDisposable
         Context.Swarm.Dispose();
     }
 
-    /// <param name="compiled">Null for the cluster of the rendered files.</param>
-    /// <param name="ofThisSwarm">Whether secrets of another swarm are refused.</param>
-    /// <param name="needsStack">Whether the rendered stack must fit before the swarm is even asked.</param>
-    internal static async Task<ClusterClient> OpenAsync(
-        ClusterTopology? compiled,
-        RunOptions run,
-        Reporter report,
-        bool ofThisSwarm,
-        CancellationToken cancel,
-        bool needsStack = false
-    )
+    private Task<T> RunAsync<T>(CommandDefinition command, Func<CancellationToken, Task<T>> work, CancellationToken cancel)
     {
-        ArtifactsDirectory artifacts = compiled is null
-            ? ArtifactsDirectory.FindAny(run.Artifacts)
-            : ArtifactsDirectory.Find(run.Artifacts, compiled.Name);
-        ClusterTopology topology = compiled ?? artifacts.ReadTopology();
-        if (needsStack)
-            CheckStack(artifacts, topology);
-        if (needsStack && compiled is null && ManifestEdits.Find(artifacts.FullPath, topology) is { } manifest)
-            report.Warn("artifacts", $"{manifest} says something else than these files: 'hapg build' renders it");
-        SecretsDirectory secrets = SecretsDirectory.Find(
-            run.Secrets,
-            topology.Name,
-            artifacts.FullPath,
-            Environment.GetEnvironmentVariable
-        );
-        SwarmClient swarm = await SwarmClient.ConnectAsync(run.Host, cancel);
-        try
-        {
-            if (ofThisSwarm)
-                new SecretsOwner(topology.Name, swarm.SwarmId).Check(secrets.FullPath);
-            return new ClusterClient(new CommandContext(topology, artifacts, secrets, swarm, report, run));
-        }
-        catch
-        {
-            swarm.Dispose();
-            throw;
-        }
-    }
-
-    private static void CheckStack(ArtifactsDirectory artifacts, ClusterTopology topology)
-    {
-        ArtifactSums.Check(artifacts);
-        artifacts.ReadStack(topology);
-    }
-
-    private Task<T> RunAsync<T>(string command, Func<CancellationToken, Task<T>> work, CancellationToken cancel)
-    {
-        GuardRequest request = new(command, CommandGuards.Of(command), BreakLock: false, MaintenanceUnseen: false);
-        return ExplainedAsync(() => ClusterGuard.RunAsync(Context, request, work, cancel), cancel);
+        GuardRequest request = new(command.Name, command.Guard, BreakLock: false, MaintenanceUnseen: false);
+        return ExplainedAsync(() => AuditLog.RunAsync(Context, request, command.Name, work, cancel), cancel);
     }
 
     private static async Task<T> ExplainedAsync<T>(Func<Task<T>> work, CancellationToken cancel)

@@ -2,7 +2,6 @@ using System.Globalization;
 using System.Security.Cryptography.X509Certificates;
 using Docker.DotNet.Models;
 using HAPostgres.Runtime.Output;
-using HAPostgres.Runtime.Stack;
 using HAPostgres.Runtime.Swarm;
 
 namespace HAPostgres.Runtime.Cluster;

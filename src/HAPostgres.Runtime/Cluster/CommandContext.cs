@@ -1,6 +1,5 @@
 using HAPostgres.Runtime.Output;
 using HAPostgres.Runtime.Secrets;
-using HAPostgres.Runtime.Stack;
 using HAPostgres.Runtime.Swarm;
 
 namespace HAPostgres.Runtime.Cluster;
@@ -18,6 +17,7 @@ internal sealed record CommandContext(
 ) : IDisposable
 {
     private ClusterObserver? _observer;
+    private PortForward? _ports;
 
     public SwarmJobRunner Jobs { get; private init; } = new(Swarm, Topology.Name);
 
@@ -37,11 +37,18 @@ internal sealed record CommandContext(
     /// <exception cref="DeployException">What it logs in with is missing on this machine.</exception>
     public ClusterObserver Observer => _observer ??= new ClusterObserver(this);
 
+    /// <summary>How this machine reaches the ports that clients use.</summary>
+    public PortForward Ports => _ports ??= new PortForward(this);
+
     public EnvFile ReadEnv() => Secrets.ReadEnv();
 
     /// <summary>The same run of the program, for the cluster as another topology has it.</summary>
     public CommandContext With(ClusterTopology topology) =>
         new(topology, Artifacts, Secrets, Swarm, Report, Options) { Jobs = Jobs, Credentials = [.. Credentials, .. topology.Secrets] };
 
-    public void Dispose() => _observer?.Dispose();
+    public void Dispose()
+    {
+        _observer?.Dispose();
+        _ports?.Dispose();
+    }
 }

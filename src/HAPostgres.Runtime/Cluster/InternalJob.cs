@@ -1,5 +1,4 @@
 using Docker.DotNet.Models;
-using HAPostgres.Runtime.Stack;
 using HAPostgres.Runtime.Swarm;
 
 namespace HAPostgres.Runtime.Cluster;

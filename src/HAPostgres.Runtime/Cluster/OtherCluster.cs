@@ -1,5 +1,5 @@
 using HAPostgres.Runtime.Secrets;
-using HAPostgres.Runtime.Stack;
+using HAPostgres.Runtime.Swarm;
 
 namespace HAPostgres.Runtime.Cluster;
 

@@ -19,6 +19,8 @@ internal static class HostNeeds
             if (topology.Monitoring is { } monitoring)
                 images.Add(monitoring.Image);
         }
+        if (topology.Monitoring?.Prometheus is { } prometheus && prometheus.Host == host)
+            images.Add(prometheus.Image);
         return [.. images.Distinct()];
     }
 
@@ -33,7 +35,12 @@ internal static class HostNeeds
 
     /// <summary>What is deleted with a cluster: never its backups.</summary>
     public static IReadOnlyList<MemberDirectory> DataDirectories(ClusterTopology topology, string host) =>
-        [.. topology.Patroni.Members.Where(m => m.Host == host).Select(static m => new MemberDirectory(m.Name, m.DataDirectory))];
+        [
+            .. topology.Patroni.Members.Where(m => m.Host == host).Select(static m => new MemberDirectory(m.Name, m.DataDirectory)),
+            .. topology.Monitoring?.Prometheus is { } prometheus && prometheus.Host == host
+                ? [new MemberDirectory(ServiceNames.Prometheus, prometheus.Directory)]
+                : Array.Empty<MemberDirectory>(),
+        ];
 
     public static IReadOnlyList<string> Volumes(ClusterTopology topology, string stack, string host) =>
         [.. topology.Etcd.Members.Where(m => m.Host == host).Select(m => $"{stack}_{m.Volume}")];
@@ -51,12 +58,15 @@ internal static class HostNeeds
         List<(int, string)> ports = [];
         if (topology.Etcd.HostPort is int etcd)
             ports.AddRange(topology.Etcd.Members.Where(m => m.Host == host).Select(m => (etcd, m.Name)));
-        if (topology.PgBouncer.Hosts.Contains(host))
+        if (topology.PgBouncer.Hosts.Contains(host) && !topology.PgBouncer.Unpublished)
             ports.Add((topology.PgBouncer.Port, ServiceNames.PgBouncer));
         if (topology.HAProxy.Hosts.Contains(host))
         {
-            ports.Add((topology.HAProxy.PrimaryPort, ServiceNames.HAProxy));
-            ports.Add((topology.HAProxy.ReplicasPort, ServiceNames.HAProxy));
+            if (!topology.HAProxy.Unpublished)
+                ports.AddRange([
+                    (topology.HAProxy.PrimaryPort, ServiceNames.HAProxy),
+                    (topology.HAProxy.ReplicasPort, ServiceNames.HAProxy),
+                ]);
             ports.Add((topology.HAProxy.StatsPort, ServiceNames.HAProxy));
         }
         return ports;

@@ -5,10 +5,10 @@ namespace HAPostgres.Runtime.Hosts;
 /// <summary>The labels by which the stack's services find their hosts.</summary>
 internal static class NodeLabels
 {
-    private static readonly string[] s_names = ["patroni", "etcd", "pgbouncer", "haproxy", "backup", "repository"];
+    private static readonly string[] s_names = ["patroni", "etcd", "pgbouncer", "haproxy", "backup", "repository", "prometheus"];
 
     /// <summary>Those whose value is the host's name.</summary>
-    private static readonly string[] s_data = ["patroni", "etcd", "backup"];
+    private static readonly string[] s_data = ["patroni", "etcd", "backup", "prometheus"];
 
     /// <summary>Every label that the host must carry.</summary>
     public static IReadOnlyDictionary<string, string> Of(ClusterTopology topology, string host)
@@ -27,6 +27,8 @@ internal static class NodeLabels
         // The service of a repository that is away from the swarm starts on any host.
         if (topology.HasRemoteRepository)
             labels[$"{topology.LabelPrefix}repository"] = "true";
+        if (topology.Monitoring?.Prometheus?.Host == host)
+            labels[$"{topology.LabelPrefix}prometheus"] = host;
         return labels;
     }
 
@@ -41,6 +43,7 @@ internal static class NodeLabels
                     .OfType<string>()
                     .Select(h => ($"{topology.LabelPrefix}backup", h))
             )
+            .Concat(topology.Monitoring?.Prometheus is { } prometheus ? [($"{topology.LabelPrefix}prometheus", prometheus.Host)] : [])
             .Distinct();
 
     /// <summary>The names of all labels that a cluster of this name may have.</summary>

@@ -1,10 +1,12 @@
+using System.Globalization;
+using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Docker.DotNet.Models;
+using HAPostgres.Artifacts;
 using HAPostgres.Compose;
-using HAPostgres.Runtime.Cluster;
-using HAPostgres.Runtime.Membership;
-using HAPostgres.Runtime.Stack;
+using HAPostgres.Runtime.Etcd;
+using HAPostgres.Runtime.Hosts;
 using HAPostgres.Runtime.Swarm;
 
 namespace HAPostgres.Runtime.Planning;
@@ -68,8 +70,10 @@ internal sealed record DesiredState
         services.SelectMany(static s => s.TaskTemplate?.ContainerSpec?.Configs ?? []).Select(static c => c.ConfigName ?? "");
 
     /// <param name="swarm">The id of the swarm for which it is; empty as <c>docker stack deploy</c> has it.</param>
-    public static DesiredState Of(ClusterTopology topology, ArtifactsDirectory artifacts, ComposeFile stack, string swarm = "")
+    public static DesiredState Of(ClusterTopology topology, string swarm = "")
     {
+        var rendered = RenderedStack.Of(topology);
+        ComposeFile stack = rendered.Compose;
         StackNames names = new(topology.Name, stack);
         Dictionary<string, string> networks = stack.Networks.Keys.Select(names.Network).ToDictionary(static n => n);
         Dictionary<string, string> configs = stack.Configs.Keys.Select(names.Config).ToDictionary(static n => n);
@@ -80,17 +84,17 @@ internal sealed record DesiredState
             Networks = stack
                 .Networks.Where(static n => n.Value.External is not true)
                 .ToDictionary(n => names.Network(n.Key), n => Network(names, n.Key, n.Value)),
-            Configs = stack.Configs.ToDictionary(c => names.Config(c.Key), c => artifacts.ReadConfig(c.Key, c.Value)),
+            Configs = stack.Configs.ToDictionary(c => names.Config(c.Key), c => Encoding.UTF8.GetBytes(rendered.Configs[c.Key])),
             ConfigNames = configs.Keys.ToHashSet(),
             Secrets = secrets.Keys.ToHashSet(),
             Services = [.. stack.Services.Select(s => translator.Translate(s.Key, s.Value))],
-            Dynamic = DynamicConfiguration.Wanted(artifacts, stack),
+            Dynamic = JsonSerializer.SerializeToNode(rendered.Dynamic)!.AsObject(),
         };
     }
 
     /// <summary>
-    /// The same with the names by which members of etcd find each other's hosts. Their addresses are the swarm's to tell, so they are in no
-    /// rendered file.
+    /// The same with the names by which members of etcd find each other's hosts, and Prometheus the proxies. Their addresses are the
+    /// swarm's to tell, so they are in no rendered file.
     /// </summary>
     public DesiredState WithHostNames(ClusterTopology topology, IReadOnlyList<SwarmNode> nodes)
     {
@@ -104,7 +108,31 @@ internal sealed record DesiredState
         ];
         foreach (ServiceSpec service in Services.Where(s => ServiceKinds.Of(topology, s.Name!) == ServiceKind.Etcd))
             service.TaskTemplate!.ContainerSpec!.Hosts = topology.Etcd.HostPort is null ? null : names;
+        foreach (ServiceSpec service in Services.Where(s => ServiceKinds.Of(topology, s.Name!) == ServiceKind.Prometheus))
+            service.TaskTemplate!.ContainerSpec!.Hosts =
+            [
+                .. NodeLabels
+                    .HostsOf(topology, nodes)
+                    .Where(h => topology.HAProxy.Hosts.Contains(h.Key))
+                    .Select(static h => $"{h.Value.Address} {h.Key}"),
+            ];
         return this;
+    }
+
+    /// <summary>The network that is outside of the stack, as <c>setup</c> makes it.</summary>
+    public static NetworksCreateParameters ApplicationNetwork(NetworkTopology networks)
+    {
+        Dictionary<string, string> options = [];
+        if (networks.Mtu is int mtu)
+            options.Add(ComposeNetwork.MtuOption, mtu.ToString(CultureInfo.InvariantCulture));
+        return new()
+        {
+            Name = networks.Application,
+            Driver = "overlay",
+            Attachable = true,
+            Options = options,
+            IPAM = NetworkAddresses.Of(networks.ApplicationSubnet)!,
+        };
     }
 
     private static NetworksCreateParameters Network(StackNames names, string key, ComposeNetwork network) =>
@@ -115,6 +143,7 @@ internal sealed record DesiredState
             Internal = network.Internal is true,
             Attachable = network.Attachable is true,
             Options = (IDictionary<string, string>?)network.DriverOpts ?? new Dictionary<string, string>(),
+            IPAM = NetworkAddresses.Of(network.Ipam?.Config.Single().Subnet)!,
             Labels = names.Labels,
         };
 }

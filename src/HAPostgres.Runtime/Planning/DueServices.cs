@@ -1,6 +1,6 @@
 using Docker.DotNet.Models;
 using HAPostgres.Runtime.Cluster;
-using HAPostgres.Runtime.Stack;
+using HAPostgres.Runtime.Swarm;
 
 namespace HAPostgres.Runtime.Planning;
 

@@ -1,5 +1,4 @@
 using Docker.DotNet.Models;
-using HAPostgres.Runtime.State;
 
 namespace HAPostgres.Runtime.Planning;
 
@@ -11,7 +10,7 @@ internal sealed record PlanBasis
     /// <summary>The services of the stack. They refer to networks by name.</summary>
     public required IReadOnlyList<ServiceSpec> Services { get; init; }
 
-    /// <summary>All networks of the swarm, by name.</summary>
+    /// <summary>All networks of the swarm, and the bridge of its hosts, by name.</summary>
     public required IReadOnlyDictionary<string, NetworkResponse> Networks { get; init; }
 
     /// <summary>Names of the configs that carry the stack's label.</summary>

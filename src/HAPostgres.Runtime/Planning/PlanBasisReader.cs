@@ -1,7 +1,7 @@
 using System.Text.Json;
 using Docker.DotNet.Models;
 using HAPostgres.Runtime.Cluster;
-using HAPostgres.Runtime.State;
+using HAPostgres.Runtime.Hosts;
 using HAPostgres.Runtime.Swarm;
 
 namespace HAPostgres.Runtime.Planning;
@@ -30,7 +30,7 @@ internal sealed class PlanBasisReader(CommandContext context)
     {
         string name = context.Topology.Name;
         ClusterState state = await new StateReader(context).SwarmAsync(cancel);
-        IReadOnlyList<NetworkResponse> networks = await NetworksAsync(context, cancel);
+        IReadOnlyList<NetworkResponse> networks = await NetworksAsync(context.Swarm, cancel);
         SwarmSecrets secrets = await SwarmSecrets.ReadAsync(context.Swarm, cancel);
         IList<SwarmConfig> configs = await context.Swarm.Api.Configs.ListConfigsAsync(cancel);
         IReadOnlyList<DeploymentRecord> records = await new DeploymentHistory(context).ListAsync(cancel);
@@ -60,21 +60,23 @@ internal sealed class PlanBasisReader(CommandContext context)
     /// </summary>
     public static async Task<IReadOnlyList<ServiceSpec>> ServicesAsync(CommandContext context, CancellationToken cancel)
     {
-        IReadOnlyList<NetworkResponse> networks = await NetworksAsync(context, cancel);
+        IReadOnlyList<NetworkResponse> networks = await NetworksAsync(context.Swarm, cancel);
         SwarmSecrets secrets = await SwarmSecrets.ReadAsync(context.Swarm, cancel);
         return [.. (await context.Swarm.ServicesAsync(context.Topology.Name, cancel)).Select(s => ByName(s.Spec!, networks, secrets))];
     }
 
-    private static async Task<IReadOnlyList<NetworkResponse>> NetworksAsync(CommandContext context, CancellationToken cancel) =>
+    /// <summary>Those of the swarm, and the one by which containers on each of its hosts have a way out.</summary>
+    public static async Task<IReadOnlyList<NetworkResponse>> NetworksAsync(SwarmClient swarm, CancellationToken cancel) =>
         [
-            .. (await context.Swarm.Api.Networks.ListNetworksAsync(new NetworksListParameters(), cancel)).Where(static n =>
-                n.Scope == "swarm"
+            .. (await swarm.Api.Networks.ListNetworksAsync(new NetworksListParameters(), cancel)).Where(static n =>
+                n.Scope == "swarm" || n.Name == "docker_gwbridge"
             ),
         ];
 
     private static ServiceSpec ByName(ServiceSpec spec, IReadOnlyList<NetworkResponse> networks, SwarmSecrets secrets)
     {
         ServiceSpec copy = JsonSerializer.Deserialize<ServiceSpec>(JsonSerializer.Serialize(spec))!;
+        StoppedService.Restore(copy);
         foreach (NetworkAttachmentConfig attachment in copy.TaskTemplate?.Networks ?? [])
             attachment.Target = networks.FirstOrDefault(n => n.ID == attachment.Target)?.Name ?? attachment.Target;
         foreach (SecretReference secret in copy.TaskTemplate?.ContainerSpec?.Secrets ?? [])

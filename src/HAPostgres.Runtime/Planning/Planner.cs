@@ -1,8 +1,9 @@
 using System.Text.Json.Nodes;
 using Docker.DotNet.Models;
 using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Etcd;
 using HAPostgres.Runtime.Hosts;
-using HAPostgres.Runtime.Membership;
+using HAPostgres.Runtime.Postgres;
 using HAPostgres.Runtime.Swarm;
 
 namespace HAPostgres.Runtime.Planning;
@@ -38,11 +39,17 @@ internal static class Planner
                 .. findings
                     .Where(static f => f.Rule.Severity == RuleSeverity.Error)
                     .Select(static f => new Blocker($"{f.Message} ({f.Rule.Id})", f.Permission)),
+                .. basis.State.IsStopped
+                    ? [new Blocker($"{topology.Name} is stopped: 'start' comes first, and shows what its members need.", null)]
+                    : Array.Empty<Blocker>(),
                 .. Uncompared(basis, marked),
                 .. Rotating(topology, basis),
-                .. Blockers(basis, marked),
+                .. Blockers(desired, basis, marked),
             ],
-            [.. findings.Where(static f => f.Rule.Severity != RuleSeverity.Error).Select(static f => $"{f.Message} ({f.Rule.Id})")],
+            [
+                .. findings.Where(static f => f.Rule.Severity != RuleSeverity.Error).Select(static f => $"{f.Message} ({f.Rule.Id})"),
+                .. ObjectChanges.Fixed(topology, basis),
+            ],
             basis.Unseen
         )
         {
@@ -79,8 +86,18 @@ internal static class Planner
 
     private static IEnumerable<Change> Networks(ClusterTopology topology, DesiredState desired, PlanBasis basis)
     {
-        if (!basis.Networks.ContainsKey(topology.Networks.Application))
-            yield return new Change(Subject.Network, topology.Networks.Application, "", null, "made by 'setup'", Effect.Nothing);
+        string shared = topology.Networks.Application;
+        if (!basis.Networks.TryGetValue(shared, out NetworkResponse? application))
+            yield return new Change(Subject.Network, shared, "", null, "made by 'setup'", Effect.Nothing);
+        else
+            // Whoever made it may have chosen the rest.
+            foreach (
+                (string what, string? from, string? to) in StatedDifferences(
+                    application,
+                    DesiredState.ApplicationNetwork(topology.Networks)
+                )
+            )
+                yield return new Change(Subject.Network, shared, what, from, to, Effect.DataAtRisk);
         foreach ((string name, NetworksCreateParameters wanted) in desired.Networks)
         {
             if (!basis.Networks.TryGetValue(name, out NetworkResponse? there))
@@ -107,11 +124,24 @@ internal static class Planner
             yield return ("internal", Text(there.Internal), Text(wanted.Internal));
         if (there.Attachable != wanted.Attachable)
             yield return ("attachable", Text(there.Attachable), Text(wanted.Attachable));
+        foreach ((string, string?, string?) difference in StatedDifferences(there, wanted))
+            yield return difference;
+    }
+
+    /// <summary>Of what Docker chooses where nobody else does.</summary>
+    private static IEnumerable<(string What, string? From, string? To)> StatedDifferences(
+        NetworkResponse there,
+        NetworksCreateParameters wanted
+    )
+    {
+        (string? current, string? subnet) = (NetworkAddresses.SubnetOf(there.IPAM), NetworkAddresses.SubnetOf(wanted.IPAM));
+        if (subnet is not null && subnet != current)
+            yield return ("subnet", current, subnet);
         foreach ((string option, string value) in wanted.Options ?? new Dictionary<string, string>())
         {
-            string? current = there.Options?.TryGetValue(option, out string? found) == true ? found : null;
-            if (current != value)
-                yield return ($"option {option}", current, value);
+            string? found = there.Options?.TryGetValue(option, out string? set) == true ? set : null;
+            if (found != value)
+                yield return ($"option {option}", found, value);
         }
     }
 
@@ -197,7 +227,7 @@ internal static class Planner
         basis.Cluster is { } cluster && cluster.EtcdSteps.IsSeen(out IReadOnlyList<EtcdStep>? steps, out _) ? steps : [];
 
     // What an edit of the manifest would lose the rules between two manifests say; here is what they cannot see.
-    private static IEnumerable<Blocker> Blockers(PlanBasis basis, IReadOnlyList<Change> changes)
+    private static IEnumerable<Blocker> Blockers(DesiredState desired, PlanBasis basis, IReadOnlyList<Change> changes)
     {
         List<Change> unsaid = [.. changes.Where(c => c.Effect == Effect.DataAtRisk && (c.ByHand || basis.DeployedTopologies.Count == 0))];
         foreach (Change change in unsaid.Where(static c => c is { Subject: Subject.Service, Removes: true }))
@@ -210,6 +240,11 @@ internal static class Planner
             yield return new Blocker($"{change.Name}: {change.What} decides where its data is; a changed one starts it without.", null);
         foreach (Change change in changes.Where(static c => c is { Effect: Effect.DataAtRisk, Subject: Subject.Network }))
             yield return new Blocker($"A network cannot be changed while services use it: {change.Name}, {change.What}.", null);
+        foreach (NetworksCreateParameters missing in desired.Networks.Values.Where(n => !basis.Networks.ContainsKey(n.Name!)))
+        {
+            if (NetworkAddresses.Conflict(missing, basis.Networks.Values) is { } conflict)
+                yield return new Blocker($"{conflict} {NetworkAddresses.Remedy}", null);
+        }
     }
 
     /// <summary>Whether a service mounts what outlives it.</summary>

@@ -2,10 +2,10 @@ using System.Text.Json.Nodes;
 using Docker.DotNet.Models;
 using HAPostgres.Objects;
 using HAPostgres.Runtime.Cluster;
-using HAPostgres.Runtime.Membership;
-using HAPostgres.Runtime.Stack;
-using HAPostgres.Runtime.State;
-using HAPostgres.Runtime.Switchovers;
+using HAPostgres.Runtime.Etcd;
+using HAPostgres.Runtime.Patroni;
+using HAPostgres.Runtime.Postgres;
+using HAPostgres.Runtime.Swarm;
 
 namespace HAPostgres.Runtime.Planning;
 

@@ -1,5 +1,5 @@
 using System.Text.Json.Nodes;
-using HAPostgres.Runtime.Membership;
+using HAPostgres.Runtime.Etcd;
 
 namespace HAPostgres.Runtime.Planning;
 
@@ -11,7 +11,7 @@ internal enum RolloutStepKind
     /// <summary>A service gets its new specification, with new tasks where Swarm replaces them for it.</summary>
     Update,
 
-    /// <summary>A step of <see cref="Membership.EtcdSteps"/>.</summary>
+    /// <summary>A step of <see cref="Etcd.EtcdSteps"/>.</summary>
     Etcd,
 
     /// <summary>Members get another dynamic configuration.</summary>
@@ -61,9 +61,11 @@ internal sealed record RolloutStep(RolloutStepKind Kind, string Subject, string 
 
     public RolloutPhase Phase { get; init; }
 
-    public override string ToString()
-    {
-        string action = Kind switch
+    /// <summary>What happens to whom, without the reason.</summary>
+    public string Words => $"{Subject} {Action}";
+
+    private string Action =>
+        Kind switch
         {
             RolloutStepKind.Create => "is created",
             RolloutStepKind.Update => Effect switch
@@ -83,6 +85,6 @@ internal sealed record RolloutStep(RolloutStepKind Kind, string Subject, string 
             RolloutStepKind.Remove => "is removed",
             _ => "are brought in line with the manifest",
         };
-        return $"{Subject} {action}{(Reason.Length > 0 ? $": {Reason}" : "")}";
-    }
+
+    public override string ToString() => $"{Words}{(Reason.Length > 0 ? $": {Reason}" : "")}";
 }

@@ -1,7 +1,9 @@
 using System.Text.Json.Nodes;
 using HAPostgres.Runtime.Cluster;
-using HAPostgres.Runtime.Membership;
-using HAPostgres.Runtime.Stack;
+using HAPostgres.Runtime.Etcd;
+using HAPostgres.Runtime.Patroni;
+using HAPostgres.Runtime.Postgres;
+using HAPostgres.Runtime.Swarm;
 
 namespace HAPostgres.Runtime.Planning;
 
@@ -45,6 +47,7 @@ internal static class RolloutSteps
         ?? Update(topology, state, ServiceKind.Proxy)
         ?? Update(topology, state, ServiceKind.Pooler)
         ?? Update(topology, state, ServiceKind.Metrics)
+        ?? Update(topology, state, ServiceKind.Prometheus)
         ?? (state.Extra.Values.Contains(MemberKind.Etcd) ? OfEtcd(state, static s => s.Leaves) : null)
         ?? Leaving(state, MemberKind.Etcd)
         ?? Removed(state)

@@ -1,7 +1,7 @@
 using System.Text.Json.Nodes;
 using HAPostgres.Parameters;
-using HAPostgres.Runtime.Cluster;
-using HAPostgres.Runtime.State;
+using HAPostgres.Runtime.Patroni;
+using HAPostgres.Runtime.Postgres;
 
 namespace HAPostgres.Runtime.Planning;
 

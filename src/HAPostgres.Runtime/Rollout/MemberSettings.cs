@@ -1,6 +1,8 @@
 using System.Text.Json.Nodes;
 using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Patroni;
 using HAPostgres.Runtime.Planning;
+using HAPostgres.Runtime.Postgres;
 
 namespace HAPostgres.Runtime.Rollout;
 

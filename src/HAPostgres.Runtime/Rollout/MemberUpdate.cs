@@ -1,6 +1,7 @@
 using System.Net;
 using Docker.DotNet.Models;
 using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Patroni;
 using HAPostgres.Runtime.Switchovers;
 
 namespace HAPostgres.Runtime.Rollout;

@@ -1,5 +1,6 @@
 using HAPostgres.Objects;
 using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Postgres;
 
 namespace HAPostgres.Runtime.Rollout;
 
@@ -37,7 +38,9 @@ internal static class ObjectUpdate
             return;
         }
         begin(ObjectStep.Summary(steps));
-        foreach (ObjectStep[] some in steps.Chunk(AtOnce))
+        string? stale = deployed.Count > 0 ? PoolerRestart.Reason(topology, steps, there.Found) : null;
+        ILookup<bool, ObjectStep> kinds = steps.ToLookup(static s => DatabaseFiles.IsFile(s.Key));
+        foreach (ObjectStep[] some in kinds[false].Chunk(AtOnce))
         {
             Observation<DeclaredObjects> changed = await Observation.OfAsync(() => ChangeAsync(context, some, cancel), cancel);
             if (!changed.IsSeen(out there!, out string? reason))
@@ -47,6 +50,10 @@ internal static class ObjectUpdate
                     Again
                 );
         }
+        foreach (ObjectStep file in kinds[true])
+            await SqlFileRun.RunAsync(context, file, cancel);
+        if (kinds[true].Any())
+            there = await DeclaredObjects.ReadAsync(context, cancel);
         if (there.Steps(topology, []) is { Count: > 0 } left)
             throw new DeployException(
                 ExitCode.Failed,
@@ -54,6 +61,8 @@ internal static class ObjectUpdate
                 "Somebody else may change it at the same time: run deploy again."
             );
         context.Report.Good(DeclaredObjects.Name, $"done: {ObjectStep.Summary(steps)}");
+        if (stale is not null)
+            context.Report.Warn("poolers", $"{stale}; 'restart --poolers' ends that");
     }
 
     private static Task<DeclaredObjects> ChangeAsync(CommandContext context, IReadOnlyList<ObjectStep> steps, CancellationToken cancel)

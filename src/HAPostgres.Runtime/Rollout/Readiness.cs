@@ -1,6 +1,8 @@
 using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Etcd;
+using HAPostgres.Runtime.Patroni;
 using HAPostgres.Runtime.Planning;
-using HAPostgres.Runtime.State;
+using HAPostgres.Runtime.Proxies;
 
 namespace HAPostgres.Runtime.Rollout;
 

@@ -1,7 +1,9 @@
 using Docker.DotNet.Models;
 using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Etcd;
+using HAPostgres.Runtime.Patroni;
 using HAPostgres.Runtime.Planning;
-using HAPostgres.Runtime.State;
+using HAPostgres.Runtime.Proxies;
 using HAPostgres.Runtime.Swarm;
 
 namespace HAPostgres.Runtime.Rollout;

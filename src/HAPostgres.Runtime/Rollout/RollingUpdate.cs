@@ -1,9 +1,12 @@
 using System.Globalization;
 using Docker.DotNet.Models;
 using HAPostgres.Runtime.Cluster;
-using HAPostgres.Runtime.Membership;
+using HAPostgres.Runtime.Etcd;
+using HAPostgres.Runtime.Hosts;
+using HAPostgres.Runtime.Patroni;
 using HAPostgres.Runtime.Planning;
-using HAPostgres.Runtime.Stack;
+using HAPostgres.Runtime.Postgres;
+using HAPostgres.Runtime.Swarm;
 
 namespace HAPostgres.Runtime.Rollout;
 
@@ -111,7 +114,10 @@ internal sealed class RollingUpdate(
     {
         _taken.Add(step);
         string number = string.Create(CultureInfo.InvariantCulture, $"step {_taken.Count} of {Math.Max(_planned, _taken.Count)}");
-        context.Report.Line(number, $"{step}");
+        context
+            .Report.BeginNumbered(number, $"{step}", step.Words)
+            ?.SetTag("hapostgres.member", step.Subject)
+            .SetTag("hapostgres.reason", step.Reason.Length > 0 ? step.Reason : null);
     }
 
     /// <summary>Etcd's members, before the first is updated; later their update ends with a look.</summary>

@@ -1,7 +1,6 @@
 using Docker.DotNet.Models;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Planning;
-using HAPostgres.Runtime.State;
 using HAPostgres.Runtime.Swarm;
 
 namespace HAPostgres.Runtime.Rollout;

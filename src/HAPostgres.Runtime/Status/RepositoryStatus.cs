@@ -1,3 +1,4 @@
+using HAPostgres.Runtime.Backups;
 using HAPostgres.Runtime.Repositories;
 
 namespace HAPostgres.Runtime.Status;

@@ -1,6 +1,8 @@
 using System.Diagnostics;
 using HAPostgres.Runtime.Cluster;
-using HAPostgres.Runtime.State;
+using HAPostgres.Runtime.Hosts;
+using HAPostgres.Runtime.Planning;
+using HAPostgres.Runtime.Postgres;
 using HAPostgres.Runtime.Swarm;
 using Npgsql;
 
@@ -37,7 +39,8 @@ internal sealed class StatusCollector(CommandContext context)
     /// <param name="read">The same with what the cluster says of itself; not called where there is none.</param>
     public async Task<StatusReport> CollectAsync(ClusterState state, Func<Task<ClusterState>> read, CancellationToken cancel)
     {
-        if (state.Services.Count == 0)
+        // Nobody is there who could be asked.
+        if (state.Services.All(StoppedService.Is))
             return StatusReport.Of(Topology, state);
         Task<ClusterState> whole = read();
         Task<Observation<IReadOnlyList<PoolStatus>>> pools = Observation.OfAsync(

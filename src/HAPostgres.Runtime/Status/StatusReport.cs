@@ -1,9 +1,8 @@
 using Docker.DotNet.Models;
+using HAPostgres.Runtime.Backups;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Hosts;
-using HAPostgres.Runtime.Repositories;
-using HAPostgres.Runtime.Stack;
-using HAPostgres.Runtime.State;
+using HAPostgres.Runtime.Planning;
 using HAPostgres.Runtime.Swarm;
 
 namespace HAPostgres.Runtime.Status;
@@ -29,6 +28,7 @@ public sealed record StatusReport
         new
         {
             Cluster,
+            Stopped,
             Nodes,
             Tasks,
             Etcd = OrNull(Etcd),
@@ -45,6 +45,9 @@ public sealed record StatusReport
         };
 
     public required string Cluster { get; init; }
+
+    /// <summary>Whether 'stop' has stopped it, or has begun to.</summary>
+    public bool Stopped { get; init; }
 
     public required IReadOnlyList<NodeStatus> Nodes { get; init; }
 
@@ -88,7 +91,7 @@ public sealed record StatusReport
                 .Tasks.Where(t => names.ContainsKey(t.ServiceID ?? ""))
                 .Select(t => (names[t.ServiceID!], hosts.GetValueOrDefault(t.NodeID ?? "", ""), t)),
         ];
-        RunningCluster cluster = state.Cluster ?? (state.Services.Count == 0 ? s_none : new RunningCluster());
+        RunningCluster cluster = state.Cluster ?? (state.Services.All(StoppedService.Is) ? s_none : new RunningCluster());
         Observation<IReadOnlyList<MemberStatus>> members = cluster.Members.IsSeen(out ClusterView? view, out string? reason)
             ? Observation.Seen<IReadOnlyList<MemberStatus>>([.. view.Members.Select(m => Member(topology, m))])
             : Observation.NotSeen<IReadOnlyList<MemberStatus>>($"The cluster could not be read: {reason}");
@@ -112,6 +115,7 @@ public sealed record StatusReport
         return new StatusReport
         {
             Cluster = topology.Name,
+            Stopped = state.IsStopped,
             Nodes = [.. state.Nodes.Select(n => Node(topology, n))],
             Tasks =
             [

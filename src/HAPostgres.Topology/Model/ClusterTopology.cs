@@ -58,6 +58,15 @@ public sealed record ClusterTopology
     /// </summary>
     public IReadOnlyList<string> OwnRoles => [Postgres.Superuser, Postgres.RewindUser, Postgres.MonitorUser, PgBouncer.AuthUser];
 
+    /// <summary>How long a role keeps a server connection of the pool.</summary>
+    public PoolMode PoolModeOf(string role) => Postgres.Roles.FirstOrDefault(r => r.Name == role)?.PoolMode ?? PgBouncer.PoolMode;
+
+    /// <summary>As <see cref="PgBouncerTopology.ClientPoolSize"/>, for one role.</summary>
+    public int ClientPoolSizeOf(string role) => PgBouncer.ClientPoolSizeIn(PoolModeOf(role), PgBouncer.PoolConnectionsOf(role));
+
+    /// <summary>Whether a client of the pool may keep a server connection for as long as it stays.</summary>
+    public bool PoolsSessions => PgBouncer.PoolMode == PoolMode.Session || Postgres.Roles.Any(static r => r.PoolMode == PoolMode.Session);
+
     /// <summary>Whether a service reads or writes a repository away from the swarm: in a bucket, or on an SSH server.</summary>
     public bool HasRemoteRepository => StandbyOf?.Repository is not null || Backup?.Repositories.Any(static r => r.IsRemote) == true;
 

@@ -14,6 +14,13 @@ public sealed record HAProxyTopology
     /// <summary>The published port that reaches the replicas.</summary>
     public required int ReplicasPort { get; init; }
 
+    /// <summary>
+    /// Whether no host publishes <see cref="PrimaryPort"/> and <see cref="ReplicasPort"/>: only containers on the application network reach
+    /// them.
+    /// </summary>
+    [AddedLater]
+    public bool Unpublished { get; init; }
+
     /// <summary>WAL, in bytes, by which a replica may be behind and still get connections.</summary>
     public required ByteSize ReplicasMaximumLag { get; init; }
 

@@ -6,4 +6,36 @@ public sealed record MonitoringTopology
     public required string Image { get; init; }
 
     public required ResourceTopology Resources { get; init; }
+
+    /// <summary>Where people read what to do about an alert; null where no alert has a link.</summary>
+    [AddedLater]
+    public string? AlertPage { get; init; }
+
+    /// <summary>Null where Prometheus runs elsewhere.</summary>
+    [AddedLater]
+    public PrometheusTopology? Prometheus { get; init; }
+}
+
+/// <summary>Prometheus and Alertmanager, as one service of the stack.</summary>
+public sealed record PrometheusTopology
+{
+    /// <summary>Inside the backend network, where the proxies reach Prometheus.</summary>
+    public const int Port = 9090;
+
+    /// <summary>As <see cref="Port"/>, Alertmanager.</summary>
+    public const int AlertmanagerPort = 9093;
+
+    public required string Image { get; init; }
+
+    public required string Host { get; init; }
+
+    /// <summary>The directory on the host, bound to /var/lib/prometheus.</summary>
+    public required string Directory { get; init; }
+
+    /// <summary>How long metrics are kept, where <see cref="MaxSize"/> has room for them.</summary>
+    public required Duration Retention { get; init; }
+
+    public required ByteSize MaxSize { get; init; }
+
+    public required ResourceTopology Resources { get; init; }
 }

@@ -6,11 +6,39 @@ public sealed record NetworkTopology
     /// <summary>Where applications in the same swarm reach pool and proxy. Exists outside of the stack, under exactly this name.</summary>
     public required string Application { get; init; }
 
+    /// <summary>
+    /// The addresses of <see cref="Application"/>, as in <c>172.28.0.0/24</c>; null where Docker chooses them, as for the others.
+    /// </summary>
+    [AddedLater]
+    public string? ApplicationSubnet { get; init; }
+
     /// <summary>etcd and Patroni; inside the stack, without a way out.</summary>
     public required string Internal { get; init; }
 
+    [AddedLater]
+    public string? InternalSubnet { get; init; }
+
     /// <summary>Proxy and Patroni; inside the stack, without a way out.</summary>
     public required string Backend { get; init; }
+
+    [AddedLater]
+    public string? BackendSubnet { get; init; }
+
+    /// <summary>Of <see cref="ServiceNames.EtcdHostsNetwork"/>.</summary>
+    [AddedLater]
+    public string? EtcdHostsSubnet { get; init; }
+
+    /// <summary>Of <see cref="ServiceNames.RepositoryNetwork"/>.</summary>
+    [AddedLater]
+    public string? RepositoryEgressSubnet { get; init; }
+
+    /// <summary>Of <see cref="ServiceNames.PrometheusNetwork"/>.</summary>
+    [AddedLater]
+    public string? PrometheusEgressSubnet { get; init; }
+
+    /// <summary>Of the network between the hosts; null for Docker's own, 1500.</summary>
+    [AddedLater]
+    public int? Mtu { get; init; }
 
     /// <summary>Whether the hosts encrypt what they send each other on <see cref="Internal"/> and <see cref="Backend"/> (IPsec).</summary>
     public bool Encrypted { get; init; }

@@ -11,7 +11,18 @@ public sealed record PgBouncerTopology
     /// <summary>The port published on every one of its hosts.</summary>
     public required int Port { get; init; }
 
+    /// <summary>Whether no host publishes <see cref="Port"/>: only containers on the application network reach the pool.</summary>
+    [AddedLater]
+    public bool Unpublished { get; init; }
+
     public required PoolMode PoolMode { get; init; }
+
+    /// <summary>Whether it has each database under a second name, too, that leads to the replicas.</summary>
+    [AddedLater]
+    public bool ReadPools { get; init; }
+
+    /// <summary>What follows a database's name in the second one.</summary>
+    public const string ReadSuffix = "_replicas";
 
     /// <summary>Client connections, per pooler.</summary>
     public required int MaxClientConnections { get; init; }
@@ -50,6 +61,10 @@ public sealed record PgBouncerTopology
     /// </summary>
     public required int ExpectedPools { get; init; }
 
+    /// <summary>The pools among them that have a size of their own.</summary>
+    [AddedLater]
+    public EquatableArray<RolePools> RolePools { get; init; }
+
     public required Duration ServerIdleTimeout { get; init; }
 
     public required Duration ServerLifetime { get; init; }
@@ -71,9 +86,17 @@ public sealed record PgBouncerTopology
     /// Server connections of one pool at the most. A pool opens one for each connected client, and without clients only
     /// <see cref="MinPoolSize"/>.
     /// </summary>
-    public int PoolConnections =>
+    public int PoolConnections => Capped(DefaultPoolSize + ReservePoolSize);
+
+    /// <summary>As <see cref="PoolConnections"/>, for a pool of this role.</summary>
+    public int PoolConnectionsOf(string role) => PoolsOf(role) is { } own ? Capped(own.Size) : PoolConnections;
+
+    /// <summary>Null for a role whose pools have the usual size.</summary>
+    internal RolePools? PoolsOf(string role) => RolePools.FirstOrDefault(p => p.Role == role);
+
+    private int Capped(int size) =>
         Math.Min(
-            Math.Min(DefaultPoolSize + ReservePoolSize, MaxDatabaseConnections),
+            Math.Min(size, MaxDatabaseConnections),
             Math.Min(MaxUserConnections == 0 ? int.MaxValue : MaxUserConnections, Math.Max(MaxClientConnections, MinPoolSize))
         );
 
@@ -81,15 +104,26 @@ public sealed record PgBouncerTopology
     /// How many connections an application keeps open to one pooler at the most, so that a second one of the same role and database finds as
     /// many. With session pooling each of them holds a server connection, idle or not.
     /// </summary>
-    public int ClientPoolSize =>
+    public int ClientPoolSize => ClientPoolSizeIn(PoolMode, PoolConnections);
+
+    internal int ClientPoolSizeIn(PoolMode mode, int connections) =>
         Math.Max(
             1,
-            Math.Min(100, (PoolMode == PoolMode.Session ? Math.Min(PoolConnections, MaxConnectionsPerSource) : MaxConnectionsPerSource) / 2)
+            Math.Min(100, (mode == PoolMode.Session ? Math.Min(connections, MaxConnectionsPerSource) : MaxConnectionsPerSource) / 2)
         );
 
+    /// <summary>Pools of the usual size.</summary>
+    public int UsualPools => Math.Max(0, ExpectedPools - RolePools.Sum(static p => p.Count));
+
     /// <summary>Server connections of one pooler at the most.</summary>
-    public int ServerConnections => ExpectedPools * PoolConnections;
+    public int ServerConnections => (UsualPools * PoolConnections) + RolePools.Sum(p => p.Count * Capped(p.Size));
 }
+
+/// <summary>The pools of a role that has a size of its own.</summary>
+/// <param name="Role">Its name.</param>
+/// <param name="Size">Server connections, per database and pooler.</param>
+/// <param name="Count">How many databases it has such a pool for.</param>
+public sealed record RolePools(string Role, int Size, int Count);
 
 /// <summary>PgBouncer's <c>pool_mode</c>.</summary>
 public enum PoolMode

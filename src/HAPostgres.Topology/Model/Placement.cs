@@ -27,6 +27,8 @@ public static class Placement
             PlacedService metrics = new(ServiceRole.Metrics, ServiceNames.Metrics, monitoring.Resources);
             foreach (string host in topology.HAProxy.Hosts.Distinct())
                 yield return (host, metrics);
+            if (monitoring.Prometheus is { } prometheus)
+                yield return (prometheus.Host, new(ServiceRole.Prometheus, ServiceNames.Prometheus, prometheus.Resources));
         }
         foreach (BackupRepository repository in topology.Backup?.Repositories ?? [])
         {

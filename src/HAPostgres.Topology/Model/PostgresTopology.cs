@@ -3,7 +3,7 @@ namespace HAPostgres;
 /// <summary>PostgreSQL itself: version, roles, databases and parameters.</summary>
 public sealed record PostgresTopology
 {
-    /// <summary>Major version: 15, 17 or 18.</summary>
+    /// <summary>Major version: 15, 16, 17 or 18.</summary>
     public required int Version { get; init; }
 
     /// <summary>The port inside the cluster's networks; never published.</summary>
@@ -90,6 +90,14 @@ public sealed record RoleTopology
 
     public required bool CreateDatabase { get; init; }
 
+    /// <summary>Whether it has CREATEROLE.</summary>
+    [AddedLater]
+    public bool CreateRole { get; init; }
+
+    /// <summary>Whether it has REPLICATION.</summary>
+    [AddedLater]
+    public bool Replication { get; init; }
+
     /// <summary>
     /// How many connections the manifest lets it have at once; null where it says nothing.
     /// </summary>
@@ -111,6 +119,10 @@ public sealed record RoleTopology
     [AddedLater]
     public string? ValidUntil { get; init; }
 
+    /// <summary>How long it keeps a server connection of the pool; null where it does as the others.</summary>
+    [AddedLater]
+    public PoolMode? PoolMode { get; init; }
+
     /// <summary>The file below /run/secrets that holds the role's password.</summary>
     public string PasswordTarget => $"role_{Name}_password";
 }
@@ -125,9 +137,29 @@ public sealed record DatabaseTopology
     /// <summary>Extensions created in it, in this order.</summary>
     public required EquatableArray<string> Extensions { get; init; }
 
+    /// <summary>Of those of its extensions that have a stated version or schema.</summary>
+    [AddedLater]
+    public EquatableArray<ExtensionOptions> ExtensionOptions { get; init; }
+
     /// <summary>How many connections it takes at once, from all roles; null where the manifest says nothing.</summary>
     [AddedLater]
     public int? ConnectionLimit { get; init; }
+
+    /// <summary>The encoding that it is made with, as PostgreSQL names it; null for the cluster's, which is UTF8.</summary>
+    [AddedLater]
+    public string? Encoding { get; init; }
+
+    /// <summary>Whose locale it is; null where the manifest states none.</summary>
+    [AddedLater]
+    public LocaleProvider? LocaleProvider { get; init; }
+
+    /// <summary>What it is made to sort and compare text by; null for the cluster's locale.</summary>
+    [AddedLater]
+    public string? Locale { get; init; }
+
+    /// <summary>The database that it is made as a copy of; null for an empty one.</summary>
+    [AddedLater]
+    public string? Template { get; init; }
 
     /// <summary>What sessions in it begin with.</summary>
     [AddedLater]
@@ -140,9 +172,26 @@ public sealed record DatabaseTopology
     [AddedLater]
     public EquatableArray<GrantTopology> Grants { get; init; }
 
+    /// <summary>SQL files that run in it once each, in this order; their paths from the manifest.</summary>
+    [AddedLater]
+    public EquatableArray<string> SqlFiles { get; init; }
+
     /// <summary>The role to which a schema belongs. That of the schema "public" may do all that the database's owner may.</summary>
     public string OwnerOf(string schema) => Schemas.FirstOrDefault(s => s.Name == schema)?.Owner ?? Owner;
 }
+
+/// <summary>PostgreSQL's <c>LOCALE_PROVIDER</c>.</summary>
+public enum LocaleProvider
+{
+    /// <summary>The system's C library, with the locales that the image has.</summary>
+    Libc,
+
+    /// <summary>The library ICU, which knows all languages.</summary>
+    Icu,
+}
+
+/// <summary>Version and schema of an extension; null where the manifest states none.</summary>
+public sealed record ExtensionOptions(string Name, string? Version, string? Schema);
 
 public sealed record SchemaTopology(string Name, string Owner);
 

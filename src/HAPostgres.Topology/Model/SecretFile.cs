@@ -3,6 +3,9 @@ namespace HAPostgres;
 /// <summary>A secret: where Swarm keeps it and where containers find it. The value is never part of the topology.</summary>
 public sealed record SecretFile
 {
+    /// <summary>The configuration of Alertmanager, which holds the credentials of who is told of alerts.</summary>
+    public const string Alertmanager = "alertmanager.yml";
+
     /// <summary>The name of the Swarm secret. It carries a version, since Swarm secrets cannot change.</summary>
     public required string Name { get; init; }
 
@@ -46,6 +49,9 @@ public enum SecretKind
     Password,
     Certificate,
     PrivateKey,
+
+    /// <summary>A file with credentials in it.</summary>
+    Configuration,
 }
 
 /// <summary>The kinds of service in a cluster.</summary>
@@ -61,4 +67,7 @@ public enum ServiceRole
 
     /// <summary>What Prometheus asks for metrics, beside a proxy.</summary>
     Metrics,
+
+    /// <summary>Prometheus and Alertmanager.</summary>
+    Prometheus,
 }

@@ -10,6 +10,12 @@ public static class ServiceNames
     /// <summary>The service that collects metrics for Prometheus.</summary>
     public const string Metrics = "metrics";
 
+    /// <summary>Prometheus and Alertmanager, where the stack has them.</summary>
+    public const string Prometheus = "prometheus";
+
+    /// <summary>The network, inside the stack, by which they reach the hosts' proxies, and who is told of alerts.</summary>
+    public const string PrometheusNetwork = "prometheus-egress";
+
     /// <summary>What the certificate of etcd's and Patroni's clients is for, below the cluster's domain; no service has the name.</summary>
     public const string InternalClient = "internal-client";
 

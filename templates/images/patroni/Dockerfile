@@ -23,34 +23,32 @@ RUN install --directory /etc/postgresql-common/createcluster.d \
  && rm -rf /etc/patroni/* /etc/ssl/private/ssl-cert-snakeoil.key /etc/ssl/certs/ssl-cert-snakeoil.pem \
       /var/lib/apt/lists/* /var/cache/debconf/*-old /var/cache/ldconfig/aux-cache /var/log/apt /var/log/*.log
 
-COPY patroni/hapostgres_addresses.py patroni/hapostgres_handover.py patroni/hapostgres_metrics.py \
-     patroni/hapostgres_time.py patroni/hapostgres_timelines.py /usr/lib/python3/dist-packages/
-COPY patroni/patch-patroni.sh /tmp/
+COPY patroni/patches/*.py /usr/lib/python3/dist-packages/
+COPY patroni/patches/patch-patroni.sh /tmp/
 RUN bash /tmp/patch-patroni.sh /usr/lib/python3/dist-packages && rm /tmp/patch-patroni.sh
 
 COPY shared/hold-directory.sh /usr/local/bin/hold-directory
-COPY patroni/hapostgres_keep_lock.py patroni/hapostgres_repository.py \
-     patroni/hapostgres_repository_service.py patroni/hapostgres_retention.py /usr/lib/python3/dist-packages/
+COPY patroni/backups/hapostgres_*.py /usr/lib/python3/dist-packages/
 COPY patroni/entrypoint.sh /usr/local/bin/entrypoint
 COPY patroni/healthcheck.sh /usr/local/bin/healthcheck
 COPY patroni/post-bootstrap.sh /usr/local/bin/post-bootstrap
 COPY patroni/watch-postmaster.py /usr/local/bin/watch-postmaster
-COPY patroni/pgbackrest-push.sh /usr/local/bin/pgbackrest-push
-COPY patroni/pgbackrest-compare.sh /usr/local/bin/pgbackrest-compare
-COPY patroni/pgbackrest-serve.sh /usr/local/bin/pgbackrest-serve
-COPY patroni/repository-secrets.sh /usr/local/bin/repository-secrets
-COPY patroni/backup-repository.sh /usr/local/bin/backup-repository
-COPY patroni/archive-owner.py /usr/local/bin/archive-owner
-COPY patroni/backup-schedule.py /usr/local/bin/backup-schedule
-COPY patroni/backup-verify.sh /usr/local/bin/backup-verify
-COPY patroni/isolated-postgres.sh /usr/local/bin/isolated-postgres
-COPY patroni/recovery-path.py /usr/local/bin/recovery-path
-COPY patroni/replica-from-repository.sh /usr/local/bin/replica-from-repository
-COPY patroni/replica-from-upstream.sh /usr/local/bin/replica-from-upstream
-COPY patroni/upstream-wal.sh /usr/local/bin/upstream-wal
-COPY patroni/upstream-repository.sh /usr/local/bin/upstream-repository
+COPY patroni/backups/pgbackrest-push.sh /usr/local/bin/pgbackrest-push
+COPY patroni/backups/pgbackrest-compare.sh /usr/local/bin/pgbackrest-compare
+COPY patroni/backups/pgbackrest-serve.sh /usr/local/bin/pgbackrest-serve
+COPY patroni/backups/repository-secrets.sh /usr/local/bin/repository-secrets
+COPY patroni/backups/backup-repository.sh /usr/local/bin/backup-repository
+COPY patroni/backups/archive-owner.py /usr/local/bin/archive-owner
+COPY patroni/backups/backup-schedule.py /usr/local/bin/backup-schedule
+COPY patroni/backups/backup-verify.sh /usr/local/bin/backup-verify
+COPY patroni/backups/isolated-postgres.sh /usr/local/bin/isolated-postgres
+COPY patroni/backups/recovery-path.py /usr/local/bin/recovery-path
+COPY patroni/replicas/replica-from-repository.sh /usr/local/bin/replica-from-repository
+COPY patroni/replicas/replica-from-upstream.sh /usr/local/bin/replica-from-upstream
+COPY patroni/replicas/upstream-wal.sh /usr/local/bin/upstream-wal
+COPY patroni/replicas/upstream-repository.sh /usr/local/bin/upstream-repository
 COPY patroni/heartbeat.sh /usr/local/bin/heartbeat
-COPY patroni/rewind.conf /usr/local/share/hapostgres/rewind.conf
+COPY patroni/replicas/rewind.conf /usr/local/share/hapostgres/rewind.conf
 
 # A tmpfs that is mounted over a directory belongs to root but takes over its mode: 1777 lets the root file system be read-only.
 RUN chmod 0755 /usr/local/bin/entrypoint /usr/local/bin/healthcheck /usr/local/bin/post-bootstrap \

@@ -2,8 +2,8 @@ ARG DEBIAN=trixie
 FROM debian:${DEBIAN}-slim AS preloaded
 
 RUN apt-get update && DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends gcc libc6-dev libc-ares-dev
-COPY pgbouncer/source-limit.c pgbouncer/hosts-file.c /
-RUN gcc -O2 -Wall -Wextra -Werror -shared -fPIC -o /preloaded.so /source-limit.c /hosts-file.c
+COPY pgbouncer/*.c /
+RUN gcc -O2 -Wall -Wextra -Werror -shared -fPIC -o /preloaded.so /*.c
 
 FROM debian:${DEBIAN}-slim
 

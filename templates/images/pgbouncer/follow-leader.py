@@ -3,8 +3,9 @@
 HAProxy judges by Patroni's answers, and tells its verdict on a unix socket in a volume that both containers mount. PgBouncer connects to a
 name whose address is in a hosts file of its own: Swarm's name server may lack a member for a minute.
 
-While nobody leads, PgBouncer is paused: clients wait for the next leader, and no failed login is remembered for those that come later.
-Sessions at a former leader end at once, also where its host is frozen or cut off. Where HAProxy says nothing, nothing is changed.
+While nobody leads, PgBouncer is paused: clients wait for the next leader, and until each pool has logged in there, since PgBouncer would
+answer them with the error of the last login, at the former one. Sessions at a former leader end at once, also where its host is frozen or
+cut off. Where HAProxy says nothing, nothing is changed.
 
 Use: follow-leader NAME
 """
@@ -15,14 +16,18 @@ import struct
 import sys
 import threading
 import time
-from typing import NamedTuple, Optional
+from typing import Iterator, NamedTuple, Optional
 
 STATE = '/run/hapg/state.sock'
 CONSOLE = '/run/pgbouncer/.s.PGSQL.6432'
 HOSTS = '/run/pgbouncer/hosts'
+HOLD = '/run/pgbouncer/hold'
 
 # Seconds between two looks.
 PAUSE = 0.1
+
+# Seconds in which a new leader answers the first logins.
+LONGEST_HOLD = 1
 
 # HAProxy's numbers: of a server that is not used, and of the result of its last check.
 DOWN = '0'
@@ -129,8 +134,8 @@ def values(body: bytes) -> list[str]:
 
 
 def end_sessions(console: Session, address: Optional[str]) -> None:
-    """Of clients whose server is not at this address."""
-    links = {row['link'] for row in console.run('SHOW SERVERS') if row['link'] and row['addr'] != address}
+    """Of clients whose server is not at this address. HAProxy looks after those that read from replicas, by a unix socket."""
+    links = {row['link'] for row in console.run('SHOW SERVERS') if row['link'] and row['addr'] not in (address, 'unix')}
     if links:
         for client in console.run('SHOW CLIENTS'):
             if client['ptr'] in links:
@@ -146,17 +151,45 @@ def unless(console: Session, command: str, done: str) -> None:
             raise
 
 
-def wake(user: str, database: str) -> None:
-    """Uses a pool. One whose logins failed while nobody led refuses its next client with that error, and only then tries again."""
+@contextlib.contextmanager
+def clients_held() -> Iterator[None]:
+    """Whoever comes by the network is not read, as hold-clients.c does it; no longer than this, whatever happens here."""
+    def until(moment: float) -> None:
+        # PgBouncer has mapped the file, so it must not become shorter.
+        with open(os.open(HOLD, os.O_WRONLY | os.O_CREAT, 0o600), 'wb', buffering=0) as file:
+            file.write(struct.pack('=q', int(moment * 1000)))
+
+    until(time.monotonic() + 2 * LONGEST_HOLD)
+    try:
+        yield
+    finally:
+        until(0)
+
+
+def use(user: str, database: str) -> None:
+    """A pool. One whose last login failed refuses its next client with that error, and only then tries again."""
     with contextlib.suppress(OSError), Session(user, database) as client:
         client.run(';')
 
 
-def wake_all(console: Session) -> None:
-    """The pools without servers for which nobody waits. While PgBouncer is paused these sessions wait, and are served first after it."""
-    for pool in console.run('SHOW POOLS'):
-        if pool['database'] != 'pgbouncer' and not any(int(pool[column]) for column in pool if column.startswith(('cl_waiting', 'sv_'))):
-            threading.Thread(target=wake, args=(pool['user'], pool['database']), daemon=True).start()
+def without_server(pool: dict[str, str]) -> bool:
+    connected = [int(pool[column]) for column in pool if column.startswith('sv_') and column != 'sv_login']
+    return pool['database'] != 'pgbouncer' and not any(connected)
+
+
+def log_in(console: Session) -> None:
+    """Until each pool has a server. One may never get any: its role may not connect, or its database is gone."""
+    end = time.monotonic() + LONGEST_HOLD
+    users: dict[tuple[str, str], threading.Thread] = {}
+    while time.monotonic() < end:
+        lacking = [(pool['user'], pool['database']) for pool in console.run('SHOW POOLS') if without_server(pool)]
+        if not lacking:
+            return
+        for pool in lacking:
+            if pool not in users or not users[pool].is_alive():
+                users[pool] = threading.Thread(target=use, args=pool, daemon=True)
+                users[pool].start()
+        time.sleep(0.01)
 
 
 class Pooler:
@@ -179,8 +212,9 @@ class Pooler:
         with Session() as console:
             console.run('RECONNECT')
             end_sessions(console, leader.address)
-            wake_all(console)
-            unless(console, 'RESUME', 'not paused')
+            with clients_held():
+                unless(console, 'RESUME', 'not paused')
+                log_in(console)
         if self.paused:
             self.paused.connection.close()
             self.paused = None

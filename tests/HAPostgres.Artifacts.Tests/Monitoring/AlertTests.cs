@@ -4,6 +4,7 @@ using System.Text.RegularExpressions;
 using HAPostgres.Artifacts.Monitoring;
 using HAPostgres.Artifacts.Tests.Tools;
 using HAPostgres.Artifacts.Writing;
+using YamlDotNet.RepresentationModel;
 
 namespace HAPostgres.Artifacts.Tests.Monitoring;
 
@@ -14,7 +15,8 @@ public sealed partial class AlertTests : IDisposable
         {
           "name": "orders", "monitoring": { "enabled": true }, "hosts": ["a", "b", "c"],
           "backup": { "repositories": [{ "host": "c" }] },
-          "objectives": { "recoveryTime": "60s" }
+          "objectives": { "recoveryTime": "60s" },
+          "postgres": { "roles": ["app", { "name": "jobs", "poolSize": 2 }] }
         }
         """
     );
@@ -27,7 +29,7 @@ public sealed partial class AlertTests : IDisposable
 
     [Fact]
     public void Every_alert_is_tried() =>
-        Assert.Equal(s_alerts.Select(static a => a.Name).Order(), AlertCase.All.Select(static c => c.Alert).Order());
+        Assert.Equal(s_alerts.Select(static a => a.Name).Order(), AlertCase.All.Select(static c => c.Alert).Distinct().Order());
 
     /// <summary>metrics.txt is what the endpoints of a running cluster gave: each metric with its labels.</summary>
     [Fact]
@@ -69,6 +71,21 @@ public sealed partial class AlertTests : IDisposable
         string page = File.ReadAllText(Path.Combine(Example.Root, "docs/monitoring.md"));
         Assert.All(s_alerts, a => Assert.Contains($"\n### {a.Name}\n", page, StringComparison.Ordinal));
         Assert.All(s_alerts, static a => Assert.All([a.Summary, a.Meaning, a.Remedy], Assert.NotEmpty));
+    }
+
+    [Theory]
+    [InlineData("", null)]
+    [InlineData(""", "alertPage": "https://wiki.example/alerts.md" """, "https://wiki.example/alerts.md#proxynotseen")]
+    public void An_alert_has_a_link_once_its_page_has_an_address(string setting, string? link)
+    {
+        ClusterTopology topology = Example.Compile(
+            $$"""{ "name": "orders", "hosts": ["a", "b", "c"], "monitoring": { "enabled": true{{setting}} } }"""
+        );
+        YamlNode rule = ((YamlSequenceNode)Example.Yaml("monitoring/rules.yml", topology)["groups"][0]["rules"]).Single(static r =>
+            r.Scalar("alert") == "ProxyNotSeen"
+        );
+        Assert.Equal(link, rule.Scalar("annotations/runbook_url"));
+        Assert.Contains("\n## ProxyNotSeen\n", Example.Text("monitoring/alerts.md", topology), StringComparison.Ordinal);
     }
 
     [Theory]

@@ -289,6 +289,7 @@ internal static class PostgresProofs
         ),
         Of("HAPG8002", "role \"postgres\" already exists", static m => PostgresTool.Bootstrap(m)),
         Of("HAPG3086", "role \"writer\" does not exist", static m => PostgresTool.Bootstrap(m)),
+        Of("HAPG3089", "invalid LC_COLLATE locale name: \"de_DE.UTF-8\"", static m => PostgresTool.Bootstrap(m)),
         Of("HAPG3087", "parameter \"max_wal_size\" cannot be changed now", static m => PostgresTool.Bootstrap(m)),
         Of("HAPG3008", "role \"shopp\" does not exist", static m => PostgresTool.Bootstrap(m)),
     ];
@@ -307,7 +308,7 @@ internal static class PostgresProofs
             manifest,
             """
             psql -c 'CREATE TABLE t (i int)' -c 'SELECT pg_switch_wal()'
-            for try in {1..100}; do grep -q archiv /tmp/data.log && break; sleep 0.1; done
+            for try in {1..100}; do grep -qE 'archive command was|not configured|may be set' /tmp/data.log && break; sleep 0.1; done
             """
         );
 

@@ -1,4 +1,4 @@
-using HAPostgres.Runtime.Backup;
+using HAPostgres.Runtime.Commands.Restore;
 using HAPostgres.Runtime.Swarm;
 using YamlDotNet.RepresentationModel;
 

@@ -1,3 +1,5 @@
+using HAPostgres.Runtime.Swarm;
+
 namespace HAPostgres.Artifacts.Tests.Tools;
 
 /// <summary>When backups are taken, and for how long they are kept: by tables, by random histories, and with real repositories.</summary>
@@ -103,7 +105,7 @@ public class BackupScheduleTests
               >/tmp/facts.log || die "no facts"
             grep -qF '"damaged": [{"database": "postgres", "file": "'"$file"'", "pages": "3-4, 9"}]' /tmp/facts.log || die "$(cat /tmp/facts.log)"
             cat >/tmp/relations.sh <<'SCRIPT'
-            {{Repositories("damaged-relations.sh")}}
+            {{SwarmJobScripts.ReadForSuperuser("damaged-relations.sh")}}
             SCRIPT
             sql "CREATE TABLE long (id int PRIMARY KEY, t text)"
             long=$(sql "SELECT pg_relation_filepath(reltoastrelid) || ' ' || pg_relation_filepath(indexrelid) || ' ' || pg_relation_filepath('long_pkey')
@@ -229,9 +231,6 @@ public class BackupScheduleTests
             echo done
             """
         );
-
-    private static string Repositories(string script) =>
-        System.IO.File.ReadAllText(Path.Combine(Example.Root, "src/HAPostgres.Runtime/Repositories", script));
 
     private static string File(string name) =>
         System.IO.File.ReadAllText(Path.Combine(Example.Root, "tests/HAPostgres.Artifacts.Tests/Tools", name));

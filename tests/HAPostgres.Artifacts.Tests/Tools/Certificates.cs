@@ -1,7 +1,6 @@
 using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using Setup = HAPostgres.Runtime.Setup;
 
 namespace HAPostgres.Artifacts.Tests.Tools;
 
@@ -18,6 +17,7 @@ internal static class Certificates
         "haproxy",
         "backup",
         "backup-client",
+        "prometheus",
     ];
 
     /// <param name="others">Pairs below /run/secrets/others, for servers and clients alike, each with a name of its own.</param>
@@ -26,7 +26,10 @@ internal static class Certificates
         string directory = Directory.CreateTempSubdirectory("hapostgres-").FullName;
         try
         {
-            new Setup.Certificates(directory, topology).Complete(s_pairs, [.. topology.Hosts.Select(static h => h.Name)]);
+            new HAPostgres.Runtime.Commands.Setup.Certificates(directory, topology).Complete(
+                s_pairs,
+                [.. topology.Hosts.Select(static h => h.Name)]
+            );
             Dictionary<string, string> files = topology
                 .Secrets.Where(static s => !s.Given && s.Variable.Length == 0)
                 .ToDictionary(static s => $"/run/secrets/{s.Target}", s => File.ReadAllText(Path.Combine(directory, s.Key)));

@@ -1,4 +1,5 @@
 using HAPostgres.Objects;
+using HAPostgres.Runtime.Postgres;
 
 namespace HAPostgres.Artifacts.Tests.Tools;
 
@@ -23,6 +24,7 @@ public class DeclaredObjectsTests
         );
         string before = await ByHand(server);
         List<string> done = [];
+        Dictionary<string, DatabaseTopology> made = deployed.Postgres.Databases.ToDictionary(static d => d.Name);
         for (int i = 0; i < Edits; i++)
         {
             ClusterTopology edited = RandomObjects.Next(random);
@@ -31,19 +33,97 @@ public class DeclaredObjectsTests
             deployed = edited;
             // Tables that owners make later are covered, too.
             Assert.Equal("", await server.Query(string.Concat(edited.Postgres.Databases.Select(d => Tables(d, i)))));
-            Assert.Empty((await server.Look(edited)).Steps(edited, []));
+            DeclaredObjects there = await server.Look(edited);
+            Assert.Empty(there.Steps(edited, []));
+            // A database keeps the encoding and locale that it was made with.
+            foreach (DatabaseTopology database in edited.Postgres.Databases)
+                made.TryAdd(database.Name, database);
+            Assert.Equal(
+                edited.Postgres.Databases.Sum(d =>
+                    Unlike(made[d.Name].Encoding ?? "UTF8", d.Encoding) + Unlike(LocaleOf(made[d.Name]), d.Locale)
+                ),
+                there.Fixed(edited).Count()
+            );
         }
         Assert.Equal(before, await ByHand(server));
         // Every kind of step was taken.
         Assert.Equal(
             DeclaredItems
                 .Of(RandomObjects.All)
+                .Where(static i => !i.IsFixed)
                 .Select(static i => i.Key.What.Split(' ')[0])
                 .Where(static w => w != "open")
                 .Distinct()
                 .Order(),
             done.Distinct().Order()
         );
+    }
+
+    [Fact]
+    public async Task Databases_are_made_with_their_encoding_and_locale_and_as_copies()
+    {
+        const string Databases = """
+            "databases": [
+              { "name": "model", "extensions": ["citext"], "schemas": ["sales"], "localeProvider": "icu", "locale": "de-DE-u-ks-level2-co-phonebk" },
+              { "name": "copy", "template": "model", "extensions": ["citext", "hstore"] },
+              { "name": "old", "encoding": "LATIN1" },
+              { "name": "sorted", "locale": "C" },
+              { "name": "plain" }]
+            """;
+        const string Look = """
+            SELECT datname, pg_encoding_to_char(encoding), datlocprovider, datcollate FROM pg_database WHERE datname !~ '^(template|postgres|hapo)' ORDER BY 1
+            """;
+        const string Expected = "copy|UTF8|i|C.UTF-8\nmodel|UTF8|i|C.UTF-8\nold|LATIN1|c|C\nplain|UTF8|b|C.UTF-8\nsorted|UTF8|c|C\n";
+        ClusterTopology topology = Topology(Databases);
+        await using (ObjectsServer server = await ObjectsServer.Start(topology))
+        {
+            Assert.Equal(Expected, await server.Query(Look));
+            Assert.Empty(await server.Deploy(topology));
+            Assert.Empty((await server.Look(topology)).Fixed(topology));
+            Assert.Equal("Ärger|Zug\n", await server.Query("SELECT min(w), max(w) FROM (VALUES ('Zug'), ('Ärger')) AS t (w)", "copy"));
+        }
+        await using ObjectsServer later = await ObjectsServer.Start(Topology(""" "databases": ["plain"] """));
+        await later.Deploy(topology);
+        Assert.Equal(Expected, await later.Query(Look));
+        ClusterTopology other = Topology(""" "databases": [{ "name": "plain", "encoding": "LATIN1", "locale": "C" }] """);
+        Assert.DoesNotContain(await later.Deploy(other), static s => s.Key.Kind == ItemKey.Database);
+        Assert.Equal(
+            [
+                "the encoding of the database plain is UTF8, and cannot become LATIN1",
+                "the locale of the database plain is builtin C.UTF-8, and cannot become libc C",
+            ],
+            (await later.Look(other)).Fixed(other).Select(static f => f.What)
+        );
+    }
+
+    [Fact]
+    public async Task The_server_refuses_the_encodings_locales_and_templates_that_a_rule_does()
+    {
+        await using ObjectsServer server = await ObjectsServer.Start(Topology(""" "databases": [] """));
+        foreach (
+            (string settings, string words) in new[]
+            {
+                (""" "localeProvider": "icu", "locale": "germany" """, "ICU locale \"germany\" has unknown language"),
+                (""" "encoding": "SQL_ASCII", "localeProvider": "icu", "locale": "de" """, "is not supported with ICU provider"),
+                (""" "encoding": "LATIN1", "locale": "C.UTF-8" """, "encoding \"LATIN1\" does not match locale \"C.UTF-8\""),
+                (""" "template": "orders" """, "template database \"orders\" does not exist"),
+            }
+        )
+        {
+            CompilationResult result = ManifestCompiler.Compile(
+                new(
+                    "cluster.hapg.json",
+                    $$"""{ "name": "orders", "hosts": ["a", "b", "c"], "postgres": { "databases": [{ "name": "shop", {{settings}} }] } }"""
+                )
+            );
+            Assert.Contains(result.Diagnostics, static d => d.Rule.Id == "HAPG3089");
+            string create = ObjectSteps
+                .Of(result.Topology!, [], new Dictionary<ItemKey, string>())
+                .First(static s => s.Key == new ItemKey(ItemKey.Database, "shop", ""))
+                .Sql.Replace("OWNER \"app\"", "", StringComparison.Ordinal);
+            Assert.Contains(words, await server.Query(create), StringComparison.Ordinal);
+            await server.Query("SET client_min_messages = error; DROP DATABASE IF EXISTS shop");
+        }
     }
 
     [Fact]
@@ -173,7 +253,7 @@ public class DeclaredObjectsTests
             pg_ctl --pgdata="$at/copy" --log="$at/replica.log" --wait start \
               -o "-c listen_addresses= -c unix_socket_directories=$at/replica -c recovery_min_apply_delay=1h" >/dev/null
             export HAPG_HOSTS="$at/replica,$at" HAPG_PORT=5432 HAPG_SUPERUSER=postgres HAPG_SESSION=read-write HAPG_ROLES= HAPG_DATABASES=app
-            HAPG_SQL=$(</etc/hapostgres/sql) bash /etc/hapostgres/objects.sh | grep citext
+            HAPG_SQL=$(</etc/hapostgres/sql) bash /etc/hapostgres/objects.sh | grep 'citext",'
             """,
             script.Begin + script.Of((await server.Look(edited)).Steps(edited, []))
         );
@@ -241,6 +321,10 @@ public class DeclaredObjectsTests
             WHERE relkind IN ('r', 'S') AND NOT has_table_privilege(relowner, oid, 'SELECT');
 
             """;
+
+    private static string LocaleOf(DatabaseTopology database) => database.Locale ?? (database.Encoding is null or "UTF8" ? "C.UTF-8" : "C");
+
+    private static int Unlike(string there, string? stated) => stated is null || stated == there ? 0 : 1;
 
     /// <summary>All that the manifests never speak of.</summary>
     private static Task<string> ByHand(ObjectsServer server) =>

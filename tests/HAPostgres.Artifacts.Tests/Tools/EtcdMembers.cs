@@ -88,7 +88,7 @@ internal static class EtcdMembers
             YamlMappingNode environment = (YamlMappingNode)Example.Stack(settings).At($"services/{member.Name}/environment")!;
             files[$"/env/{member.Name}"] = string.Concat(environment.Children.Select(static e => $"export {e.Key}='{e.Value}'\n"));
         }
-        foreach (string script in new[] { "Membership/etcd-members.sh", "Membership/etcd-free-room.sh", "Cluster/etcd-health.sh" })
+        foreach (string script in new[] { "Etcd/etcd-members.sh", "Etcd/etcd-free-room.sh", "Etcd/etcd-health.sh" })
             files[$"/{Path.GetFileName(script)}"] = await File.ReadAllTextAsync(
                 Path.Combine(Example.Root, "src", "HAPostgres.Runtime", script)
             );

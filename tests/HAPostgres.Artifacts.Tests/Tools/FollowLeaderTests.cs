@@ -16,6 +16,8 @@ public class FollowLeaderTests
         ask() { psql -XAtq "$pool dbname=${1-odoo}" -c 'SELECT host(inet_server_addr())' 2>&1; }
         answers() { [[ $(ask) == "$1" ]]; }
         leads() { echo "$1" >/tmp/leads; }
+        # The replica that may serve.
+        reads() { echo "$1" >/tmp/reads; }
 
         initdb --pgdata=/tmp/a --auth=scram-sha-256 --username=postgres --pwfile=<(echo postgres) >/dev/null
         cp /run/secrets/server.crt /tmp/a/ && install -m 600 /run/secrets/server.crt.key /tmp/a/server.key
@@ -32,13 +34,18 @@ public class FollowLeaderTests
         sed -i "s#'/tmp'#''#" /tmp/b/postgresql.conf
         start b 127.0.0.3
         leads a
+        reads b
         cat >/tmp/patroni.py <<END
         import http.server, sys, threading
         class Answer(http.server.BaseHTTPRequestHandler):
             def do_GET(self):
-                with open('/tmp/leads') as file:
-                    leads = file.read().strip() == self.server.name
-                self.send_response(200 if leads else 503)
+                self.answer('/tmp/leads')
+            def do_OPTIONS(self):
+                self.answer('/tmp/reads')
+            def answer(self, path):
+                with open(path) as file:
+                    named = file.read().strip() == self.server.name
+                self.send_response(200 if named else 503)
                 self.end_headers()
             def log_message(self, *_):
                 pass
@@ -85,9 +92,9 @@ public class FollowLeaderTests
             """
         );
 
-    /// <summary>PgBouncer refuses the next client of a pool with the error of the last login, however long ago that was.</summary>
+    /// <summary>PgBouncer refuses clients with the error of their pool's last login until the next one has succeeded.</summary>
     [Fact]
-    public Task A_client_that_comes_after_all_others_gave_up_is_served() =>
+    public Task No_client_that_comes_after_a_failover_gets_an_error_from_before_it() =>
         Run(
             """
             [[ $(ask postgres) == 127.0.0.2 ]] || die "no second pool"
@@ -101,13 +108,27 @@ public class FollowLeaderTests
             within state paused || die "clients do not wait"
             # PgBouncer sees only now that nobody waits any more.
             sleep 4
+            # A login takes its time, so that clients come before the first one has succeeded.
+            for database in odoo postgres; do
+              PGPASSWORD=postgres psql -XAtq "host=127.0.0.3 user=postgres dbname=$database" >/dev/null <<'END' || die "no slow logins"
+            CREATE FUNCTION slow() RETURNS event_trigger LANGUAGE plpgsql AS 'BEGIN PERFORM pg_catalog.pg_sleep(0.1); END';
+            CREATE EVENT TRIGGER slow ON login EXECUTE FUNCTION slow();
+            END
+            done
             leads b
+            for client in {1..60}; do
+              for database in odoo postgres; do ask "$database" >"/tmp/client-$client-$database.log" & clients+=($!); done
+              sleep 0.03
+            done
+            wait "${clients[@]}"
+            ! grep -q "cached error" /tmp/client-*.log || die "$(sort /tmp/client-*.log | uniq -c)"
             within state active || die "it stays paused"
             for database in odoo postgres; do
               [[ $(ask "$database") == 127.0.0.3 ]] || die "$database: $(ask "$database")"
             done
             echo done
             """,
+            // Those that come while nobody leads give up; those that come later are served within it.
             "query_wait_timeout = 3"
         );
 
@@ -135,6 +156,41 @@ public class FollowLeaderTests
         );
 
     [Fact]
+    public Task Reads_go_on_at_a_replica_while_nobody_leads_and_end_when_it_may_not_serve() =>
+        Run(
+            """
+            pg_ctl --pgdata=/tmp/b --wait stop >/dev/null
+            touch /tmp/b/standby.signal
+            start b 127.0.0.3
+            reads_from() { [[ $(ask odoo_replicas) == "$1" ]]; }
+            within reads_from 127.0.0.3 || die "no replica: $(ask odoo_replicas)"
+            mkfifo /tmp/queries
+            psql -XAtq "$pool dbname=odoo_replicas" </tmp/queries >/tmp/reader.log 2>&1 &
+            reader=$!
+            exec 3>/tmp/queries
+            echo "SELECT 'first', current_database();" >&3
+            within grep -qs 'first|odoo' /tmp/reader.log || die "no session"
+
+            psql -XAtq "$pool dbname=odoo" -c 'SELECT pg_sleep(600)' >/tmp/writer.log 2>&1 &
+            writer=$!
+            ended() { ! kill -0 "$1" 2>/dev/null; }
+            leads nobody
+            within ended "$writer" || die "nobody has seen that the leader is gone"
+            leads a
+            within answers 127.0.0.2 || die "no leader: $(ask)"
+            echo "SELECT 'second', pg_is_in_recovery();" >&3
+            within grep -qs 'second|t' /tmp/reader.log || die "the session has ended"
+
+            echo "SELECT pg_sleep(600);" >&3
+            reads nobody
+            within ended "$reader" || die "a session stays at a replica that may not serve"
+            within reads_from 127.0.0.2 || die "the leader does not stand in: $(ask odoo_replicas)"
+            echo done
+            """,
+            readPools: true
+        );
+
+    [Fact]
     public async Task Who_leads_is_judged_as_listed()
     {
         const string Table = "test_follow_leader.py";
@@ -150,10 +206,35 @@ public class FollowLeaderTests
         Assert.True(code == 0 && output.TrimEnd().EndsWith("OK", StringComparison.Ordinal), output);
     }
 
-    private static async Task Run(string script, string setting = "")
+    /// <summary>What the proxy has for reads, with the test's servers in place of the members.</summary>
+    private static string ReadPools(string proxy)
     {
-        ClusterTopology topology = Example.Topology;
-        string proxy = Example.Text("haproxy/haproxy.cfg"),
+        string sections = Regex.Match(proxy, "(?s)\nfrontend pool-reads\n.*?\nbackend pool-replicas\n.*?\n\n").Value;
+        string leader = Regex.Match(proxy, "(?s)\nbackend pool\n.*?\n\n").Value;
+        return $"""
+            backend replicas
+              option httpchk OPTIONS /
+              server a 127.0.0.2:5432 check port 8008
+              server b 127.0.0.3:5432 check port 8008
+            {Regex.Replace(leader + sections, @"(?m)(^  (use-)?server .*\n)+", Servers)}
+            """;
+
+        static string Servers(Match members)
+        {
+            string member = members.Value.Split('\n').Last(static l => l.StartsWith("  server ", StringComparison.Ordinal));
+            return string.Concat(
+                new[] { ("a", "127.0.0.2"), ("b", "127.0.0.3") }.Select(s =>
+                    Regex.Replace(member, @"server \S+ \S+:5432 track (\w+)/\S+", $"server {s.Item1} {s.Item2}:5432 track $1/{s.Item1}")
+                    + "\n"
+                )
+            );
+        }
+    }
+
+    private static async Task Run(string script, string setting = "", bool readPools = false)
+    {
+        ClusterTopology topology = Example.Topology with { PgBouncer = Example.Topology.PgBouncer with { ReadPools = readPools } };
+        string proxy = Example.Text("haproxy/haproxy.cfg", topology),
             sockets = Directory.CreateTempSubdirectory("hapostgres-").FullName;
         if (!OperatingSystem.IsWindows())
             File.SetUnixFileMode(sockets, (UnixFileMode)0b111_111_111);
@@ -163,7 +244,7 @@ public class FollowLeaderTests
             files[$"/run/secrets/{name}_password"] = name;
         Dictionary<string, string> pool = new(files)
         {
-            ["/etc/pgbouncer/pgbouncer.ini"] = $"{Example.Text("pgbouncer/pgbouncer.ini")}\n{setting}\n",
+            ["/etc/pgbouncer/pgbouncer.ini"] = $"{Example.Text("pgbouncer/pgbouncer.ini", topology)}\n{setting}\n",
         };
         await using Companion pooler = await Companion.Start(
             $"hapostgres/pgbouncer:{ProductVersion.Text}",
@@ -173,6 +254,7 @@ public class FollowLeaderTests
         );
         Dictionary<string, string> checks = new()
         {
+            ["/run/secrets/ca.crt"] = files["/run/secrets/ca.crt"],
             ["/test/haproxy.cfg"] = $"""
                 global
                 {Regex.Match(proxy, "(?m)^  stats socket .*$").Value}
@@ -182,6 +264,7 @@ public class FollowLeaderTests
                   option httpchk GET /
                   server a 127.0.0.2:5432 check port 8008
                   server b 127.0.0.3:5432 check port 8008
+                {(readPools ? ReadPools(proxy) : "")}
 
                 """,
         };

@@ -9,6 +9,8 @@ public class ImageUpdateTests
         [[ $* != *update* ]] || exit 0
         echo 'Inst libssl3t64 [3.5.4-1~deb13u1] (3.5.4-1~deb13u2 Debian-Security:13/stable-security [amd64])'
         echo 'Inst tzdata [2025b-4+deb13u1] (2025c-0+deb13u1 Debian:13.3/stable [all])'
+        echo 'Inst haproxy [3.2.25-1] (3.2.26-1 Debian:testing [amd64])'
+        echo 'Inst libnew1 (1.0-1 Debian:testing [amd64])'
         echo 'Conf libssl3t64 (3.5.4-1~deb13u2 Debian-Security:13/stable-security [amd64])'
         """;
 
@@ -28,7 +30,7 @@ public class ImageUpdateTests
             (int code, string output) = await Updates(Tag, "host");
 
             Assert.Equal(1, code);
-            Assert.EndsWith(" security updates: libssl3t64\n", output, StringComparison.Ordinal);
+            Assert.EndsWith(" security updates: libssl3t64, haproxy\n", output, StringComparison.Ordinal);
         }
         finally
         {

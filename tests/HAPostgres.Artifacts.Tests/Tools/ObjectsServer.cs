@@ -1,5 +1,6 @@
+using System.Text;
 using HAPostgres.Objects;
-using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Postgres;
 
 namespace HAPostgres.Artifacts.Tests.Tools;
 
@@ -18,7 +19,7 @@ internal sealed class ObjectsServer : IAsyncDisposable
             topology,
             """
             mkdir "$at"
-            initdb --pgdata="$at/data" --auth=scram-sha-256 --username=postgres --no-sync --pwfile=<(echo superuser) >/dev/null
+            initdb --pgdata="$at/data" --auth=scram-sha-256 --username=postgres --locale-provider=builtin --locale=C.UTF-8 --no-sync --pwfile=<(echo superuser) >/dev/null
             printf 'local all postgres trust\nlocal replication postgres trust\nlocal all all scram-sha-256\n' >"$at/data/pg_hba.conf"
             pg_ctl --pgdata="$at/data" --log="$at/log" --wait start \
               -o "-c listen_addresses= -c unix_socket_directories=$at -c fsync=off -c log_statement=all" >/dev/null
@@ -55,6 +56,22 @@ internal sealed class ObjectsServer : IAsyncDisposable
         return steps;
     }
 
+    /// <returns>What the server objects to; empty where the file ran.</returns>
+    public Task<string> RunFile(ClusterTopology topology, string file, string text) =>
+        Ask(
+            topology,
+            $"""
+            export HAPG_HOSTS="$at" HAPG_PORT=5432 HAPG_SUPERUSER=postgres HAPG_DATABASE={topology.Postgres.Databases[0].Name}
+            export HAPG_OWNER={topology.Postgres.Databases[0].Owner} HAPG_FILE={file} HAPG_SUM={DatabaseFiles.SumOf(
+                Encoding.UTF8.GetBytes(text)
+            )}
+            export PGPASSFILE=/tmp/pgpass
+            umask 077
+            bash /etc/hapostgres/run-file.sh || true
+            """,
+            files: new() { [$"/etc/hapostgres/{file}"] = text }
+        );
+
     /// <returns>What is there afterwards, or why nothing was dropped.</returns>
     public Task<string> Drop(string roles, string databases, bool drop = true) =>
         Ask(
@@ -73,12 +90,13 @@ internal sealed class ObjectsServer : IAsyncDisposable
     public ValueTask DisposeAsync() => _container.DisposeAsync();
 
     /// <summary>Runs a script; the server is at <c>$at</c>.</summary>
-    public Task<string> Ask(ClusterTopology? topology, string script, string sql = "")
+    public Task<string> Ask(ClusterTopology? topology, string script, string sql = "", Dictionary<string, string>? files = null)
     {
-        Dictionary<string, string> files = new()
+        files = new(files ?? [])
         {
             ["/etc/hapostgres/sql"] = sql,
-            ["/etc/hapostgres/objects.sh"] = File.ReadAllText(Path.Combine(Example.Root, "src/HAPostgres.Runtime/Cluster/objects.sh")),
+            ["/etc/hapostgres/objects.sh"] = File.ReadAllText(Path.Combine(Example.Root, "src/HAPostgres.Runtime/Postgres/objects.sh")),
+            ["/etc/hapostgres/run-file.sh"] = File.ReadAllText(Path.Combine(Example.Root, "src/HAPostgres.Runtime/Postgres/run-file.sh")),
             ["/etc/hapostgres/drop-objects.sh"] = File.ReadAllText(
                 Path.Combine(Example.Root, "src/HAPostgres.Runtime/Rollout/drop-objects.sh")
             ),

@@ -1,5 +1,5 @@
 using System.Text.Json.Nodes;
-using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Postgres;
 using HAPostgres.Runtime.Swarm;
 
 namespace HAPostgres.Artifacts.Tests.Tools;

@@ -1,6 +1,6 @@
-using HAPostgres.Runtime.Cluster;
-using HAPostgres.Runtime.Repositories;
-using HAPostgres.Runtime.State;
+using HAPostgres.Runtime.Backups;
+using HAPostgres.Runtime.Planning;
+using HAPostgres.Runtime.Postgres;
 using HAPostgres.Runtime.Swarm;
 
 namespace HAPostgres.Artifacts.Tests.Tools;

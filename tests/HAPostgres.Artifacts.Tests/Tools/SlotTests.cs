@@ -1,3 +1,5 @@
+using HAPostgres.Runtime.Swarm;
+
 namespace HAPostgres.Artifacts.Tests.Tools;
 
 /// <summary>
@@ -41,7 +43,7 @@ public class SlotTests
             Start
                 + $$$"""
                 cat >/tmp/drop-slots.sh <<'SCRIPT'
-                {{{File.ReadAllText(Path.Combine(Example.Root, "src/HAPostgres.Runtime/Cluster/drop-slots.sh"))}}}
+                {{{SwarmJobScripts.ReadForSuperuser("drop-slots.sh")}}}
                 SCRIPT
                 drop() {
                   HAPG_HOSTS=/tmp/m1 HAPG_PORT=5432 HAPG_SUPERUSER=postgres HAPG_SLOTS=$1 HAPG_SETTLE=7 HAPG_LIMIT=$2 HAPG_SSLMODE=prefer bash /tmp/drop-slots.sh

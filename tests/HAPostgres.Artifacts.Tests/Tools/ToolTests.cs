@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using HAPostgres.Artifacts.Writing;
 using YamlDotNet.RepresentationModel;
 
@@ -17,11 +18,14 @@ public class ToolTests
             File.ReadAllText(Path.Combine(Example.Root, "cluster.hapg.json")),
             """{ "name": "orders", "hosts": ["a", "b", "c"] }""",
             """{ "name": "old", "hosts": ["a", "b", "c"], "postgres": { "version": 15 }, "pgbouncer": { "poolMode": "transaction" } }""",
+            """{ "name": "read", "hosts": ["a", "b", "c"], "pgbouncer": { "readPools": true }, "haproxy": { "replicasFallback": "none" } }""",
             """{ "name": "watched", "hosts": ["a", "b", "c"], "monitoring": { "enabled": true } }""",
+            """{ "name": "alone", "hosts": ["a", "b", "c"], "monitoring": { "prometheus": "c" } }""",
         ];
 
     [Theory]
     [MemberData(nameof(Manifests))]
+    [InlineData(NetworkTests.Manifest)]
     public async Task Docker_takes_the_stack(string manifest)
     {
         (int has, string version) = await Tool.Run("docker", ["stack", "config", "--help"]);
@@ -114,6 +118,102 @@ public class ToolTests
         );
         Assert.Contains($"hapostgres_failover_limit_seconds {RecoveryEstimate.Of(topology).HostLost.Seconds}", series);
         Assert.Contains(series, static s => s.StartsWith("hapostgres_disk_free_bytes{disk=\"docker\"}", StringComparison.Ordinal));
+    }
+
+    /// <summary>No server is there, so what is passed on is answered with 503.</summary>
+    [Fact]
+    public async Task The_status_page_passes_queries_and_silences_on_and_nothing_else_that_changes_something()
+    {
+        ClusterTopology topology = Example.Compile(
+            """{ "name": "orders", "hosts": ["a", "b", "c"], "monitoring": { "prometheus": "c" } }"""
+        );
+        Dictionary<string, string> files = Certificates.Files(topology);
+        files["/etc/haproxy/haproxy.cfg"] = Example
+            .Text("haproxy/haproxy.cfg", topology)
+            .Replace(" ssl crt /run/secrets/haproxy.crt alpn h2,http/1.1", "", StringComparison.Ordinal);
+        files["/run/secrets/haproxy_stats_password"] = "secret";
+        const string Script = """
+            entrypoint >/tmp/log 2>&1 &
+            for try in {1..100}; do healthcheck 2>/dev/null && break; sleep 0.1; done
+            login=$'Authorization: Basic YWRtaW46c2VjcmV0\r\n'
+            ask() { # METHOD PATH HEADER
+              exec 3<>/dev/tcp/127.0.0.1/7000
+              printf '%s %s HTTP/1.0\r\nContent-Length: 0\r\n%s\r\n' "$1" "$2" "$3" >&3
+              read -r _ status _ <&3
+              echo "$status $1 $2"
+            }
+            ask GET /prometheus/graph ""
+            ask POST /alertmanager/api/v2/silences ""
+            ask GET /prometheus/graph "$login"
+            ask POST /prometheus/api/v1/query "$login"
+            ask POST /alertmanager/api/v2/silences "$login"
+            ask DELETE /alertmanager/api/v2/silence/1 "$login"
+            ask POST /prometheus/-/quit "$login"
+            ask POST /alertmanager/-/reload "$login"
+            ask POST /alertmanager/api/v2/alerts "$login"
+            ask POST /cluster "$login"
+            """;
+        (int code, string output) = await ToolImage.Run(HAProxyImage, Script, files);
+        Assert.True(code == 0, output);
+        Assert.Equal(
+            [
+                "401 GET /prometheus/graph",
+                "401 POST /alertmanager/api/v2/silences",
+                "503 GET /prometheus/graph",
+                "503 POST /prometheus/api/v1/query",
+                "503 POST /alertmanager/api/v2/silences",
+                "503 DELETE /alertmanager/api/v2/silence/1",
+                "403 POST /prometheus/-/quit",
+                "403 POST /alertmanager/-/reload",
+                "403 POST /alertmanager/api/v2/alerts",
+                "403 POST /cluster",
+            ],
+            output.Split('\n', StringSplitOptions.RemoveEmptyEntries)
+        );
+    }
+
+    /// <summary>With no network, so no target answers: an alert fires, and Alertmanager has it.</summary>
+    [Fact]
+    public async Task Prometheus_of_the_stack_takes_its_files_and_tells_alertmanager_for_whoever_logs_in()
+    {
+        ClusterTopology topology = Example.Compile(
+            """{ "name": "orders", "hosts": ["a", "b", "c"], "monitoring": { "prometheus": "c" } }"""
+        );
+        Dictionary<string, string> files = Certificates.Files(topology);
+        files["/etc/prometheus/prometheus.yml"] = Example
+            .Text("monitoring/prometheus.yml", topology)
+            .Replace("15s", "1s", StringComparison.Ordinal);
+        files["/etc/prometheus/rules.yml"] = Regex.Replace(Example.Text("monitoring/rules.yml", topology), "for: .*", "for: 0s");
+        files["/etc/prometheus/alertmanager.yml"] = Example.Text("monitoring/alertmanager.example.yml", topology);
+        files["/run/secrets/haproxy_stats_password"] = "se\\cr\"et";
+        const string Script = """
+            entrypoint >/tmp/log 2>&1 &
+            for try in {1..300}; do healthcheck 2>/dev/null && break; sleep 0.1; done
+            for try in {1..300}; do (($(amtool alert query ProxyNotSeen 2>/dev/null | grep -c ^Proxy) == 3)) && echo told && break; sleep 0.1; done
+            curl -s -o /dev/null -w '%{http_code}\n' --cacert /run/secrets/ca.crt https://localhost:9090/prometheus/api/v1/alerts
+            curl -s -o /dev/null -w '%{http_code}\n' --cacert /run/secrets/ca.crt https://localhost:9093/alertmanager/api/v2/alerts
+            amtool silence add alertname=ProxyNotSeen --author=test --comment=test >/dev/null
+            kill %1 && wait %1
+            ls /var/lib/prometheus/data/alerts
+            grep --invert-match 'Received an OS signal' /tmp/log || true
+            """;
+        (int code, string output) = await ToolImage.Run(
+            $"hapostgres/prometheus:{ProductVersion.Text}",
+            Script,
+            files,
+            [
+                "--read-only",
+                "--tmpfs=/tmp",
+                "--tmpfs=/var/lib/prometheus:uid=999",
+                "--env=HAPG_USER=admin",
+                "--env=HAPG_URL=https://c:7000",
+                "--env=HAPG_RETENTION=86400s",
+                "--env=HAPG_MAX_SIZE=536870912B",
+            ]
+        );
+        Assert.Equal(0, code);
+        // One alert for each proxy; no answer without the login; the silence was written down at the end.
+        Assert.Equal("told\n401\n401\nnflog\nsilences\n", output);
     }
 
     /// <summary>Every tag that the version's Patroni has, and slots of both kinds.</summary>

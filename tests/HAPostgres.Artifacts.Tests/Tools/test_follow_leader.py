@@ -81,7 +81,7 @@ class Failure(unittest.TestCase):
             setattr(follow_leader, name, os.path.join(folder, name))
             server = socketserver.ThreadingUnixStreamServer(getattr(follow_leader, name), handler)
             threading.Thread(target=server.serve_forever, daemon=True).start()
-        follow_leader.HOSTS = os.path.join(folder, 'hosts')
+        follow_leader.HOSTS, follow_leader.HOLD = os.path.join(folder, 'hosts'), os.path.join(folder, 'hold')
         said = io.StringIO()
         with contextlib.redirect_stderr(said):
             threading.Thread(target=follow_leader.main, args=('leader',), daemon=True).start()

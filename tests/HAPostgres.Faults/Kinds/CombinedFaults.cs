@@ -1,3 +1,5 @@
+using HAPostgres.Faults.Running;
+
 namespace HAPostgres.Faults.Kinds;
 
 /// <summary>Two at once, or one after the other.</summary>
@@ -38,6 +40,41 @@ internal static class CombinedFaults
             Lasts = true,
             Suffers = static scene => scene.Other,
             Estimate = PlannedFaults.Estimate,
+        },
+        new()
+        {
+            Name = "commit-cancelled",
+            What = "the applications' commits are cancelled while no replica is reached, and then the leader's host is cut off",
+            Explanation =
+                "As by a command's time-out or an aborted request. PostgreSQL answers such a `COMMIT` with success and a warning, and the "
+                + "next leader does not have it. An application that ignores the warning has lost the row; HAPostgres.Client asks the next "
+                + "leader, and writes it again.",
+            Inject = static async scene =>
+            {
+                await scene.Separate(scene.Leader, scene.PatroniContainers(scene.Synchronous, scene.Other));
+                // Again and again: of the first commit that waits a replica may have the WAL, and only its answer is lost.
+                string cancelled = await scene.InPatroni(
+                    scene.Leader,
+                    $"""
+                    for _ in 1 2 3; do
+                      sleep 0.5
+                      psql -XAtq -c "SELECT pg_cancel_backend(pid) FROM pg_stat_activity
+                        WHERE wait_event = 'SyncRep' AND application_name = '{Applications.Name}'"
+                    done
+                    """
+                );
+                await scene.Lab.Cut(scene.Leader);
+                if (cancelled == "")
+                    throw new InvalidOperationException("no commit of an application waited for a replica");
+            },
+            Heal = static async scene =>
+            {
+                await scene.RemoveRules();
+                await scene.Lab.Heal(scene.Leader);
+            },
+            Hold = s_between,
+            Lasts = true,
+            Estimate = "the leader's host is cut off from the others",
         },
         new()
         {

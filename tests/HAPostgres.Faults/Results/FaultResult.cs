@@ -4,6 +4,7 @@ namespace HAPostgres.Faults.Results;
 /// <param name="WorstCase">Computed from the settings, in seconds; null where nothing is computed.</param>
 /// <param name="Compared">The clients that the worst case is for.</param>
 /// <param name="HandWritten">Whether they are those of <see cref="Running.HandWritten"/>.</param>
+/// <param name="TransactionPooling">Otherwise session pooling, as the example has it.</param>
 internal sealed record FaultResult(
     string Fault,
     int Version,
@@ -11,9 +12,13 @@ internal sealed record FaultResult(
     Port Compared,
     Conditions Conditions,
     IReadOnlyList<RunResult> Runs,
-    bool HandWritten = false
+    bool HandWritten = false,
+    bool TransactionPooling = false
 )
 {
     public static FaultResult Of(Fault fault, int version, TimeSpan? worstCase, Conditions conditions) =>
         new(fault.Name, version, worstCase?.TotalSeconds, fault.Compared, conditions, []);
+
+    /// <summary>What follows a name where the pool mode is not the example's.</summary>
+    public string Pooling() => TransactionPooling ? ", transaction pooling" : "";
 }

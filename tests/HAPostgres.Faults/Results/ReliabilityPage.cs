@@ -25,6 +25,7 @@ internal static class ReliabilityPage
         return reader
             .ReadToEnd()
             .Replace("{{sums}}", Sums([.. results.Where(static r => !r.HandWritten).SelectMany(Judged)]), StringComparison.Ordinal)
+            .Replace("{{applications}}", Applications(results), StringComparison.Ordinal)
             .Replace("{{tables}}", Tables(results), StringComparison.Ordinal)
             .Replace("{{problems}}", Problems(results), StringComparison.Ordinal)
             .Replace("{{machines}}", Machines(results), StringComparison.Ordinal)
@@ -47,8 +48,48 @@ internal static class ReliabilityPage
                 + $"{runs.Sum(static r => r.Units!.Doubled)} doubled. Clients without it met "
                 + $"{runs.Sum(static r => r.Failures.Values.Sum())} failed statements in the same runs.";
 
+    /// <summary>One row for each fault whose runs had an application of every kind.</summary>
+    private static string Applications(IReadOnlyList<FaultResult> results)
+    {
+        (string Fault, RunResult[] Runs)[] rows =
+        [
+            .. results
+                .Where(static r => !r.HandWritten)
+                .GroupBy(static r => $"`{r.Fault}`{r.Pooling()}")
+                .Select(static g => (g.Key, g.SelectMany(Judged).Where(static r => r.Others.Count > 0).ToArray()))
+                .Where(static r => r.Item2 is not []),
+        ];
+        return rows is []
+            ? "No run had them yet."
+            : MatrixTable.Table(
+                [
+                    "fault",
+                    "runs",
+                    "`RunAsync`",
+                    "`SaveChanges` with `UseHAPostgres`",
+                    "Npgsql alone",
+                    "`SaveChanges` with `EnableRetryOnFailure`",
+                ],
+                rows.Append(("all", [.. rows.SelectMany(static r => r.Runs)]))
+                    .Select(static r =>
+                        (string[])
+                            [
+                                r.Item1,
+                                $"{r.Item2.Length}",
+                                $"{UnitsOfWork.Sum(r.Item2.Select(static run => run.Units!))}",
+                                .. Enum.GetValues<ApplicationKind>()
+                                    .Where(static k => k != ApplicationKind.Client)
+                                    .Select(k => $"{UnitsOfWork.Sum(r.Item2.Select(run => run.Others[k]))}"),
+                            ]
+                    )
+            );
+    }
+
     private static string Tables(IReadOnlyList<FaultResult> results) =>
-        string.Join("\n\n", results.GroupBy(static r => r.Version).Select(static v => $"PostgreSQL {v.Key}:\n\n{Table([.. v])}"));
+        string.Join(
+            "\n\n",
+            results.GroupBy(static r => $"{r.Version}{r.Pooling()}").Select(static v => $"PostgreSQL {v.Key}:\n\n{Table([.. v])}")
+        );
 
     private static string Table(FaultResult[] results)
     {

@@ -31,10 +31,13 @@ internal sealed class ResultsFile
 
     public static string Text(IEnumerable<FaultResult> results) => JsonSerializer.Serialize(results, s_options) + "\n";
 
-    /// <summary>Puts a result in the place of the earlier one of the same fault, version and stack.</summary>
+    /// <summary>Puts a result in the place of the earlier one of the same fault, version, stack and pool mode.</summary>
     public void Write(FaultResult result)
     {
-        _results.RemoveAll(r => (r.Fault, r.Version, r.HandWritten) == (result.Fault, result.Version, result.HandWritten));
+        _results.RemoveAll(r =>
+            (r.Fault, r.Version, r.HandWritten, r.TransactionPooling)
+            == (result.Fault, result.Version, result.HandWritten, result.TransactionPooling)
+        );
         _results.Add(result);
         File.WriteAllText(JsonPath, Text(Ordered()));
         WritePage();
@@ -47,6 +50,7 @@ internal sealed class ResultsFile
         [
             .. _results
                 .OrderBy(static r => r.Version)
+                .ThenBy(static r => r.TransactionPooling)
                 .ThenBy(static r => FaultCatalogue.Names.ToList().IndexOf(r.Fault))
                 .ThenBy(static r => r.HandWritten),
         ];

@@ -46,6 +46,9 @@ internal sealed record RunResult
     /// <summary>What an application on HAPostgres.Client saw; null for runs from before there was one.</summary>
     public UnitsOfWork? Units { get; init; }
 
+    /// <summary>What applications of the other kinds saw beside it; empty for runs from before there were any.</summary>
+    public IReadOnlyDictionary<ApplicationKind, UnitsOfWork> Others { get; init; } = new Dictionary<ApplicationKind, UnitsOfWork>();
+
     /// <summary>Rows that a former leader took after the new one had taken one.</summary>
     public int WritesOfTwoPrimaries { get; init; }
 

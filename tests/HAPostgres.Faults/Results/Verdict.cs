@@ -12,7 +12,7 @@ internal static class Verdict
             yield return $"{result.Fault}: there was no run";
         foreach ((int number, RunResult run) in result.Runs.Index())
         {
-            string name = $"{result.Fault}, run {number + 1}";
+            string name = $"{result.Fault}{result.Pooling()}, run {number + 1}";
             if (run.NotJudged is { } reason)
             {
                 yield return $"{name}: cannot be judged: {reason}";
@@ -29,15 +29,17 @@ internal static class Verdict
                 yield return $"{name}: two primaries took writes at the same time, {run.WritesOfTwoPrimaries} of them the former one";
             foreach (string wrong in run.History?.Wrong ?? [])
                 yield return $"{name}: {wrong}";
-            if (run.Units is { } units && (units.Exceptions.Count, units.Lost, units.Doubled) != (0, 0, 0))
-                yield return $"{name}: the application on HAPostgres.Client lost {units.Lost} rows, doubled {units.Doubled}, and met "
-                    + (units.Exceptions is [] ? "no exception" : string.Join(", ", units.Exceptions));
+            UnitsOfWork?[] ours = [run.Units, run.Others.GetValueOrDefault(ApplicationKind.ClientWithEntityFramework)];
+            foreach (UnitsOfWork units in ours.OfType<UnitsOfWork>().Where(static u => !u.IsWhole))
+                yield return $"{name}: an application on HAPostgres.Client lost {units.Lost} rows, doubled {units.Doubled}, and met "
+                    + (units.Exceptions is [] ? "no exception" : string.Join(", ", units.Exceptions.Distinct()));
             foreach (string fault in run.DirectoryFaults.Concat(run.ArchiveFaults))
                 yield return $"{name}: {fault}";
             if (result.WorstCase is double worst && run.Gaps[result.Compared] > worst)
                 yield return string.Create(
                     CultureInfo.InvariantCulture,
-                    $"{name}: no write for {run.Gaps[result.Compared]:0.0} s, and the computed worst case is {worst:0.0} s"
+                    $"{name}: no write for {run.Gaps[result.Compared]:0.0} s, and the computed worst case "
+                        + $"is {worst:0.0} s; the machine's load was {run.Load:0.0} before"
                 );
         }
     }

@@ -70,6 +70,7 @@ internal sealed class FaultCluster : IDisposable
             ("\"version\": 17", $"\"version\": {_arguments.Version}"),
             .. _edited ? ExampleSwarm.EveryMemberRestarts : [],
             .. _arguments.HandWritten ? HandWritten.Settings : [],
+            ("\"poolMode\": \"session\"", $"\"poolMode\": \"{(_arguments.TransactionPooling ? "transaction" : "session")}\""),
             .. _arguments.EtcdHostPort ? [("\"etcd\": {", "\"etcd\": { \"hostPort\": 2380,")] : Array.Empty<(string, string)>(),
         ]);
 

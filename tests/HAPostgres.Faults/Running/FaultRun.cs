@@ -68,7 +68,9 @@ internal sealed class FaultRun(FaultCluster cluster, Fault fault)
             await clients.StopAsync();
             var checks = await clients.CheckAsync(cluster.Whole.ConnectionString(cluster.Topology.HAProxy.PrimaryPort));
             HistoryResult history = await clients.HistoryAsync(cluster.Whole.ConnectionString(cluster.Topology.HAProxy.PrimaryPort));
-            UnitsOfWork units = await clients.UnitsAsync(cluster.Whole.ConnectionString(cluster.Topology.HAProxy.PrimaryPort));
+            Dictionary<ApplicationKind, UnitsOfWork> units = await clients.UnitsAsync(
+                cluster.Whole.ConnectionString(cluster.Topology.HAProxy.PrimaryPort)
+            );
             IReadOnlyList<string> stuck = await ArchiveQueue.StuckAsync(scene, cluster.Topology, cancel);
             string[] names = [.. cluster.Topology.Patroni.Members.Select(static m => m.Name)];
             MemberSample[] samples = [.. members.Samples];
@@ -86,7 +88,8 @@ internal sealed class FaultRun(FaultCluster cluster, Fault fault)
                 Lost = checks.Sum(static c => c.Check.Lost.Count),
                 Unasked = checks.Sum(static c => c.Check.Unasked.Count),
                 History = history,
-                Units = units,
+                Units = units[ApplicationKind.Client],
+                Others = units.Where(static u => u.Key != ApplicationKind.Client).ToDictionary(),
                 WritesOfTwoPrimaries = Primaries.LateWrites(clients.Writes()).Count,
                 TwoPrimariesSeen = Math.Round(Primaries.TwoSeen(samples).TotalSeconds, 1),
                 HealedAfter = fault.Lasts ? Math.Round((over - injected).TotalSeconds, 1) : null,

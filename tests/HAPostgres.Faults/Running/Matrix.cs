@@ -20,9 +20,7 @@ internal static class Matrix
             FaultSeries series = new(running.Cluster, seed, TimeSpan.FromMinutes(arguments.Minutes), estimate.HostLost.TimeSpan);
             IReadOnlyList<string> problems = await series.RunAsync(conditions, cancel);
             if (problems.Count > 0)
-                await Console.Out.WriteLineAsync(
-                    $"logs: {await ContainerLogs.KeepAsync(running.Cluster.Lab, running.Cluster.Topology.Hosts.Select(static h => h.Name), $"random-{seed}")}"
-                );
+                await KeepLogsAsync(running.Cluster, $"random-{seed}");
             return await JudgeAsync(problems);
         }
         List<FaultResult> results = [];
@@ -32,6 +30,7 @@ internal static class Matrix
             FaultResult result = FaultResult.Of(fault, arguments.Version, WorstCase.Of(fault, estimate), conditions) with
             {
                 HandWritten = arguments.HandWritten,
+                TransactionPooling = arguments.TransactionPooling,
             };
             results.Add(result);
             for (int run = 1; run <= arguments.Runs && whole; run++)
@@ -43,11 +42,18 @@ internal static class Matrix
                 // After each: what was measured is kept when the next one is interrupted.
                 file.Write(result);
                 await Console.Out.WriteLineAsync(RunLine.Of(fault, run, next));
+                if (next.NotJudged is null && Verdict.Of(result with { Runs = [next] }).Any())
+                    await KeepLogsAsync(running.Cluster, $"{fault.Name}-{run}");
             }
         }
         await Console.Out.WriteLineAsync($"\n{MatrixTable.Of(results)}");
         return await JudgeAsync([.. results.SelectMany(Verdict.Of)]);
     }
+
+    private static async Task KeepLogsAsync(FaultCluster cluster, string name) =>
+        await Console.Out.WriteLineAsync(
+            $"logs: {await ContainerLogs.KeepAsync(cluster.Lab, cluster.Topology.Hosts.Select(static h => h.Name), name)}"
+        );
 
     /// <summary>As setup advises: with Swarm's own, a host that was cut off for 10 s has its tasks replaced when it is back.</summary>
     private static async Task RaiseHeartbeatAsync(Lab lab, CancellationToken cancel)

@@ -18,7 +18,7 @@ internal sealed class RunClients : IAsyncDisposable
     private readonly List<ListClient> _transactions = [];
     private ListClient? _replicaTransactions;
     private StatementClient? _reader;
-    private UnitClient? _units;
+    private IReadOnlyList<Application> _applications = [];
 
     private RunClients() { }
 
@@ -55,7 +55,7 @@ internal sealed class RunClients : IAsyncDisposable
             foreach (int number in (int[])[pool, primary, pool, primary])
                 clients._transactions.Add(ListClient.OfLeader(cluster.ConnectionString(number, hosts), clients._transactions.Count + 1));
             clients._replicaTransactions = ListClient.OfReplicas(replicas, clients._transactions.Count + 1);
-            clients._units = await UnitClient.StartAsync(cluster.Topology, cluster.ConnectionString(pool, hosts));
+            clients._applications = await Applications.StartAsync(cluster.Topology, cluster.ConnectionString(pool, hosts));
             await clients._reader.WaitFor(5, TimeSpan.FromSeconds(20));
             return clients;
         }
@@ -120,13 +120,19 @@ internal sealed class RunClients : IAsyncDisposable
         );
     }
 
-    /// <summary>What an application on HAPostgres.Client saw.</summary>
-    public Task<UnitsOfWork> UnitsAsync(string leader) => _units!.EndAsync(leader);
+    /// <summary>What the applications saw.</summary>
+    public async Task<Dictionary<ApplicationKind, UnitsOfWork>> UnitsAsync(string leader)
+    {
+        Dictionary<ApplicationKind, UnitsOfWork> units = [];
+        foreach (Application application in _applications)
+            units.Add(application.Kind, await application.EndAsync(leader));
+        return units;
+    }
 
     public async ValueTask DisposeAsync()
     {
-        if (_units is not null)
-            await _units.DisposeAsync();
+        foreach (Application application in _applications)
+            await application.DisposeAsync();
         foreach (ListClient client in AllTransactions)
             await client.DisposeAsync();
         foreach (MeasuringWriter writer in AllWriters)

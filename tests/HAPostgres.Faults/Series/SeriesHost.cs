@@ -9,15 +9,26 @@ internal sealed record SeriesHost(Lab Lab, ClusterTopology Topology, string Name
 
     public string EtcdMember => Topology.Etcd.Members.Single(m => m.Host == Name).Name;
 
-    /// <summary>A command for the container of a service, as soon as there is one: Swarm may just be starting it.</summary>
+    /// <summary>
+    /// A command for the container of a service, as soon as there is one: Swarm may just be starting it, or ending the one before.
+    /// </summary>
     public async Task Docker(string command, string service)
     {
-        string[] found = [];
-        await LabCluster.Until(
-            async () => (found = await Lab.Containers(Name, $"{Topology.Name}_{service}")) is [_],
-            $"{Name} has not exactly one container of {service}"
-        );
-        (await Lab.Docker(Name, command, found[0])).Succeeded();
+        while (true)
+        {
+            string[] found = [];
+            await LabCluster.Until(
+                async () => (found = await ContainersAsync()) is [_],
+                $"{Name} has not exactly one container of {service}"
+            );
+            ShellResult result = await Lab.Docker(Name, command, found[0]);
+            if (result.ExitCode != 0 && !(await ContainersAsync()).Contains(found[0]))
+                continue;
+            result.Succeeded();
+            return;
+        }
+
+        Task<string[]> ContainersAsync() => Lab.Containers(Name, $"{Topology.Name}_{service}");
     }
 
     /// <summary>Lets Swarm start another task of a service, at another address.</summary>

@@ -16,7 +16,7 @@ internal sealed class NothingBesidePoolsRule : Rule
                 $"{PoolBudgetRule.Sum(context.Topology, budget)}; of max_connections {budget.MaxConnections} - {budget.Reserved} reserved "
                     + $"that leaves {left}, less than the {ConnectionBudget.Direct} that HAPostgres counts for clients of the proxy's "
                     + $"ports, Patroni and monitoring. {PoolBudgetRule.Remedy(context.Topology, budget)}",
-                PoolBudgetRule.Paths
+                PoolBudgetRule.Paths(context)
             );
     }
 }

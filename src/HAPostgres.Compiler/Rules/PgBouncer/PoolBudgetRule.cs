@@ -14,28 +14,37 @@ internal sealed class PoolBudgetRule : Rule
                 Descriptor,
                 $"{Sum(context.Topology, budget)}, and PostgreSQL has max_connections {budget.MaxConnections} - {budget.Reserved} "
                     + $"reserved = {free} for them: under load it refuses the rest. {Remedy(context.Topology, budget)}",
-                Paths
+                Paths(context)
             );
     }
 
-    public static string[] Paths { get; } =
-    [
-        "pgbouncer.defaultPoolSize",
-        "pgbouncer.expectedPools",
-        "pgbouncer.reservePoolSize",
-        "pgbouncer.maxDatabaseConnections",
-        "postgres.parameters.max_connections",
-    ];
+    public static string[] Paths(RuleContext context) =>
+        [
+            "pgbouncer.defaultPoolSize",
+            "pgbouncer.expectedPools",
+            "pgbouncer.reservePoolSize",
+            "pgbouncer.maxDatabaseConnections",
+            .. context
+                .Topology.Postgres.Roles.Select(static (role, i) => (role.Name, Path: $"postgres.roles[{i}].poolSize"))
+                .Where(r => context.Topology.PgBouncer.PoolsOf(r.Name) is not null)
+                .Select(static r => r.Path),
+            "postgres.parameters.max_connections",
+        ];
 
     /// <summary>How many connections all poolers may open, as a calculation.</summary>
     public static string Sum(ClusterTopology topology, ConnectionBudget budget)
     {
         PgBouncerTopology pool = topology.PgBouncer;
         int perPooler = budget.Pooled / Math.Max(1, pool.Hosts.Count);
+        string pools =
+            $"{pool.UsualPools} pools x {pool.PoolConnections} (defaultPoolSize {pool.DefaultPoolSize} + reservePoolSize "
+            + $"{pool.ReservePoolSize}{Cap(pool)})";
+        IEnumerable<string> ofRoles = pool.RolePools.Select(p => $"{p.Count} x {pool.PoolConnectionsOf(p.Role)} (poolSize of {p.Role})");
         string each =
             perPooler == pool.ServerConnections
-                ? $"{pool.ExpectedPools} pools x {pool.PoolConnections} (defaultPoolSize {pool.DefaultPoolSize} + reservePoolSize "
-                    + $"{pool.ReservePoolSize}{Cap(pool)})"
+                ? pool.RolePools.Count == 0
+                    ? pools
+                    : $"({string.Join(" + ", ofRoles.Prepend(pools))})"
                 : $"{perPooler} (of {pool.ExpectedPools} pools, capped by maxUserConnections {pool.MaxUserConnections} or "
                     + $"maxDatabaseConnections {pool.MaxDatabaseConnections})";
         return $"{pool.Hosts.Count} poolers x {each} = {budget.Pooled} server connections";
@@ -46,8 +55,10 @@ internal sealed class PoolBudgetRule : Rule
     {
         PgBouncerTopology pool = topology.PgBouncer;
         int enough = budget.Pooled + budget.Reserved + ConnectionBudget.Direct;
-        int size = (budget.Available / Math.Max(1, pool.Hosts.Count * pool.ExpectedPools)) - pool.ReservePoolSize;
-        return size > 0
+        int usual = pool.Hosts.Count * pool.UsualPools;
+        int ofRoles = pool.Hosts.Count * (pool.ServerConnections - (pool.UsualPools * pool.PoolConnections));
+        int size = ((budget.Available - ofRoles) / Math.Max(1, usual)) - pool.ReservePoolSize;
+        return size > 0 && usual > 0
             ? $"Lower defaultPoolSize to {size}, or raise max_connections to {enough}"
             : $"Lower the pools, or raise max_connections to {enough}";
     }

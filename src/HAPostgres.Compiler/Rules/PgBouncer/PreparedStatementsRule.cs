@@ -8,14 +8,16 @@ internal sealed class PreparedStatementsRule : Rule
     public override void Check(RuleContext context)
     {
         PgBouncerTopology pool = context.Topology.PgBouncer;
-        if (pool is { PoolMode: PoolMode.Transaction, MaxPreparedStatements: 0 })
+        EquatableArray<RoleTopology> roles = context.Topology.Postgres.Roles;
+        int own = roles.ToList().FindIndex(static r => r.PoolMode == PoolMode.Transaction);
+        if (pool.MaxPreparedStatements == 0 && (pool.PoolMode == PoolMode.Transaction || own >= 0))
             context.Report(
                 Descriptor,
                 "with poolMode \"transaction\" and maxPreparedStatements 0, a statement that a client prepared is unknown to the next "
                     + "server connection, and drivers fail with \"prepared statement does not exist\"; leave maxPreparedStatements out "
                     + "(200)",
                 "pgbouncer.maxPreparedStatements",
-                "pgbouncer.poolMode"
+                pool.PoolMode == PoolMode.Transaction ? "pgbouncer.poolMode" : $"postgres.roles[{own}].poolMode"
             );
     }
 }

@@ -8,11 +8,19 @@ internal sealed class StatementPoolingRule : Rule
     public override void Check(RuleContext context)
     {
         if (context.Topology.PgBouncer.PoolMode == PoolMode.Statement)
+            Report("pgbouncer.poolMode");
+        for (int i = 0; i < context.Topology.Postgres.Roles.Count; i++)
+        {
+            if (context.Topology.Postgres.Roles[i].PoolMode == PoolMode.Statement)
+                Report($"postgres.roles[{i}].poolMode");
+        }
+
+        void Report(string path) =>
             context.Report(
                 Descriptor,
                 "poolMode \"statement\" refuses every transaction of more than one statement, which nearly all applications use; write "
                     + "\"transaction\" or \"session\"",
-                "pgbouncer.poolMode"
+                path
             );
     }
 }

@@ -81,7 +81,7 @@ internal sealed class ExtensionMissingRule : Rule
     {
         string[] versions =
         [
-            .. ParameterCatalog
+            .. ImageInventory
                 .Versions.Where(v => DebianPackages.Of(v)!.Extensions.Contains(extension))
                 .Select(static v => v.ToString(CultureInfo.InvariantCulture)),
         ];

@@ -48,7 +48,7 @@ internal sealed class LibraryNotLoadedRule : Rule
     }
 
     private static string Remedy(RuleContext context, string library) =>
-        context.Manifest.Patroni.Image is null && !ImageInventory.Of(context.Topology.Postgres.Version)!.HasLibrary(library)
+        context.Manifest.Patroni.Image is null && ImageInventory.Of(context.Topology.Postgres.Version)?.HasLibrary(library) == false
             ? $"HAPostgres's own image does not have {library} either: remove {library}'s parameters, or name an image that has it in "
                 + "patroni.image"
             : $"Add {library} to shared_preload_libraries, or remove the parameter";

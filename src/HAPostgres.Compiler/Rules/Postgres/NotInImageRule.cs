@@ -82,13 +82,14 @@ internal sealed class NotInImageRule : Rule
             _ => null,
         };
 
-    private static string? Locale(string value, bool mayBeEmpty)
-    {
-        bool codeset =
-            value.StartsWith("C.", StringComparison.Ordinal) && LibcParsing.EqualsIgnoringCase(value.Substring(2).Replace("-", ""), "utf8");
-        return codeset || value is "C" or "POSIX" || (mayBeEmpty && value.Length == 0)
+    private static string? Locale(string value, bool mayBeEmpty) =>
+        HasLocale(value) || (mayBeEmpty && value.Length == 0)
             ? null
             : "such locale, only C, C.UTF-8 and POSIX: PostgreSQL would not start. "
                 + "Write \"C.UTF-8\", or name an image that has the locale in patroni.image";
-    }
+
+    /// <summary>Whether the product's own image has a locale of the C library.</summary>
+    public static bool HasLocale(string name) =>
+        name is "C" or "POSIX"
+        || (name.StartsWith("C.", StringComparison.Ordinal) && LibcParsing.EqualsIgnoringCase(name.Substring(2).Replace("-", ""), "utf8"));
 }

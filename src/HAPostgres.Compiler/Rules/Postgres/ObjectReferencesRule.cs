@@ -11,6 +11,7 @@ internal sealed class ObjectReferencesRule : Rule
     public override void Check(RuleContext context)
     {
         PostgresTopology postgres = context.Topology.Postgres;
+        PgBouncerTopology pool = context.Topology.PgBouncer;
         var roles = new Spelling(postgres.Roles.Select(static r => r.Name));
         HashSet<string> names = [.. postgres.Roles.Select(static r => r.Name)];
         for (int i = 0; i < postgres.Roles.Count; i++)
@@ -41,17 +42,44 @@ internal sealed class ObjectReferencesRule : Rule
                 );
             if (role.ValidUntil is { } day && !IsDay(day))
                 Report($"\"{role.Name}\" is valid until {day}, and there is no such day", $"{path}.validUntil");
-            if (role.IsGroup && (role.Settings.Count > 0 || role.ValidUntil is not null))
+            string? ofLogins =
+                role.Settings.Count > 0 ? "settings"
+                : role.ValidUntil is not null ? "validUntil"
+                : role.PoolMode is not null ? "poolMode"
+                : pool.PoolsOf(role.Name) is not null ? "poolSize"
+                : null;
+            if (role.IsGroup && ofLogins is not null)
                 Report(
-                    $"the group \"{role.Name}\" has settings or an end for logins, and nobody logs in as it: its members do not get them. Give "
-                        + "them to the members",
-                    role.Settings.Count > 0 ? $"{path}.settings" : $"{path}.validUntil",
+                    $"the group \"{role.Name}\" has settings, an end, a pool mode or a pool size for logins, and nobody logs in as it: its "
+                        + "members do not get them. Give them to the members",
+                    $"{path}.{ofLogins}",
                     $"{path}.login"
                 );
         }
 
         void CheckDatabase(DatabaseTopology database, string path)
         {
+            foreach ((string extension, _, string? home) in database.ExtensionOptions)
+            {
+                if (home is not (null or "public" or "pg_catalog") && database.Schemas.All(s => s.Name != home))
+                    Report(
+                        $"the extension \"{extension}\" is to be in the schema \"{home}\", which "
+                            + $"\"{database.Name}\" lacks; add it to schemas",
+                        $"{path}.extensions[{database.Extensions.ToList().IndexOf(extension)}].schema"
+                    );
+            }
+            if (database.SqlFiles.Count > 0 && postgres.Roles.Any(r => r.Name == database.Owner && r.IsGroup))
+                Report(
+                    $"SQL files run as the database's owner, and \"{database.Owner}\" is a group that cannot log in. "
+                        + $"Give {database.Name} an owner that can",
+                    $"{path}.sqlFiles",
+                    $"{path}.owner"
+                );
+            for (int i = 0; i < database.SqlFiles.Count; i++)
+            {
+                if (database.SqlFiles.Take(i).Contains(database.SqlFiles[i]))
+                    Report($"{database.SqlFiles[i]} is listed twice, and each file runs once; remove one", $"{path}.sqlFiles[{i}]");
+            }
             for (int i = 0; i < database.Schemas.Count; i++)
             {
                 SchemaTopology schema = database.Schemas[i];

@@ -8,8 +8,6 @@ internal sealed class RoleConnectionLimitRule : Rule
     public override void Check(RuleContext context)
     {
         PgBouncerTopology pool = context.Topology.PgBouncer;
-        int most = pool.PoolConnections;
-        long opened = (long)pool.Hosts.Count * most;
         var budget = ConnectionBudget.Of(context.Topology);
         int free = budget.MaxConnections - budget.Reserved;
         EquatableArray<RoleTopology> roles = context.Topology.Postgres.Roles;
@@ -18,15 +16,24 @@ internal sealed class RoleConnectionLimitRule : Rule
             if (context.Manifest.Postgres.Roles?[i].ConnectionLimit is not int limit)
                 continue;
             string path = $"postgres.roles[{i}].connectionLimit";
+            int most = pool.PoolConnectionsOf(roles[i].Name);
+            long opened = (long)pool.Hosts.Count * most;
+            (string sizes, string setting, string at) = pool.PoolsOf(roles[i].Name) is null
+                ? (
+                    $"defaultPoolSize {pool.DefaultPoolSize} + reservePoolSize {pool.ReservePoolSize}",
+                    "pgbouncer.defaultPoolSize",
+                    "pgbouncer.defaultPoolSize"
+                )
+                : ("its poolSize", "poolSize", $"postgres.roles[{i}].poolSize");
             if (limit < opened)
                 context.Report(
                     Descriptor,
                     $"{roles[i].Name} may have {limit} connections, but in one database alone {pool.Hosts.Count} poolers x {most} "
-                        + $"(defaultPoolSize {pool.DefaultPoolSize} + reservePoolSize {pool.ReservePoolSize}, at most "
+                        + $"({sizes}, at most "
                         + $"maxDatabaseConnections) = {opened}: under load PostgreSQL refuses the rest, where the pool would have let "
-                        + $"them wait. Raise the limit to {opened}, or lower pgbouncer.defaultPoolSize",
+                        + $"them wait. Raise the limit to {opened}, or lower {setting}",
                     path,
-                    "pgbouncer.defaultPoolSize",
+                    at,
                     "pgbouncer.reservePoolSize",
                     "pgbouncer.maxDatabaseConnections"
                 );

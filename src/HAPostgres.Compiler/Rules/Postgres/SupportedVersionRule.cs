@@ -10,6 +10,13 @@ internal sealed class SupportedVersionRule : Rule
     {
         int version = context.Topology.Postgres.Version;
         if (!ParameterCatalog.Versions.Contains(version))
-            context.Report(Descriptor, $"PostgreSQL {version} is not supported; write 15, 17 or 18", "postgres.version");
+            context.Report(Descriptor, $"PostgreSQL {version} is not supported; write 15, 16, 17 or 18", "postgres.version");
+        else if (context.Manifest.Patroni.Image is null && ImageInventory.Of(version) is null)
+            context.Report(
+                Descriptor,
+                $"No release of Debian has PostgreSQL {version}, so there is no image of it: name one of your own in patroni.image, "
+                    + "or write 15, 17 or 18",
+                "postgres.version"
+            );
     }
 }

@@ -21,8 +21,8 @@ internal sealed class DuplicateNetworkRule : Rule
                     Descriptor,
                     $"{all[first].Path} and {all[i].Path} are both \"{all[i].Name}\": applications, etcd and Patroni are kept apart by "
                         + "their networks, and a stack has each name once. Choose another name",
-                    all[i].Path,
-                    all[first].Path
+                    $"{all[i].Path}.name",
+                    $"{all[first].Path}.name"
                 );
         }
     }

@@ -10,6 +10,8 @@ internal sealed class DuplicateServiceNameRule : Rule
         var taken = new HashSet<string>(StringComparer.Ordinal) { ServiceNames.PgBouncer, ServiceNames.HAProxy };
         if (topology.Monitoring is not null)
             taken.Add(ServiceNames.Metrics);
+        if (topology.Monitoring?.Prometheus is not null)
+            taken.Add(ServiceNames.Prometheus);
         if (topology.StandbyOf?.Repository is { } upstream)
             taken.Add(upstream.Source.Name);
         for (int i = 0; i < topology.Etcd.Members.Count; i++)

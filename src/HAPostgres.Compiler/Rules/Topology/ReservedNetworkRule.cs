@@ -13,7 +13,7 @@ internal sealed class ReservedNetworkRule : Rule
                 Descriptor,
                 $"networks.application is \"{name}\", which is a network that every engine has and no service of this stack can join; "
                     + $"choose another name, such as \"{context.Topology.Name}-network\"",
-                "networks.application"
+                "networks.application.name"
             );
     }
 

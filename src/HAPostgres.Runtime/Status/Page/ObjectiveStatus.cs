@@ -1,6 +1,6 @@
 using System.Globalization;
+using HAPostgres.Runtime.Planning;
 using HAPostgres.Runtime.Repositories;
-using HAPostgres.Runtime.State;
 
 namespace HAPostgres.Runtime.Status.Page;
 

@@ -1,7 +1,7 @@
 using System.Runtime.CompilerServices;
 using HAPostgres.Runtime.Cluster;
-using HAPostgres.Runtime.Operations.Doctor;
-using HAPostgres.Runtime.State;
+using HAPostgres.Runtime.Planning;
+using HAPostgres.Runtime.Status.Doctor;
 
 namespace HAPostgres.Runtime.Status.Page;
 

@@ -1,0 +1,63 @@
+using HAPostgres.Parameters;
+
+namespace HAPostgres.Rules;
+
+internal sealed class DatabaseLocaleRule : Rule
+{
+    public override RuleDescriptor Descriptor { get; } =
+        new("HAPG3089", "A database cannot be made with this encoding, locale or template", RuleSeverity.Error);
+
+    public override void Check(RuleContext context)
+    {
+        PostgresTopology postgres = context.Topology.Postgres;
+        // The content of an image of the user's own is not known.
+        ImageInventory? image = context.Manifest.Patroni.Image is null ? ImageInventory.Of(postgres.Version) : null;
+        for (int i = 0; i < postgres.Databases.Count; i++)
+        {
+            DatabaseTopology database = postgres.Databases[i];
+            string path = $"postgres.databases[{i}]";
+            if ((database.LocaleProvider == LocaleProvider.Icu ? OfIcu(database, image) : OfLibrary(database, image)) is { } fault)
+                context.Report(
+                    Descriptor,
+                    $"{database.Name}: {fault}",
+                    $"{path}.{(database.Locale is null ? "localeProvider" : "locale")}",
+                    $"{path}.encoding"
+                );
+            if (OfTemplate(database, postgres.Databases.Take(i)) is { } unfit)
+                context.Report(Descriptor, $"{database.Name}: {unfit}", $"{path}.template", $"{path}.locale", $"{path}.encoding");
+        }
+    }
+
+    private static string? OfIcu(DatabaseTopology database, ImageInventory? image) =>
+        database.Locale is not { } locale ? "ICU needs a locale; write a language tag, as in \"locale\": \"de-DE\", or \"und\" for none"
+        : s_notOfIcu.Contains(database.Encoding)
+            ? $"ICU cannot sort text in {database.Encoding}. Remove the encoding, for UTF8, or localeProvider and locale"
+        : locale.Split('-', '_', '@')[0] is var language && image?.HasLanguage(language) == false
+            ? $"ICU knows no language \"{language}\", and would sort as for none; write a language tag, as in \"de-DE\""
+        : null;
+
+    private static string? OfLibrary(DatabaseTopology database, ImageInventory? image)
+    {
+        if (database.Locale is not { } locale)
+            return null;
+        if (image is not null && !NotInImageRule.HasLocale(locale))
+            return $"HAPostgres's own image has no locale \"{locale}\" of the C library, only C, C.UTF-8 and POSIX. Write "
+                + "\"localeProvider\": \"icu\" with a language tag, as in \"de-DE\", or name an image that has the locale in patroni.image";
+        string encoding = database.Encoding ?? "UTF8";
+        bool isOfUtf8 = locale.Split('.').Last().Replace("-", "").StartsWith("utf8", StringComparison.OrdinalIgnoreCase);
+        return !isOfUtf8 || encoding is "UTF8" or "SQL_ASCII"
+            ? null
+            : $"the locale \"{locale}\" is for UTF8, and the encoding is {encoding}. Write \"C\", which fits all, or leave out one of them";
+    }
+
+    private static string? OfTemplate(DatabaseTopology database, IEnumerable<DatabaseTopology> earlier) =>
+        database.Template is null or "template0" ? null
+        : database.Encoding is not null || database.LocaleProvider is not null
+            ? $"a copy of {database.Template} has its encoding and locale. Remove them here, or write \"template0\""
+        : database.Template == "template1" || earlier.Any(d => d.Name == database.Template) ? null
+        : $"there is no database \"{database.Template}\" to copy when it is made. Name template0, template1, or one that stands before it "
+            + "in postgres.databases";
+
+    /// <summary>Encodings of PostgreSQL for which ICU has no name (pg_enc2icu_tbl in encnames.c).</summary>
+    private static readonly string?[] s_notOfIcu = ["SQL_ASCII", "EUC_JIS_2004", "MULE_INTERNAL", "LATIN10", "WIN874"];
+}

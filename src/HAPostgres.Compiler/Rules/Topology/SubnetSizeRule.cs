@@ -1,0 +1,32 @@
+using HAPostgres.Estimates;
+
+namespace HAPostgres.Rules;
+
+internal sealed class SubnetSizeRule : Rule
+{
+    /// <summary>The network's own address, its gateway's, and the one for all.</summary>
+    private const int Reserved = 3;
+
+    public override RuleDescriptor Descriptor { get; } = new("HAPG1014", "A subnet cannot hold its network", RuleSeverity.Error);
+
+    public override void Check(RuleContext context)
+    {
+        foreach (OverlayNetwork network in OverlayNetwork.Of(context.Topology).Where(static n => n.Subnet is not null))
+        {
+            var subnet = Subnet.Parse(network.Subnet!);
+            int containers = context.PlacedByHost.Sum(host => host.Count(s => network.Users.Contains(s.Role)));
+            int hosts = context.Topology.Hosts.Count;
+            // An update or a command starts containers beside those that run.
+            int needed = Reserved + hosts + (2 * containers);
+            string? fault =
+                subnet != subnet.Network ? $"the address of one machine, and Docker takes the network's: write {subnet.Network}"
+                : subnet.Size < needed
+                    ? $"{subnet.Size} addresses, but the network needs {needed}: {containers} for the cluster's containers there, as many "
+                        + $"for those that updates and commands start, {hosts} for Swarm on the hosts, and {Reserved} that every network "
+                        + $"keeps. Write a network of /{Subnet.LongestFor(needed)} or a larger one"
+                : null;
+            if (fault is not null)
+                context.Report(Descriptor, $"{network.Setting}.subnet is {subnet}, {fault}", $"{network.Setting}.subnet");
+        }
+    }
+}

@@ -1,0 +1,67 @@
+using System.Text;
+using HAPostgres.Manifests;
+
+namespace HAPostgres;
+
+/// <summary>The SQL files of a cluster's databases. They lie beside the manifest, and only what renders or checks reads them.</summary>
+/// <param name="Texts">By the files' paths from the manifest.</param>
+/// <param name="Errors">One for each place that names a file that cannot be used.</param>
+public sealed record SqlFiles(IReadOnlyDictionary<string, string> Texts, IReadOnlyList<ManifestDiagnostic> Errors)
+{
+    /// <summary>A file reaches the servers as a config of Docker Swarm, which holds less than 1000 KiB.</summary>
+    private const int Limit = 1000 * 1024;
+
+    private static readonly UTF8Encoding s_strict = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
+
+    /// <summary>Where a file lies among the rendered ones.</summary>
+    public static string ArtifactOf(string file) => $"sql/{file}";
+
+    public static SqlFiles Read(ClusterTopology topology, ManifestFile manifest, ManifestFile? overlay)
+    {
+        var texts = new Dictionary<string, string>(StringComparer.Ordinal);
+        List<ManifestDiagnostic> errors = [];
+        string folder = Path.GetDirectoryName(Path.GetFullPath(manifest.Path))!;
+        EquatableArray<DatabaseTopology> databases = topology.Postgres.Databases;
+        for (int d = 0; d < databases.Count; d++)
+        {
+            for (int f = 0; f < databases[d].SqlFiles.Count; f++)
+            {
+                string file = databases[d].SqlFiles[f];
+                if (Fault(Path.Combine(folder, file), out string text) is { } fault)
+                    errors.Add(
+                        new ManifestPaths(ManifestReader.Read(manifest, overlay, new DiagnosticSink())!).Diagnose(
+                            BuildRules.SqlFile,
+                            $"{file} of the database {databases[d].Name} {fault}",
+                            $"postgres.databases[{d}].sqlFiles[{f}]"
+                        )
+                    );
+                else
+                    texts[file] = text;
+            }
+        }
+        return new(texts, errors);
+    }
+
+    private static string? Fault(string path, out string text)
+    {
+        text = "";
+        try
+        {
+            if (new FileInfo(path) is { Exists: true, Length: >= Limit and long size })
+                return $"has {size} bytes, and Docker Swarm carries less than {Limit}. Make several files of it, "
+                    + "or load its data with psql";
+            byte[] content = File.ReadAllBytes(path);
+            // The same on every machine, however git checks it out.
+            text = s_strict.GetString(content).TrimStart('\uFEFF').Replace("\r\n", "\n");
+            return text.Trim().Length == 0 ? "is empty. Write its SQL, or take it out of the manifest" : null;
+        }
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
+        {
+            return $"cannot be read: {exception.Message} Its path begins at the folder of the manifest";
+        }
+        catch (ArgumentException)
+        {
+            return "is not in UTF-8. Save it in that encoding";
+        }
+    }
+}

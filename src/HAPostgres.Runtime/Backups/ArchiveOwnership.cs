@@ -1,0 +1,131 @@
+using System.Globalization;
+using System.Text.Json;
+using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Swarm;
+
+namespace HAPostgres.Runtime.Backups;
+
+/// <summary>
+/// A restored cluster has the system id of the one that was backed up, and pgBackRest would take the WAL of both. So each repository names
+/// the swarm whose cluster may write. Here another swarm's archive is taken over, once nobody writes into it.
+/// </summary>
+internal sealed class ArchiveOwnership(CommandContext context)
+{
+    /// <summary>archive-owner's exit code where WAL of another cluster arrives.</summary>
+    private const int ForeignWal = 3;
+
+    private static readonly TimeSpan s_limit = TimeSpan.FromMinutes(3);
+
+    /// <summary>For a leader that is replaced, and for a file that is sent again.</summary>
+    private static readonly TimeSpan s_slack = TimeSpan.FromMinutes(2);
+
+    private List<BackupRepository> _others = [];
+
+    private List<BackupRepository> _unseen = [];
+
+    /// <summary>For the one who confirms a restore: which archives may be another cluster's. Empty where each was read.</summary>
+    public string Unseen =>
+        _unseen.Count == 0
+            ? ""
+            : $" Whose archive {Names(_unseen)} holds could not be read. If another cluster still writes there, give this one another path or "
+                + "directory in backup.repositories first.";
+
+    /// <summary>An owner closes a WAL file in each recovery point, also where nothing is written.</summary>
+    private TimeSpan Silence => (2 * context.Topology.Objectives.RecoveryPoint.TimeSpan) + s_slack;
+
+    /// <summary>Asks each repository whose it is.</summary>
+    /// <returns>For the one who confirms: which archives are another cluster's. Empty where none is known to be.</returns>
+    public async Task<string> LookAsync(CancellationToken cancel)
+    {
+        Observation<string>[] owners = await Task.WhenAll(
+            Repositories.Select(r => Observation.OfAsync(() => OwnerAsync(r, cancel), cancel))
+        );
+        _others = [];
+        _unseen = [];
+        foreach ((BackupRepository repository, Observation<string> look) in Repositories.Zip(owners))
+        {
+            if (!look.IsSeen(out string? owner, out string? reason))
+            {
+                context.Report.Warn(repository.Name, $"whose archive it holds could not be read: {reason}");
+                _unseen.Add(repository);
+            }
+            else if (owner != "ours")
+                _others.Add(repository);
+        }
+        return _others.Count == 0
+            ? ""
+            : $" The archive in {Names(_others)} is of a cluster in another swarm. This one takes it over if no WAL arrives there for "
+                + $"{Silence.TotalMinutes:0.#} min; otherwise it archives nothing into it.";
+    }
+
+    /// <summary>Before the data of a repository comes: that alone does not make the archive this cluster's.</summary>
+    public Task LeaveAsync(CancellationToken cancel) =>
+        Task.WhenAll(
+            _others.Select(async r =>
+            {
+                SwarmJobResult result = await RunAsync(r, "leave", s_limit, cancel);
+                if (!result.Succeeded)
+                    throw new DeployException(
+                        ExitCode.Failed,
+                        $"{r.Name} does not note that its archive is another cluster's: {BackupProbe.Shortened(result.Error)}.",
+                        $"'logs {r.Name}' shows more. Nothing was changed."
+                    );
+            })
+        );
+
+    /// <summary>Takes over the archives that are another cluster's, and says of each what came of it.</summary>
+    /// <returns>Whether this cluster archives into all repositories; false also where one could not be read.</returns>
+    public async Task<bool> TakeAsync(CancellationToken cancel)
+    {
+        bool[] taken = await Task.WhenAll(_others.Select(r => TakeAsync(r, cancel)));
+        return _unseen.Count == 0 && taken.All(static t => t);
+    }
+
+    private IReadOnlyList<BackupRepository> Repositories => [.. context.Topology.Backup?.Repositories ?? []];
+
+    private async Task<bool> TakeAsync(BackupRepository repository, CancellationToken cancel)
+    {
+        string seconds = Silence.TotalSeconds.ToString("0", CultureInfo.InvariantCulture);
+        SwarmJobResult result = await context.Report.StepAsync(
+            $"take over the archive in {repository.Name}",
+            () => RunAsync(repository, $"take {seconds}", Silence + s_limit, cancel),
+            static r => r.Succeeded
+        );
+        if (result.Succeeded)
+            context.Report.Good(repository.Name, "its archive is this cluster's now");
+        else
+            context.Report.Warn(
+                repository.Name,
+                (
+                    result.ExitCode == ForeignWal
+                        ? "another cluster writes into its archive, so this one archives nothing there. "
+                        : $"its archive was not taken over, and this cluster archives nothing there: {BackupProbe.Shortened(result.Error)}. "
+                )
+                    + "Give this cluster another path or directory in backup.repositories; or, once the other one is gone for good, 'backup take-over'"
+            );
+        return result.Succeeded;
+    }
+
+    private async Task<string> OwnerAsync(BackupRepository repository, CancellationToken cancel)
+    {
+        SwarmJobResult result = await RunAsync(repository, "show", s_limit, cancel);
+        if (!result.Succeeded)
+            throw new DeployException(ExitCode.Failed, BackupProbe.Shortened(result.Error));
+        using JsonDocument document = JsonDocument.Parse(result.Output);
+        return document.RootElement.GetProperty("owner").GetString()!;
+    }
+
+    private Task<SwarmJobResult> RunAsync(BackupRepository repository, string action, TimeSpan limit, CancellationToken cancel) =>
+        BackupProbe.BesideAsync(
+            context,
+            repository,
+            "archive-owner",
+            SwarmJobScripts.Read("archive-owner.sh"),
+            new Dictionary<string, string> { ["HAPG_ACTION"] = action, [ServiceNames.SwarmVariable] = context.Swarm.SwarmId },
+            limit,
+            cancel
+        );
+
+    private static string Names(IEnumerable<BackupRepository> repositories) =>
+        string.Join(" and ", repositories.Select(static r => r.Name));
+}

@@ -1,0 +1,21 @@
+using System.Text.RegularExpressions;
+
+namespace HAPostgres.Runtime.Backups;
+
+/// <summary>The host key of an SSH server that keeps a repository.</summary>
+internal static partial class HostKey
+{
+    /// <param name="message">Of pgBackRest, which writes fingerprints in hexadecimal digits.</param>
+    /// <returns>What to do where the server presents another key than the manifest has; null where that is not the fault.</returns>
+    public static string? Explain(string message) =>
+        Mismatch().Match(message) is { Success: true } found
+            ? $"the SSH server presents the host key {Shown(found.Groups["presented"].Value)}, and the manifest's \"fingerprint\" is "
+                + $"{Shown(found.Groups["stated"].Value)}: where the server's own ssh-keygen shows the first one, write that"
+            : null;
+
+    // As ssh-keygen shows it, which leaves the padding away.
+    private static string Shown(string digits) => $"SHA256:{Convert.ToBase64String(Convert.FromHexString(digits)).TrimEnd('=')}";
+
+    [GeneratedRegex(@"host \[(?<presented>[0-9a-f]{64})\] and configured fingerprint \([^)]*\) \[(?<stated>[0-9a-f]{64})\] do not match")]
+    private static partial Regex Mismatch();
+}

@@ -1,0 +1,38 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
+
+namespace HAPostgres.Runtime.Backups;
+
+/// <summary>With what a restore begins and where it goes, as recovery-path.py decided: nothing else chooses a backup.</summary>
+/// <param name="Repository">The repository's service.</param>
+/// <param name="Number">Its number in pgBackRest's options.</param>
+/// <param name="Backup">The label of the backup to begin with.</param>
+/// <param name="Damaged">Whether pages with a wrong checksum were met when it was taken; only one that was asked for by its label.</param>
+/// <param name="Timeline">The timeline to follow.</param>
+/// <param name="Newest">The last WAL file in the archive.</param>
+/// <param name="LastTimeline">The last number that a timeline has in an archive.</param>
+internal sealed record RecoveryPath(
+    [property: JsonRequired] string Repository,
+    [property: JsonRequired] int Number,
+    [property: JsonRequired] string Backup,
+    [property: JsonRequired] bool Damaged,
+    [property: JsonRequired] int Timeline,
+    [property: JsonRequired] string Newest,
+    [property: JsonRequired] int LastTimeline
+)
+{
+    /// <exception cref="DeployException">The target cannot be reached: why, and what to do instead.</exception>
+    /// <exception cref="JsonException">The text is not what recovery-path says.</exception>
+    public static RecoveryPath Parse(string json)
+    {
+        using JsonDocument document = JsonDocument.Parse(json);
+        JsonElement root = document.RootElement;
+        if (root.TryGetProperty("refused", out JsonElement reason))
+            throw new DeployException(
+                root.GetProperty("mistaken").GetBoolean() ? ExitCode.BadUsage : ExitCode.PreconditionMissing,
+                $"The target cannot be reached: {reason.GetString()}.",
+                root.GetProperty("remedy").GetString()!
+            );
+        return root.Deserialize<RecoveryPath>(JsonSerializerOptions.Web)!;
+    }
+}

@@ -1,0 +1,28 @@
+namespace HAPostgres.Runtime.Cli;
+
+/// <summary>What has to hold before a command may change anything.</summary>
+/// <param name="Locks">Whether it runs under the cluster's lock, so that no other command changes the cluster meanwhile.</param>
+/// <param name="Maintenance">What it does while Patroni is in maintenance mode.</param>
+/// <param name="RefusedInRollout">Whether it is refused while Swarm updates a member's service.</param>
+/// <param name="Why">The reason.</param>
+internal sealed record CommandGuard(bool Locks, InMaintenance Maintenance, bool RefusedInRollout, string Why)
+{
+    /// <summary>Whether it works on a cluster that 'stop' has stopped.</summary>
+    public bool WorksStopped { get; init; }
+
+    /// <summary>Of whatever only looks.</summary>
+    public static CommandGuard Reads { get; } = new(false, InMaintenance.Allowed, false, "it changes nothing");
+}
+
+internal enum InMaintenance
+{
+    Allowed,
+
+    /// <summary>Refused, also where maintenance mode could not be read.</summary>
+    Refused,
+
+    /// <summary>
+    /// As <see cref="Refused"/>; but it may be what repairs a cluster that does not answer, so an option permits it where nothing is seen.
+    /// </summary>
+    RefusedWhenSeen,
+}

@@ -1,0 +1,63 @@
+using System.Globalization;
+using System.Text.Json;
+using Docker.DotNet.Models;
+using HAPostgres.Runtime.Swarm;
+
+namespace HAPostgres.Runtime.Cluster;
+
+/// <summary>A list that is kept in the swarm as a config of the stack: every machine that asks sees it.</summary>
+/// <param name="kind">One word, of eight letters at most.</param>
+internal sealed class StoredList<T>(CommandContext context, string kind)
+{
+    /// <summary>Tells it from a deployment's record, whose label has the cluster's name alone.</summary>
+    private string Mark => $"{context.Topology.Name} {kind}";
+
+    /// <returns>Nothing where it was never written.</returns>
+    /// <exception cref="DeployException">The config holds something else.</exception>
+    public async Task<IReadOnlyList<T>> ReadAsync(CancellationToken cancel) => Newest(await ConfigsAsync(cancel));
+
+    public async Task ChangeAsync(Func<IReadOnlyList<T>, IEnumerable<T>> change, CancellationToken cancel)
+    {
+        IReadOnlyList<SwarmConfig> before = await ConfigsAsync(cancel);
+        string cluster = context.Topology.Name;
+        // A config cannot be changed, so there is a new one. Its number is the highest whatever the clock of the last writer said.
+        long number = before.Select(static c => NumberOf(c) + 1).Append(context.Clock.GetUtcNow().ToUnixTimeMilliseconds()).Max();
+        SwarmConfigSpec spec = new()
+        {
+            Name = string.Create(CultureInfo.InvariantCulture, $"{(cluster.Length > 40 ? cluster[..40] : cluster)}_{kind}_{number}"),
+            Data = JsonSerializer.SerializeToUtf8Bytes(change(Newest(before))),
+            Labels = new Dictionary<string, string> { [StackLabels.Namespace] = cluster, [StackLabels.Record] = Mark },
+        };
+        await context.Swarm.Api.Configs.CreateConfigAsync(new SwarmCreateConfigParameters { Config = spec }, cancel);
+        foreach (SwarmConfig config in before)
+            await context.Swarm.Api.Configs.RemoveConfigAsync(config.ID!, cancel);
+    }
+
+    private async Task<IReadOnlyList<SwarmConfig>> ConfigsAsync(CancellationToken cancel) =>
+        [
+            .. (await context.Swarm.Api.Configs.ListConfigsAsync(cancel)).Where(c =>
+                c.Spec?.Labels?.TryGetValue(StackLabels.Record, out string? mark) == true && mark == Mark
+            ),
+        ];
+
+    private static long NumberOf(SwarmConfig config) =>
+        long.TryParse(config.Spec!.Name!.Split('_')[^1], CultureInfo.InvariantCulture, out long number) ? number : 0;
+
+    private static List<T> Newest(IEnumerable<SwarmConfig> configs)
+    {
+        if (configs.MaxBy(NumberOf)?.Spec is not { } config)
+            return [];
+        try
+        {
+            return JsonSerializer.Deserialize<List<T>>([.. config.Data!])!;
+        }
+        catch (JsonException e)
+        {
+            throw new DeployException(
+                ExitCode.Failed,
+                $"The config {config.Name} cannot be read: {e.Message}",
+                $"'docker config rm {config.Name}' forgets what it holds; the cluster runs without it."
+            );
+        }
+    }
+}

@@ -1,0 +1,116 @@
+using System.CommandLine;
+using HAPostgres.Runtime.Backups;
+using HAPostgres.Runtime.Cli;
+using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Repositories;
+using HAPostgres.Runtime.Swarm;
+
+namespace HAPostgres.Runtime.Commands;
+
+/// <summary>Takes a backup now, in every repository, as its service would.</summary>
+internal static class BackupCommand
+{
+    private const string TakeOver = "take-over";
+
+    private static readonly Argument<string?> s_action = new("action")
+    {
+        Description =
+            "check: take no backup, and check that WAL arrives in every repository. take-over: take no backup, and let this cluster write into "
+            + "the archive of a cluster in another swarm that is gone for good.",
+        Arity = ArgumentArity.ZeroOrOne,
+    };
+    private static readonly Option<bool> s_full = new("--full") { Description = "A copy of everything." };
+    private static readonly Option<bool> s_differential = new("--diff") { Description = "What changed since the last full backup." };
+    private static readonly Option<bool> s_incremental = new("--incr")
+    {
+        Description = "What changed since the last backup of any kind (the default).",
+    };
+
+    private static readonly Option<string?> s_confirm = new("--confirm")
+    {
+        Description = "For take-over: the name of the cluster, in place of the question.",
+        HelpName = "cluster",
+    };
+
+    static BackupCommand() => s_action.AcceptOnlyFromAmong("check", TakeOver);
+
+    public static CommandDefinition Definition { get; } =
+        new(
+            "backup",
+            "Take a backup now, in every repository.",
+            static (context, parsed, cancel) =>
+                Kinds(parsed) switch
+                {
+                    [] when parsed.GetValue(s_action) is TakeOver => TakeOverCommand.RunAsync(context, parsed.GetValue(s_confirm), cancel),
+                    [] when parsed.GetValue(s_action) is not null => BackupCheckCommand.RunAsync(context, cancel),
+                    [] => RunAsync(context, "incr", cancel),
+                    [var kind] when parsed.GetValue(s_action) is null => RunAsync(context, kind, cancel),
+                    _ => throw new DeployException(
+                        ExitCode.BadUsage,
+                        "check, take-over, --full, --diff and --incr exclude each other.",
+                        "Give one of them, or none for an incremental backup."
+                    ),
+                }
+        )
+        {
+            Guard = new(false, InMaintenance.Allowed, false, "it reads the data, and pgBackRest lets one backup run at a time"),
+            Arguments = [s_action],
+            Options = [s_full, s_differential, s_incremental, s_confirm],
+            Examples =
+            [
+                "backup --full                        before a large migration",
+                "backup check                         whether WAL arrives",
+                "backup take-over                     after disaster recovery, where the lost cluster still seemed to archive",
+            ],
+        };
+
+    private static IReadOnlyList<string> Kinds(ParseResult parsed) =>
+        [
+            .. new[] { (s_full, "full"), (s_differential, "diff"), (s_incremental, "incr") }
+                .Where(k => parsed.GetValue(k.Item1))
+                .Select(static k => k.Item2),
+        ];
+
+    /// <summary>A cluster that is copied for longer than a day needs more than a command in a terminal.</summary>
+    private static readonly TimeSpan s_limit = TimeSpan.FromDays(1);
+
+    /// <param name="kind">"full", "diff" or "incr".</param>
+    public static async Task<ExitCode> RunAsync(CommandContext context, string kind, CancellationToken cancel)
+    {
+        BackupTopology backup = BackupProbe.Stated(context.Topology);
+        foreach (BackupRepository repository in backup.Repositories)
+            await context.Report.StepAsync($"{kind} backup to {repository.Name}", () => RunAsync(context, repository, kind, cancel));
+        BackupSet set = await BackupProbe.LookAsync(context, cancel);
+        List<StoredBackup> newest =
+        [
+            .. backup.Repositories.Select(r => set.Backups.LastOrDefault(b => b.Repository == r.Name)).OfType<StoredBackup>(),
+        ];
+        if (context.Options.Json)
+            context.Report.Json(newest);
+        else
+            BackupsCommand.Table(context, newest);
+        return ExitCode.Success;
+    }
+
+    private static async Task RunAsync(CommandContext context, BackupRepository repository, string kind, CancellationToken cancel)
+    {
+        SwarmJobResult result = await BackupProbe.BesideAsync(
+            context,
+            repository,
+            "backup",
+            SwarmJobScripts.Read("backup.sh"),
+            new Dictionary<string, string> { ["HAPG_TYPE"] = kind },
+            s_limit,
+            cancel
+        );
+        if (result.Succeeded)
+            return;
+        throw result.ExitCode == BackupProbe.Locked
+            ? new DeployException(ExitCode.Failed, "Another backup is under way.", "Wait for it; 'backups' shows it when it has ended.")
+            : new DeployException(
+                ExitCode.Failed,
+                $"pgBackRest made no backup: {BackupProbe.Shortened(result.Error.Length > 0 ? result.Error : result.Output)}.",
+                $"'logs {repository.Name}' shows more."
+            );
+    }
+}

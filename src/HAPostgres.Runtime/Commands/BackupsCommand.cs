@@ -1,0 +1,116 @@
+using HAPostgres.Runtime.Backups;
+using HAPostgres.Runtime.Cli;
+using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Repositories;
+
+namespace HAPostgres.Runtime.Commands;
+
+/// <summary>Shows what the repositories hold, and since when the cluster can be restored.</summary>
+internal static class BackupsCommand
+{
+    public static CommandDefinition Definition { get; } =
+        new(
+            "backups",
+            "Show the backups, their sizes, and since when the cluster can be restored.",
+            static (context, _, cancel) => RunAsync(context, cancel)
+        )
+        {
+            Guard = CommandGuard.Reads,
+            Examples = ["backups --json                       for a monitor"],
+        };
+
+    public static async Task<ExitCode> RunAsync(CommandContext context, CancellationToken cancel)
+    {
+        BackupReport report = await BackupProbe.ReadAsync(context, cancel);
+        BackupSet set = report.Set;
+        List<VerificationResult> verified = [.. report.Verified];
+        if (context.Options.Json)
+            context.Report.Json(
+                new
+                {
+                    set.Repositories,
+                    set.Backups,
+                    set.Archives,
+                    set.RestorePoints,
+                    Verified = verified,
+                    Gaps = report.MissingWal.Select(static m => new
+                    {
+                        m.Repository,
+                        m.Gap.First,
+                        m.Gap.Last,
+                    }),
+                    Damaged = set.Damaged.Select(b => new
+                    {
+                        b.Repository,
+                        b.Label,
+                        Pages = report.PagesOf(b),
+                    }),
+                    NotKnown = report.Unseen,
+                }
+            );
+        else
+            Write(context, report);
+        return
+            set.Repositories.All(static r => r.Fault is null)
+            && verified.All(static v => v.Passed)
+            && !report.MissingWal.Any()
+            && !report.Unseen.Any()
+            && !set.Damaged.Any()
+            ? ExitCode.Success
+            : ExitCode.Failed;
+    }
+
+    public static void Table(CommandContext context, IReadOnlyList<StoredBackup> backups) =>
+        context.Report.Table(
+            "backups",
+            ["repository", "backup", "kind", "began", "ended", "database", "stored"],
+            backups.Select(static b =>
+                new[]
+                {
+                    b.Repository,
+                    b.Label,
+                    b.Faulty ? $"{b.Kind}, damaged pages" : b.Kind,
+                    StoredBackup.Utc(b.Start),
+                    StoredBackup.Utc(b.Stop),
+                    Size(b.DatabaseBytes),
+                    Size(b.StoredBytes),
+                }
+            )
+        );
+
+    private static void Write(CommandContext context, BackupReport report)
+    {
+        BackupSet set = report.Set;
+        Table(context, set.Backups);
+        foreach (StoredBackup damaged in set.Damaged)
+            context.Report.Bad(
+                damaged.Repository,
+                $"its newest backup met damaged pages: {report.PagesOf(damaged)}; 'doctor' says what to do"
+            );
+        foreach (RepositoryState repository in set.Repositories)
+        {
+            if (repository.Fault is { } fault)
+                context.Report.Bad(repository.Name, fault);
+            else if (set.RestorableOf(repository.Name).FirstOrDefault() is { } oldest)
+                context.Report.Good(repository.Name, $"restores to any time since {StoredBackup.Utc(oldest.Stop)}");
+        }
+        foreach (IGrouping<string, RestorePoint> point in set.RestorePoints.GroupBy(static p => p.Name))
+            context.Report.Line("restore point", $"{point.Key}, {StoredBackup.Utc(point.Last().Time)}, at {point.Last().Position}");
+        foreach (VerificationResult last in report.Verified)
+        {
+            if (last.Passed)
+                context.Report.Good(last.Repository, last.Text);
+            else
+                context.Report.Bad(last.Repository, last.Text);
+        }
+        foreach (ArchivedWal archive in set.Archives)
+            context.Report.Line(archive.Repository, $"WAL {archive.First} to {archive.Last}");
+        foreach ((string repository, ArchiveGap gap) in report.MissingWal)
+            context.Report.Bad(repository, $"WAL {gap.First} to {gap.Last} is missing: no restore goes across it");
+        foreach (string unseen in report.Unseen)
+            context.Report.Warn("not read", unseen);
+    }
+
+    private static string Size(long bytes) =>
+        bytes >= 1 << 30 ? $"{bytes / (double)(1 << 30):0.0} GB" : $"{bytes / (double)(1 << 20):0.0} MB";
+}

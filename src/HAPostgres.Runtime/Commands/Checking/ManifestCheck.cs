@@ -1,0 +1,51 @@
+namespace HAPostgres.Runtime.Commands.Checking;
+
+/// <summary>Compiles manifests again: the build says each warning once, and not at all when it has nothing to do.</summary>
+internal sealed record ManifestCheck(IReadOnlyList<ManifestDiagnostic> Findings, IReadOnlyList<CompilationResult> Results)
+{
+    /// <summary>The SQL files of each manifest's databases.</summary>
+    public required IReadOnlyList<SqlFiles> Files { get; init; }
+
+    public int Errors => Findings.Count(static f => f.Rule.Severity == RuleSeverity.Error);
+
+    public int Warnings => Findings.Count - Errors;
+
+    public static ManifestCheck Run(IReadOnlyList<ManifestSource> sources)
+    {
+        CompilationResult[] results = [.. sources.Select(static s => ManifestCompiler.Compile(s.Manifest, s.Overlay))];
+        SqlFiles[] files =
+        [
+            .. sources.Zip(
+                results,
+                static (source, result) =>
+                    result is { HasErrors: false, Topology: { } topology }
+                        ? SqlFiles.Read(topology, source.Manifest, source.Overlay)
+                        : new SqlFiles(new Dictionary<string, string>(), [])
+            ),
+        ];
+        EquatableArray<ProjectConflict> conflicts = ProjectRules.Check(
+            sources
+                .Zip(results)
+                .Where(static pair => pair.Second is { HasErrors: false, Topology: not null })
+                .Select(static pair => new ProjectManifest(pair.First.Manifest.Path, pair.Second.Topology!, pair.Second.Suppressed))
+        );
+        return new ManifestCheck(
+            [
+                .. results.SelectMany(static r => r.Diagnostics),
+                .. files.SelectMany(static f => f.Errors),
+                .. ProjectRules.Locate(
+                    conflicts,
+                    path =>
+                    {
+                        ManifestSource source = sources.First(s => s.Manifest.Path == path);
+                        return (source.Manifest, source.Overlay);
+                    }
+                ),
+            ],
+            results
+        )
+        {
+            Files = files,
+        };
+    }
+}

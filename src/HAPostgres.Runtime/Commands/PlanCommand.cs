@@ -1,0 +1,66 @@
+using HAPostgres.Runtime.Cli;
+using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Hosts;
+using HAPostgres.Runtime.Planning;
+
+namespace HAPostgres.Runtime.Commands;
+
+/// <summary>Shows what <c>deploy</c> would do. Changes nothing.</summary>
+internal static class PlanCommand
+{
+    public static CommandDefinition Definition { get; } =
+        new(
+            "plan",
+            "Show what deploy would change, and what each change causes: nothing, a reload, a restart, a switchover, data at risk. "
+                + "Changes nothing.",
+            static (context, _, cancel) => RunAsync(context, cancel)
+        )
+        {
+            Guard = CommandGuard.Reads,
+            NeedsStack = true,
+            Examples =
+            [
+                "plan                                                  before a deploy",
+                "plan --json | jq '.changes[] | select(.byHand)'       what was changed by hand",
+            ],
+            ExitCodes = "plan: 0 no change; 1 something could not be read, and no change was found; 2 there are changes.",
+        };
+
+    public static async Task<ExitCode> RunAsync(CommandContext context, CancellationToken cancel)
+    {
+        Plan plan = await MakeAsync(context, cancel);
+        PlanText.Write(context.Report, plan);
+        if (context.Options.Json)
+            await Console.Out.WriteLineAsync(PlanJson.Of(context.Topology, plan));
+        // Without having seen all of it, "no change" would be a guess that a pipeline takes for a fact.
+        return !plan.IsEmpty ? ExitCode.ChangesPending
+            : plan.Unseen.Count > 0 ? ExitCode.Failed
+            : ExitCode.Success;
+    }
+
+    public static async Task<Plan> MakeAsync(CommandContext context, CancellationToken cancel)
+    {
+        PlanBasis basis = await new PlanBasisReader(context).ReadAsync(cancel);
+        DesiredState desired = DesiredState.Of(context.Topology, context.Swarm.SwarmId);
+        Plan plan = Planner.Make(context.Topology, desired.WithHostNames(context.Topology, basis.State.Nodes), basis);
+        plan = plan with { Notes = [.. plan.Notes, .. await SecurityUpdates.NotesAsync(context, cancel)] };
+        if (!NewImages.IsNeeded(plan))
+            return plan;
+        var missing = await Observation.OfAsync(() => NewImages.MissingAsync(context, cancel), cancel);
+        return missing.IsSeen(out var hosts, out string? reason)
+            ? plan with
+            {
+                Notes =
+                [
+                    .. plan.Notes,
+                    .. hosts.Select(static h =>
+                        $"{h.Node.Hostname} has an older image: it lacks {string.Join(", ", h.Images)}, which deploy pulls first"
+                    ),
+                ],
+            }
+            : plan with
+            {
+                Unseen = [.. plan.Unseen, $"which hosts have the new images: {reason}"],
+            };
+    }
+}

@@ -1,0 +1,126 @@
+using System.Globalization;
+using HAPostgres.Runtime.Backups;
+using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Swarm;
+
+namespace HAPostgres.Runtime.Commands.Restore;
+
+/// <summary>
+/// Gives one cluster the data of another as it was at a point in time. The cluster that was backed up is not touched, and the other one
+/// keeps its name, its members, its passwords and its own repositories.
+/// </summary>
+internal static class RestoreIntoOther
+{
+    /// <summary>The script waits two minutes for a backup that is under way.</summary>
+    private static readonly TimeSpan s_stanzaLimit = TimeSpan.FromMinutes(4);
+
+    private static readonly TimeSpan s_lastTimelineLimit = TimeSpan.FromMinutes(2);
+
+    /// <param name="origin">The cluster that was backed up.</param>
+    /// <param name="context">The cluster that gets its data.</param>
+    public static async Task<ExitCode> RunAsync(
+        CommandContext origin,
+        CommandContext context,
+        RestoreRequest request,
+        CancellationToken cancel
+    )
+    {
+        (string from, string to) = (origin.Topology.Name, context.Topology.Name);
+        Check(origin.Topology, context.Topology);
+        if ((await context.Swarm.ServicesAsync(to, cancel)).Count == 0)
+            throw new DeployException(
+                ExitCode.PreconditionMissing,
+                $"{to} does not run in this swarm.",
+                $"Run 'setup' and 'deploy' for {to} first; the empty cluster that they make gets the data."
+            );
+        RestoreSource source = await RestoreCommand.SourceAsync(origin, cancel);
+        PatroniMember first = await RestoreCommand.FirstAsync(context, request.Member, cancel);
+        InPlaceRestore restore = new(context);
+        RecoveryPath path = await restore.FindPathAsync(request.Target, source, first, cancel);
+        // A timeline with the number of one that an earlier restore began would never be archived.
+        foreach (BackupRepository repository in context.Topology.Backup?.Repositories ?? [])
+            path = path with { LastTimeline = Math.Max(path.LastTimeline, await LastTimelineAsync(context, repository, cancel)) };
+        context.Report.ConfirmTyped(
+            $"All members of {to} are stopped, and its data is replaced by that of {from} as of {request.Target.Text}, from "
+                + $"{RestoreCommand.Origin(path)}. The current data is put aside on each host. {from} is not touched.",
+            to,
+            request.Confirm
+        );
+        await restore.RunAsync(request.Target, source, path, first, cancel);
+        // They were made for the empty cluster, and pgBackRest takes no WAL of another one.
+        foreach (BackupRepository repository in context.Topology.Backup?.Repositories ?? [])
+            await context.Report.StepAsync($"archive into {repository.Name}", () => AcceptAsync(context, repository, cancel));
+        context.Report.Json(
+            new
+            {
+                Restored = request.Target.Text,
+                From = from,
+                To = to,
+                Leader = first.Name,
+            }
+        );
+        return ExitCode.Success;
+    }
+
+    /// <exception cref="DeployException">The data of one cannot be the other's.</exception>
+    internal static void Check(ClusterTopology origin, ClusterTopology target)
+    {
+        (string Setting, string Origin, string Target)[] same =
+        [
+            ("postgres.version", $"{origin.Postgres.Version}", $"{target.Postgres.Version}"),
+            ("postgres.superuser", origin.Postgres.Superuser, target.Postgres.Superuser),
+            ("postgres.replicationUser", origin.Postgres.ReplicationUser, target.Postgres.ReplicationUser),
+        ];
+        string[] different =
+        [
+            .. same.Where(static s => s.Origin != s.Target)
+                .Select(s => $"{s.Setting} is {s.Origin} in {origin.Name} and {s.Target} in {target.Name}"),
+        ];
+        if (different.Length > 0)
+            throw new DeployException(
+                ExitCode.BadUsage,
+                $"{target.Name} cannot take the data of {origin.Name}: {string.Join("; ", different)}.",
+                $"Give {target.Name} the same in its manifest, build, and deploy it anew."
+            );
+    }
+
+    /// <exception cref="DeployException">The repository did not say it.</exception>
+    private static async Task<int> LastTimelineAsync(CommandContext context, BackupRepository repository, CancellationToken cancel)
+    {
+        SwarmJobResult result = await BackupProbe.BesideAsync(
+            context,
+            repository,
+            "last-timeline",
+            SwarmJobScripts.Read("last-timeline.sh"),
+            new Dictionary<string, string>(),
+            s_lastTimelineLimit,
+            cancel
+        );
+        return result.Succeeded && result.Lines is [.., { } line] && int.TryParse(line, CultureInfo.InvariantCulture, out int last)
+            ? last
+            : throw new DeployException(
+                ExitCode.PreconditionMissing,
+                $"What {repository.Name} has archived of {context.Topology.Name} could not be read: {BackupProbe.Shortened(result.Error)}.",
+                $"'logs {repository.Name}' shows more. Nothing was changed."
+            );
+    }
+
+    private static async Task AcceptAsync(CommandContext context, BackupRepository repository, CancellationToken cancel)
+    {
+        SwarmJobResult result = await BackupProbe.BesideAsync(
+            context,
+            repository,
+            "stanza",
+            SwarmJobScripts.Read("stanza.sh"),
+            new Dictionary<string, string>(),
+            s_stanzaLimit,
+            cancel
+        );
+        if (!result.Succeeded)
+            throw new DeployException(
+                ExitCode.Failed,
+                $"{context.Topology.Name} is restored, but {repository.Name} does not take its WAL: {BackupProbe.Shortened(result.Error)}.",
+                $"'logs {repository.Name}' shows more. Until it does, WAL waits on the members; run 'restore --to' again when it answers."
+            );
+    }
+}

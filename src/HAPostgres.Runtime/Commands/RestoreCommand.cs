@@ -1,0 +1,245 @@
+using System.CommandLine;
+using System.CommandLine.Parsing;
+using System.Globalization;
+using HAPostgres.Runtime.Backups;
+using HAPostgres.Runtime.Cli;
+using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Commands.Restore;
+
+namespace HAPostgres.Runtime.Commands;
+
+/// <summary>Takes the cluster back to a point in time, after a typed confirmation.</summary>
+internal static class RestoreCommand
+{
+    private const string Name = "restore";
+
+    private static readonly Option<DateTimeOffset?> s_time = new("--time")
+    {
+        Description = "The last moment to keep, with its offset from UTC, such as \"2026-11-30 10:42:00+00\".",
+        HelpName = "time",
+        CustomParser = ParseTime,
+    };
+    private static readonly Option<string?> s_name = new("--name") { Description = "A restore point.", HelpName = "name" };
+    private static readonly Option<string?> s_position = new("--lsn") { Description = "A position in the WAL.", HelpName = "position" };
+    private static readonly Option<string?> s_backup = new("--backup")
+    {
+        Description = "The moment at which this backup ended; 'backups' lists them.",
+        HelpName = "label",
+    };
+    private static readonly Option<string?> s_member = new("--member")
+    {
+        Description = "The member to restore first, which leads afterwards. Default: the leader.",
+        HelpName = "member",
+    };
+    private static readonly Option<bool> s_discard = new("--discard")
+    {
+        Description = "Delete the data that earlier restores have put aside, instead of a restore.",
+    };
+    private static readonly Option<bool> s_verify = new("--verify")
+    {
+        Description = "Restore a copy beside each repository, check it, and delete it. The cluster is not touched.",
+    };
+    private static readonly Option<string?> s_to = new("--to")
+    {
+        Description =
+            "Another cluster of this swarm, which gets the data; this one is not touched. Its name, where its rendered files lie beside "
+            + "those of this one, or their directory.",
+        HelpName = "cluster",
+    };
+    private static readonly Option<string?> s_toSecrets = new("--to-secrets")
+    {
+        Description = "The directory of that cluster's passwords and certificates. Default: as --secrets has it for its name.",
+        HelpName = "directory",
+    };
+    private static readonly Option<string?> s_confirm = new("--confirm")
+    {
+        Description = "The name of the cluster whose data is replaced, in place of the question.",
+        HelpName = "cluster",
+    };
+
+    public static CommandDefinition Definition { get; } =
+        new(
+            Name,
+            "Take the whole cluster back to a point in time, from its backups. All members stop meanwhile; the current data is put aside.",
+            RunAsync
+        )
+        {
+            Guard = new(true, InMaintenance.RefusedWhenSeen, false, "it stops all members, and Patroni would not start them again"),
+            Reads = static parsed => parsed.GetValue(s_verify) || parsed.GetValue(s_to) is not null,
+            Options = [s_time, s_name, s_position, s_backup, s_member, s_to, s_toSecrets, s_verify, s_discard, s_confirm],
+            Examples =
+            [
+                "restore --time \"2026-11-30 10:41:59+00\"    before the table was dropped",
+                "restore                                    to the end of the archive",
+                "restore --to orders-copy                   the same data in another cluster",
+                "restore --verify                           check that the backups can be restored",
+                "restore --discard                          when the previous data is no longer needed",
+            ],
+        };
+
+    private static async Task<ExitCode> RunAsync(CommandContext context, ParseResult parsed, CancellationToken cancel)
+    {
+        RestoreRequest request = new()
+        {
+            Target = Target(parsed),
+            Member = parsed.GetValue(s_member),
+            Verify = parsed.GetValue(s_verify),
+            Discard = parsed.GetValue(s_discard),
+            Confirm = parsed.GetValue(s_confirm),
+        };
+        if (parsed.GetValue(s_to) is not { } to)
+            return await RunAsync(context, request, cancel);
+        using CommandContext other = OtherCluster.Open(context, to, parsed.GetValue(s_toSecrets));
+        return await ClusterGuard.RunAsync(
+            other,
+            GuardOptions.Read(Definition.Guard, Name, parsed),
+            token => RestoreIntoOther.RunAsync(context, other, request, token),
+            cancel
+        );
+    }
+
+    /// <exception cref="DeployException">More than one target is given, or options exclude each other.</exception>
+    private static RestoreTarget Target(ParseResult parsed)
+    {
+        List<RestoreTarget> given = [];
+        if (parsed.GetValue(s_time) is { } time)
+            given.Add(RestoreTarget.AtTime(time));
+        if (parsed.GetValue(s_name) is { } name)
+            given.Add(RestoreTarget.AtName(name));
+        if (parsed.GetValue(s_position) is { } position)
+            given.Add(RestoreTarget.AtPosition(position));
+        if (parsed.GetValue(s_backup) is { } backup)
+            given.Add(RestoreTarget.AtBackup(backup));
+        int others = (parsed.GetValue(s_verify) ? 1 : 0) + (parsed.GetValue(s_discard) ? 1 : 0);
+        bool elsewhere = parsed.GetValue(s_to) is not null;
+        if (others > 1 || (others == 1 && (given.Count > 0 || elsewhere || parsed.GetValue(s_member) is not null)))
+            throw new DeployException(
+                ExitCode.BadUsage,
+                "--verify and --discard restore nothing: they take no target, no member and no other cluster, and exclude each other.",
+                "Give one of them alone, or leave both out."
+            );
+        if (parsed.GetValue(s_toSecrets) is not null && !elsewhere)
+            throw new DeployException(ExitCode.BadUsage, "--to-secrets is for the cluster of --to.", "Give --to too, or --secrets.");
+        return given.Count switch
+        {
+            0 => RestoreTarget.Latest,
+            1 => given[0],
+            _ => throw new DeployException(
+                ExitCode.BadUsage,
+                "--time, --name, --lsn and --backup exclude each other.",
+                "Give one of them, or none for the end of the archive."
+            ),
+        };
+    }
+
+    // An offset is asked for: the operator's time zone need not be the cluster's.
+    private static DateTimeOffset? ParseTime(ArgumentResult result)
+    {
+        string text = result.Tokens[0].Value;
+        if (
+            DateTimeOffset.TryParseExact(
+                text,
+                ["yyyy-MM-dd HH:mm:sszz", "yyyy-MM-dd HH:mm:ss.FFFFFFzz", "yyyy-MM-dd HH:mm:sszzz", "yyyy-MM-dd HH:mm:ss.FFFFFFzzz"],
+                CultureInfo.InvariantCulture,
+                DateTimeStyles.None,
+                out DateTimeOffset time
+            )
+        )
+            return time;
+        result.AddError($"'{text}' is not a time with its offset from UTC: write it as \"2026-11-30 10:42:00+00\".");
+        return null;
+    }
+
+    public static async Task<ExitCode> RunAsync(CommandContext context, RestoreRequest request, CancellationToken cancel)
+    {
+        ClusterTopology topology = context.Topology;
+        if (request.Verify)
+            return await Verification.RunAsync(context, cancel);
+        if (request.Discard)
+        {
+            context.Report.ConfirmTyped("The data that restores have put aside is deleted on every host.", topology.Name, request.Confirm);
+            await new InPlaceRestore(context).DiscardAsync(cancel);
+            context.Report.Json(new { Discarded = true });
+            return ExitCode.Success;
+        }
+        PatroniMember leader = await RestoreAsync(context, request, cancel);
+        context.Report.Json(new { Restored = request.Target.Text, Leader = leader.Name });
+        return ExitCode.Success;
+    }
+
+    /// <returns>The member that leads afterwards.</returns>
+    /// <exception cref="DeployException">It was not confirmed, the target cannot be reached, or a member did not come back.</exception>
+    public static async Task<PatroniMember> RestoreAsync(CommandContext context, RestoreRequest request, CancellationToken cancel)
+    {
+        ClusterTopology topology = context.Topology;
+        RestoreSource source = await SourceAsync(context, cancel);
+        PatroniMember first = await FirstAsync(context, request.Member, cancel);
+        InPlaceRestore restore = new(context);
+        RecoveryPath path = await restore.FindPathAsync(request.Target, source, first, cancel);
+        ArchiveOwnership archives = new(context);
+        string others = await archives.LookAsync(cancel);
+        context.Report.ConfirmTyped(
+            $"All members of {topology.Name} are stopped, and the cluster goes back to {request.Target.Text}, from "
+                + $"{Origin(path)}. What was written after that is gone from it. The current data is put aside on each host. "
+                + $"{first.Name} is restored first and leads afterwards.{others}{archives.Unseen}",
+            topology.Name,
+            request.Confirm
+        );
+        await archives.LeaveAsync(cancel);
+        await restore.RunAsync(request.Target, source, path, first, cancel);
+        await archives.TakeAsync(cancel);
+        return first;
+    }
+
+    /// <summary>Where the backups of a cluster are read, and with what.</summary>
+    /// <exception cref="DeployException">It has none.</exception>
+    public static async Task<RestoreSource> SourceAsync(CommandContext context, CancellationToken cancel)
+    {
+        BackupProbe.Stated(context.Topology);
+        return new(context.Topology, await BackupProbe.ContainerAsync(context, context.Topology.Patroni.Members[0].Name, cancel));
+    }
+
+    /// <summary>What a restore begins with, for the one who confirms it.</summary>
+    public static string Origin(RecoveryPath path) =>
+        $"{path.Repository}'s backup {path.Backup}"
+        + (path.Damaged ? ", which HOLDS DAMAGED PAGES ('logs' of the repository's service names their files)" : "");
+
+    /// <summary>The member to restore first: the one that is named, or the leader.</summary>
+    /// <exception cref="DeployException">It may not lead, or it could not be seen which one leads.</exception>
+    public static async Task<PatroniMember> FirstAsync(CommandContext context, string? name, CancellationToken cancel)
+    {
+        ClusterTopology topology = context.Topology;
+        if (name is not null)
+            return topology.Patroni.Members.FirstOrDefault(m => m.Name == name && m.MayLead)
+                ?? throw new DeployException(
+                    ExitCode.BadUsage,
+                    $"{name} is not a member that may lead.",
+                    $"Members: {string.Join(", ", topology.Patroni.Members.Where(static m => m.MayLead).Select(static m => m.Name))}."
+                );
+        if (!(await context.Observer.LookAsync(cancel)).IsSeen(out ClusterView? view, out string? reason))
+            throw new DeployException(
+                ExitCode.PreconditionMissing,
+                $"Which member leads could not be read ({reason}), and that one is restored first.",
+                "Name the member to restore first: --member NAME."
+            );
+        string? leader = view.Leader?.Name;
+        return topology.Patroni.Members.FirstOrDefault(m => m.Name == leader) ?? topology.Patroni.Members.First(static m => m.MayLead);
+    }
+}
+
+internal sealed record RestoreRequest
+{
+    public RestoreTarget Target { get; init; } = RestoreTarget.Latest;
+
+    /// <summary>The member to restore first; null for the leader.</summary>
+    public string? Member { get; init; }
+
+    /// <summary>Whether to prove the repositories, and restore nothing of the cluster.</summary>
+    public bool Verify { get; init; }
+
+    /// <summary>Whether to delete what restores put aside, instead of a restore.</summary>
+    public bool Discard { get; init; }
+
+    /// <summary>The name of the cluster whose data is replaced, typed.</summary>
+    public string? Confirm { get; init; }
+}

@@ -1,0 +1,17 @@
+using HAPostgres.Runtime.Cli;
+
+namespace HAPostgres.Runtime.Commands;
+
+internal static class ResumeCommand
+{
+    public static CommandDefinition Definition { get; } =
+        new(
+            "resume",
+            "End Patroni's maintenance mode.",
+            static (context, _, cancel) => PauseCommand.SetAsync(context, paused: false, cancel)
+        )
+        {
+            Guard = new(true, InMaintenance.Allowed, false, "it ends maintenance mode"),
+            Examples = ["resume                               Patroni fails over again"],
+        };
+}

@@ -1,0 +1,80 @@
+using System.CommandLine;
+using HAPostgres.Runtime.Cli;
+using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Output;
+using HAPostgres.Runtime.Patroni;
+using HAPostgres.Runtime.Switchovers;
+
+namespace HAPostgres.Runtime.Commands;
+
+/// <summary>
+/// The switchover that an operator asks for: with a question before, and the wait until all members stream again after it.
+/// </summary>
+internal static class SwitchoverCommand
+{
+    private static readonly Option<string?> s_to = new("--to")
+    {
+        Description = "The member to promote. Default: the synchronous replica with the least lag.",
+        HelpName = "member",
+    };
+    private static readonly Option<bool> s_noPause = new("--no-pause")
+    {
+        Description = "Do not pause the poolers: running transactions are aborted, and clients must reconnect.",
+    };
+
+    public static CommandDefinition Definition { get; } =
+        new(
+            "switchover",
+            "Hand the leader's role to a replica as planned; no acknowledged row is lost. With transaction pooling the poolers are "
+                + "paused meanwhile, so that queries wait.",
+            static (context, parsed, cancel) =>
+                RunAsync(context, new SwitchoverRequest { To = parsed.GetValue(s_to), Pause = !parsed.GetValue(s_noPause) }, cancel)
+        )
+        {
+            Guard = new(true, InMaintenance.Refused, true, "Patroni would not start the old leader's PostgreSQL again"),
+            Options = [s_to, s_noPause],
+            Examples =
+            [
+                "switchover                           to the best replica, after a question",
+                "switchover --to patroni-node2 --yes  to this member, without a question",
+            ],
+        };
+
+    public static async Task<ExitCode> RunAsync(CommandContext context, SwitchoverRequest request, CancellationToken cancel)
+    {
+        SwitchoverResult result = await MoveAsync(context, request, cancel);
+        context.Report.Json(
+            new
+            {
+                result.From,
+                result.To,
+                result.Paused,
+                GapSeconds = Math.Round(result.Gap.TotalSeconds, 2),
+                Phases = result.Phases.Select(static p => new { p.Reached, Seconds = Math.Round(p.Time.TotalSeconds, 2) }),
+                result.Warnings,
+            }
+        );
+        return ExitCode.Success;
+    }
+
+    public static async Task<SwitchoverResult> MoveAsync(CommandContext context, SwitchoverRequest request, CancellationToken cancel)
+    {
+        ClusterView view = await ClusterObserver.SeeAsync(context, cancel);
+        MemberView candidate = CandidateChoice.ForSwitchover(context.Topology, view, request.To);
+        context.Report.Confirm($"Hand the leader's role from {view.Leader!.Name} to {candidate.Name}?", context.Options.Yes);
+        SwitchoverResult result = await context.Report.StepAsync(
+            "switchover",
+            () => Switchover.RunAsync(context, request with { To = candidate.Name }, cancel)
+        );
+        foreach (string warning in result.Warnings)
+            context.Report.Warn("switchover", warning);
+        context.Report.Good(
+            "leader",
+            $"{result.To}, which served clients {Reporter.Seconds(result.Gap)} after "
+                + $"{(result.Paused ? "the poolers began to pause" : "the request")}: "
+                + $"{string.Join(", ", result.Phases.Select(static p => $"{p.Reached} after {Reporter.Seconds(p.Time)}"))}"
+        );
+        await context.Report.StepAsync("replicas", () => ClusterHealth.WaitAsync(context, cancel));
+        return result;
+    }
+}

@@ -1,0 +1,111 @@
+using System.Text.Json;
+using HAPostgres.Objects;
+using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Output;
+using HAPostgres.Runtime.Swarm;
+
+namespace HAPostgres.Runtime.Postgres;
+
+/// <summary>What the server has of the roles and databases of the manifest.</summary>
+/// <param name="Follows">Whether the cluster gets them from another one, which it follows.</param>
+internal sealed record DeclaredObjects(IReadOnlyDictionary<ItemKey, string> Found, bool Follows)
+{
+    public const string Name = "roles and databases";
+
+    /// <summary>The hashes of the rendered SQL files, by their paths from the manifest.</summary>
+    public IReadOnlyDictionary<string, string> Sums { get; init; } = new Dictionary<string, string>();
+
+    /// <exception cref="DeployException">Nobody could be asked.</exception>
+    public static async Task<DeclaredObjects> ReadAsync(CommandContext context, CancellationToken cancel)
+    {
+        bool follows =
+            context.Topology.StandbyOf is not null
+            && (await context.Observer.LookAsync(cancel))
+                .Need("Whether the cluster follows another one", "'status' shows which members run.")
+                .IsStandby;
+        return new(await RunAsync(context, "catalogue", follows ? "any" : "read-write", "", [], cancel), follows)
+        {
+            Sums = DatabaseFiles.Sums(context),
+        };
+    }
+
+    /// <summary>Runs SQL on the leader, and looks at what is there then.</summary>
+    /// <param name="secrets">The files with the passwords that it reads.</param>
+    /// <exception cref="DeployException">It came to no end.</exception>
+    public static async Task<DeclaredObjects> ChangeAsync(
+        CommandContext context,
+        string sql,
+        IEnumerable<string> secrets,
+        CancellationToken cancel
+    ) => new(await RunAsync(context, "objects", "read-write", sql, secrets, cancel), Follows: false);
+
+    private static async Task<IReadOnlyDictionary<ItemKey, string>> RunAsync(
+        CommandContext context,
+        string purpose,
+        string session,
+        string sql,
+        IEnumerable<string> secrets,
+        CancellationToken cancel
+    )
+    {
+        ClusterTopology topology = context.Topology;
+        SwarmJobResult result = await InternalJob.AsSuperuserAsync(
+            context,
+            purpose,
+            "objects.sh",
+            new Dictionary<string, string>
+            {
+                ["HAPG_SESSION"] = session,
+                ["HAPG_ROLES"] = string.Join(' ', topology.Postgres.Roles.Select(static r => r.Name)),
+                ["HAPG_DATABASES"] = string.Join(' ', topology.Postgres.Databases.Select(static d => d.Name)),
+                ["HAPG_SQL"] = sql,
+            },
+            secrets,
+            cancel
+        );
+        return result.Succeeded
+            ? Read(result.Lines)
+            : throw new DeployException(ExitCode.Failed, result.Error, "'status' shows which members run.");
+    }
+
+    internal static IReadOnlyDictionary<ItemKey, string> Read(IEnumerable<string> lines) =>
+        lines
+            .Select(static l => JsonSerializer.Deserialize<string[]>(l)!)
+            .ToDictionary(static f => new ItemKey(f[0], f[1], f[2], f[3]), static f => f[4]);
+
+    /// <param name="deployed">What was deployed last.</param>
+    public IReadOnlyList<ObjectStep> Steps(ClusterTopology wanted, IEnumerable<ClusterTopology> deployed) =>
+        [.. ObjectSteps.Of(wanted, deployed, Found), .. DatabaseFiles.Due(wanted, Found)];
+
+    /// <summary>All that is not as the manifest says, each with what to do.</summary>
+    public IEnumerable<(string What, string Remedy)> Drift(ClusterTopology wanted) =>
+        Steps(wanted, []) is { Count: > 0 } steps
+            ? Fixed(wanted)
+                .Prepend(
+                    (
+                        $"not as the manifest says: {ObjectStep.Summary(steps)}",
+                        Follows ? "a standby cluster gets them from the one that it follows" : "'deploy' changes it"
+                    )
+                )
+            : Fixed(wanted);
+
+    /// <summary>Databases that are not as the manifest says, and never can be.</summary>
+    public IEnumerable<(string What, string Remedy)> Fixed(ClusterTopology wanted) =>
+        ObjectSteps
+            .Fixed(wanted, Found)
+            .Select(static s =>
+                (
+                    $"the {s.Key.What} of the database {s.Key.Name} is {s.From}, and cannot become {s.To}",
+                    $"write {s.From} into the manifest, or add a database of another name and move the data by pg_dump and pg_restore"
+                )
+            );
+
+    public static async Task<Check> CheckAsync(CommandContext context, CancellationToken cancel)
+    {
+        string[] drift = [.. (await ReadAsync(context, cancel)).Drift(context.Topology).Select(static d => $"{d.What}; {d.Remedy}")];
+        PostgresTopology wanted = context.Topology.Postgres;
+        return drift.Length == 0
+            ? new(Name, true, $"all {wanted.Roles.Count} roles and {wanted.Databases.Count} databases are as the manifest says")
+            : new(Name, false, string.Join("; ", drift));
+    }
+}

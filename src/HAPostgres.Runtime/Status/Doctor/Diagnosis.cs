@@ -1,0 +1,24 @@
+namespace HAPostgres.Runtime.Status.Doctor;
+
+/// <summary>Every finding, from a snapshot: the worst first.</summary>
+internal static class Diagnosis
+{
+    public static IReadOnlyList<Finding> Of(ClusterTopology topology, Snapshot snapshot) =>
+        [
+            .. new[]
+            {
+                SwarmFindings.Of(topology, snapshot),
+                HostFindings.Of(snapshot),
+                ClusterFindings.Of(topology, snapshot),
+                BackupFindings.Of(topology, snapshot),
+                snapshot.Unseen.Select(static u => new Finding(
+                    Severity.Problem,
+                    "doctor",
+                    $"not everything could be read, so the cluster's health is uncertain: {u}",
+                    "Fix what the message names, then run 'doctor' again."
+                )),
+            }
+                .SelectMany(static f => f)
+                .OrderByDescending(static f => f.Severity),
+        ];
+}

@@ -1,0 +1,74 @@
+using HAPostgres.Runtime.Backups;
+using HAPostgres.Runtime.Hosts;
+using HAPostgres.Runtime.Planning;
+using HAPostgres.Runtime.Postgres;
+
+namespace HAPostgres.Runtime.Status.Doctor;
+
+/// <summary>The state, and what the doctor alone looks at, taken at one moment; the findings are worked out from it alone.</summary>
+internal sealed record Snapshot
+{
+    public required DateTimeOffset At { get; init; }
+
+    public ClusterState State { get; init; } = new();
+
+    /// <summary>How often nodes report to the managers; null where that is not known.</summary>
+    public TimeSpan? Heartbeat { get; init; }
+
+    /// <summary>How many tasks the managers keep of each that they replace; null where that is not known.</summary>
+    public long? TaskHistory { get; init; }
+
+    public IReadOnlyList<string> SecretNames { get; init; } = [];
+
+    /// <summary>One-shot services that no living program waits for.</summary>
+    public IReadOnlyList<string> Leftovers { get; init; } = [];
+
+    public IReadOnlyList<(string Node, Observation<HostFacts> Look)> Hosts { get; init; } = [];
+
+    /// <summary>Secrets on this machine that others on it may read, with their modes.</summary>
+    public IReadOnlyList<(string Path, string Mode)> ExposedSecrets { get; init; } = [];
+
+    /// <summary>Ports of the swarm itself that answer this machine although it is none of its hosts.</summary>
+    public IReadOnlyList<OpenPort> OpenPorts { get; init; } = [];
+
+    /// <summary>Running images that lack security updates.</summary>
+    public Observation<IReadOnlyList<ImageUpdates>> Updates { get; init; } = Observation.NotYet<IReadOnlyList<ImageUpdates>>();
+
+    /// <summary>Images that were asked for their security updates just now and got no answer, each with the reason.</summary>
+    public IReadOnlyList<string> UnseenUpdates { get; init; } = [];
+
+    /// <summary>What could not be read, and why.</summary>
+    public IEnumerable<string> Unseen =>
+        [
+            .. State.Cluster is { } cluster
+                ?
+                [
+                    .. cluster.Members.Unseen("Patroni's members"),
+                    .. cluster.Etcd.Unseen("etcd"),
+                    .. cluster.StoredAsLearners.Unseen("etcd's databases"),
+                    .. cluster.Poolers.Unseen("poolers"),
+                    .. cluster.Database.Unseen("the database"),
+                    .. cluster.Objects.IsAsked ? cluster.Objects.Unseen(DeclaredObjects.Name) : [],
+                    .. cluster.Certificates.IsAsked ? cluster.Certificates.Unseen("certificates") : [],
+                    .. cluster.History.IsAsked ? cluster.History.Unseen("the history of the cluster that this one follows") : [],
+                    .. cluster.Backups.IsAsked ? cluster.Backups.Unseen("backups") : [],
+                    .. cluster.Backups.IsSeen(out BackupReport? backups, out _) ? backups.Unseen : [],
+                ]
+                : Array.Empty<string>(),
+            .. Hosts.SelectMany(static h => h.Look.Unseen(h.Node)),
+            .. Updates.IsAsked ? Updates.Unseen("security updates") : [],
+            .. UnseenUpdates,
+        ];
+}
+
+/// <param name="Kernel">Settings by name.</param>
+/// <param name="ClockSkew">How far the clock is outside of the time in which it was read, in seconds; negative when it is behind.</param>
+internal sealed record HostFacts(string Node, IReadOnlyList<DiskUse> Disks, IReadOnlyDictionary<string, string> Kernel, double ClockSkew)
+{
+    /// <summary>Other hosts that did not answer this one at the port that etcd's members publish, and the port.</summary>
+    public IReadOnlyList<(string Node, string Port)> SilentPeers { get; init; } = [];
+}
+
+/// <param name="Space">Percent in use.</param>
+/// <param name="Inodes">Percent in use; null where the file system does not count them.</param>
+internal sealed record DiskUse(string Path, int Space, int? Inodes);

@@ -1,0 +1,36 @@
+using Docker.DotNet.Models;
+using HAPostgres.Estimates;
+
+namespace HAPostgres.Runtime.Swarm;
+
+/// <summary>The subnet of a network, as Docker's API has it.</summary>
+internal static class NetworkAddresses
+{
+    /// <returns>Null where Docker chooses.</returns>
+    public static IPAM? Of(string? subnet) => subnet is null ? null : new() { Config = [new IPAMConfig { Subnet = subnet }] };
+
+    /// <returns>Null where Docker chooses, or has chosen none.</returns>
+    public static string? SubnetOf(IPAM? addresses) => addresses?.Config?.FirstOrDefault()?.Subnet;
+
+    /// <summary>What to do about a conflict.</summary>
+    public const string Remedy = "Choose a free subnet in the manifest.";
+
+    /// <summary>
+    /// Why a network could not be used. Swarm makes it all the same: it gets no addresses, and its containers never start. Null where
+    /// nothing is in its way.
+    /// </summary>
+    public static string? Conflict(NetworksCreateParameters wanted, IEnumerable<NetworkResponse> there)
+    {
+        if (SubnetOf(wanted.IPAM) is not { } subnet)
+            return null;
+        NetworkResponse? other = there.FirstOrDefault(n =>
+            (n.IPAM?.Config ?? []).Any(c =>
+                c.Subnet is { } taken && !taken.Contains(':') && Subnet.Parse(taken).Overlaps(Subnet.Parse(subnet))
+            )
+        );
+        return other is null
+            ? null
+            : $"The network {wanted.Name} is to have the subnet {subnet}, and {other.Name} has {SubnetOf(other.IPAM)}, which has "
+                + "addresses in common with it.";
+    }
+}

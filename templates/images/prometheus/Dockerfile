@@ -1,0 +1,34 @@
+ARG DEBIAN=trixie
+FROM debian:${DEBIAN}-slim
+
+# The same uid in every image of the cluster: secrets are mounted for it, and setup gives it the directory on the host.
+RUN groupadd --system --gid 999 prometheus \
+ && useradd --system --uid 999 --gid prometheus --home-dir /nonexistent --no-create-home --shell /usr/sbin/nologin prometheus
+
+RUN apt-get update \
+ && DEBIAN_FRONTEND=noninteractive apt-get upgrade --yes \
+ && DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends \
+      curl \
+      prometheus \
+      prometheus-alertmanager \
+ && rm -rf /etc/prometheus/* \
+      /var/lib/apt/lists/* /var/cache/debconf/*-old /var/cache/ldconfig/aux-cache /var/log/apt /var/log/*.log
+
+COPY prometheus/entrypoint.sh /usr/local/bin/entrypoint
+COPY prometheus/healthcheck.sh /usr/local/bin/healthcheck
+
+# prometheus.yml names the two files beside it, as it does for a Prometheus elsewhere.
+RUN chmod 0755 /usr/local/bin/entrypoint /usr/local/bin/healthcheck \
+ && ln -s /run/secrets/ca.crt /etc/prometheus/ca.crt \
+ && ln -s /run/secrets/haproxy_stats_password /etc/prometheus/password \
+ && printf 'alertmanager.url: https://localhost:9093/alertmanager\nhttp.config.file: /tmp/login.yml\n' >/etc/prometheus/amtool.yml \
+ && install --directory --owner=999 --group=999 --mode=0700 /var/lib/prometheus
+
+# No program here runs with another's rights: nothing in the container needs them, and its user has none to gain.
+RUN find / -xdev -type f -perm /6000 -exec chmod a-s {} +
+
+ENV LANG=C.UTF-8
+
+USER 999:999
+
+ENTRYPOINT ["/usr/local/bin/entrypoint"]

@@ -1,0 +1,6 @@
+#!/usr/bin/env bash
+# Do Prometheus and Alertmanager answer? Never: does a target?
+set -euo pipefail
+
+curl --config /tmp/curl --silent --fail --fail-early --max-time 4 --output /dev/null --output /dev/null \
+  https://localhost:9090/prometheus/-/healthy https://localhost:9093/alertmanager/-/healthy
