@@ -173,8 +173,12 @@ public class OperationsTests(DeployedCluster cluster)
         await Ready();
         ShellResult history = await cluster.Swarm.Deploy("history", "--json");
         Assert.True(history.ExitCode == 0, history.Output);
-        ShellResult logs = await cluster.Swarm.Deploy("logs", cluster.Topology.Patroni.Members[0].Name, "--tail", "20");
-        Assert.Contains("INFO", logs.Succeeded().Output, StringComparison.Ordinal);
+        // Patroni and PostgreSQL write into one log: the last lines may be of either.
+        string member = cluster.Topology.Patroni.Members[0].Name;
+        ShellResult last = await cluster.Swarm.Deploy("logs", member, "--tail", "20");
+        Assert.Matches(@"(?m)^\d{4}-\d\d-\d\dT\S+Z \S", last.Succeeded().Output);
+        ShellResult ofPatroni = await cluster.Swarm.Deploy("logs", member, "--grep", "INFO");
+        Assert.Contains(" INFO: ", ofPatroni.Succeeded().Output, StringComparison.Ordinal);
         ShellResult psql = await cluster.Swarm.Deploy("psql", "--replica", "--", "-Atc", "SELECT 'in recovery: ' || pg_is_in_recovery()");
         Assert.Contains("in recovery: true", psql.Succeeded().Output, StringComparison.Ordinal);
         ShellResult doctor = await cluster.Swarm.Deploy("doctor");
