@@ -4,6 +4,7 @@
 #   build/faults.sh [FAULT...] [--runs N=1] [--version 15|17|18]     all faults where none is named
 #                     [--transaction-pooling]                        in place of the example's session pooling
 #   build/faults.sh --random SEED [--minutes N=10]                   faults at random, one after the other; a seed repeats their order
+#                     [--runs N=1]                                   as many seeds, from this one on
 #                     [--etcd-host-port]                             with etcd.hostPort in the manifest
 #   build/faults.sh --hand-written [FAULT...] [--runs N=1]           the hand-written stack, to compare with
 #   build/faults.sh --list                                           their names

@@ -42,6 +42,7 @@ public class ArgumentsTests
 
         Assert.Null(arguments.Mistake);
         Assert.Equal((0, 3), (arguments.Seed, arguments.Minutes));
+        Assert.Equal(20, Arguments.Parse(["--random", "1", "--runs", "20"], s_known).Runs);
         Assert.False(arguments.EtcdHostPort);
         Assert.True(Arguments.Parse(["--random", "0", "--etcd-host-port"], s_known).EtcdHostPort);
         Assert.Null(Arguments.Parse([], s_known).Seed);
@@ -57,12 +58,11 @@ public class ArgumentsTests
     [InlineData("--runs takes a number from 1 to 100, not 'x'", "--runs", "x")]
     [InlineData("--runs takes a number from 1 to 100, not ''", "--runs")]
     [InlineData("not '16'", "--version", "16")]
-    [InlineData("--random takes a seed, a number from 0 to 2147483647, not 'x'", "--random", "x")]
+    [InlineData("--random takes a seed, a number from 0 to 2147483547, not 'x'", "--random", "x")]
     [InlineData("--minutes takes a number from 1 to 1000, not '0'", "--random", "1", "--minutes", "0")]
     [InlineData("--minutes says how long --random SEED goes on", "--minutes", "5")]
     [InlineData("--etcd-host-port goes with --random SEED", "host-cut-40", "--etcd-host-port")]
     [InlineData("--random chooses the faults itself", "--random", "1", "host-cut-40")]
-    [InlineData("--random chooses the faults itself", "--random", "1", "--runs", "2")]
     [InlineData("--random chooses the faults itself", "--random", "1", "--hand-written")]
     [InlineData("there is no option '--run'", "--run", "5")]
     [InlineData("there is no fault 'host-cut'", "host-cut")]

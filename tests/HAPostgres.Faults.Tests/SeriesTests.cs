@@ -1,4 +1,5 @@
 using HAPostgres.Cluster;
+using HAPostgres.Faults.Results;
 using HAPostgres.Faults.Series;
 using Xunit;
 
@@ -32,18 +33,35 @@ public class SeriesTests
     {
         SeriesGap gap = Gap(next: 60);
 
-        Assert.Equal((33, 25), (gap.Longest.TotalSeconds, gap.AfterHealing.TotalSeconds));
-        Assert.Null(gap.Problem(TimeSpan.FromSeconds(25)));
-        Assert.Contains(
+        Assert.Equal((10, 33, 25), (gap.Lasted, gap.Longest, gap.AfterHealing));
+        Assert.Empty(Verdict.Of(Series(worstCase: 25, gap)));
+        Assert.EndsWith(
             "host cut off (node1): no write for 25.0 s after it was healed, and the computed worst case of one fault is 24.9 s",
-            gap.Problem(TimeSpan.FromSeconds(24.9)),
+            Assert.Single(Verdict.Of(Series(worstCase: 24.9, gap))),
             StringComparison.Ordinal
         );
     }
 
+    [Fact]
+    public void A_series_is_published_in_a_table_of_its_own()
+    {
+        FaultResult series = Series(worstCase: 50, Gap(next: 30), Gap(next: 60));
+
+        string page = ReliabilityPage.Of(ResultsFile.Read(ResultsFile.Text([Sample.Result(Sample.Run()), series])));
+
+        string row = Assert.Single(page.Split('\n'), static l => l.StartsWith("| `--random", StringComparison.Ordinal));
+        Assert.StartsWith("| `--random 7 --minutes 10`, PostgreSQL 17 | 2 | 33.0 | 25.0 |", row, StringComparison.Ordinal);
+    }
+
     /// <summary>What the next event costs is its own.</summary>
     [Fact]
-    public void A_gap_ends_with_the_next_event() => Assert.Equal(10, Gap(next: 30).AfterHealing.TotalSeconds);
+    public void A_gap_ends_with_the_next_event() => Assert.Equal(10, Gap(next: 30).AfterHealing);
+
+    private static FaultResult Series(double worstCase, params SeriesGap[] events)
+    {
+        SeriesResult series = new(7, 10, EtcdHostPort: false, worstCase, events);
+        return Sample.Result(Sample.Run(33)) with { Fault = series.Name(), WorstCase = null, Series = series };
+    }
 
     private static SeriesGap Gap(int next)
     {
@@ -51,6 +69,6 @@ public class SeriesTests
         foreach (double at in (double[])[.. Enumerable.Range(0, 13), .. Enumerable.Range(45, 30)])
             ledger.Add(new((long)at, TimeSpan.FromSeconds(at), TimeSpan.FromSeconds(at), Outcome.Acknowledged));
         SeriesEvent cut = new("host cut off (node1)", TimeSpan.FromSeconds(10), TimeSpan.FromSeconds(20));
-        return SeriesGap.Of(cut, TimeSpan.FromSeconds(next), ledger.LongestGap);
+        return cut.Until(TimeSpan.FromSeconds(next), ledger.LongestGap);
     }
 }

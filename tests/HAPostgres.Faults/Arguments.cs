@@ -8,12 +8,13 @@ namespace HAPostgres.Faults;
 internal sealed record Arguments(IReadOnlyList<string> Faults, int Runs, int Version, bool HandWritten = false, string? Mistake = null)
 {
     private const int MostRuns = 100;
+    private const int MostSeed = int.MaxValue - MostRuns;
     private const int MostMinutes = 1000;
     private const string HandWrittenOption = "--hand-written";
     private const string EtcdHostPortOption = "--etcd-host-port";
     private const string TransactionPoolingOption = "--transaction-pooling";
 
-    /// <summary>Of a series of faults at random; null for single ones.</summary>
+    /// <summary>Of the first series of faults at random, each further run having the next one; null for single ones.</summary>
     public int? Seed { get; private init; }
 
     /// <summary>How long a series goes on.</summary>
@@ -45,7 +46,7 @@ internal sealed record Arguments(IReadOnlyList<string> Faults, int Runs, int Ver
                 {
                     "--runs" when number is < 1 or > MostRuns => $"--runs takes a number from 1 to {MostRuns}",
                     "--version" when number is not (15 or 17 or 18) => "--version is the major version of PostgreSQL, 15, 17 or 18",
-                    "--random" when number < 0 => $"--random takes a seed, a number from 0 to {int.MaxValue}",
+                    "--random" when number is < 0 or > MostSeed => $"--random takes a seed, a number from 0 to {MostSeed}",
                     "--minutes" when number is < 1 or > MostMinutes => $"--minutes takes a number from 1 to {MostMinutes}",
                     _ => null,
                 };
@@ -86,8 +87,8 @@ internal sealed record Arguments(IReadOnlyList<string> Faults, int Runs, int Ver
         bool etcdHostPort = args.Contains(EtcdHostPortOption);
         if (seed is null && etcdHostPort)
             return Wrong($"{EtcdHostPortOption} goes with --random SEED: the figures of single faults are those of the example cluster");
-        if (seed is not null && (faults is not [] || handWritten || numbers.ContainsKey("--runs")))
-            return Wrong($"--random chooses the faults itself, once: it takes no name of a fault, no --runs and no {HandWrittenOption}");
+        if (seed is not null && (faults is not [] || handWritten))
+            return Wrong($"--random chooses the faults itself: it takes no name of a fault and no {HandWrittenOption}");
         return new(faults is [] ? known : faults, numbers.GetValueOrDefault("--runs", 1), version, handWritten)
         {
             Seed = seed,

@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace HAPostgres.Faults.Results;
 
 /// <summary>All runs of one fault with one version of PostgreSQL.</summary>
@@ -16,6 +18,10 @@ internal sealed record FaultResult(
     bool TransactionPooling = false
 )
 {
+    /// <summary>Where this is one run of faults at random; null for a single fault.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public SeriesResult? Series { get; init; }
+
     public static FaultResult Of(Fault fault, int version, TimeSpan? worstCase, Conditions conditions) =>
         new(fault.Name, version, worstCase?.TotalSeconds, fault.Compared, conditions, []);
 

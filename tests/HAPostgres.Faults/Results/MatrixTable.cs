@@ -22,6 +22,29 @@ internal static class MatrixTable
 
     public static string Of(IEnumerable<FaultResult> results) => Table(s_columns, results.Select(Cells));
 
+    /// <summary>One row for each series of faults at random.</summary>
+    public static string OfSeries(IEnumerable<FaultResult> results) =>
+        Table(
+            ["series", "faults", "longest gap", "longest once healed", "rows acknowledged", "lost", "exceptions of `RunAsync`", "load"],
+            results.Select(static result =>
+                (result.Series!.Events, result.Runs[0]) is ([_, ..] events, { NotJudged: null } run)
+                    ?
+                    [
+                        SeriesName(result),
+                        $"{events.Count}",
+                        Seconds(run.Gaps[Port.Pool]),
+                        Seconds(events.Max(static e => e.AfterHealing)),
+                        $"{run.Acknowledged}",
+                        $"{run.Lost}",
+                        $"{run.Units?.Exceptions.Count}",
+                        Seconds(run.Load),
+                    ]
+                    : (string[])[SeriesName(result), "not judged"]
+            )
+        );
+
+    private static string SeriesName(FaultResult result) => $"`{result.Fault}`, PostgreSQL {result.Version}{result.Pooling()}";
+
     public static string Table(IReadOnlyCollection<string> columns, IEnumerable<IEnumerable<string>> rows) =>
         string.Join('\n', [Row(columns), Row(columns.Select(static _ => "---")), .. rows.Select(Row)]);
 

@@ -22,11 +22,13 @@ internal static class ReliabilityPage
     {
         using Stream stream = typeof(ReliabilityPage).Assembly.GetManifestResourceStream("reliability.md")!;
         using StreamReader reader = new(stream);
+        ILookup<bool, FaultResult> atRandom = results.ToLookup(static r => r.Series is not null);
         return reader
             .ReadToEnd()
             .Replace("{{sums}}", Sums([.. results.Where(static r => !r.HandWritten).SelectMany(Judged)]), StringComparison.Ordinal)
-            .Replace("{{applications}}", Applications(results), StringComparison.Ordinal)
-            .Replace("{{tables}}", Tables(results), StringComparison.Ordinal)
+            .Replace("{{applications}}", Applications([.. atRandom[false]]), StringComparison.Ordinal)
+            .Replace("{{tables}}", Tables([.. atRandom[false]]), StringComparison.Ordinal)
+            .Replace("{{series}}", MatrixTable.OfSeries(atRandom[true]), StringComparison.Ordinal)
             .Replace("{{problems}}", Problems(results), StringComparison.Ordinal)
             .Replace("{{machines}}", Machines(results), StringComparison.Ordinal)
             .Replace("{{faults}}", Faults(), StringComparison.Ordinal);

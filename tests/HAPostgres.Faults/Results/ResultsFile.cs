@@ -52,6 +52,7 @@ internal sealed class ResultsFile
                 .OrderBy(static r => r.Version)
                 .ThenBy(static r => r.TransactionPooling)
                 .ThenBy(static r => FaultCatalogue.Names.ToList().IndexOf(r.Fault))
-                .ThenBy(static r => r.HandWritten),
+                .ThenBy(static r => r.HandWritten)
+                .ThenBy(static r => (r.Series?.EtcdHostPort, r.Series?.Seed, r.Series?.Minutes)),
         ];
 }

@@ -10,6 +10,8 @@ internal static class Verdict
     {
         if (result.Runs is [])
             yield return $"{result.Fault}: there was no run";
+        foreach (string problem in result.Series?.Problems() ?? [])
+            yield return $"{result.Fault}{result.Pooling()}, at {problem}";
         foreach ((int number, RunResult run) in result.Runs.Index())
         {
             string name = $"{result.Fault}{result.Pooling()}, run {number + 1}";

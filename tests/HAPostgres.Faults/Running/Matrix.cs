@@ -14,16 +14,22 @@ internal static class Matrix
         ResultsFile file = ResultsFile.Open();
         await using RunningCluster running = await RunningCluster.DeployAsync(arguments, cancel);
         RecoveryEstimate estimate = RecoveryEstimate.Of(running.Cluster.Topology);
-        if (arguments.Seed is int seed)
+        List<FaultResult> results = [];
+        if (arguments.Seed is int first)
         {
             await RaiseHeartbeatAsync(running.Cluster.Lab, cancel);
-            FaultSeries series = new(running.Cluster, seed, TimeSpan.FromMinutes(arguments.Minutes), estimate.HostLost.TimeSpan);
-            IReadOnlyList<string> problems = await series.RunAsync(conditions, cancel);
-            if (problems.Count > 0)
-                await KeepLogsAsync(running.Cluster, $"random-{seed}");
-            return await JudgeAsync(problems);
+            foreach (int seed in Enumerable.Range(first, arguments.Runs).TakeWhile(_ => results.All(static r => r.Runs[0].Begun)))
+            {
+                SeriesResult series = new(seed, arguments.Minutes, arguments.EtcdHostPort, estimate.HostLost.TimeSpan.TotalSeconds, []);
+                FaultResult result = await new FaultSeries(running.Cluster, series).RunAsync(conditions, cancel);
+                results.Add(result with { TransactionPooling = arguments.TransactionPooling });
+                file.Write(results[^1]);
+                if (Verdict.Of(result).Any())
+                    await KeepLogsAsync(running.Cluster, $"random-{seed}");
+            }
+            await Console.Out.WriteLineAsync($"\n{MatrixTable.OfSeries(results)}");
+            return await JudgeAsync([.. results.SelectMany(Verdict.Of)]);
         }
-        List<FaultResult> results = [];
         bool whole = true;
         foreach (Fault fault in FaultCatalogue.All.Where(f => arguments.Faults.Contains(f.Name)))
         {

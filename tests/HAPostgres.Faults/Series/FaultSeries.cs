@@ -7,33 +7,32 @@ using HAPostgres.Runtime.Cluster;
 namespace HAPostgres.Faults.Series;
 
 /// <summary>One fault after the other, each healed before the next, on a cluster that is often not redundant yet.</summary>
-internal sealed class FaultSeries(FaultCluster cluster, int seed, TimeSpan length, TimeSpan worstCase)
+/// <param name="series">Which one; it has no events yet.</param>
+internal sealed class FaultSeries(FaultCluster cluster, SeriesResult series)
 {
     /// <summary>Bounds against hanging; what is not over by then cannot be judged.</summary>
     private static readonly TimeSpan s_whole = TimeSpan.FromMinutes(6);
 
-    private readonly List<string> _problems = [];
+    private readonly List<SeriesGap> _events = [];
 
-    /// <returns>What is wrong; nothing where all is well.</returns>
-    public async Task<IReadOnlyList<string>> RunAsync(Conditions conditions, CancellationToken cancel)
+    public async Task<FaultResult> RunAsync(Conditions conditions, CancellationToken cancel)
     {
-        Fault series = new()
+        Fault fault = new()
         {
-            Name = $"random {seed}",
+            Name = series.Name(),
             What = "one fault after the other",
             Explanation = "",
             Inject = scene => BreakAsync(scene, cancel),
             Hold = TimeSpan.Zero,
             Lasts = true,
         };
-        RunResult run = await new FaultRun(cluster, series).RunAsync(cancel);
-        await Console.Out.WriteLineAsync(RunLine.Of(series, 1, run));
-        // The longest gap of all has no limit of its own: it may reach over several faults.
-        return
-        [
-            .. _problems,
-            .. Verdict.Of(FaultResult.Of(series, cluster.Topology.Postgres.Version, null, conditions) with { Runs = [run] }),
-        ];
+        RunResult run = await new FaultRun(cluster, fault).RunAsync(cancel);
+        await Console.Out.WriteLineAsync(RunLine.Of(fault, 1, run));
+        return FaultResult.Of(fault, cluster.Topology.Postgres.Version, null, conditions) with
+        {
+            Runs = [run],
+            Series = series with { Events = _events },
+        };
     }
 
     private async Task BreakAsync(Scene scene, CancellationToken cancel)
@@ -41,7 +40,7 @@ internal sealed class FaultSeries(FaultCluster cluster, int seed, TimeSpan lengt
         TimeSpan begin = Ledger.Now;
         string leader = scene.Leader;
         SeriesEvent? last = null;
-        foreach (SeriesStep step in SeriesPlan.Of(seed).TakeWhile(_ => Ledger.Now - begin < length))
+        foreach (SeriesStep step in SeriesPlan.Of(series.Seed).TakeWhile(_ => (Ledger.Now - begin).TotalMinutes < series.Minutes))
         {
             leader = await LeaderAsync() ?? leader;
             string[] hosts = [leader, .. scene.Hosts.Where(h => h != leader).Order(StringComparer.Ordinal)];
@@ -79,10 +78,9 @@ internal sealed class FaultSeries(FaultCluster cluster, int seed, TimeSpan lengt
     {
         if (last is null)
             return;
-        SeriesGap gap = SeriesGap.Of(last, Ledger.Now, (from, to) => clients.Gaps(from, to)[Port.Pool]);
+        SeriesGap gap = last.Until(Ledger.Now, (from, to) => clients.Gaps(from, to)[Port.Pool]);
         await Console.Out.WriteLineAsync(gap.ToString());
-        if (gap.Problem(worstCase) is { } problem)
-            _problems.Add(problem);
+        _events.Add(gap);
     }
 
     /// <summary>The host that leads by now; null where none does.</summary>

@@ -1,0 +1,29 @@
+namespace HAPostgres.Faults.Results;
+
+/// <summary>The faults of one seed, and what each of them cost.</summary>
+/// <param name="WorstCase">What one fault may cost a cluster that was healthy before, in seconds.</param>
+internal sealed record SeriesResult(int Seed, int Minutes, bool EtcdHostPort, double WorstCase, IReadOnlyList<SeriesGap> Events)
+{
+    /// <summary>As it is asked for.</summary>
+    public string Name() => $"--random {Seed} --minutes {Minutes}{(EtcdHostPort ? " --etcd-host-port" : "")}";
+
+    /// <summary>The longest gap of all has no limit of its own: it may reach over several faults.</summary>
+    public IEnumerable<string> Problems() =>
+        Events
+            .Where(e => e.AfterHealing > WorstCase)
+            .Select(e =>
+                $"{e.What}: no write for {MatrixTable.Seconds(e.AfterHealing)} s after it was healed, "
+                + $"and the computed worst case of one fault is {MatrixTable.Seconds(WorstCase)} s"
+            );
+}
+
+/// <summary>What one fault of a series cost its clients, in seconds.</summary>
+/// <param name="What">When, what, and to whom.</param>
+/// <param name="Lasted">Until its healing began.</param>
+/// <param name="Longest">The longest time without a write until the next fault, or the end of the series.</param>
+/// <param name="AfterHealing">The same from the moment in which it was healed.</param>
+internal sealed record SeriesGap(string What, double Lasted, double Longest, double AfterHealing)
+{
+    public override string ToString() =>
+        FormattableString.Invariant($"{What}, {Lasted:0.0} s: longest gap {Longest:0.0} s, once healed {AfterHealing:0.0} s");
+}
