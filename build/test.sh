@@ -19,6 +19,8 @@ if [[ $# -gt 1 || ! $what =~ ^(everything|long|units)$ ]]; then
   echo "test.sh: no such part of the tests: $*. There are long and units; without a word everything runs." >&2
   exit 1
 fi
+# Compilers and tests are over before profile-guided optimization has paid for itself.
+export DOTNET_TieredPGO=0
 passed=0 failed=0 skipped=0 status=0
 log=$(mktemp)
 failures=$(mktemp)
