@@ -91,6 +91,7 @@ internal static class Switchover
                 ["HAPG_POOL_ADMIN"] = topology.PgBouncer.AuthUser,
                 ["HAPG_PAUSE_LIMIT"] = Seconds(s_pauseLimit),
                 ["HAPG_LIMIT"] = Seconds(move),
+                ["HAPG_FILL_WAL"] = SwarmJobScripts.Read("fill-wal.sql"),
                 ["HAPG_CHECKPOINT_LIMIT"] = Seconds(context.Options.Timeout),
             },
         };

@@ -84,9 +84,9 @@ finish() {
   rm -rf "$work"
 }
 
-checkpoint() {
-  psql -X -q -c "SET statement_timeout = '${HAPG_CHECKPOINT_LIMIT}s'; CHECKPOINT" \
-    "host=$HAPG_FROM.$HAPG_DOMAIN port=$HAPG_POSTGRES_PORT dbname=postgres user=$HAPG_SUPERUSER sslmode=verify-full" >"$work/checkpoint" 2>&1
+on_leader() { # SECONDS STATEMENT
+  psql -X -q -v ON_ERROR_STOP=1 -c "SET statement_timeout = '$1s'" -c "$2" \
+    "host=$HAPG_FROM.$HAPG_DOMAIN port=$HAPG_POSTGRES_PORT dbname=postgres user=$HAPG_SUPERUSER sslmode=verify-full" >"$work/leader" 2>&1
 }
 
 pause() { # POOLER
@@ -107,6 +107,9 @@ switch() {
 
 # Patroni itself is asked first, since that is cheap; a session through every proxy is tried only when there is something to find.
 await_leader() {
+  # One process asks until the member is no replica any more, or does not answer: each new one would take the processor from the promotion.
+  patroni --max-time 2 --fail --fail-early --rate 5/s --output /dev/null \
+    "https://$HAPG_TO.$HAPG_DOMAIN:$HAPG_REST_PORT/replica?look=[1-$((5 * HAPG_LIMIT))]" >/dev/null 2>&1
   until [[ $(patroni --max-time 2 --output /dev/null "https://$HAPG_TO.$HAPG_DOMAIN:$HAPG_REST_PORT/$HAPG_ROLE" 2>/dev/null) == 200 ]]; do
     rest 0.2
   done
@@ -165,7 +168,12 @@ done
 ((${#proxies[@]} > 0)) || { tell reason "no proxy reaches the leader"; exit 10; }
 
 # A clean stop writes all changed pages first, while clients wait: what is written now need not be written then.
-checkpoint || { tell reason "the leader $HAPG_FROM could not complete a checkpoint: $(tail -n 1 "$work/checkpoint")"; exit 10; }
+if ! on_leader "$HAPG_CHECKPOINT_LIMIT" CHECKPOINT; then
+  tell reason "the leader $HAPG_FROM could not complete a checkpoint: $(tail -n 1 "$work/leader")"
+  exit 10
+fi
+on_leader 10 "$HAPG_FILL_WAL" ||
+  tell warning "the leader's WAL file was not filled beforehand, so clients may wait a second longer: $(head -n 1 "$work/leader")"
 at pausing
 
 if [[ -n $HAPG_POOLERS ]]; then
