@@ -24,8 +24,8 @@ RUN install --directory /etc/postgresql-common/createcluster.d \
       /var/lib/apt/lists/* /var/cache/debconf/*-old /var/cache/ldconfig/aux-cache /var/log/apt /var/log/*.log
 
 COPY patroni/patches/*.py /usr/lib/python3/dist-packages/
-COPY patroni/patches/patch-patroni.sh /tmp/
-RUN bash /tmp/patch-patroni.sh /usr/lib/python3/dist-packages && rm /tmp/patch-patroni.sh
+COPY patroni/patches/*.sh /tmp/patches/
+RUN bash /tmp/patches/patch-patroni.sh /usr/lib/python3/dist-packages && rm -r /tmp/patches
 
 COPY shared/hold-directory.sh /usr/local/bin/hold-directory
 COPY patroni/backups/hapostgres_*.py /usr/lib/python3/dist-packages/

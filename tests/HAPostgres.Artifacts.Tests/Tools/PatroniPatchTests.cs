@@ -44,11 +44,7 @@ public class PatroniPatchTests
             cp /test/hapostgres_handover.py usr/lib/python3/dist-packages/
             bash /test/patch-patroni.sh usr/lib/python3/dist-packages
             """,
-            new Dictionary<string, string>
-            {
-                ["/test/patch-patroni.sh"] = File.ReadAllText(Path.Combine(folder, "patch-patroni.sh")),
-                ["/test/hapostgres_handover.py"] = File.ReadAllText(Path.Combine(folder, "hapostgres_handover.py")),
-            },
+            Directory.GetFiles(folder).ToDictionary(static f => $"/test/{Path.GetFileName(f)}", File.ReadAllText),
             "--network",
             "host",
             "--user",
