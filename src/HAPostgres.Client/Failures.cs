@@ -16,6 +16,10 @@ internal static class Failures
             _ => false,
         };
 
+    /// <summary>Whether what may pass is a conflict of transactions or a lack of resources, and no lost connection or leader.</summary>
+    public static bool IsOfRunningLeader(Exception error) =>
+        error.GetBaseException() is PostgresException e && e.SqlState[..2] is "40" or "53";
+
     /// <summary>Whether PostgreSQL has refused a COMMIT. After any other error it may have taken place.</summary>
     public static bool RefusesCommit(PostgresException error) => error.SqlState[..2] is "22" or "23" or "25" or "40" or "42";
 

@@ -12,13 +12,14 @@ internal sealed partial class Log(ILogger logger, string cluster)
         string reason = Reason(error);
         if (isFirst)
             FirstFailure(logger, cluster, reason);
-        Activity.Current?.AddEvent(
-            new("hapostgres.retry", tags: new() { ["hapostgres.cluster"] = cluster, ["exception.message"] = reason })
-        );
+        Trace(Failures.IsOfRunningLeader(error) ? "hapostgres.retry" : "hapostgres.failover", new() { ["exception.message"] = reason });
     }
 
-    public void Resolved(Guid token, bool committed) =>
+    public void Resolved(Guid token, bool committed)
+    {
         Resolved(logger, cluster, token, committed ? "committed" : "not committed, and is run again");
+        Trace("hapostgres.resolved", new() { ["hapostgres.token"] = token.ToString(), ["hapostgres.committed"] = committed });
+    }
 
     /// <summary>Names the remedy of an error that goes to the application, where that is a command of the cluster.</summary>
     public void Advise(Exception error)
@@ -30,6 +31,12 @@ internal sealed partial class Log(ILogger logger, string cluster)
     public void Kept(Exception error) => Kept(logger, cluster, Reason(error));
 
     public void Deaf(Exception error) => Deaf(logger, cluster, error.Message);
+
+    private void Trace(string name, ActivityTagsCollection tags)
+    {
+        tags["hapostgres.cluster"] = cluster;
+        Activity.Current?.AddEvent(new(name, tags: tags));
+    }
 
     /// <summary>Npgsql's own text is often no more than "Exception while reading from stream".</summary>
     private static string Reason(Exception error)

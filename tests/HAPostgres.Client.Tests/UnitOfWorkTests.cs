@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.Logging;
 using Npgsql;
@@ -82,6 +83,25 @@ public sealed class UnitOfWorkTests(Servers servers) : IClassFixture<Servers>
         );
 
         Assert.Single(log, static line => line.Contains("'restart --poolers'", StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData(false, "RAISE serialization_failure", "hapostgres.retry")]
+    [InlineData(true, "RAISE serialization_failure", "hapostgres.retry")]
+    [InlineData(false, "PERFORM pg_terminate_backend(pg_backend_pid()), pg_sleep(60)", "hapostgres.resolved hapostgres.failover")]
+    [InlineData(true, "PERFORM pg_terminate_backend(pg_backend_pid()), pg_sleep(60)", "hapostgres.resolved hapostgres.failover")]
+    public async Task What_was_waited_out_is_in_the_trace_of_the_request(bool entityFramework, string failure, string events)
+    {
+        await using HAPostgresDataSource shop = Connect(connections: 2);
+        await MakeAsync(shop, $"IF NEW.id = 1 THEN {failure}; END IF");
+        using Activity request = new("request");
+        request.Start();
+
+        await WriteAsync(shop, entityFramework);
+
+        Assert.Equal(events, string.Join(' ', request.Events.Select(static e => e.Name)));
+        Assert.All(request.Events, static e => Assert.Contains(new("hapostgres.cluster", Servers.Shop.Cluster.Name), e.Tags));
+        Assert.Equal("1 rows, 2 runs", Stored());
     }
 
     private HAPostgresDataSource Connect(int connections, int maxWait = 20) =>
