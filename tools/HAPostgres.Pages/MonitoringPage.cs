@@ -133,6 +133,7 @@ internal static class MonitoringPage
             | `hapostgres_due_time_seconds` | since when a `backup` or a `verification` has been due |
             | `hapostgres_failover_limit_seconds` | how long writes may stop after the loss of the leader's host, worked out from the settings |
             | `hapostgres_objective_seconds`, `hapostgres_failover_may_lose` | the manifest's `objectives` |
+            | `hapostgres_host_time_seconds` | the clock of each host with a proxy |
             | `hapostgres_version_info` | the version that deployed the cluster |
 
             What cannot be read has no series, and is never 0. `hapostgres_repository_read_time_seconds` and `hapostgres_host_read_time_seconds` say when backups and Docker's disk were looked at; the

@@ -3,7 +3,7 @@ using static HAPostgres.Artifacts.Monitoring.Severity;
 
 namespace HAPostgres.Artifacts.Monitoring;
 
-/// <summary>Disks, certificates and versions.</summary>
+/// <summary>Disks, clocks, certificates and versions.</summary>
 internal static class HostAlerts
 {
     private const string Disk = $"The disk of {Instance} ({{{{ $labels.disk }}}})";
@@ -27,6 +27,16 @@ internal static class HostAlerts
                 $"{Disk} is full within four days at the pace of the last six hours",
                 "On a full disk PostgreSQL stops, etcd gives up, and a repository takes no WAL.",
                 "Find what grows: a table, WAL that a slot or a failing archive keeps, images and logs of Docker, backups."
+            ),
+            new(
+                "ClockSkew",
+                Warning,
+                FiveMinutes,
+                // The host tells whole seconds, and its answer takes a moment.
+                "abs(hapostgres_host_time_seconds{$} - timestamp(hapostgres_host_time_seconds{$})) > 3",
+                $"The clock of {Host} differs from that of Prometheus by {{{{ $value | humanizeDuration }}}}",
+                "After a failover the times of commits jump, so a restore to a point in time stops elsewhere; logs are out of order.",
+                "Look at the time synchronization of this host, and of Prometheus's: `timedatectl`, `chronyc tracking`."
             ),
             new(
                 "CertificateEnds",

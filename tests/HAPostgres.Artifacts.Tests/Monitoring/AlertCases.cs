@@ -109,6 +109,8 @@ internal sealed record AlertCase(string Alert, string[] Fires, string[] Silent, 
         // From half of it within two hours, and within eight days.
         new("DiskFillsUp", Disk("50-0.02"), Disk("50-0.004"), 480),
         // The time of a test begins at 0.
+        new("ClockSkew", ["hapostgres_host_time_seconds{$} 4+60x999"], ["hapostgres_host_time_seconds{$} -3+60x999"]),
+        new("ClockSkew", ["hapostgres_host_time_seconds{$} -4+60x999"], ["hapostgres_host_time_seconds{$} 3+60x999"]),
         new("CertificateEnds", Certificate(30), Certificate(31)),
         new("VersionsDiffer", Versions(170012), [.. Versions(170011), """etcd_server_version{$,server_version="3.5.16"} 1x999"""]),
         new("RepositoryNotRead", [Repository], [Repository, "hapostgres_repository_read_time_seconds{$} 0x999"]),

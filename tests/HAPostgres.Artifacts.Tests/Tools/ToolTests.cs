@@ -107,6 +107,7 @@ public class ToolTests
         Assert.True(code == 0, output);
         Assert.StartsWith("HTTP/1.0 200", output, StringComparison.Ordinal);
         string[] series = [.. output.Split('\n').Where(static l => l.StartsWith("hapostgres_", StringComparison.Ordinal))];
+        Assert.Single(series, static s => s.StartsWith("hapostgres_host_time_seconds ", StringComparison.Ordinal));
         Assert.All(series, static s => Assert.Matches(@"^[a-z_]+(\{[a-z]+=""[^""]+""\})? [1-9]\d*$|_may_lose 0$", s));
         Assert.Equal(
             topology.Secrets.Where(static s => s.Kind == SecretKind.Certificate).Select(static s => s.Target).Order(),
