@@ -98,7 +98,9 @@ public class DeployTests
             cluster.BrokenFile = "sql/b.sql";
             DeployException failed = await Assert.ThrowsAsync<DeployException>(() => cluster.DeployAsync(InMemoryRun.WithSqlFiles));
             Assert.Contains("sql/b.sql failed in the database app, and nothing of it is there", failed.Message, StringComparison.Ordinal);
-            cluster.BrokenFile = null;
+            (cluster.BrokenFile, cluster.UnansweredFile) = (null, "sql/b.sql");
+            failed = await Assert.ThrowsAsync<DeployException>(() => cluster.DeployAsync(InMemoryRun.WithSqlFiles));
+            Assert.Contains("whether sql/b.sql ran in the database app is not known", failed.Message, StringComparison.Ordinal);
             await cluster.DeployAsync(InMemoryRun.WithSqlFiles);
             await cluster.DeployAsync(InMemoryRun.WithSqlFiles);
             Assert.Equal(["c.sql", "sql/b.sql", "a.sql"], cluster.SqlFiles.Select(static f => f.File));

@@ -64,6 +64,9 @@ internal sealed class InMemoryCluster : IDisposable
     /// <summary>An SQL file that fails.</summary>
     public string? BrokenFile { get; set; }
 
+    /// <summary>An SQL file whose COMMIT takes place and gets no answer.</summary>
+    public string? UnansweredFile { get; set; }
+
     /// <summary>Who uses what is to be dropped; empty for nobody.</summary>
     public string Use { get; set; } = "";
 
@@ -184,7 +187,7 @@ internal sealed class InMemoryCluster : IDisposable
         if (job["HAPG_FILE"] == BrokenFile)
             return new JobAnswer("", 3, $"psql:/etc/hapostgres/{BrokenFile}:1: ERROR:  syntax error");
         SqlFiles.Add((job["HAPG_DATABASE"], job["HAPG_FILE"], job["HAPG_SUM"]));
-        return new JobAnswer("");
+        return job["HAPG_FILE"] == UnansweredFile ? new JobAnswer("", 2, "connection to server was lost") : new JobAnswer("");
     }
 
     private JobAnswer Drop(JobRequest job)

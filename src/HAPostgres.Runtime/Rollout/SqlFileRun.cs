@@ -12,7 +12,7 @@ internal static class SqlFileRun
     /// <summary>A file may build indexes; what runs longer is no work for a deployment.</summary>
     private static readonly TimeSpan s_limit = TimeSpan.FromHours(1);
 
-    /// <exception cref="DeployException">It failed, and nothing of it is there.</exception>
+    /// <exception cref="DeployException">It failed, or its end was not seen.</exception>
     public static async Task RunAsync(CommandContext context, ObjectStep step, CancellationToken cancel)
     {
         ClusterTopology topology = context.Topology;
@@ -46,6 +46,13 @@ internal static class SqlFileRun
             [.. InternalJob.Superuser, .. asSuperuser ? [] : new[] { $"role_{database.Owner}_password" }],
             cancel
         );
+        // psql ends with 3 after an error of a statement. Any other end may have come after the COMMIT.
+        if (!result.Succeeded && result.ExitCode != 3)
+            throw new DeployException(
+                ExitCode.Failed,
+                $"The stack is deployed, but whether {file} ran in the database {database.Name} is not known: {result.Error.Trim()}",
+                "Run deploy again: the database knows which files ran, and none runs twice."
+            );
         if (!result.Succeeded)
             throw new DeployException(
                 ExitCode.Failed,
