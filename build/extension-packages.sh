@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Reads off Debian's packages which of them has which extension or library of PostgreSQL, for a cluster's own image.
+# Reads off Debian's packages which of them has which extension, library or locale, for a cluster's own image.
 #
 #   build/extension-packages.sh [MAJOR...]     writes src/HAPostgres.Compiler/Parameters/packages-MAJOR.tsv; all where none is named
 #
@@ -29,6 +29,10 @@ for file in *.deb; do
     }
     \$0 ~ \"/postgresql/\" major \"/lib/[^/]*[.]so\$\" { sub(/[.]so\$/, \"\", name); print \"library\", name, package }"
 done | LC_ALL=C sort --reverse | awk "!seen[\$1, \$2]++" | LC_ALL=C sort # Where two packages have one: postgis-3, not address-standardizer.
+apt-get download -qq -o APT::Sandbox::User=root locales-all
+# Each has a form for UTF-8. Where that is the only one, as of en_IN, its folder does not say so.
+dpkg-deb --fsys-tarfile locales-all_*.deb | tar --list |
+  sed -nE "s|^[.]/usr/lib/locale/([a-z]+_[A-Z]+)([.]utf8)?/?\$|locale\t\1.utf8\tlocales-all|p" | LC_ALL=C sort --unique
 '
 
 (($#)) || set -- 15 17 18

@@ -26,11 +26,12 @@ public class CrossSettingTests
             { "HAPG3023", "\"autovacuum_naptime\": \"1h\"", "\"autovacuum_naptime\": \"61min\"" },
             { "HAPG3023", "\"autovacuum_vacuum_scale_factor\": 0.9", "\"autovacuum_vacuum_scale_factor\": 20" },
             { "HAPG3069", "\"timezone\": \"europe/berlin\"", "\"timezone\": \"Europe/Berln\"" },
-            { "HAPG3069", "\"log_timezone\": \"<+03>-3\"", "\"log_timezone\": \"CET\"" },
-            { "HAPG3069", "\"timezone\": \"EST5EDT\"", "\"timezone\": \"EST\"" },
+            { "HAPG3069", "\"log_timezone\": \"<+03>-3\"", "\"log_timezone\": \"CEST\"" },
+            { "HAPG3069", "\"timezone\": \"EST5EDT\"", "\"timezone\": \"PST\"" },
             { "HAPG3069", "\"lc_messages\": \"C.UTF-8\"", "\"lc_messages\": \"de_DE.UTF-8\"" },
             { "HAPG3069", "\"lc_time\": \"\"", "\"lc_messages\": \"\"" },
-            { "HAPG3069", "\"lc_monetary\": \"POSIX\"", "\"lc_monetary\": \"en_GB.utf8\"" },
+            { "HAPG3069", "\"lc_monetary\": \"POSIX\"", "\"lc_monetary\": \"en_UK.utf8\"" },
+            { "HAPG3069", "\"lc_monetary\": \"en_GB.UTF-8\"", "\"lc_monetary\": \"en_GB\"" },
             { "HAPG3069", "\"timezone_abbreviations\": \"India\"", "\"timezone_abbreviations\": \"Europe\"" },
             { "HAPG3069", "\"default_table_access_method\": \"heap\"", "\"default_table_access_method\": \"columnar\"" },
             { "HAPG3070", "\"default_text_search_config\": \"german\"", "\"default_text_search_config\": \"deutsch\"" },
@@ -157,7 +158,7 @@ public class CrossSettingTests
     }
 
     [Theory]
-    [InlineData("\"timezone\": \"US/Eastern\"")]
+    [InlineData("\"timezone\": \"Moon/Tycho\"")]
     [InlineData("\"lc_messages\": \"de_DE.UTF-8\"")]
     [InlineData("\"shared_preload_libraries\": \"wal2json\"")]
     public void An_image_of_the_users_own_is_not_judged(string parameter) =>
@@ -167,9 +168,32 @@ public class CrossSettingTests
             ).Diagnostics
         );
 
-    [Fact]
-    public void A_zone_that_bookworm_has_is_right_with_15() =>
-        Assert.Empty(Compile("""  "postgres": { "version": 15, "parameters": { "timezone": "US/Eastern" } } """).Diagnostics);
+    [Theory, InlineData(15), InlineData(17), InlineData(18)]
+    public void Every_image_has_the_earlier_names_of_time_zones(int version) =>
+        Assert.Empty(Compile($$"""  "postgres": { "version": {{version}}, "parameters": { "timezone": "US/Eastern" } } """).Diagnostics);
+
+    [Theory]
+    [InlineData(""" "parameters": { "lc_time": "de_DE.UTF-8" } """, true)]
+    [InlineData(""" "parameters": { "lc_time": "en_US.UTF-8" } """, false)]
+    [InlineData(""" "databases": [{ "name": "app", "locale": "en_US.UTF-8" }] """, true)]
+    [InlineData(""" "databases": [{ "name": "app", "locale": "sv_SE.utf8" }] """, true)]
+    [InlineData(""" "databases": [{ "name": "app", "locale": "C.UTF-8" }] """, false)]
+    [InlineData(""" "databases": [{ "name": "app", "localeProvider": "icu", "locale": "de-DE" }] """, false)]
+    public void The_image_gets_Debians_locales_where_one_is_named(string settings, bool gets)
+    {
+        CompilationResult result = Compile($$""" "postgres": { {{settings}} } """);
+
+        Assert.Empty(result.Diagnostics);
+        Assert.Equal(gets ? ["locales-all"] : Array.Empty<string>(), result.Topology!.Patroni.Packages);
+    }
+
+    [Theory, InlineData("de-DE"), InlineData("de_DE"), InlineData("de_DE.ISO-8859-1")]
+    public void A_locale_in_another_spelling_gets_a_proposal(string locale) =>
+        Assert.Contains(
+            "did you mean \"de_DE.UTF-8\"?",
+            Assert.Single(Compile($$""" "postgres": { "databases": [{ "name": "app", "locale": "{{locale}}" }] } """).Diagnostics).Message,
+            StringComparison.Ordinal
+        );
 
     private static string Of(string parameters) => $$""" "postgres": { "parameters": { {{parameters}} } } """;
 

@@ -154,8 +154,8 @@ internal sealed class DatabaseSettings
     public LocaleProvider LocaleProvider { get; set; }
 
     [Setting(
-        "The locale that the database is made with, and sorts text by: \"C\" and \"C.UTF-8\" of the C library, a language tag such as "
-            + "\"de-DE\" of ICU.",
+        "The locale that the database is made with, and sorts text by: \"C\" or one such as \"en_US.UTF-8\" of the C library, a language "
+            + "tag such as \"de-DE\" of ICU.",
         Derived = "by the codes of characters",
         Pattern = NamePatterns.Locale,
         PatternText = NamePatterns.LocaleText

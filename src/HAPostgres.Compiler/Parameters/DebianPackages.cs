@@ -2,28 +2,39 @@ using System.Collections.Concurrent;
 
 namespace HAPostgres.Parameters;
 
-/// <summary>Extensions and libraries that Debian has beside PostgreSQL's own (build/extension-packages.sh).</summary>
+/// <summary>Extensions, libraries and locales that Debian has beside PostgreSQL's own (build/extension-packages.sh).</summary>
 internal sealed class DebianPackages
 {
     private static readonly ConcurrentDictionary<int, DebianPackages> s_known = new();
 
     private readonly Dictionary<string, string> _extensions;
     private readonly Dictionary<string, string> _libraries;
+    private readonly Dictionary<string, string> _locales;
 
     private DebianPackages(int version)
     {
         ILookup<string, string[]> rows = EmbeddedTable.Read($"packages-{version}.tsv").ToLookup(static r => r[0], StringComparer.Ordinal);
         _extensions = rows["extension"].ToDictionary(static r => r[1], static r => r[2], StringComparer.Ordinal);
         _libraries = rows["library"].ToDictionary(static r => r[1], static r => r[2], StringComparer.Ordinal);
+        _locales = rows["locale"].ToDictionary(static r => r[1], static r => r[2], StringComparer.Ordinal);
     }
 
     public IEnumerable<string> Extensions => _extensions.Keys;
+
+    /// <summary>Those for UTF-8, as <see cref="LibcLocale.Normal"/> has them.</summary>
+    public IEnumerable<string> Locales => _locales.Keys;
 
     /// <returns>Null for a version without an image.</returns>
     public static DebianPackages? Of(int version) =>
         ImageInventory.Versions.Contains(version) ? s_known.GetOrAdd(version, static v => new DebianPackages(v)) : null;
 
     public bool HasLibrary(string name) => _libraries.ContainsKey(name);
+
+    /// <returns>Null where no package of this table has it.</returns>
+    public string? OfExtension(string name) => _extensions.TryGetValue(name, out string? package) ? package : null;
+
+    /// <inheritdoc cref="OfExtension"/>
+    public string? OfLocale(string name) => _locales.TryGetValue(LibcLocale.Normal(name), out string? package) ? package : null;
 
     /// <summary>What the image of a cluster needs beside PostgreSQL's own package, in the order of their names.</summary>
     /// <param name="plugins">Output plugins of its slots.</param>
@@ -37,13 +48,26 @@ internal sealed class DebianPackages
                 PreloadedLibraries.Name(postgres.Setting("archive_library")),
                 .. plugins,
             ];
+        string[] locales =
+        [
+            .. postgres
+                .Databases.Where(static d => d.LocaleProvider != LocaleProvider.Icu)
+                .Select(static d => d.Locale)
+                .Concat(LibcLocale.Parameters.Select(p => postgres.FindParameter(p)?.Value))
+                .OfType<string>()
+                .Where(static l => !LibcLocale.IsBuiltIn(l)),
+        ];
         ImageInventory? own = ImageInventory.Of(postgres.Version);
         // Most clusters need none, and then the table is not read.
-        if (own is null || (extensions.All(own.HasExtension) && libraries.All(l => l.Length == 0 || own.HasOwnLibrary(l))))
+        if (
+            own is null
+            || (locales.Length == 0 && extensions.All(own.HasExtension) && libraries.All(l => l.Length == 0 || own.HasOwnLibrary(l)))
+        )
             return [];
         DebianPackages packages = Of(postgres.Version)!;
         return extensions
-            .Select(e => packages._extensions.TryGetValue(e, out string? package) ? package : null)
+            .Select(packages.OfExtension)
+            .Concat(locales.Select(packages.OfLocale))
             .Concat(libraries.Select(l => packages._libraries.TryGetValue(l, out string? package) ? package : null))
             .OfType<string>()
             .Distinct()

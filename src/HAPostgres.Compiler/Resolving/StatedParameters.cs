@@ -15,7 +15,7 @@ internal static class StatedParameters
             );
 
     /// <summary>
-    /// What initdb writes into most files. The product's images have no locale but C, whose words, numbers and dates are the same.
+    /// What initdb writes into most files. The locale C has the same words, numbers and dates, and needs no package.
     /// </summary>
     public static bool IsAmerican(string parameter, string value) =>
         parameter.StartsWith("lc_", StringComparison.OrdinalIgnoreCase)

@@ -8,6 +8,7 @@ RUN groupadd --system --gid 999 postgres \
  && useradd --system --uid 999 --gid postgres --home-dir /var/lib/postgresql --shell /bin/bash postgres
 
 # Patroni makes the cluster, so Debian's package must not. Patroni's own sample files would be read as configuration.
+# Clients name time zones such as Asia/Calcutta and US/Eastern, which are a package of their own after bookworm.
 RUN install --directory /etc/postgresql-common/createcluster.d \
  && echo 'create_main_cluster = false' >/etc/postgresql-common/createcluster.d/hapostgres.conf \
  && apt-get update \
@@ -20,6 +21,7 @@ RUN install --directory /etc/postgresql-common/createcluster.d \
       python3-croniter \
       python3-etcd \
       python3-psycopg2 \
+      '?exact-name(tzdata-legacy)' \
  && rm -rf /etc/patroni/* /etc/ssl/private/ssl-cert-snakeoil.key /etc/ssl/certs/ssl-cert-snakeoil.pem \
       /var/lib/apt/lists/* /var/cache/debconf/*-old /var/cache/ldconfig/aux-cache /var/log/apt /var/log/*.log
 
@@ -63,7 +65,7 @@ RUN chmod 0755 /usr/local/bin/entrypoint /usr/local/bin/healthcheck /usr/local/b
  && install --directory --owner=postgres --group=postgres --mode=1777 /run/postgresql \
  && chmod 1777 /var/log/pgbackrest /var/spool/pgbackrest
 
-# For the extensions of one cluster that PostgreSQL's own package lacks.
+# For the extensions and locales of one cluster that PostgreSQL's own package lacks.
 COPY patroni/packages /usr/local/share/hapostgres/packages
 RUN if grep --invert-match '^#' /usr/local/share/hapostgres/packages >/tmp/packages; then \
       apt-get update \

@@ -231,7 +231,7 @@ internal static class PostgresProofs
                     """
                 )
         ),
-        Of("HAPG3069", "invalid value for parameter \"TimeZone\": \"US/Eastern\""),
+        Of("HAPG3069", "invalid value for parameter \"TimeZone\": \"America/NewYork\""),
         Of(
             "HAPG3070",
             "text search configuration \"pg_catalog.germann\" does not exist",
@@ -289,7 +289,7 @@ internal static class PostgresProofs
         ),
         Of("HAPG8002", "role \"postgres\" already exists", static m => PostgresTool.Bootstrap(m)),
         Of("HAPG3086", "role \"writer\" does not exist", static m => PostgresTool.Bootstrap(m)),
-        Of("HAPG3089", "invalid LC_COLLATE locale name: \"de_DE.UTF-8\"", static m => PostgresTool.Bootstrap(m)),
+        Of("HAPG3089", "invalid LC_COLLATE locale name: \"de_DR.UTF-8\"", static m => PostgresTool.Bootstrap(m)),
         Of("HAPG3087", "parameter \"max_wal_size\" cannot be changed now", static m => PostgresTool.Bootstrap(m)),
         Of("HAPG3008", "role \"shopp\" does not exist", static m => PostgresTool.Bootstrap(m)),
     ];

@@ -1,4 +1,5 @@
 using HAPostgres.Artifacts.Writing;
+using HAPostgres.Objects;
 using HAPostgres.Parameters;
 
 namespace HAPostgres.Artifacts.Tests.Tools;
@@ -30,6 +31,26 @@ public class ExtensionImageTests
         Assert.Matches(@"plan:\s+Query Text: SELECT pg_sleep\(0\.6\)\s+Result ", log);
         Assert.DoesNotContain("SELECT 1", log, StringComparison.Ordinal);
         Assert.Contains("AUDIT: SESSION,1,1,DDL,CREATE TABLE,", log, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task An_image_has_every_locale_that_the_compiler_knows_where_a_database_names_one()
+    {
+        Assert.SkipUnless(LongTests.Wanted, LongTests.Why);
+        ClusterTopology topology = Example.Compile(
+            """{ "name": "orders", "hosts": ["a"], "postgres": { "databases": [{ "name": "app", "locale": "sv_SE.UTF-8" }] } }"""
+        );
+        string output = await InImageOf(
+            topology,
+            $"""
+            initdb --pgdata=/tmp/data --username=postgres --auth=trust --no-sync >/dev/null
+            pg_ctl --pgdata=/tmp/data --log=/tmp/log --options="-c listen_addresses= -k /tmp" --wait start >/dev/null
+            psql -qXAt -h /tmp -U postgres -c "CREATE DATABASE app {DeclaredLocale.Options(topology.Postgres.Databases[0])}" -c '\c app' \
+              -c "SELECT string_agg(word, ' ' ORDER BY word) FROM unnest(ARRAY['ö', 'Z', 'a']) word" --file=/locales
+            """,
+            ("/locales", string.Concat(DebianPackages.Of(17)!.Locales.Select(static l => $"SET lc_time = '{l}';\n")))
+        );
+        Assert.Equal("a Z ö\n", output);
     }
 
     [Theory, MemberData(nameof(Versions))]

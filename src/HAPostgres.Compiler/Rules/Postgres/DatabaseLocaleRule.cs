@@ -16,7 +16,14 @@ internal sealed class DatabaseLocaleRule : Rule
         {
             DatabaseTopology database = postgres.Databases[i];
             string path = $"postgres.databases[{i}]";
-            if ((database.LocaleProvider == LocaleProvider.Icu ? OfIcu(database, image) : OfLibrary(database, image)) is { } fault)
+            if (
+                (
+                    database.LocaleProvider == LocaleProvider.Icu
+                        ? OfIcu(database, image)
+                        : OfLibrary(database, image is null ? null : postgres.Version)
+                ) is
+                { } fault
+            )
                 context.Report(
                     Descriptor,
                     $"{database.Name}: {fault}",
@@ -36,13 +43,13 @@ internal sealed class DatabaseLocaleRule : Rule
             ? $"ICU knows no language \"{language}\", and would sort as for none; write a language tag, as in \"de-DE\""
         : null;
 
-    private static string? OfLibrary(DatabaseTopology database, ImageInventory? image)
+    /// <param name="version">Of the product's own image; null for another one.</param>
+    private static string? OfLibrary(DatabaseTopology database, int? version)
     {
         if (database.Locale is not { } locale)
             return null;
-        if (image is not null && !NotInImageRule.HasLocale(locale))
-            return $"HAPostgres's own image has no locale \"{locale}\" of the C library, only C, C.UTF-8 and POSIX. Write "
-                + "\"localeProvider\": \"icu\" with a language tag, as in \"de-DE\", or name an image that has the locale in patroni.image";
+        if (version is { } own && NotInImageRule.Locale(locale, own) is { } fault)
+            return $"the locale is \"{locale}\", and the C library of HAPostgres's own image has no {fault}";
         string encoding = database.Encoding ?? "UTF8";
         bool isOfUtf8 = locale.Split('.').Last().Replace("-", "").StartsWith("utf8", StringComparison.OrdinalIgnoreCase);
         return !isOfUtf8 || encoding is "UTF8" or "SQL_ASCII"

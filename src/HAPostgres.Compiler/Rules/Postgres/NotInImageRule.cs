@@ -21,8 +21,12 @@ internal sealed class NotInImageRule : Rule
             {
                 "timezone" or "log_timezone" => TimeZone(parameter.Value, image),
                 _ when Resolving.StatedParameters.IsAmerican(parameter.Key, parameter.Value) => null,
-                "lc_messages" => Locale(parameter.Value, mayBeEmpty: false),
-                "lc_monetary" or "lc_numeric" or "lc_time" => Locale(parameter.Value, mayBeEmpty: true),
+                "lc_messages" when !LibcLocale.IsBuiltIn(parameter.Value) =>
+                    "messages but in English, as Patroni and 'logs' read them. Write \"C.UTF-8\"",
+                var name when LibcLocale.Parameters.Contains(name) && parameter.Value.Length > 0 => Locale(
+                    parameter.Value,
+                    postgres.Version
+                ),
                 "timezone_abbreviations" when !image.TimeZoneAbbreviations.Contains(parameter.Value, LibcParsing.IgnoringCase) =>
                     "file of abbreviations of that name: PostgreSQL would not start. It has "
                         + $"{string.Join(", ", image.TimeZoneAbbreviations)}",
@@ -54,42 +58,20 @@ internal sealed class NotInImageRule : Rule
             || name.Any(static c => c is (>= '0' and <= '9') or '+' or '-')
         )
             return null;
-        string meant = (Successor(name) ?? Spelling.Nearest(name, image.TimeZones)) is string near
+        string meant = Spelling.Nearest(name, image.TimeZones) is string near
             ? $"did you mean \"{near}\"?"
             : "write one such as \"Europe/Berlin\" or \"UTC\"";
         return $"such time zone: PostgreSQL would not start; {meant}";
     }
 
-    /// <summary>The names that Debian moved to tzdata-legacy in trixie and that are written most.</summary>
-    private static string? Successor(string name) =>
-        name.ToLowerInvariant() switch
-        {
-            "us/alaska" => "America/Anchorage",
-            "us/arizona" or "mst" => "America/Phoenix",
-            "us/central" or "cst" => "America/Chicago",
-            "us/eastern" or "est" => "America/New_York",
-            "us/hawaii" or "hst" => "Pacific/Honolulu",
-            "us/mountain" => "America/Denver",
-            "us/pacific" or "pst" => "America/Los_Angeles",
-            "cet" or "met" => "Europe/Berlin",
-            "eet" => "Europe/Athens",
-            "wet" => "Europe/Lisbon",
-            "gb" => "Europe/London",
-            "japan" => "Asia/Tokyo",
-            "prc" => "Asia/Shanghai",
-            "rok" => "Asia/Seoul",
-            "zulu" => "UTC",
-            _ => null,
-        };
-
-    private static string? Locale(string value, bool mayBeEmpty) =>
-        HasLocale(value) || (mayBeEmpty && value.Length == 0)
-            ? null
-            : "such locale, only C, C.UTF-8 and POSIX: PostgreSQL would not start. "
-                + "Write \"C.UTF-8\", or name an image that has the locale in patroni.image";
-
-    /// <summary>Whether the product's own image has a locale of the C library.</summary>
-    public static bool HasLocale(string name) =>
-        name is "C" or "POSIX"
-        || (name.StartsWith("C.", StringComparison.Ordinal) && LibcParsing.EqualsIgnoringCase(name.Substring(2).Replace("-", ""), "utf8"));
+    /// <summary>What is wrong with a locale of the C library, to follow "has no"; null where the image has it, or gets it.</summary>
+    public static string? Locale(string name, int version)
+    {
+        if (LibcLocale.IsBuiltIn(name) || DebianPackages.Of(version)!.OfLocale(name) is not null)
+            return null;
+        string meant = name.Split('.', '@')[0].Replace('-', '_') + ".utf8";
+        return Spelling.Nearest(meant, DebianPackages.Of(version)!.Locales) is { } near
+            ? $"such locale; did you mean \"{near.Replace(".utf8", ".UTF-8")}\"?"
+            : "such locale; write one for UTF-8, such as \"de_DE.UTF-8\" or \"C.UTF-8\"";
+    }
 }
