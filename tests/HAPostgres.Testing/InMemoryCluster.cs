@@ -61,6 +61,9 @@ internal sealed class InMemoryCluster : IDisposable
     /// <summary>SQL files that ran, in this order.</summary>
     public List<(string Database, string File, string Sum)> SqlFiles { get; } = [];
 
+    /// <summary>Which extensions and locales the databases use.</summary>
+    public JobAnswer PackageUse { get; set; } = new("");
+
     /// <summary>An SQL file that fails.</summary>
     public string? BrokenFile { get; set; }
 
@@ -157,6 +160,7 @@ internal sealed class InMemoryCluster : IDisposable
             "followers" => new JobAnswer(string.Join('\n', Followers)),
             "catalogue" => Objects(),
             "objects" => Objects(_topology),
+            "package-use" => PackageUse,
             "sql-file" => RunFile(job),
             "drop" => Drop(job),
             "release" or "drop-slots" or "alter-system" or "damaged-relations" => new JobAnswer(""),

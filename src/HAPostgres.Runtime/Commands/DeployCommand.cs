@@ -56,7 +56,7 @@ internal static class DeployCommand
     private static readonly Option<bool> s_unchecked = new(Blocker.Unchecked)
     {
         Description =
-            "Change the cluster although what was deployed last cannot be read, so that no rule compares "
+            "Change the cluster although what was deployed last, or what its databases use, cannot be read, so that no rule compares "
             + "it with the manifest. Asks to type the cluster's name.",
     };
 
@@ -169,7 +169,7 @@ internal static class DeployCommand
         Refuse(plan, options);
         if (plan.Blockers.Any(static b => b.Flag == Blocker.Unchecked))
             context.Report.ConfirmTyped(
-                "No rule has compared the manifest with what is deployed: members, data directories and versions may be lost.",
+                "Not all that is deployed was compared with the manifest: members, data directories, versions and extensions may be lost.",
                 context.Topology.Name,
                 options.Data.Typed.FirstOrDefault(t => t.Trim() == context.Topology.Name)
             );

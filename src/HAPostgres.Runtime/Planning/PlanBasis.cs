@@ -1,4 +1,5 @@
 using Docker.DotNet.Models;
+using HAPostgres.Runtime.Postgres;
 
 namespace HAPostgres.Runtime.Planning;
 
@@ -41,6 +42,10 @@ internal sealed record PlanBasis
 
     /// <summary>Which of the topologies could not be read, with the reason.</summary>
     public IReadOnlyList<string> UnseenTopologies { get; init; } = [];
+
+    /// <summary>What the databases use; asked only where <see cref="LostPackages"/> has some.</summary>
+    public Observation<IReadOnlyList<PackageUse>> PackageUse { get; init; } =
+        Observation.NotSeen<IReadOnlyList<PackageUse>>("no member runs");
 
     /// <summary>What could not be read, with the reason.</summary>
     public IReadOnlyList<string> Unseen => [.. UnseenTopologies, .. Cluster?.Unseen ?? []];

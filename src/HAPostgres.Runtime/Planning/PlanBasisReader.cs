@@ -2,6 +2,7 @@ using System.Text.Json;
 using Docker.DotNet.Models;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Hosts;
+using HAPostgres.Runtime.Postgres;
 using HAPostgres.Runtime.Swarm;
 
 namespace HAPostgres.Runtime.Planning;
@@ -22,6 +23,8 @@ internal sealed class PlanBasisReader(CommandContext context)
         // Without what it logs in with nothing would be seen, at whatever patience.
         _ = context.Observer;
         ClusterState state = await new StateReader(context).WithClusterAsync(basis.State, Parts, s_patience, cancel);
+        if (LostPackages.Of(context.Topology, basis).Count > 0)
+            basis = basis with { PackageUse = await Observation.OfAsync(() => PackageUse.ReadAsync(context, cancel), cancel) };
         return basis with { State = state, PortsFailed = context.Observer.PortsFailed };
     }
 

@@ -44,6 +44,7 @@ internal static class Planner
                     : Array.Empty<Blocker>(),
                 .. Uncompared(basis, marked),
                 .. Rotating(topology, basis),
+                .. LostPackages.Blockers(topology, basis),
                 .. Blockers(desired, basis, marked),
             ],
             [

@@ -1,0 +1,48 @@
+using HAPostgres.Parameters;
+using HAPostgres.Runtime.Postgres;
+
+namespace HAPostgres.Runtime.Planning;
+
+/// <summary>
+/// An extension or a database that leaves the manifest stays in the server, and its package leaves the image. Without it no table with a
+/// type of that extension can be read, and nobody can connect to a database of that locale.
+/// </summary>
+internal static class LostPackages
+{
+    private const int Named = 5;
+
+    /// <summary>What the image has now and is to be without; nothing for an image of the user's own, whose content is not known.</summary>
+    public static IReadOnlyList<string> Of(ClusterTopology wanted, PlanBasis basis) =>
+        wanted.Patroni.Image.Contains("hapostgres/patroni:", StringComparison.Ordinal)
+        && ImageInventory.Of(wanted.Postgres.Version) is not null
+            ? [.. basis.DeployedTopologies.SelectMany(static d => d.Patroni.Packages).Except(wanted.Patroni.Packages)]
+            : [];
+
+    public static IEnumerable<Blocker> Blockers(ClusterTopology wanted, PlanBasis basis)
+    {
+        if (Of(wanted, basis) is not { Count: > 0 } lost)
+            return [];
+        if (!basis.PackageUse.IsSeen(out IReadOnlyList<PackageUse>? uses, out string? reason))
+            return
+            [
+                new(
+                    $"The new image of PostgreSQL is without {string.Join(", ", lost)}, and whether a database needs that could not "
+                        + $"be read ({reason}). If you know that none does, deploy with {Blocker.Unchecked}.",
+                    Blocker.Unchecked
+                ),
+            ];
+        return uses.Where(u => u.IsMissingIn(wanted))
+            .GroupBy(static u => (u.Kind, u.Name), static u => u.Database)
+            .Select(static use => new Blocker(
+                $"The new image of PostgreSQL is without the {use.Key.Kind} {use.Key.Name}, which is in use in "
+                    + $"{Databases([.. use.Distinct()])}: what depends on it could not be read any more. Name it for a database of the "
+                    + "manifest, or first drop "
+                    + (use.Key.Kind == "locale" ? "what has this locale." : "it there (DROP EXTENSION)."),
+                null
+            ));
+    }
+
+    private static string Databases(string[] names) =>
+        string.Join(", ", names.Order(StringComparer.Ordinal).Take(Named))
+        + (names.Length > Named ? $" and {names.Length - Named} more" : "");
+}

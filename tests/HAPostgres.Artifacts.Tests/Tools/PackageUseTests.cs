@@ -1,0 +1,33 @@
+using HAPostgres.Runtime.Postgres;
+using HAPostgres.Runtime.Swarm;
+
+namespace HAPostgres.Artifacts.Tests.Tools;
+
+[Trait("Category", "Tools")]
+public class PackageUseTests
+{
+    [Fact]
+    public async Task Extensions_and_locales_are_found_in_databases_of_any_name()
+    {
+        const string Name = "user=x 'of'\na tenant";
+        ClusterTopology topology = Example.Compile("""{ "name": "orders", "hosts": ["a"] }""");
+        await using ObjectsServer server = await ObjectsServer.Start(topology);
+        await server.Query("""CREATE EXTENSION hstore; CREATE TABLE words (word text COLLATE "C.utf8");""", "app");
+        await server.Query($"""CREATE DATABASE "{Name}" TEMPLATE app; CREATE DATABASE plain TEMPLATE template0 LOCALE 'C';""");
+
+        string output = await server.Ask(
+            null,
+            """HAPG_HOSTS="$at" HAPG_PORT=5432 HAPG_SUPERUSER=postgres HAPG_SESSION=read-write bash /etc/hapostgres/package-use.sh""",
+            files: new() { ["/etc/hapostgres/package-use.sh"] = SwarmJobScripts.Read("package-use.sh") }
+        );
+
+        IReadOnlyList<PackageUse> found = PackageUse.Read(output.Split('\n', StringSplitOptions.RemoveEmptyEntries));
+        Assert.Equal(
+            ["app", Name],
+            found.Where(static u => u.Name == "hstore").Select(static u => u.Database).Order(StringComparer.Ordinal)
+        );
+        Assert.Contains(new PackageUse(Name, "locale", "C.utf8"), found);
+        Assert.Contains(new PackageUse("plain", "locale", "C"), found);
+        Assert.DoesNotContain(found, u => u.IsMissingIn(topology));
+    }
+}
