@@ -22,7 +22,7 @@ internal static class PatroniContainer
         cp /files/* /run/secrets && chmod 0400 /run/secrets/*
         member() { # NUMBER [NAME]: how others connect to it
           local at=/tmp/m$1 client='sslcert: /run/secrets/internal-client.crt, sslkey: /run/secrets/internal-client.key'
-          mkdir -p "$at/conf" && cp /etc/patroni/10-bootstrap.yml "$at/conf/10.yml"
+          mkdir -p "$at/conf" && cp -f /etc/patroni/10-bootstrap.yml "$at/conf/10.yml"
           cat >"$at/conf/20.yml" <<END
         scope: orders
         namespace: /service

@@ -4,6 +4,50 @@ namespace HAPostgres.Artifacts.Tests.Tools;
 [Trait("Category", "Tools")]
 public class RewindTests
 {
+    /// <summary>A limit on the size of files ends the real pg_rewind in the middle of a WAL file, as the loss of its source does.</summary>
+    [Fact]
+    public Task Data_that_pg_rewind_left_half_way_is_copied_anew_and_data_that_it_did_not_touch_stays() =>
+        PatroniContainer.Run(
+            """
+            real=$(command -v pg_rewind)
+            mkdir /tmp/bin && ln -s "${real%/*}"/* /tmp/bin && PATH=/tmp/bin:$PATH
+            ln -s /tmp/m1/data /var/lib/postgresql/data # Where the image's rewind.conf looks.
+            rewind_with() { # COMMAND ARGUMENTS
+              rm /tmp/bin/pg_rewind
+              printf '#!/bin/bash\n[[ $1 != --help ]] || exit 0\n%s\nexec %s "$@" %s\n' "$1" "$real" "$2" >/tmp/bin/pg_rewind
+              chmod +x /tmp/bin/pg_rewind
+            }
+            lose_1() {
+              kill -KILL "$pid_1"
+              pg_ctl -D /tmp/m1/data -m immediate -w stop >/dev/null
+            }
+            member 1
+            within 60 leads /tmp/m1 || die "no leader"
+            member 2
+            within 60 holds 1 'm[1]["role"] == "quorum_standby"' || die "no synchronous replica"
+            sql 1 -qc 'CREATE TABLE kept AS SELECT 1 AS g'
+            lose_1
+            within 60 leads /tmp/m2 || die "no failover"
+            touch /tmp/m1/data/witness
+
+            rewind_with : '--source-server=host=/nowhere'
+            member 1
+            within 60 grep -q 'Failed to rewind from healthy' /tmp/m1/log || die "pg_rewind did not fail"
+            within 60 sql 1 -qc 'SELECT' || die "untouched data was not started"
+            [[ -e /tmp/m1/data/witness ]] || die "untouched data was replaced"
+            kill "$pid_1" && wait "$pid_1"
+
+            rewind_with 'ulimit -f 4096' ''
+            member 1
+            within 10 grep -q ' stderr=' /tmp/m1/log || die "no pg_rewind: $(grep -v '^ ' /tmp/m1/log | head -n 40)"
+            grep -q 'need to copy' /tmp/m1/log || die "pg_rewind changed nothing: $(grep -A 9 'pg_rewind exit' /tmp/m1/log)"
+            within 15 holds 2 'm[0]["state"] == "streaming"' || die "the former leader does not follow"
+            ! grep -q 'starting as a secondary' /tmp/m1/log || die "what pg_rewind left was started"
+            [[ $(sql 1 -c 'TABLE kept') == 1 && ! -e /tmp/m1/data/hapostgres.rewinding ]] || die "its data is not the leader's"
+            echo done
+            """
+        );
+
     /// <summary>It wrote so much that its own copy of the WAL begins after the last checkpoint that both have.</summary>
     [Theory]
     [MemberData(nameof(PostgresVersions.WhereLong), MemberType = typeof(PostgresVersions))]
