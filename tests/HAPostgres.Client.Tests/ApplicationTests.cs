@@ -39,7 +39,7 @@ public sealed class ApplicationTests : IClassFixture<Servers>, IDisposable
                 _configuration,
                 npgsql => (npgsql.ConnectionStringBuilder.Port, npgsql.ConnectionStringBuilder.SslMode) = (_server.Port, SslMode.Disable)
             )
-            .AddDbContext<Notes>(static (services, options) => options.UseHAPostgres(services))
+            .AddDbContext<Notes>(static (services, options) => options.UseHAPostgres(services).OneOfMany())
             .BuildServiceProvider();
     }
 

@@ -44,7 +44,7 @@ public sealed class CutOffTests(Servers servers) : IClassFixture<Servers>
     public async Task Entity_Framework_goes_on_through_another_host(bool isAsync)
     {
         await using HAPostgresDataSource shop = await ConnectAsync();
-        await using DbContext context = new(new DbContextOptionsBuilder().UseHAPostgres(shop).Options);
+        await using DbContext context = new(new DbContextOptionsBuilder().UseHAPostgres(shop).OneOfMany().Options);
         Relay cut = CutOff((NpgsqlConnection)context.Database.GetDbConnection());
 
         IQueryable<int> question = context.Database.SqlQuery<int>($"SELECT 42 AS \"Value\"");

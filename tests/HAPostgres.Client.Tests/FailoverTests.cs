@@ -142,7 +142,7 @@ public sealed class FailoverTests(Servers servers) : IClassFixture<Servers>
     {
         public DbSet<Item> Items => Set<Item>();
 
-        protected override void OnConfiguring(DbContextOptionsBuilder optionsBuilder) => optionsBuilder.UseHAPostgres(shop);
+        protected override void OnConfiguring(DbContextOptionsBuilder optionsBuilder) => optionsBuilder.UseHAPostgres(shop).OneOfMany();
 
         protected override void OnModelCreating(ModelBuilder modelBuilder) =>
             modelBuilder.Entity<Item>(static item =>

@@ -137,7 +137,7 @@ public sealed class UnitOfWorkTests(Servers servers) : IClassFixture<Servers>
     private string Stored() =>
         servers.LeadingServer.Sql("SELECT format('%s rows, %s runs', (SELECT count(*) FROM entry), last_value) FROM entry_id_seq", "shop");
 
-    private sealed class Books(HAPostgresDataSource shop) : DbContext(new DbContextOptionsBuilder().UseHAPostgres(shop).Options)
+    private sealed class Books(HAPostgresDataSource shop) : DbContext(new DbContextOptionsBuilder().UseHAPostgres(shop).OneOfMany().Options)
     {
         protected override void OnModelCreating(ModelBuilder modelBuilder) =>
             modelBuilder.Entity<Entry>().ToTable("entry").Property(static e => e.Id).HasColumnName("id");
