@@ -12,18 +12,12 @@ internal sealed class DatabaseLocaleRule : Rule
         PostgresTopology postgres = context.Topology.Postgres;
         // The content of an image of the user's own is not known.
         ImageInventory? image = context.Manifest.Patroni.Image is null ? ImageInventory.Of(postgres.Version) : null;
+        int? own = image is null ? null : postgres.Version;
         for (int i = 0; i < postgres.Databases.Count; i++)
         {
             DatabaseTopology database = postgres.Databases[i];
             string path = $"postgres.databases[{i}]";
-            if (
-                (
-                    database.LocaleProvider == LocaleProvider.Icu
-                        ? OfIcu(database, image)
-                        : OfLibrary(database, image is null ? null : postgres.Version)
-                ) is
-                { } fault
-            )
+            if ((database.LocaleProvider == LocaleProvider.Icu ? OfIcu(database, image) : OfLibrary(database, own)) is { } fault)
                 context.Report(
                     Descriptor,
                     $"{database.Name}: {fault}",
