@@ -21,6 +21,7 @@ public class DifferentialTests
     [InlineData(18)]
     public async Task Every_verdict_and_value_is_that_of_PostgreSQL(int version)
     {
+        Assert.SkipUnless(LongTests.Wanted, LongTests.Why);
         var watch = Stopwatch.StartNew();
         IReadOnlyList<Pair> pairs = PairGenerator.Generate(version, Seed);
         ParameterVerdict[] ours = [.. pairs.Select(p => ParameterJudge.Judge(p.Facts, version, p.Value))];

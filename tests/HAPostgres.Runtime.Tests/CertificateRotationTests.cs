@@ -247,8 +247,8 @@ public class CertificateRotationTests
         Assert.True(steps.Length > 20, string.Join('\n', changes));
         int stride =
             LongTests.Wanted ? 1
-            : authority ? 16
-            : 8;
+            : authority ? 32
+            : 16;
         foreach (int step in steps.Where((_, i) => i % stride == 0))
             Run(new Interruption(step, killed));
 

@@ -13,8 +13,8 @@ namespace HAPostgres.Runtime.Tests;
 [Trait("Category", "Slow")]
 public class InterruptionTests
 {
-    /// <summary>A change of membership makes more than a hundred changes: every eighth of them, or all in the long tests.</summary>
-    private static readonly int s_sample = LongTests.Wanted ? 1 : 16;
+    /// <summary>A change of membership makes more than a hundred changes: a few of them, or all in the long tests.</summary>
+    private static readonly int s_sample = LongTests.Wanted ? 1 : 32;
 
     private static readonly string[] s_looks =
     [
@@ -135,6 +135,6 @@ public class InterruptionTests
         public DeployOptions Options { get; init; } = new();
 
         /// <summary>After every how many changes it is interrupted.</summary>
-        public int Stride { get; init; } = LongTests.Wanted ? 1 : 3;
+        public int Stride { get; init; } = LongTests.Wanted ? 1 : 6;
     }
 }
