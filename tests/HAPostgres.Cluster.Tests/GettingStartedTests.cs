@@ -13,7 +13,7 @@ public partial class GettingStartedTests
     [Fact]
     public async Task Every_command_works_as_written()
     {
-        ClusterTests.SkipUnlessWanted();
+        ClusterTests.SkipUnlessLongWanted("packs the product and takes a swarm of its own, for up to a quarter of an hour");
         Lab lab = ExampleSwarm.NewLab();
         DirectoryInfo home = Directory.CreateTempSubdirectory("hapostgres-home-");
         Dictionary<string, string> environment = new(lab.Environment)
