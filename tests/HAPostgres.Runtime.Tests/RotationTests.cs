@@ -187,8 +187,40 @@ public class RotationTests
             Assert.Equal("Given123", Env(cluster)["ROLE_SHOP_PASSWORD"]);
         });
 
+    [Fact]
+    public void A_verifier_is_taken_and_never_replaced_by_a_password_that_the_application_does_not_know() =>
+        VirtualTime.Run(static async clock =>
+        {
+            string key = Convert.ToBase64String(new byte[32]),
+                verifier = $"SCRAM-SHA-256$4096:c2FsdA==${key}:{key}";
+            using InMemoryCluster cluster = await CommandRun.UpAsync(clock, Manifest);
+            Env(cluster).Set(new Dictionary<string, string?> { ["ROLE_SHOP_PASSWORD_NEXT"] = verifier });
+            await cluster.RunAsync(SecretsCommand.Definition, "rotate", "shop", "--yes");
+
+            await cluster.RefusesAsync(
+                ExitCode.PreconditionMissing,
+                "is a SCRAM verifier",
+                SecretsCommand.Definition,
+                "rotate",
+                "shop",
+                "--yes"
+            );
+            Assert.Equal(verifier, cluster.Roles.Passwords["shop"]);
+
+            Env(cluster).Set(new Dictionary<string, string?> { ["HAPOSTGRES_MONITOR_PASSWORD_NEXT"] = verifier });
+            await cluster.RefusesAsync(
+                ExitCode.PreconditionMissing,
+                "no letter",
+                SecretsCommand.Definition,
+                "rotate",
+                "monitor_password",
+                "--yes"
+            );
+        });
+
     [Theory]
     [InlineData("sh op", "holds a character that is no letter or digit")]
+    [InlineData("SCRAM-SHA-256096:c2FsdA==", "begins as a SCRAM verifier, and is none")]
     [InlineData("", "is the present password")]
     public void A_value_that_cannot_be_the_next_password_changes_nothing(string value, string words) =>
         VirtualTime.Run(async clock =>

@@ -86,6 +86,12 @@ internal sealed class RoleSettings
     public bool Login { get; set; }
 
     [Setting(
+        "Whether the role has no password, and loses one that it has. It logs in as a line of postgres.hba allows, and not through the pool.",
+        Default = "false"
+    )]
+    public bool DisablePassword { get; set; }
+
+    [Setting(
         "Roles whose rights it has, too: others of the manifest, or PostgreSQL's own, such as pg_read_all_data.",
         Pattern = NamePatterns.RoleName,
         PatternText = NamePatterns.RoleNameText

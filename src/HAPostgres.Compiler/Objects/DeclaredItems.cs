@@ -34,38 +34,26 @@ internal static class DeclaredItems
         string name = Name(role.Name),
             createDatabase = role.CreateDatabase ? "CREATEDB" : "NOCREATEDB",
             rights = $"{createDatabase} NOSUPERUSER NOCREATEROLE NOREPLICATION CONNECTION LIMIT {limit}",
-            password =
-                $"""
-                    \unset role_password
-                    \getenv role_password {PasswordVariable(role.PasswordTarget)}
-                    """;
+            login = role.IsGroup ? "NOLOGIN" : "LOGIN";
         yield return new(
             key,
             "",
-            role.IsGroup
-                ? $"CREATE ROLE {name} NOLOGIN {rights};"
-                : $"{password}\nCREATE ROLE {name} LOGIN {rights} PASSWORD :'role_password';"
+            role.HasPassword ? WithPassword($"CREATE ROLE {name} LOGIN {rights}") : $"CREATE ROLE {name} {login} {rights};"
         );
-        yield return new(
-            key with
+        yield return new(key with { What = "login" }, YesNo(!role.IsGroup), $"ALTER ROLE {name} {login};") { IsMadeWithIt = true };
+        // Only whether it has one: which one is not the manifest's to say.
+        if (role.HasPassword || role.DisablePassword)
+            yield return new(
+                key with
+                {
+                    What = "password",
+                },
+                YesNo(role.HasPassword),
+                role.HasPassword ? WithPassword($"ALTER ROLE {name}") : $"ALTER ROLE {name} PASSWORD NULL;"
+            )
             {
-                What = "login",
-            },
-            YesNo(!role.IsGroup),
-            role.IsGroup
-                ? $"ALTER ROLE {name} NOLOGIN;"
-                : $"""
-                ALTER ROLE {name} LOGIN;
-                SELECT rolpassword IS NULL AS missing FROM pg_authid WHERE rolname = {Literal(role.Name)} \gset
-                \if :missing
-                {password}
-                ALTER ROLE {name} PASSWORD :'role_password';
-                \endif
-                """
-        )
-        {
-            IsMadeWithIt = true,
-        };
+                IsMadeWithIt = true,
+            };
         yield return new(key with { What = "createDatabase" }, YesNo(role.CreateDatabase), $"ALTER ROLE {name} {createDatabase};")
         {
             IsMadeWithIt = true,
@@ -83,6 +71,9 @@ internal static class DeclaredItems
             {
                 Unset = $"ALTER ROLE {name} VALID UNTIL 'infinity';",
             };
+
+        string WithPassword(string statement) =>
+            $"\\unset role_password\n\\getenv role_password {PasswordVariable(role.PasswordTarget)}\n{statement} PASSWORD :'role_password';";
 
         DeclaredItem Attribute(string setting, string word) =>
             new(key with { What = setting }, "yes", $"ALTER ROLE {name} {word};") { Unset = $"ALTER ROLE {name} NO{word};" };

@@ -15,6 +15,7 @@ internal static class RolesAndDatabases
                 Replication = r.Replication,
                 ConnectionLimit = r.ConnectionLimit,
                 IsGroup = !r.Login,
+                DisablePassword = r.DisablePassword,
                 MemberOf = r.MemberOf.Distinct().ToEquatableArray(),
                 Settings = SessionSettings.Of(manifest.Postgres.Version, r.Settings),
                 ValidUntil = r.ValidUntil,

@@ -70,7 +70,7 @@ internal static class SecretFiles
             .Concat(prometheus.Length > 0 ? Prometheus() : [])
             .Concat(
                 roles
-                    .Where(static r => !r.IsGroup)
+                    .Where(static r => r.HasPassword)
                     .Select(r =>
                         Secret(r.PasswordTarget, SecretKind.Password, $"ROLE_{r.Name.ToUpperInvariant()}_PASSWORD", ServiceRole.Patroni)
                     )

@@ -88,7 +88,7 @@ internal static class PsqlCommand
         foreach (string argument in request.Arguments)
             start.ArgumentList.Add(argument);
         // In the environment, which only this user can read; a command line everybody can. Without one psql asks.
-        if (Variable(topology, user) is { } variable && env[variable] is { } password)
+        if (Variable(topology, user) is { } variable && env[variable] is { } password && !ScramVerifier.Is(password))
             start.Environment["PGPASSWORD"] = password;
         try
         {

@@ -15,7 +15,10 @@ internal sealed record RolePassword(string Role, string Target)
         ];
 
     public static IReadOnlyList<RolePassword> All(ClusterTopology topology) =>
-        [.. Own(topology), .. topology.Postgres.Roles.Select(static r => new RolePassword(r.Name, r.PasswordTarget))];
+        [
+            .. Own(topology),
+            .. topology.Postgres.Roles.Where(static r => r.HasPassword).Select(static r => new RolePassword(r.Name, r.PasswordTarget)),
+        ];
 
     /// <summary>As scripts take it.</summary>
     public override string ToString() => $"{Role}={Target}";

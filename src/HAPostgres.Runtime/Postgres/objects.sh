@@ -24,10 +24,11 @@ ask() { # DATABASE: SQL on standard input
 
 ask postgres <<'SQL'
 SELECT json_build_array('role', rolname, what, detail, value)
-FROM pg_roles r, LATERAL (
+FROM pg_authid r, LATERAL (
   VALUES
     ('', '', ''),
     ('login', '', CASE WHEN rolcanlogin THEN 'yes' ELSE 'no' END),
+    ('password', '', CASE WHEN rolpassword IS NULL THEN 'no' ELSE 'yes' END),
     ('createDatabase', '', CASE WHEN rolcreatedb THEN 'yes' ELSE 'no' END),
     ('connectionLimit', '', rolconnlimit::text)
   UNION

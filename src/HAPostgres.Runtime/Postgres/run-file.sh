@@ -17,6 +17,10 @@ SQL
 
 # What the file calls may be anybody's code, and the owner's rights are all that it gets.
 if [[ $HAPG_OWNER != "$HAPG_SUPERUSER" ]]; then
+  if grep --quiet '^SCRAM-SHA-256\$' "/run/secrets/role_${HAPG_OWNER}_password"; then
+    echo "it runs as $HAPG_OWNER, whose secret is a SCRAM verifier, and a login needs the password" >&2
+    exit 3
+  fi
   printf '*:*:*:%s:%s\n' "$HAPG_OWNER" "$(sed 's/[\\:]/\\&/g' "/run/secrets/role_${HAPG_OWNER}_password")" >/tmp/pgpass
 fi
 ask "$HAPG_OWNER" <<'SQL'

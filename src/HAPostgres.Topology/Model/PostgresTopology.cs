@@ -107,6 +107,13 @@ public sealed record RoleTopology
     [AddedLater]
     public bool IsGroup { get; init; }
 
+    /// <summary>Whether it logs in without a password, as a line of pg_hba.conf allows.</summary>
+    [AddedLater]
+    public bool DisablePassword { get; init; }
+
+    /// <summary>Whether the cluster has a secret for it.</summary>
+    public bool HasPassword => !IsGroup && !DisablePassword;
+
     /// <summary>The roles whose rights it has, too.</summary>
     [AddedLater]
     public EquatableArray<string> MemberOf { get; init; }

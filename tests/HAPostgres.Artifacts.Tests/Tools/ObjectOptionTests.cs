@@ -46,6 +46,11 @@ public class ObjectOptionTests
     [InlineData(""" "version": 15, "roles": [{ "name": "app", "createRole": true }] """, "HAPG3090", true)]
     [InlineData(""" "version": 17, "roles": [{ "name": "app", "createRole": true }] """, "HAPG3090", false)]
     [InlineData(""" "databases": [{ "name": "shop", "extensions": [{ "name": "hstore", "schema": "tools" }] }] """, "HAPG3086", true)]
+    [InlineData(
+        """ "roles": [{ "name": "app", "disablePassword": true }], "databases": [{ "name": "shop", "sqlFiles": ["a.sql"] }] """,
+        "HAPG3086",
+        true
+    )]
     public void The_build_says_what_they_lead_to(string postgres, string rule, bool reported) =>
         Assert.Equal(
             reported,

@@ -12,6 +12,9 @@ internal sealed class ObjectsServer : IAsyncDisposable
 
     private ObjectsServer(ToolContainer container) => _container = container;
 
+    /// <summary>Of roles whose secret is not "secret of NAME", by their files.</summary>
+    public Dictionary<string, string> Secrets { get; } = [];
+
     public static async Task<ObjectsServer> Start(ClusterTopology topology)
     {
         ObjectsServer server = new(await ToolContainer.Open($"hapostgres/patroni:{ProductVersion.Text}-pg17"));
@@ -105,7 +108,7 @@ internal sealed class ObjectsServer : IAsyncDisposable
             ["/run/secrets/monitor_password"] = "monitor",
         };
         foreach (RoleTopology role in topology?.Postgres.Roles ?? [])
-            files[$"/run/secrets/{role.PasswordTarget}"] = $"secret of {role.Name}";
+            files[$"/run/secrets/{role.PasswordTarget}"] = Secrets.GetValueOrDefault(role.PasswordTarget, $"secret of {role.Name}");
         return _container.Ask($"at={At}\n{{ {script}\n}} </etc/hapostgres/sql 2>&1", files);
     }
 }

@@ -84,6 +84,11 @@ public class PasswordChangeTests
               logs_in "${role%:*}" "new${role#*:}"
             done
             HAPG_DROP=pgbouncer_next change 0 '' ''
+            PGPASSWORD=newsuperuser psql -XAtqw "$own" -c "SELECT rolpassword FROM pg_authid WHERE rolname = 'rewind'" \
+              >/run/secrets/role_shop_password
+            change 0 shop=role_shop_password ''
+            echo "-- by a verifier"
+            logs_in shop newrewind
             PGPASSWORD=newsuperuser psql -XAtqw "$own" -c "SELECT count(*) FROM pg_roles WHERE rolname = 'pgbouncer_next'" \
               -c "SELECT query FROM pg_stat_statements WHERE query LIKE '%SCRAM%' OR query LIKE '%newrole%'"
             ! grep -E 'new(superuser|role_shop|pgbouncer)|SCRAM-SHA-256\$' /tmp/log
@@ -114,6 +119,8 @@ public class PasswordChangeTests
             rewind: newrewind
             pgbouncer: not oldpgbouncer
             pgbouncer: newpgbouncer
+            -- by a verifier
+            shop: newrewind
             0
 
             """,

@@ -46,6 +46,8 @@ internal static class RandomObjects
         }
         if (name != "report" && all.Contains("report"))
             May(random, role, "memberOf", static () => s_groups);
+        if (name == "web")
+            May(random, role, "disablePassword", static () => true);
         May(random, role, "validUntil", () => $"2030-01-{random.Next(10, 30)}");
         May(random, role, "settings", () => Settings(random));
         return role;

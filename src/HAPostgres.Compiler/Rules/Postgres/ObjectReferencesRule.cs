@@ -68,10 +68,11 @@ internal sealed class ObjectReferencesRule : Rule
                         $"{path}.extensions[{database.Extensions.ToList().IndexOf(extension)}].schema"
                     );
             }
-            if (database.SqlFiles.Count > 0 && postgres.Roles.Any(r => r.Name == database.Owner && r.IsGroup))
+            if (database.SqlFiles.Count > 0 && postgres.Roles.FirstOrDefault(r => r.Name == database.Owner) is { HasPassword: false } owner)
                 Report(
-                    $"SQL files run as the database's owner, and \"{database.Owner}\" is a group that cannot log in. "
-                        + $"Give {database.Name} an owner that can",
+                    $"SQL files run as the database's owner, and \"{database.Owner}\" "
+                        + (owner.IsGroup ? "is a group that cannot log in" : "has no password with which deploy could log in")
+                        + $". Give {database.Name} an owner that can",
                     $"{path}.sqlFiles",
                     $"{path}.owner"
                 );

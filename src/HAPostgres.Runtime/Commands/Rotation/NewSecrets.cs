@@ -45,6 +45,12 @@ internal sealed class NewSecrets(CommandContext context)
     private string NextPassword(SecretFile secret, EnvFile given)
     {
         string next = EnvFile.NextOf(secret.Variable);
+        if (given[next] is null && ScramVerifier.Is(given[secret.Variable]))
+            throw new DeployException(
+                ExitCode.PreconditionMissing,
+                $"{secret.Variable} is a SCRAM verifier: whoever has the role's password chooses the next one. Nothing was changed.",
+                $"Give its verifier, or a password, as {next}."
+            );
         string value = given[next] ?? EnvFile.NewPassword();
         SecretStore.CheckPassword(next, value, _env.Path);
         return value != given[secret.Variable]

@@ -31,6 +31,18 @@ SELECT format('DROP ROLE %I', rolname) FROM pg_catalog.pg_roles WHERE rolname = 
 SQL
 }
 
+# The server sees no more than a verifier: the given one, or the one that psql makes of a password.
+change_password() { # ROLE PASSWORD
+  if [[ $2 == SCRAM-SHA-256\$* ]]; then
+    HAPG_VERIFIER=$2 ask "$leader" --set=role="$1" <<'SQL'
+\getenv verifier HAPG_VERIFIER
+ALTER ROLE :"role" PASSWORD :'verifier';
+SQL
+  else
+    printf '%s\n%s\n' "$2" "$2" | ask "$leader" --command="\\password \"$1\""
+  fi
+}
+
 hosts=
 for member in $HAPG_MEMBERS; do
   hosts+=${hosts:+,}$member.$HAPG_DOMAIN
@@ -45,7 +57,5 @@ leader=$(ask "$hosts target_session_attrs=read-write" --command='\echo :HOST') |
 error=$(change_second) || fail "$error"
 for word in $HAPG_ROLES; do
   password=$(<"/run/secrets/${word#*=}")
-  # psql makes the verifier of it, and the server sees no more.
-  error=$(printf '%s\n%s\n' "$password" "$password" | ask "$leader" --command="\\password \"${word%%=*}\"") ||
-    fail "no new password for ${word%%=*}: ${error##*$'\n'}"
+  error=$(change_password "${word%%=*}" "$password") || fail "no new password for ${word%%=*}: ${error##*$'\n'}"
 done

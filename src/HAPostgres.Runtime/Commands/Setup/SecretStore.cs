@@ -178,7 +178,17 @@ internal sealed class SecretStore(SwarmClient swarm, ClusterTopology topology, S
     /// <exception cref="DeployException">It cannot be a password of the cluster.</exception>
     public static void CheckPassword(string variable, string password, string path)
     {
-        if (password.Any(static c => !char.IsAsciiLetterOrDigit(c)))
+        // The cluster's own programs log in with theirs.
+        if (variable.StartsWith("ROLE_", StringComparison.Ordinal) && password.StartsWith("SCRAM-", StringComparison.Ordinal))
+        {
+            if (!ScramVerifier.Is(password))
+                throw new DeployException(
+                    ExitCode.PreconditionMissing,
+                    $"{variable} in {path} begins as a SCRAM verifier, and is none.",
+                    "Copy all of it: SCRAM-SHA-256$ITERATIONS:SALT$KEY:KEY. In a shell it needs single quotes."
+                );
+        }
+        else if (password.Any(static c => !char.IsAsciiLetterOrDigit(c)))
             throw new DeployException(
                 ExitCode.PreconditionMissing,
                 $"{variable} in {path} holds a character that is no letter or digit.",
