@@ -113,6 +113,17 @@ public sealed class RolloutFailureTests(DeployedCluster cluster) : RolloutOnDepl
         string[] before = await TasksAsync();
         await using MeasuringWriter writer = await MeasuringWriter.Start(Pool);
 
+        (await DeployAsync(broken)).Refused(7, $"{image} lacks /usr/lib/postgresql/17/bin/postgres, patroni");
+        Assert.Equal(before, await TasksAsync());
+        // It has all that is needed, and ends at once.
+        foreach (string host in Cluster.Topology.Hosts.Select(static h => h.Name))
+        {
+            string made = (await Cluster.Swarm.Lab.Docker(host, "create", Cluster.Topology.Patroni.Image)).Succeeded().Output.Trim();
+            (await Cluster.Swarm.Lab.Docker(host, "commit", "--change", """ENTRYPOINT ["false"]""", made, image)).Succeeded();
+            (await Cluster.Swarm.Lab.Docker(host, "rm", "--volumes", made)).Succeeded();
+        }
+        ShellResult plan = await Cluster.Swarm.Run(broken, "plan");
+        Assert.Matches(@"brings postgres 17\.\d+ as before", plan.Output);
         ShellResult deploy = await DeployAsync(broken, "--timeout", "25s");
         Assert.True(deploy.ExitCode != 0, deploy.Output);
         Assert.True(deploy.Output.Contains("--rollback", StringComparison.Ordinal), deploy.Output);

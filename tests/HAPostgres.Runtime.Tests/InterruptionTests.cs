@@ -24,6 +24,7 @@ public class InterruptionTests
         "ports",
         "poolers",
         "probe",
+        "image",
         "certificates",
         "followers",
     ];

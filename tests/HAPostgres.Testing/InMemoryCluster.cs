@@ -76,6 +76,9 @@ internal sealed class InMemoryCluster : IDisposable
     /// <summary>What each image answers when it is asked for its security updates.</summary>
     public JobAnswer Updates { get; set; } = new("");
 
+    /// <summary>What an image of this name says of what it lacks and has.</summary>
+    public Func<string, JobAnswer> Contents { get; set; } = static _ => new("");
+
     public InMemoryEtcd? Etcd { get; private set; }
 
     /// <summary>The manifest that the program was last run for.</summary>
@@ -135,6 +138,7 @@ internal sealed class InMemoryCluster : IDisposable
             "free-room" => Etcd!.FreeRoom(),
             "probe" => Hosts.Probe(job),
             "updates" => Updates,
+            "image" => Contents(job.Image),
             "pull" => new JobAnswer(""),
             "prepare" => Hosts.Prepare(job),
             "remove" => Hosts.Remove(job),

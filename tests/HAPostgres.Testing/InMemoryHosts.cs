@@ -14,10 +14,13 @@ internal sealed class InMemoryHosts(InMemorySwarm swarm, Func<ClusterTopology> t
     /// <summary>Percent of a host's disks that are in use, where it is not little.</summary>
     public Dictionary<string, int> DiskUse { get; } = [];
 
+    /// <summary>An image that no host has until it pulls it.</summary>
+    public string? MissingImage { get; set; }
+
     public JobAnswer Probe(JobRequest job) =>
         Lines([
             "socket=/run/docker.sock",
-            .. job.Words("HAPG_IMAGES").Select(static i => $"image|{i}|200"),
+            .. job.Words("HAPG_IMAGES").Select(i => $"image|{i}|{(i == MissingImage ? 404 : 200)}"),
             .. job.Words("HAPG_VOLUMES").Select(static v => $"volume|{v}|404"),
             .. job.Words("HAPG_DIRECTORIES").SelectMany(e => Directories(job.NodeId!, e.Split('=', 2))),
         ]);

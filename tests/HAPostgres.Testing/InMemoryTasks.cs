@@ -176,6 +176,7 @@ internal sealed class InMemoryTasks(InMemorySwarm swarm)
             )
             {
                 Secrets = swarm.Objects.MountedBy(container),
+                Image = container.Image!,
             }
         );
         if (!IsReady(node))

@@ -7,6 +7,8 @@ internal sealed record JobRequest(string Purpose, IReadOnlyDictionary<string, st
     /// <summary>What it finds below /run/secrets, by file.</summary>
     public IReadOnlyDictionary<string, string> Secrets { get; init; } = new Dictionary<string, string>();
 
+    public string Image { get; init; } = "";
+
     public string this[string variable] => Environment[variable];
 
     public string[] Words(string variable) => Environment[variable].Split(' ', StringSplitOptions.RemoveEmptyEntries);

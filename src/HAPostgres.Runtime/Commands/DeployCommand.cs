@@ -190,6 +190,9 @@ internal static class DeployCommand
             );
         if (NewImages.IsNeeded(plan))
             await context.Report.StepAsync("images", () => NewImages.BringAsync(context, cancel));
+        // What a rollback returns to has run.
+        if (NewImages.IsNeeded(plan) && !options.Rollback)
+            await context.Report.StepAsync("check images", () => NewImages.CheckAsync(context, plan, cancel));
         DeploymentRecord record = await records.BeginAsync(desired, options.Rollback, cancel);
         TaskWatch watch = await TaskWatch.BeginAsync(context, desired, cancel);
         ReadinessWatch readiness = new(context, desired, watch);

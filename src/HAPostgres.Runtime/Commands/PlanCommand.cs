@@ -56,6 +56,7 @@ internal static class PlanCommand
                     .. hosts.Select(static h =>
                         $"{h.Node.Hostname} has an older image: it lacks {string.Join(", ", h.Images)}, which deploy pulls first"
                     ),
+                    .. await NewImages.UpdatesAsync(context, plan, hosts, cancel),
                 ],
             }
             : plan with

@@ -76,14 +76,19 @@ internal static class SetupCommand
         foreach (string note in await SecurityUpdates.NotesAsync(context, cancel))
             context.Report.Warn("images", note);
         if (plan.IsEmpty)
-        {
             context.Report.Good("setup", "everything is there already; nothing to change");
-            return;
+        else
+        {
+            foreach (string line in plan.Describe())
+                context.Report.Line("will", line);
+            context.Report.Confirm("Make these changes?", context.Options.Yes);
+            await context.Report.StepAsync("apply", () => plan.ApplyAsync(context, cancel));
         }
-        foreach (string line in plan.Describe())
-            context.Report.Line("will", line);
-        context.Report.Confirm("Make these changes?", context.Options.Yes);
-        await context.Report.StepAsync("apply", () => plan.ApplyAsync(context, cancel));
+        // Only now every host has them.
+        await context.Report.StepAsync(
+            "check images",
+            () => ImageContents.CheckAsync(context, ImageContents.Named(context.Topology), hosts, cancel)
+        );
     }
 
     public static async Task<IReadOnlyDictionary<string, SwarmNode>> MapAsync(CommandContext context, CancellationToken cancel)

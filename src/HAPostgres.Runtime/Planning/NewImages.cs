@@ -1,3 +1,4 @@
+using Docker.DotNet.Models;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Hosts;
 using HAPostgres.Runtime.Swarm;
@@ -5,11 +6,71 @@ using HAPostgres.Runtime.Swarm;
 namespace HAPostgres.Runtime.Planning;
 
 /// <summary>
-/// The images of an update that hosts lack: a member that is stopped for an image which never comes is down until somebody looks.
+/// The images of an update: a member that is stopped for one which never comes, or cannot run, is down until somebody looks.
 /// </summary>
 internal static class NewImages
 {
-    public static bool IsNeeded(Plan plan) => plan.Changes.Any(static c => c is { Subject: Subject.Service, What: "image", To: not null });
+    public static bool IsNeeded(Plan plan) => Changes(plan).Any();
+
+    private static IEnumerable<Change> Changes(Plan plan) =>
+        plan.Changes.Where(static c => c is { Subject: Subject.Service, What: "image", To: not null });
+
+    /// <summary>Those that a manifest can name and that services get, each with one that they have now.</summary>
+    private static IEnumerable<(ServiceKind Kind, string Image, string? Running)> Of(ClusterTopology topology, Plan plan) =>
+        from named in ImageContents.Named(topology)
+        let change = Changes(plan).FirstOrDefault(c => ServiceKinds.Of(topology, c.Name) == named.Kind && c.To == named.Image)
+        where change is not null
+        select (named.Kind, named.Image, change.From);
+
+    /// <exception cref="DeployException">One lacks what the stack needs.</exception>
+    public static async Task CheckAsync(CommandContext context, Plan plan, CancellationToken cancel) =>
+        await ImageContents.CheckAsync(
+            context,
+            Of(context.Topology, plan).Select(static i => (i.Kind, i.Image)),
+            NodeLabels.HostsOf(context.Topology, await context.Swarm.NodesAsync(cancel)),
+            cancel
+        );
+
+    /// <summary>For each the versions that run and those that will. No host pulls an image for it.</summary>
+    /// <param name="missing">The hosts that lack some.</param>
+    public static async Task<IReadOnlyList<string>> UpdatesAsync(
+        CommandContext context,
+        Plan plan,
+        IReadOnlyList<(SwarmNode Node, IReadOnlyList<string> Images)> missing,
+        CancellationToken cancel
+    )
+    {
+        IReadOnlyDictionary<string, SwarmNode> hosts = NodeLabels.HostsOf(context.Topology, await context.Swarm.NodesAsync(cancel));
+        IReadOnlyList<TaskResponse> tasks = await context.Swarm.StackTasksAsync(context.Topology.Name, cancel);
+        return await Task.WhenAll(Of(context.Topology, plan).Select(i => DescribeAsync(i.Kind, i.Image, i.Running)));
+
+        async Task<string> DescribeAsync(ServiceKind kind, string image, string? running)
+        {
+            var having = hosts.Where(h => !missing.Any(m => m.Node.Id == h.Value.Id && m.Images.Contains(image)));
+            var next = await ImageContents.ReadAsync(context, kind, image, ImageContents.NodeFor(context.Topology, image, having), cancel);
+            if (!next.IsSeen(out ImageContents? coming, out string? reason))
+                return $"which versions {image} has is not known: {reason}";
+            if (coming.Lacks.Count > 0)
+                return $"deploy refuses {image}: it lacks {string.Join(", ", coming.Lacks)}";
+            TaskResponse? task = tasks.FirstOrDefault(t =>
+                t is { Status.State: TaskState.Running, DesiredState: TaskState.Running }
+                && t.Spec?.ContainerSpec?.Image?.Split('@')[0] == running?.Split('@')[0]
+            );
+            var now = await ImageContents.ReadAsync(context, kind, task?.Spec?.ContainerSpec?.Image ?? "", task?.NodeID, cancel);
+            return now.IsSeen(out ImageContents? there, out reason)
+                ? $"{image} brings {string.Join(", ", coming.Versions.Select(v => Update(v, there)))}"
+                : $"{image} has {string.Join(", ", coming.Versions.Select(static v => $"{v.Program} {v.Version}"))}; which versions run is "
+                    + $"not known: {reason}";
+        }
+    }
+
+    private static string Update((string Program, string Version) next, ImageContents running) =>
+        running.Versions.FirstOrDefault(v => v.Program == next.Program).Version switch
+        {
+            null => $"{next.Program} {next.Version}",
+            var same when same == next.Version => $"{next.Program} {same} as before",
+            var other => $"{next.Program} {other} -> {next.Version}",
+        };
 
     /// <summary>Brings them to the hosts that lack them. Where that cannot be read, each host pulls its own when its task starts.</summary>
     public static async Task BringAsync(CommandContext context, CancellationToken cancel)

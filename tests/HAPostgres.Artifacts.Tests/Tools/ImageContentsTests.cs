@@ -1,0 +1,60 @@
+using HAPostgres.Runtime.Hosts;
+using HAPostgres.Runtime.Swarm;
+
+namespace HAPostgres.Artifacts.Tests.Tools;
+
+/// <summary>What the script that <c>setup</c> runs in an image finds in real ones.</summary>
+[Trait("Category", "Tools")]
+public class ImageContentsTests
+{
+    private static readonly string s_patroni = BackupContainer.Image(17);
+
+    [Fact]
+    public async Task The_own_images_lack_nothing_and_name_their_versions()
+    {
+        ClusterTopology topology = Topology(
+            """ "databases": [{ "name": "shop", "locale": "C.UTF-8", "extensions": ["pg_stat_statements"] }] """
+        );
+        List<string> programs = [];
+        foreach ((ServiceKind kind, string image) in ImageContents.Named(topology))
+        {
+            ImageContents found = await Look(
+                kind == ServiceKind.Patroni ? s_patroni : $"{image.Split(':')[0]}:{ProductVersion.Text}",
+                topology,
+                kind
+            );
+            Assert.Empty(found.Lacks);
+            programs.AddRange(found.Versions.Select(static v => v.Program == "postgres" ? $"postgres {v.Version[..3]}" : v.Program));
+        }
+        Assert.Equal(["postgres 17.", "patroni", "pgbackrest", "etcd", "pgbouncer", "haproxy"], programs);
+    }
+
+    [Theory]
+    [InlineData(""" "version": 18 """, "/usr/lib/postgresql/18/bin/postgres")]
+    [InlineData(
+        """ "databases": [{ "name": "shop", "locale": "de_DE.UTF-8", "extensions": ["hstore", "pg_cron"] }], "parameters": { "cron.database_name": "shop" } """,
+        "the locale de_DE.UTF-8, the extension pg_cron, the library pg_cron"
+    )]
+    public async Task An_image_of_PostgreSQL_is_held_against_the_manifest(string postgres, string lacks) =>
+        Assert.Equal(lacks, string.Join(", ", (await Look(s_patroni, Topology(postgres), ServiceKind.Patroni)).Lacks));
+
+    [Fact]
+    public async Task An_image_for_another_service_lacks_its_programs() =>
+        Assert.Equal(["etcd", "etcdctl"], (await Look(s_patroni, Topology(""), ServiceKind.Etcd)).Lacks);
+
+    private static async Task<ImageContents> Look(string image, ClusterTopology topology, ServiceKind kind)
+    {
+        (int code, string output) = await ToolImage.Run(
+            image,
+            SwarmJobScripts.Read("inspect-image.sh"),
+            new Dictionary<string, string>(),
+            ["--entrypoint=", "--read-only", .. ImageContents.Needs(topology, kind).Select(static v => $"--env={v.Key}={v.Value}")]
+        );
+        return ImageContents.Read(new(true, code, output, output)).Need("The image", "");
+    }
+
+    private static ClusterTopology Topology(string postgres) =>
+        Example.Compile(
+            $$"""{ "name": "orders", "hosts": ["a", "b", "c"], "backup": { "repositories": [{ "host": "b" }] }, "postgres": { {{postgres}} } }"""
+        );
+}

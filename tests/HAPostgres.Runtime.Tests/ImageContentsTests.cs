@@ -1,0 +1,90 @@
+using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Commands;
+using HAPostgres.Runtime.Output;
+using HAPostgres.Testing;
+using Xunit;
+
+namespace HAPostgres.Runtime.Tests;
+
+/// <summary>What <c>setup</c>, <c>plan</c> and <c>deploy</c> make of what is in an image.</summary>
+public class ImageContentsTests
+{
+    private const string Another = "hapostgres/patroni:another-pg17";
+
+    private static readonly JobAnswer s_running = new("version|postgres|17.6\nversion|patroni|4.0.7\n");
+
+    [Theory]
+    [InlineData("version|postgres|17.7\nversion|patroni|4.0.7\n", 0, "brings postgres 17.6 -> 17.7, patroni 4.0.7 as before")]
+    [InlineData("lacks|the extension vector\n", 0, $"deploy refuses {Another}: it lacks the extension vector")]
+    [InlineData("version|postgres|17.7\n", 1, $"which versions {Another} has is not known: broken")]
+    public void A_plan_says_which_versions_run_and_which_will(string answer, int exitCode, string note) =>
+        VirtualTime.Run(async clock =>
+        {
+            using InMemoryCluster cluster = await CommandRun.UpAsync(clock);
+            cluster.Contents = image => image == Another ? new(answer, exitCode, "broken") : s_running;
+
+            Assert.Contains(note, await NotesAsync(cluster), StringComparison.Ordinal);
+        });
+
+    [Fact]
+    public void A_plan_makes_no_host_pull_an_image() =>
+        VirtualTime.Run(static async clock =>
+        {
+            using InMemoryCluster cluster = await CommandRun.UpAsync(clock);
+            List<string> asked = [];
+            cluster.Hosts.MissingImage = Another;
+            cluster.Contents = image =>
+            {
+                asked.Add(image);
+                return s_running;
+            };
+
+            Assert.Contains("is not known: no host that is up has it", await NotesAsync(cluster), StringComparison.Ordinal);
+            Assert.DoesNotContain(Another, asked);
+        });
+
+    [Fact]
+    public void No_member_is_stopped_for_an_image_that_lacks_what_the_stack_needs() =>
+        VirtualTime.Run(static async clock =>
+        {
+            using InMemoryCluster cluster = await CommandRun.UpAsync(clock);
+            cluster.Contents = static image => image == Another ? new("lacks|patroni\nlacks|curl\n") : s_running;
+            string before = cluster.Picture();
+
+            foreach (
+                Func<Task> run in new Func<Task>[]
+                {
+                    () => cluster.SetupAsync(InMemoryRun.NewImage),
+                    () => cluster.DeployAsync(InMemoryRun.NewImage),
+                }
+            )
+            {
+                DeployException refused = await Assert.ThrowsAsync<DeployException>(run);
+                Assert.StartsWith($"The image {Another} lacks patroni, curl.", refused.Message, StringComparison.Ordinal);
+            }
+            Assert.Equal(before, cluster.Picture());
+        });
+
+    [Fact]
+    public void An_image_that_gives_no_answer_is_not_taken_for_a_good_one_in_silence() =>
+        VirtualTime.Run(static async clock =>
+        {
+            using InMemoryCluster cluster = await CommandRun.UpAsync(clock);
+            cluster.Contents = static _ => new("", 127, "pg_config: not found");
+            using StringWriter said = new();
+            using CommandContext context = cluster.Open(cluster.Manifest) with
+            {
+                Report = new Reporter(true, said, said, redirected: true),
+            };
+
+            await SetupCommand.RunAsync(context, [], CancellationToken.None);
+
+            Assert.Contains("has all that the stack needs is not known: pg_config: not found", $"{said}", StringComparison.Ordinal);
+        });
+
+    private static async Task<string> NotesAsync(InMemoryCluster cluster)
+    {
+        using CommandContext context = cluster.Open(InMemoryRun.NewImage);
+        return string.Join('\n', (await PlanCommand.MakeAsync(context, CancellationToken.None)).Notes);
+    }
+}
