@@ -12,6 +12,9 @@ public sealed class FairPoolTests(DeployedCluster cluster)
     public async Task An_application_that_is_idle_takes_nothing_from_one_with_a_burst_of_requests()
     {
         ClusterTests.SkipUnlessWanted();
+        // The host that an earlier test cut off gets new tasks for a while.
+        await cluster.WaitUntilHostsAreBack(TimeSpan.FromMinutes(3));
+        await cluster.WaitUntilHealthy(TimeSpan.FromMinutes(3));
         await using NpgsqlDataSource idle = Application(),
             busy = Application();
         await Task.WhenAll(Enumerable.Range(0, 100).Select(_ => Request(idle)));
@@ -30,7 +33,8 @@ public sealed class FairPoolTests(DeployedCluster cluster)
                 Database = cluster.Topology.Postgres.Databases[0].Name,
                 Pooling = true,
                 LoadBalanceHosts = true,
-                Timeout = 5,
+                // Npgsql's own, for dozens of logins at once on a machine that carries all hosts. Who is locked out waits in its query.
+                Timeout = 15,
                 MaxPoolSize = cluster.Topology.PgBouncer.ClientPoolSize,
                 ConnectionIdleLifetime = 15,
                 ConnectionPruningInterval = 5,

@@ -23,7 +23,18 @@ public class StatusFeedTests
                 async feed =>
                 {
                     Assert.Equal("Who leads is not known", feed.State.Summary.Text);
-                    await ShownAsync(clock, () => feed.State.Certificates.Rows is not null);
+                    await ShownAsync(
+                        clock,
+                        () =>
+                            feed.State
+                                is {
+                                    Certificates.Rows: not null,
+                                    Findings.Rows: not null,
+                                    Pools.Rows: not null,
+                                    Etcd.Rows: not null,
+                                    Objectives.Rows: not null
+                                }
+                    );
                     PageState state = feed.State;
                     Assert.StartsWith("patroni-a leads; ", state.Summary.Text, StringComparison.Ordinal);
                     Assert.Equal(CommandRun.Members, state.Members.Rows!.Select(static m => m.Name));
