@@ -8,10 +8,9 @@ public class ClonesTests
 {
     private const string Message = "which is more than ttl";
 
-    [Fact]
+    [LongFact]
     public void Each_clone_is_built_with_its_own_rules()
     {
-        Assert.SkipUnless(LongTests.Wanted, LongTests.Why);
         using ThrowAwayFolder folder = new();
         string server = $"-p:SharedCompilationId=hapostgres-{Guid.NewGuid():N}";
         Clone(folder, "first", Message);

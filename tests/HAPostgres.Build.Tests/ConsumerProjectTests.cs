@@ -44,7 +44,7 @@ public class ConsumerProjectTests
         Assert.True(project.Has("app/artifacts/orders/docker-compose.infra.yml"));
     }
 
-    [Fact(Skip = LongTests.Why, SkipUnless = nameof(LongTests.Wanted), SkipType = typeof(LongTests))]
+    [LongFact]
     public void A_project_that_is_named_as_its_cluster_is_told_what_the_class_is_called()
     {
         const string Told = "write Orders.Orders.Topology";
@@ -80,7 +80,7 @@ public class ConsumerProjectTests
         Assert.DoesNotContain("error CS", build.Output, StringComparison.Ordinal);
     }
 
-    [Fact(Skip = LongTests.Why, SkipUnless = nameof(LongTests.Wanted), SkipType = typeof(LongTests))]
+    [LongFact]
     public void The_severities_of_the_project_s_other_warnings_stay_as_they_are()
     {
         using ThrowAwayProject project = new();

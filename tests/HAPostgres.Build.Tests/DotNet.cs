@@ -82,6 +82,8 @@ internal sealed class DotNet(string directory) : IDisposable
                 if (
                     id != System.Environment.ProcessId
                     && File.ReadAllText($"/proc/{id}/environ").Contains($"{Mark}={_mark}", StringComparison.Ordinal)
+                    // Other tests compile with it, and it ends by itself when it is idle.
+                    && !File.ReadAllText($"/proc/{id}/cmdline").Contains("VBCSCompiler", StringComparison.Ordinal)
                 )
                     Process.GetProcessById(id).Kill();
             }

@@ -37,7 +37,7 @@ public class IncrementalBuildTests
         Assert.False(project.Has("app/artifacts/orders/patroni/members/c.yml"));
     }
 
-    [Fact(Skip = LongTests.Why, SkipUnless = nameof(LongTests.Wanted), SkipType = typeof(LongTests))]
+    [LongFact]
     public void An_SQL_file_that_was_edited_or_deleted_is_noticed()
     {
         using ThrowAwayProject project = new();
@@ -57,7 +57,7 @@ public class IncrementalBuildTests
         Assert.Contains("HAPG0094", project.Build("--no-restore").Output, StringComparison.Ordinal);
     }
 
-    [Fact(Skip = LongTests.Why, SkipUnless = nameof(LongTests.Wanted), SkipType = typeof(LongTests))]
+    [LongFact]
     public void A_program_has_the_files_beside_itself_only_where_it_would_not_find_them_above()
     {
         using ThrowAwayProject project = new();
@@ -153,7 +153,7 @@ public class IncrementalBuildTests
         }
     }
 
-    [Fact(Skip = LongTests.Why, SkipUnless = nameof(LongTests.Wanted), SkipType = typeof(LongTests))]
+    [LongFact]
     public void An_edited_copy_beside_the_program_is_copied_again()
     {
         using ThrowAwayProject project = new();
@@ -218,7 +218,7 @@ public class IncrementalBuildTests
             );
     }
 
-    [Fact(Skip = LongTests.Why, SkipUnless = nameof(LongTests.Wanted), SkipType = typeof(LongTests))]
+    [LongFact]
     public void Another_environment_compiles_and_renders_again()
     {
         using ThrowAwayProject project = new(program: "System.Console.WriteLine(Acme.Orders.Endpoints.Pool.Port);");

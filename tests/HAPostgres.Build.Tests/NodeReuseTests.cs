@@ -6,7 +6,7 @@ namespace HAPostgres.Build;
 [Trait("Category", "Build")]
 public class NodeReuseTests
 {
-    [Fact(Skip = LongTests.Why, SkipUnless = nameof(LongTests.Wanted), SkipType = typeof(LongTests))]
+    [LongFact]
     public void A_changed_task_runs_in_the_next_build_although_nodes_are_reused()
     {
         using ThrowAwayProject project = new(

@@ -17,10 +17,9 @@ public sealed class PackageTests(PackedProjects packed) : IClassFixture<PackedPr
     public void Packages_have_what_a_registry_shows() => PackageContents.AreComplete(_folder);
 
     /// <summary>On each framework that is supported, with the Npgsql and Entity Framework of its year.</summary>
-    [Fact]
+    [LongFact]
     public void An_application_has_the_client_and_nothing_of_the_deployment()
     {
-        Assert.SkipUnless(LongTests.Wanted, LongTests.Why);
         _folder.Write("infra/cluster.hapg.json", Shop);
         _folder.Write(
             "web/Directory.Packages.props",
@@ -50,7 +49,6 @@ public sealed class PackageTests(PackedProjects packed) : IClassFixture<PackedPr
                 <ImplicitUsings>enable</ImplicitUsings>
                 <TreatWarningsAsErrors>true</TreatWarningsAsErrors>
                 <UseAppHost>false</UseAppHost>
-                <UseSharedCompilation>false</UseSharedCompilation>
                 <GenerateDocumentationFile>true</GenerateDocumentationFile>
                 <HAPostgresRender>false</HAPostgresRender>
                 <RestoreAdditionalProjectSources>../feed</RestoreAdditionalProjectSources>
@@ -86,12 +84,11 @@ public sealed class PackageTests(PackedProjects packed) : IClassFixture<PackedPr
     }
 
     /// <summary>Every warning of the trimmer and of the native compiler is an error.</summary>
-    [Theory]
+    [LongTheory]
     [InlineData("PublishAot")]
     [InlineData("PublishTrimmed")]
     public void An_application_can_be_published_without_what_it_does_not_use(string way)
     {
-        Assert.SkipUnless(LongTests.Wanted, LongTests.Why);
         _folder.Write($"{way}/cluster.hapg.json", Shop);
         _folder.Write(
             $"{way}/worker.csproj",
@@ -153,7 +150,6 @@ public sealed class PackageTests(PackedProjects packed) : IClassFixture<PackedPr
               <PropertyGroup>
                 <TargetFramework>net10.0</TargetFramework>
                 <RootNamespace>Acme</RootNamespace>
-                <UseSharedCompilation>false</UseSharedCompilation>
                 <HAPostgresRender>false</HAPostgresRender>
                 <RestoreAdditionalProjectSources>../feed</RestoreAdditionalProjectSources>
               </PropertyGroup>
@@ -224,7 +220,6 @@ public sealed class PackageTests(PackedProjects packed) : IClassFixture<PackedPr
                 <RootNamespace>Acme</RootNamespace>
                 <Nullable>enable</Nullable>
                 <TreatWarningsAsErrors>true</TreatWarningsAsErrors>
-                <UseSharedCompilation>false</UseSharedCompilation>
                 <RestoreAdditionalProjectSources>../feed</RestoreAdditionalProjectSources>
               </PropertyGroup>
               <ItemGroup>

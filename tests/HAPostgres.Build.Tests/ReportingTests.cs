@@ -50,7 +50,7 @@ public class ReportingTests
         );
     }
 
-    [Fact(Skip = LongTests.Why, SkipUnless = nameof(LongTests.Wanted), SkipType = typeof(LongTests))]
+    [LongFact]
     public void A_warning_obeys_NoWarn_and_TreatWarningsAsErrors_and_a_suppression_in_the_manifest()
     {
         using ThrowAwayProject project = new();

@@ -19,7 +19,6 @@ internal sealed class ThrowAwayProject : ThrowAwayFolder
                 <Nullable>enable</Nullable>
                 <ImplicitUsings>enable</ImplicitUsings>
                 <UseAppHost>false</UseAppHost>
-                <UseSharedCompilation>false</UseSharedCompilation>
               </PropertyGroup>
               <ItemGroup>
                 <Reference Include="../tasks/HAPostgres.Topology.dll" />

@@ -6,7 +6,7 @@ namespace HAPostgres.Build;
 [Trait("Category", "Build")]
 public class ToolPackageTests
 {
-    [Fact(Skip = LongTests.Why, SkipUnless = nameof(LongTests.Wanted), SkipType = typeof(LongTests))]
+    [LongFact]
     public void The_tool_installs_from_its_package_and_renders_a_manifest()
     {
         using ThrowAwayFolder folder = new();

@@ -30,7 +30,7 @@ public sealed class BadInputTests(EmptySwarm empty) : IAsyncLifetime
         (await ExampleSwarm.DeployAt(builder, "setup", "--yes")).Refused(5, "not part of a swarm", "docker swarm init");
     }
 
-    [Fact]
+    [LongFact]
     public async Task A_worker_instead_of_a_manager()
     {
         ClusterTests.SkipUnlessWanted();
@@ -47,7 +47,7 @@ public sealed class BadInputTests(EmptySwarm empty) : IAsyncLifetime
         }
     }
 
-    [Fact]
+    [LongFact]
     public async Task For_a_locked_swarm_unlock_is_proposed_and_not_init()
     {
         ClusterTests.SkipUnlessWanted();
@@ -98,7 +98,7 @@ public sealed class BadInputTests(EmptySwarm empty) : IAsyncLifetime
         }
     }
 
-    [Fact]
+    [LongFact]
     public async Task An_image_that_one_host_lacks()
     {
         ClusterTests.SkipUnlessWanted();
@@ -114,7 +114,7 @@ public sealed class BadInputTests(EmptySwarm empty) : IAsyncLifetime
         }
     }
 
-    [Fact]
+    [LongFact]
     public async Task A_port_that_is_taken()
     {
         ClusterTests.SkipUnlessWanted();
@@ -157,7 +157,7 @@ public sealed class BadInputTests(EmptySwarm empty) : IAsyncLifetime
         (await Swarm.Deploy("deploy", "--yes", "--artifacts", copy.Path)).Refused(6, "do not fit", "dotnet build");
     }
 
-    [Fact]
+    [LongFact]
     public async Task Data_of_another_cluster_in_a_members_directory()
     {
         ClusterTests.SkipUnlessWanted();

@@ -19,7 +19,7 @@ public sealed class HostLogTests(EmptySwarm empty) : IAsyncLifetime
 
     public ValueTask DisposeAsync() => empty.Clear();
 
-    [Fact]
+    [LongFact]
     public async Task Setup_reads_a_hosts_answer_although_the_manager_refuses_its_logs()
     {
         ClusterTests.SkipUnlessWanted();

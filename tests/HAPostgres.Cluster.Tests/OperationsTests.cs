@@ -36,7 +36,7 @@ public class OperationsTests(DeployedCluster cluster)
         await cluster.WaitUntilHealthy(s_bound, after: timeline);
     }
 
-    [Fact]
+    [LongFact]
     public async Task The_library_plans_verifies_switches_over_and_shows_the_status()
     {
         await Ready();
@@ -100,7 +100,7 @@ public class OperationsTests(DeployedCluster cluster)
         Assert.Equal(before, await Started());
     }
 
-    [Fact]
+    [LongFact]
     public async Task A_cluster_without_leader_gets_one_by_a_failover_which_loses_nothing()
     {
         await Ready();
@@ -150,7 +150,7 @@ public class OperationsTests(DeployedCluster cluster)
         Assert.Empty(await writer.LostRows(cluster.ConnectionString(cluster.Topology.HAProxy.PrimaryPort)));
     }
 
-    [Fact]
+    [LongFact]
     public async Task A_replica_is_copied_anew_once_its_name_is_typed()
     {
         await Ready();

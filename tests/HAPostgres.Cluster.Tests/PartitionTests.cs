@@ -21,7 +21,7 @@ public partial class PartitionTests(DeployedCluster cluster)
     private static readonly TimeSpan s_overlap = TimeSpan.FromSeconds(25);
 
     /// <summary>HAPOSTGRES_CUTS is how many cuts; HAPOSTGRES_CUTS_SEED repeats the hosts of an earlier run.</summary>
-    [Fact]
+    [LongFact]
     public async Task No_two_containers_write_one_directory_when_hosts_come_back()
     {
         ClusterTests.SkipUnlessWanted();

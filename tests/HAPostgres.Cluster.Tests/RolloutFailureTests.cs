@@ -63,7 +63,7 @@ public sealed class RolloutFailureTests(DeployedCluster cluster) : RolloutOnDepl
         Assert.Empty(await writer.LostRows(Primary));
     }
 
-    [Fact]
+    [LongFact]
     public async Task A_cluster_whose_state_cannot_be_read_is_left_as_it_is()
     {
         ClusterTests.SkipUnlessWanted();

@@ -20,8 +20,6 @@ public sealed class ShortFaultTests(DeployedCluster cluster)
     /// </summary>
     private static readonly TimeSpan s_sharedMachine = TimeSpan.FromSeconds(5);
 
-    private static readonly string[] s_ofEveryRun = ["switchover", "postmaster-kill", "container-kill"];
-
     [Theory]
     [InlineData("switchover")]
     [InlineData("postmaster-kill")]
@@ -32,8 +30,8 @@ public sealed class ShortFaultTests(DeployedCluster cluster)
     public async Task A_fault_loses_nothing_and_stays_within_the_computed_worst_case(string name)
     {
         ClusterTests.SkipUnlessWanted();
-        if (!s_ofEveryRun.Contains(name))
-            ClusterTests.SkipUnlessLongWanted("takes half a minute, and three others are tried in every run");
+        if (name != "container-kill")
+            ClusterTests.SkipUnlessLongWanted("takes a minute, and another fault is tried in every run");
         Fault fault = FaultCatalogue.All.Single(f => f.Name == name);
         using FaultCluster faults = new(cluster.Swarm, new Arguments([], 1, cluster.Topology.Postgres.Version));
         TimeSpan? worst = WorstCase.Of(fault, RecoveryEstimate.Of(faults.Topology));

@@ -16,10 +16,10 @@ namespace HAPostgres.Cluster;
 [Collection(OnDeployedCluster.Name)]
 public class SpecificationTests(DeployedCluster cluster)
 {
-    /// <summary>Thirty where long tests are wanted: each takes some seconds of a swarm.</summary>
-    private static readonly int s_manifests = LongTests.Wanted ? 30 : 5;
+    /// <summary>Each takes some seconds of a swarm.</summary>
+    private const int Manifests = 30;
 
-    [Fact]
+    [LongFact]
     public async Task Docker_stack_deploy_makes_the_same_services_of_the_same_files()
     {
         ClusterTests.SkipUnlessWanted();
@@ -55,7 +55,7 @@ public class SpecificationTests(DeployedCluster cluster)
         $"{service.Key} {Regex.Replace(service.Value, $"{ServiceNames.SwarmVariable}=[a-z0-9]*|,\"{StackLabels.Version}\":\"[^\"]*\"", "")}";
 
     /// <summary>Without tasks: only what is asked for is compared with what is there.</summary>
-    [Fact]
+    [LongFact]
     public async Task What_was_deployed_of_generated_manifests_needs_no_change()
     {
         ClusterTests.SkipUnlessWanted();
@@ -67,7 +67,7 @@ public class SpecificationTests(DeployedCluster cluster)
                 .Range(0, 1000)
                 .Select(static seed => new ManifestFile("cluster.hapg.json", Manifest(new Random(seed), $"generated{seed}")))
                 .Where(static m => !ManifestCompiler.Compile(m).HasErrors)
-                .Take(s_manifests)
+                .Take(Manifests)
         )
         {
             compared++;
@@ -107,7 +107,7 @@ public class SpecificationTests(DeployedCluster cluster)
                 await RemoveAsync(variant.Topology.Name, variant.Topology.Networks.Application, desired.Secrets);
             }
         }
-        Assert.Equal(s_manifests, compared);
+        Assert.Equal(Manifests, compared);
     }
 
     private static DesiredState WithoutTasks(DesiredState desired) =>

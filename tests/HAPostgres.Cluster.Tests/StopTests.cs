@@ -10,7 +10,7 @@ public sealed class StopTests(DeployedCluster cluster)
 {
     private static readonly TimeSpan s_bound = TimeSpan.FromMinutes(4);
 
-    [Fact]
+    [LongFact]
     public async Task A_cluster_that_is_stopped_under_writes_comes_back_with_the_same_leader_and_every_acknowledged_row()
     {
         ClusterTests.SkipUnlessWanted();

@@ -14,14 +14,13 @@ public class DifferentialTests
     /// <summary>Choices of these are missing in conda-forge's build, which is all that there is of 16, and not in Debian's of the others.</summary>
     private static readonly string[] s_ofBuild = ["default_toast_compression", "huge_page_size", "wal_compression"];
 
-    [Theory]
+    [LongTheory]
     [InlineData(15)]
     [InlineData(16)]
     [InlineData(17)]
     [InlineData(18)]
     public async Task Every_verdict_and_value_is_that_of_PostgreSQL(int version)
     {
-        Assert.SkipUnless(LongTests.Wanted, LongTests.Why);
         var watch = Stopwatch.StartNew();
         IReadOnlyList<Pair> pairs = PairGenerator.Generate(version, Seed);
         ParameterVerdict[] ours = [.. pairs.Select(p => ParameterJudge.Judge(p.Facts, version, p.Value))];

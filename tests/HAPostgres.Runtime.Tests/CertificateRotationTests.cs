@@ -245,11 +245,7 @@ public class CertificateRotationTests
         Run(null);
         int[] steps = [.. changes.Index().Where(static c => !InterruptionTests.IsLook(c.Item)).Select(static c => c.Index)];
         Assert.True(steps.Length > 20, string.Join('\n', changes));
-        int stride =
-            LongTests.Wanted ? 1
-            : authority ? 32
-            : 16;
-        foreach (int step in steps.Where((_, i) => i % stride == 0))
+        foreach (int step in LongTests.Sample(steps, few: 2))
             Run(new Interruption(step, killed));
 
         void Run(Interruption? interruption) =>

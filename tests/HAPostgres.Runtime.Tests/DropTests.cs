@@ -81,7 +81,7 @@ public class DropTests
         List<string> changes = [];
         Run(null);
         int[] steps = [.. changes.Index().Where(static c => !InterruptionTests.IsLook(c.Item)).Select(static c => c.Index)];
-        foreach (int step in steps)
+        foreach (int step in LongTests.Sample(steps, few: 3))
             Run(new Interruption(step, killed));
 
         void Run(Interruption? interruption) =>

@@ -13,9 +13,6 @@ namespace HAPostgres.Runtime.Tests;
 [Trait("Category", "Slow")]
 public class InterruptionTests
 {
-    /// <summary>A change of membership makes more than a hundred changes: a few of them, or all in the long tests.</summary>
-    private static readonly int s_sample = LongTests.Wanted ? 1 : 32;
-
     private static readonly string[] s_looks =
     [
         "member-probe",
@@ -41,12 +38,8 @@ public class InterruptionTests
         ["new tasks"] = new(InMemoryRun.Manifest, InMemoryRun.RestartsTasks),
         ["new tasks with quorum commit"] = new(InMemoryRun.Quorum, InMemoryRun.QuorumRestartsTasks),
         ["a rollback"] = new(InMemoryRun.Manifest, InMemoryRun.RestartsTasks) { Options = new DeployOptions { Rollback = true } },
-        ["three to five members"] = new(InMemoryRun.Manifest, InMemoryRun.Five) { Stride = s_sample },
-        ["five to three members"] = new(InMemoryRun.Five, InMemoryRun.Manifest)
-        {
-            Options = new DeployOptions { RemoveMembers = true },
-            Stride = s_sample,
-        },
+        ["three to five members"] = new(InMemoryRun.Manifest, InMemoryRun.Five),
+        ["five to three members"] = new(InMemoryRun.Five, InMemoryRun.Manifest) { Options = new DeployOptions { RemoveMembers = true } },
     };
 
     [Theory, MemberData(nameof(Cases))]
@@ -59,7 +52,7 @@ public class InterruptionTests
         int end = changes.FindLastIndex(static c => c.EndsWith("_done", StringComparison.Ordinal));
         int[] steps = [.. changes.Take(end).Index().Where(static c => !IsLook(c.Item)).Select(static c => c.Index)];
         Assert.True(steps.Length >= 5, string.Join('\n', changes));
-        foreach (int step in steps.Where((_, i) => i % edit.Stride == 0))
+        foreach (int step in LongTests.Sample(steps, few: 2))
         {
             string reached = Run(edit, [], new Interruption(step, killed));
             Assert.True(wanted == reached, $"after {step} ({changes[step]}):\n{reached}\ninstead of\n{wanted}");
@@ -134,8 +127,5 @@ public class InterruptionTests
     private sealed record Edit(string? Before, string After)
     {
         public DeployOptions Options { get; init; } = new();
-
-        /// <summary>After every how many changes it is interrupted.</summary>
-        public int Stride { get; init; } = LongTests.Wanted ? 1 : 6;
     }
 }

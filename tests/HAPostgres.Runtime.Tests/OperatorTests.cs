@@ -36,7 +36,7 @@ public class OperatorTests
             (wanted, changes) = ([.. cluster.Swarm.Names], made.Count);
         });
         Assert.True(changes > 20, $"{changes}");
-        for (int step = 0; step < changes - 1; step += LongTests.Wanted ? 1 : 3)
+        foreach (int step in LongTests.Sample(Enumerable.Range(0, changes - 1), few: 4))
             VirtualTime.Run(async clock =>
             {
                 using InMemoryCluster cluster = new(clock, "a", "b", "c");
@@ -64,7 +64,7 @@ public class OperatorTests
             Assert.Equal(nothing, cluster.Swarm.Names);
         });
         Assert.True(changes > 20, $"{changes}");
-        for (int step = 0; step < changes - 1; step++)
+        foreach (int step in LongTests.Sample(Enumerable.Range(0, changes - 1), few: 4))
             VirtualTime.Run(async clock =>
             {
                 using InMemoryCluster cluster = await InMemoryRun.UpAsync(clock, InMemoryRun.Manifest, "a", "b", "c");

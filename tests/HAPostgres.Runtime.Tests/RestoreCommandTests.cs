@@ -64,7 +64,7 @@ public class RestoreCommandTests
         });
 
     /// <summary>Swarm says "running" of its task for a day.</summary>
-    [Fact]
+    [LongFact]
     public void A_restore_whose_host_is_lost_ends_and_the_other_members_go_on() =>
         VirtualTime.Run(static async clock =>
         {

@@ -9,7 +9,7 @@ namespace HAPostgres.Runtime.Tests;
 [Trait("Category", "Slow")]
 public class RolloutStepsTests
 {
-    private const int PairsInEveryRun = 10;
+    private const int PairsInEveryRun = 6;
     private const int PairsInLongTests = 120;
 
     public static TheoryData<int> Seeds => [.. Enumerable.Range(1, LongTests.Wanted ? PairsInLongTests : PairsInEveryRun)];

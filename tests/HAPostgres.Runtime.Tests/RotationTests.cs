@@ -294,7 +294,7 @@ public class RotationTests
         Run(null);
         Assert.True(changes.Count > 5, string.Join('\n', changes));
         int[] steps = [.. changes.Index().Where(static c => !InterruptionTests.IsLook(c.Item)).Select(static c => c.Index)];
-        foreach (int step in steps.Where((_, i) => i % (LongTests.Wanted ? 1 : 8) == 0))
+        foreach (int step in LongTests.Sample(steps, few: 3))
             Run(new Interruption(step, killed));
 
         void Run(Interruption? interruption) =>

@@ -29,8 +29,12 @@ internal static class Outside
     public static void Await()
     {
         using Socket own = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
-        Task refusal = own.ConnectAsync(new IPEndPoint(IPAddress.Loopback, 1)).ContinueWith(static t => t.Exception, TaskScheduler.Default);
-        refusal.Wait();
+        // Not by a task, whose exception costs more than the connection.
+        using SocketAsyncEventArgs connection = new() { RemoteEndPoint = new IPEndPoint(IPAddress.Loopback, 1) };
+        TaskCompletionSource refusal = new();
+        connection.Completed += (_, _) => refusal.SetResult();
+        if (own.ConnectAsync(connection))
+            refusal.Task.Wait();
         SpinWait.SpinUntil(static () => ThreadPool.PendingWorkItemCount == 0, s_limit);
     }
 }

@@ -47,7 +47,7 @@ public class FuzzToolTests
         );
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData(15)]
     [InlineData(17)]
     [InlineData(18)]

@@ -109,19 +109,33 @@ public sealed partial class AlertTests : IDisposable
     [Trait("Category", "Tools")]
     public async Task Every_alert_fires_for_its_reason_and_is_silent_without()
     {
-        Write(s_topology);
-        StringBuilder tests = new("rule_files: [rules.yml]\nevaluation_interval: 1m\ntests:\n");
-        foreach (AlertCase each in AlertCase.All)
+        var rendered = Example.Yaml("monitoring/rules.yml", s_topology)["groups"].AllNodes.OfType<YamlMappingNode>().ToList();
+        List<string> files = [];
+        // Each rule alone, as no rule reads another: promtool would evaluate all of them for each minute of every case.
+        foreach (IGrouping<string, AlertCase> cases in AlertCase.All.GroupBy(static c => c.Alert))
         {
-            Alert alert = s_alerts.Single(a => a.Name == each.Alert);
-            long end = each.Minutes + (alert.After.Seconds / 60) + 1;
-            tests.Append(Text($"{each.Alert} fires", each.Fires, each.Alert, end, fires: true));
-            tests.Append(Text($"{each.Alert} is silent", each.Silent, each.Alert, end, fires: false));
+            Alert alert = s_alerts.Single(a => a.Name == cases.Key);
+            YamlSequenceNode rule = new(rendered.Single(r => r.Scalar("alert") == alert.Name));
+            using (StreamWriter rules = new(Path.Combine(_folder, $"{alert.Name}.yml")))
+            {
+                YamlMappingNode groups = new()
+                {
+                    { "groups", new YamlSequenceNode(new YamlMappingNode { { "name", "one" }, { "rules", rule } }) },
+                };
+                new YamlStream(new YamlDocument(groups)).Save(rules, assignAnchors: false);
+            }
+            StringBuilder tests = new($"rule_files: [{alert.Name}.yml]\nevaluation_interval: 1m\ntests:\n");
+            foreach (AlertCase each in cases)
+            {
+                long end = each.Minutes + (alert.After.Seconds / 60) + 1;
+                tests.Append(Text($"{each.Alert} fires", each.Fires, each.Alert, end, fires: true));
+                tests.Append(Text($"{each.Alert} is silent", each.Silent, each.Alert, end, fires: false));
+            }
+            files.Add(Path.Combine(_folder, $"{alert.Name}.tests.yml"));
+            await File.WriteAllTextAsync(files[^1], tests.ToString(), TestContext.Current.CancellationToken);
         }
-        string file = Path.Combine(_folder, "monitoring/tests.yml");
-        await File.WriteAllTextAsync(file, tests.ToString(), TestContext.Current.CancellationToken);
 
-        await Promtool("test", "rules", file);
+        await Promtool(["test", "rules", .. files]);
     }
 
     private static string Text(string name, string[] series, string alert, long end, bool fires)

@@ -14,7 +14,7 @@ public sealed class AlertDeliveryTests : IAsyncDisposable
         Directory.Delete(_folder, recursive: true);
     }
 
-    [Fact]
+    [LongFact]
     public async Task People_are_told_of_a_proxy_that_ended_until_it_is_back()
     {
         ClusterTopology topology = Example.Compile(

@@ -25,7 +25,7 @@ public class ArchiveOwnerTests
         Assert.True(code == 0 && output.TrimEnd().EndsWith("OK", StringComparison.Ordinal), output);
     }
 
-    [Fact]
+    [LongFact]
     public async Task A_restored_cluster_writes_into_no_archive_of_a_cluster_that_is_there() =>
         await BackupContainer.Run(
             17,

@@ -74,7 +74,7 @@ public class BackupScheduleTests
             """
         );
 
-    [Fact]
+    [LongFact]
     public Task Damaged_pages_cause_no_extra_backup_and_delete_no_good_one() =>
         BackupContainer.Run(
             17,
@@ -132,7 +132,7 @@ public class BackupScheduleTests
             """
         );
 
-    [Fact]
+    [LongFact]
     public async Task No_backup_is_deleted_while_a_bucket_does_not_answer()
     {
         await using BackupServers servers = await BackupServers.Start(["patroni-a.orders.internal", "backup-s3.orders.internal"]);
@@ -163,7 +163,7 @@ public class BackupScheduleTests
         );
     }
 
-    [Fact]
+    [LongFact]
     public Task A_shorter_retention_frees_a_full_disk_and_wal_comes_before_backups() =>
         BackupContainer.Run(
             17,
@@ -198,7 +198,7 @@ public class BackupScheduleTests
         );
 
     /// <summary>A restore goes back behind the newest backup: the older one leads to the times that follow.</summary>
-    [Fact]
+    [LongFact]
     public Task After_a_restore_an_older_backup_stays_for_as_long_as_it_is_needed() =>
         BackupContainer.Run(
             17,

@@ -4,7 +4,7 @@ namespace HAPostgres.Artifacts.Tests.Tools;
 [Trait("Category", "Tools")]
 public class BackupVerificationTests
 {
-    [Theory]
+    [LongTheory]
     [InlineData("128m", "32768")]
     [InlineData("2g", "131072")]
     public async Task The_copy_takes_a_quarter_of_a_small_container_for_its_buffers(string memory, string buffers)
@@ -73,7 +73,7 @@ public class BackupVerificationTests
         );
 
     /// <summary>A user's settings are for the user's sessions, and a tablespace lies where the repository's host has nothing.</summary>
-    [Fact]
+    [LongFact]
     public async Task A_good_backup_is_verified_whatever_the_cluster_sets() =>
         await BackupContainer.Run(
             17,
@@ -102,7 +102,7 @@ public class BackupVerificationTests
         );
 
     /// <summary>Its copy would lie where WAL is archived.</summary>
-    [Fact]
+    [LongFact]
     public async Task A_verification_takes_no_room_that_wal_needs() =>
         await BackupContainer.Run(
             17,
@@ -122,7 +122,7 @@ public class BackupVerificationTests
             """
         );
 
-    [Fact]
+    [LongFact]
     public async Task A_copy_that_was_not_paused_is_read_as_soon_as_it_answers() =>
         await BackupContainer.Run(
             17,
@@ -151,7 +151,7 @@ public class BackupVerificationTests
             """
         );
 
-    [Theory]
+    [LongTheory]
     [InlineData("UPDATE public.heartbeat SET at = at + interval '1 s' WHERE number = 1")]
     [InlineData("DELETE FROM public.heartbeat WHERE number = 1")]
     public async Task A_heartbeat_that_is_not_as_it_was_fails_the_verification(string change) =>
@@ -168,7 +168,7 @@ public class BackupVerificationTests
         );
 
     /// <summary>A server can be read as soon as its backup is consistent, and the time at random is many WAL files later.</summary>
-    [Fact]
+    [LongFact]
     public async Task A_copy_is_read_once_it_is_at_its_time() =>
         await BackupContainer.Run(
             17,
@@ -218,7 +218,7 @@ public class BackupVerificationTests
             """
         );
 
-    [Fact]
+    [LongFact]
     public async Task A_leader_writes_heartbeats_without_its_replica_and_stops_at_once() =>
         await BackupContainer.Run(
             17,

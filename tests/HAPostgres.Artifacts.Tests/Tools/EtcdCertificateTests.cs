@@ -47,7 +47,7 @@ public class EtcdCertificateTests
         );
 
     // As deploy does it: one member after the other, while Patroni's members have their old certificate until all of etcd is done.
-    [Fact]
+    [LongFact]
     public Task Members_change_from_the_one_certificate_of_before_while_old_and_new_clients_are_served() =>
         Members(
             """

@@ -39,7 +39,7 @@ public class EtcdMembershipTests
         );
 
     // What stood there before founded after three seconds of silence: with the volumes of two members lost, those two were a new cluster.
-    [Fact]
+    [LongFact]
     public Task Members_that_lost_their_volumes_do_not_found_again_while_one_with_data_is_away() =>
         Members(
             """
@@ -85,7 +85,7 @@ public class EtcdMembershipTests
             """
         );
 
-    [Fact]
+    [LongFact]
     public Task A_member_that_lost_its_volume_and_starts_first_after_a_power_cut_does_not_found_again() =>
         Members(
             """
@@ -132,7 +132,7 @@ public class EtcdMembershipTests
         );
 
     /// <summary>Members listen at their hosts' addresses alone, as after a cut the overlay network knows no way.</summary>
-    [Fact]
+    [LongFact]
     public Task Members_find_each_other_by_their_hosts_addresses() =>
         Members(
             """
@@ -146,7 +146,7 @@ public class EtcdMembershipTests
             """
         );
 
-    [Fact]
+    [LongFact]
     public Task A_member_joins_others_that_have_a_second_address() =>
         Members(
             """
@@ -195,7 +195,7 @@ public class EtcdMembershipTests
             """
         );
 
-    [Fact]
+    [LongFact]
     public Task Data_of_a_membership_that_was_ended_is_set_aside() =>
         Members(
             """
@@ -211,7 +211,7 @@ public class EtcdMembershipTests
             """
         );
 
-    [Fact]
+    [LongFact]
     public Task A_member_with_data_starts_alone_and_the_cluster_comes_back_from_a_power_cut() =>
         Members(
             """
@@ -226,7 +226,7 @@ public class EtcdMembershipTests
             """
         );
 
-    [Fact]
+    [LongFact]
     public Task A_peer_that_hangs_is_waited_for() =>
         Members(
             """
@@ -280,7 +280,7 @@ public class EtcdMembershipTests
         """;
 
     // Where this etcd writes a promotion down (3.5.20 and later), the test says so, and what the product does about it may go.
-    [Fact]
+    [LongFact]
     public Task A_promotion_that_etcd_does_not_write_down_is_seen_and_a_member_added_with_its_vote_has_none() =>
         Members(
             Look

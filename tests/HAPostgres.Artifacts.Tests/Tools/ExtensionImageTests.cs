@@ -8,10 +8,10 @@ namespace HAPostgres.Artifacts.Tests.Tools;
 [Trait("Category", "Tools")]
 public class ExtensionImageTests
 {
-    [Fact]
+    [LongFact]
     public async Task An_image_has_the_extensions_that_the_manifest_names() => await Created(17, ["vector", "pgaudit"]);
 
-    [Fact]
+    [LongFact]
     public async Task A_slow_query_comes_with_its_plan_and_an_audited_statement_with_its_class()
     {
         ClusterTopology topology = Example.Compile(
@@ -33,10 +33,9 @@ public class ExtensionImageTests
         Assert.Contains("AUDIT: SESSION,1,1,DDL,CREATE TABLE,", log, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [LongFact]
     public async Task An_image_has_every_locale_that_the_compiler_knows_where_a_database_names_one()
     {
-        Assert.SkipUnless(LongTests.Wanted, LongTests.Why);
         ClusterTopology topology = Example.Compile(
             """{ "name": "orders", "hosts": ["a"], "postgres": { "databases": [{ "name": "app", "locale": "sv_SE.UTF-8" }] } }"""
         );
@@ -58,7 +57,7 @@ public class ExtensionImageTests
         await Created(version, [.. DebianPackages.Of(version)!.Extensions]);
 
     public static TheoryData<int> Versions { get; } =
-    [.. ParameterCatalog.Versions.Select(static v => new TheoryDataRow<int>(v) { Skip = LongTests.Wanted ? null : LongTests.Why })];
+    [.. ParameterCatalog.Versions.Select(static v => new TheoryDataRow<int>(v) { Skip = LongTests.Skip })];
 
     private static async Task Created(int version, string[] extensions)
     {

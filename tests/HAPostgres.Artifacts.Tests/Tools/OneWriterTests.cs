@@ -63,7 +63,7 @@ public class OneWriterTests
         Assert.All(programs, static program => Assert.Contains(program, (string[])["bash", "cat", "flock"]));
     }
 
-    [Fact]
+    [LongFact]
     public async Task PostgreSQL_that_outlives_its_Patroni_keeps_the_directory()
     {
         await using MemberContainers containers = await MemberContainers.Open();
@@ -92,7 +92,7 @@ public class OneWriterTests
         await MemberContainers.UntilLeader(second, ports: 2);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Patroni_that_is_killed_starts_again_and_finds_its_PostgreSQL_at_work()
     {
         await using MemberContainers containers = await MemberContainers.Open();
@@ -108,7 +108,7 @@ public class OneWriterTests
         Assert.Equal(before, await MemberContainers.Ask(member, Postmaster));
     }
 
-    [Fact]
+    [LongFact]
     public async Task A_base_backup_holds_the_directory()
     {
         await using MemberContainers containers = await MemberContainers.Open();

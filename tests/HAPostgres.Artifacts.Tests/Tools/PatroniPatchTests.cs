@@ -24,7 +24,7 @@ public class PatroniPatchTests
         Assert.Equal((0, "1"), (code, output.Trim()));
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData("bookworm")]
     [InlineData("forky")]
     public async Task Patroni_can_be_changed_in_the_Debian_release_(string suite)

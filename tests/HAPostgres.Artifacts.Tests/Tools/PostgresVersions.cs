@@ -6,10 +6,5 @@ public static class PostgresVersions
     private const int Default = 17;
 
     public static TheoryData<int> WhereLong { get; } =
-    [
-        .. new[] { 15, Default, 18 }.Select(static v => new TheoryDataRow<int>(v)
-        {
-            Skip = LongTests.Wanted || v == Default ? null : LongTests.Why,
-        }),
-    ];
+    [.. new[] { 15, Default, 18 }.Select(static v => new TheoryDataRow<int>(v) { Skip = v == Default ? null : LongTests.Skip })];
 }

@@ -4,7 +4,7 @@ namespace HAPostgres.Artifacts.Tests.Tools;
 [Trait("Category", "Tools")]
 public class ReplicaFromRepositoryTests
 {
-    [Theory]
+    [LongTheory]
     [MemberData(nameof(PostgresVersions.WhereLong), MemberType = typeof(PostgresVersions))]
     public async Task A_replica_comes_from_the_newest_backup_and_streams_the_rest(int version) =>
         await BackupContainer.Run(

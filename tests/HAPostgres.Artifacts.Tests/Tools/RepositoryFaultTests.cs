@@ -139,7 +139,7 @@ public class RepositoryFaultTests
     }
 
     /// <summary>All of them at once leave two cores no time for other tests.</summary>
-    private static bool Runs(string fault) => LongTests.Wanted || fault is "hangs" or "has a full disk";
+    private static bool Runs(string fault) => LongTests.Wanted || fault is "hangs";
 
     private static async Task<string> Run(string repository, string script)
     {

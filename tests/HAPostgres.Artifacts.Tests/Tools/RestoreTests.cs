@@ -78,7 +78,7 @@ public class RestoreTests
     /// The second restore goes to a later time than the first, on the timeline that the first one left; the third to one on the timeline
     /// that it began. The newest backup is of the part that was left, or of another timeline.
     /// </summary>
-    [Theory]
+    [LongTheory]
     [MemberData(nameof(PostgresVersions.WhereLong), MemberType = typeof(PostgresVersions))]
     public async Task Each_restore_goes_to_its_time_wherever_earlier_ones_went(int version) =>
         await BackupContainer.Run(
@@ -138,7 +138,7 @@ public class RestoreTests
         );
 
     /// <summary>Of the second restore point, nothing was written into the repository: only the newest backup is tried.</summary>
-    [Theory]
+    [LongTheory]
     [MemberData(nameof(PostgresVersions.WhereLong), MemberType = typeof(PostgresVersions))]
     public async Task A_restore_point_is_found_past_a_later_backup(int version) =>
         await BackupContainer.Run(
@@ -166,7 +166,7 @@ public class RestoreTests
         );
 
     /// <summary>Targets at random within writes: what was acknowledged before one is there, and nothing that was sent after it.</summary>
-    [Fact]
+    [LongFact]
     public async Task Restores_to_random_times_hold_the_rows_acknowledged_until_then() =>
         await BackupContainer.Run(
             17,
@@ -194,7 +194,7 @@ public class RestoreTests
             within 60 archived || die "not archived"
             stop
             RANDOM=$((begin % 32768))
-            for ((number = 1; number <= {{(LongTests.Wanted ? 20 : 5)}}; number++)); do
+            for ((number = 1; number <= 20; number++)); do
               target=$((begin + (end - begin) / 32768 * RANDOM))
               time=$(date --utc --date="@$((target / 1000000000)).$(printf %09d $((target % 1000000000)))" '+%F %T.%6N+00')
               said=$(restore $number time "$time" 2>&1) ||
@@ -294,7 +294,7 @@ public class RestoreTests
         );
 
     /// <summary>A WAL file does not come, and no error either.</summary>
-    [Fact]
+    [LongFact]
     public async Task A_restore_that_makes_no_progress_ends_with_the_reason_and_the_data_as_it_was() =>
         await BackupContainer.Run(
             17,
@@ -322,7 +322,7 @@ public class RestoreTests
         );
 
     /// <summary>The copy has a repository of its own, and its second restore begins where the first one did.</summary>
-    [Fact]
+    [LongFact]
     public async Task A_copy_that_is_restored_again_goes_on_archiving() =>
         await BackupContainer.Run(
             17,
@@ -354,7 +354,7 @@ public class RestoreTests
         );
 
     /// <summary>The member knows nothing of it: the repository's service hands on what it sends.</summary>
-    [Theory]
+    [LongTheory]
     [InlineData("s3")]
     [InlineData("sftp")]
     public async Task A_database_comes_back_from_a_repository_away_from_the_swarm(string kind)

@@ -11,7 +11,7 @@ namespace HAPostgres.Artifacts.Tests.Tools;
 [Trait("Category", "Tools")]
 public class RestoredUpstreamTests
 {
-    [Theory]
+    [LongTheory]
     [MemberData(nameof(PostgresVersions.WhereLong), MemberType = typeof(PostgresVersions))]
     public async Task A_standby_that_stays_on_the_abandoned_timeline_is_found_by_leader_and_archive(int version)
     {

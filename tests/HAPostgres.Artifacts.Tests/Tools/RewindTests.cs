@@ -49,7 +49,7 @@ public class RewindTests
         );
 
     /// <summary>It wrote so much that its own copy of the WAL begins after the last checkpoint that both have.</summary>
-    [Theory]
+    [LongTheory]
     [MemberData(nameof(PostgresVersions.WhereLong), MemberType = typeof(PostgresVersions))]
     public async Task What_pg_rewind_misses_comes_from_the_repository(int version) =>
         await BackupContainer.Run(

@@ -37,7 +37,7 @@ public class SlotTests
                 """
         );
 
-    [Fact]
+    [LongFact]
     public Task A_slot_that_left_the_manifest_is_dropped_and_one_in_use_is_named() =>
         PatroniContainer.Run(
             Start

@@ -22,7 +22,7 @@ public class StoppedPostmasterTests
             """
         );
 
-    [Fact]
+    [LongFact]
     public Task A_stopped_postmaster_is_left_alone_in_maintenance_mode() =>
         PatroniContainer.Run(
             """
@@ -40,7 +40,7 @@ public class StoppedPostmasterTests
             """
         );
 
-    [Fact]
+    [LongFact]
     public Task A_server_that_is_full_or_flooded_is_left_alone() =>
         PatroniContainer.Run(
             """
@@ -73,7 +73,7 @@ public class StoppedPostmasterTests
         );
 
     /// <summary>Whoever opens a pipe that nobody reads waits for as long as one who writes to a disk that has stopped.</summary>
-    [Fact]
+    [LongFact]
     public Task A_leader_ends_where_its_disk_hangs() =>
         PatroniContainer.Run(
             """

@@ -7,7 +7,7 @@ public class StoppingLeaderTests
     private static string Status(int ports) =>
         $"curl --silent --max-time 3 --cacert /run/secrets/ca.crt https://localhost:{8100 + ports}/patroni";
 
-    [Fact]
+    [LongFact]
     public async Task A_leader_that_was_stopped_says_so_until_the_proxies_know()
     {
         await using MemberContainers containers = await MemberContainers.Open();
@@ -42,7 +42,7 @@ public class StoppingLeaderTests
         await MemberContainers.UntilLeader(leader, ports: 1);
     }
 
-    [Fact]
+    [LongFact]
     public async Task A_leader_that_hands_over_does_not_wait_for_a_frozen_replica()
     {
         await using MemberContainers containers = await MemberContainers.Open();

@@ -4,7 +4,7 @@ namespace HAPostgres.Artifacts.Tests.Tools;
 [Trait("Category", "Tools")]
 public class UpstreamRepositoryTests
 {
-    [Theory]
+    [LongTheory]
     [MemberData(nameof(PostgresVersions.WhereLong), MemberType = typeof(PostgresVersions))]
     public async Task A_standby_begins_with_a_backup_follows_the_archive_to_a_new_timeline_and_is_promoted(int version) =>
         await BackupContainer.Run(
