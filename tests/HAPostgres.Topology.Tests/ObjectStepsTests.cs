@@ -88,10 +88,12 @@ public class ObjectStepsTests
     [Fact]
     public void A_group_that_may_log_in_from_now_on_gets_a_password()
     {
-        string sql = ObjectSteps
-            .Of(Topology(Full.Replace(", \"login\": false", "", StringComparison.Ordinal)), [], Catalogue(Full))
-            .Single()
-            .Sql;
+        string sql = string.Join(
+            '\n',
+            ObjectSteps
+                .Of(Topology(Full.Replace(", \"login\": false", "", StringComparison.Ordinal)), [], Catalogue(Full))
+                .Select(static s => s.Sql)
+        );
 
         Assert.StartsWith("ALTER ROLE \"readers\" LOGIN;", sql, StringComparison.Ordinal);
         Assert.Contains("\\getenv role_password HAPG_ROLE_READERS_PASSWORD\n", sql, StringComparison.Ordinal);

@@ -86,7 +86,7 @@ internal sealed class RoleSettings
     public bool Login { get; set; }
 
     [Setting(
-        "Whether the role has no password, and loses one that it has. It logs in as a line of postgres.hba allows, and not through the pool.",
+        "Whether the role has no password, and loses one that it has. It logs in as postgres.hba allows, and not through the pool.",
         Default = "false"
     )]
     public bool DisablePassword { get; set; }

@@ -73,7 +73,8 @@ internal static class DeclaredItems
             };
 
         string WithPassword(string statement) =>
-            $"\\unset role_password\n\\getenv role_password {PasswordVariable(role.PasswordTarget)}\n{statement} PASSWORD :'role_password';";
+            $"\\unset role_password\n\\getenv role_password {PasswordVariable(role.PasswordTarget)}\n"
+            + $"{statement} PASSWORD :'role_password';";
 
         DeclaredItem Attribute(string setting, string word) =>
             new(key with { What = setting }, "yes", $"ALTER ROLE {name} {word};") { Unset = $"ALTER ROLE {name} NO{word};" };

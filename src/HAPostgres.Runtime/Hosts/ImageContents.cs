@@ -32,7 +32,7 @@ internal sealed record ImageContents(IReadOnlyList<string> Lacks, IReadOnlyList<
             throw new DeployException(
                 ExitCode.PreconditionMissing,
                 $"{string.Join("; ", found)}. No service was given such an image.",
-                "Build FROM the cluster's own image, or leave the setting out. images/README.md among the artifacts says what an image needs."
+                "Build FROM the cluster's own image, or leave the setting out. The rendered images/README.md says what one needs."
             );
 
         async Task<string?> FaultAsync(ServiceKind kind, string image)

@@ -32,7 +32,10 @@ public class ImageContentsTests
     [Theory]
     [InlineData(""" "version": 18 """, "/usr/lib/postgresql/18/bin/postgres")]
     [InlineData(
-        """ "databases": [{ "name": "shop", "locale": "de_DE.UTF-8", "extensions": ["hstore", "pg_cron"] }], "parameters": { "cron.database_name": "shop" } """,
+        """
+            "databases": [{ "name": "shop", "locale": "de_DE.UTF-8", "extensions": ["hstore", "pg_cron"] }],
+            "parameters": { "cron.database_name": "shop" }
+            """,
         "the locale de_DE.UTF-8, the extension pg_cron, the library pg_cron"
     )]
     public async Task An_image_of_PostgreSQL_is_held_against_the_manifest(string postgres, string lacks) =>
@@ -55,6 +58,8 @@ public class ImageContentsTests
 
     private static ClusterTopology Topology(string postgres) =>
         Example.Compile(
-            $$"""{ "name": "orders", "hosts": ["a", "b", "c"], "backup": { "repositories": [{ "host": "b" }] }, "postgres": { {{postgres}} } }"""
+            $$"""
+            { "name": "orders", "hosts": ["a", "b", "c"], "backup": { "repositories": [{ "host": "b" }] }, "postgres": { {{postgres}} } }
+            """
         );
 }
