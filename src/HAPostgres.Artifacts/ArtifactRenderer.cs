@@ -70,6 +70,7 @@ public static class ArtifactRenderer
     private static IEnumerable<Artifact> Monitoring(ClusterTopology topology, TemplateRenderer text) =>
         [
             .. PrometheusFiles.Render(topology),
+            PrometheusFiles.Discovering(topology),
             Artifact.From(PrometheusFiles.Alertmanager, text.Render(PrometheusFiles.Alertmanager)),
             AlertPage.Render(topology),
             .. Dashboards.Render(topology),

@@ -46,11 +46,18 @@ public sealed partial class MetricsTests(DeployedCluster cluster) : RolloutOnDep
             await LabCluster.Until(async () => (await prometheus.AskAsync(expression)).Count > 0, $"{expression} has no result");
         Assert.Empty(await prometheus.AskAsync("ALERTS{alertstate=\"firing\"}"));
 
+        await using PrometheusServer discovering = new(Cluster.Swarm.Lab, monitored, discovers: true);
+        await LabCluster.Until(async () => (await discovering.AskAsync("up == 1")).Count == 19, "not every target is discovered");
+        Assert.Equal(await TargetsAsync(prometheus), await TargetsAsync(discovering));
+
         ShellResult errors = await Cluster.Swarm.Run(monitored, "logs", "--since", "1h", "--level", "warning");
         Assert.DoesNotContain(" INFO: ", errors.Succeeded().Output, StringComparison.Ordinal);
         Assert.DoesNotContain(" LOG:  ", errors.Output, StringComparison.Ordinal);
         Assert.DoesNotContain("\"level\":\"info\"", errors.Output, StringComparison.Ordinal);
     }
+
+    private static async Task<IEnumerable<string>> TargetsAsync(PrometheusServer server) =>
+        (await server.AskAsync("group without (job) (up)")).Select(static s => JsonNode.Parse(s)!["metric"]!.ToJsonString()).Order();
 
     private IEnumerable<string> Expressions(string file) =>
         JsonNode.Parse(File.ReadAllText(file))!["panels"]!

@@ -13,7 +13,8 @@ internal sealed class PrometheusServer : IAsyncDisposable
     private readonly HttpClient _client;
     private readonly Process _process;
 
-    public PrometheusServer(Lab lab, ArtifactsVariant artifacts)
+    /// <param name="discovers">Whether it knows no names, and asks a manager for the hosts.</param>
+    public PrometheusServer(Lab lab, ArtifactsVariant artifacts, bool discovers = false)
     {
         string File(string name, string text)
         {
@@ -21,11 +22,20 @@ internal sealed class PrometheusServer : IAsyncDisposable
             System.IO.File.WriteAllText(path, text);
             return path;
         }
-        foreach (string name in new[] { "prometheus.yml", "rules.yml" })
-            File(name, System.IO.File.ReadAllText(Path.Combine(artifacts.Path, "monitoring", name)));
+        string Rendered(string name) => System.IO.File.ReadAllText(Path.Combine(artifacts.Path, "monitoring", name));
+        File("rules.yml", Rendered("rules.yml"));
+        File(
+            "prometheus.yml",
+            discovers
+                ? Rendered("prometheus.swarm.yml").Replace("unix:///var/run/docker.sock", lab.EngineOf("node1"), StringComparison.Ordinal)
+                : Rendered("prometheus.yml")
+        );
         File("ca.crt", System.IO.File.ReadAllText(Path.Combine(ExampleSwarm.Secrets, "tls", "ca.crt")));
         File("password", LabCluster.Variable("HAPROXY_STATS_PASSWORD"));
-        string hosts = File("hosts", string.Concat(artifacts.Topology.Hosts.Select(h => $"{lab.AddressOf(h.Name)} {h.Name}\n")));
+        string hosts = File(
+            "hosts",
+            discovers ? "" : string.Concat(artifacts.Topology.Hosts.Select(h => $"{lab.AddressOf(h.Name)} {h.Name}\n"))
+        );
         int port = FreePort();
         _client = new() { BaseAddress = new Uri($"http://127.0.0.1:{port}/api/v1/") };
         _process = Process.Start(

@@ -39,6 +39,7 @@ internal static class MonitoringPage
             | file | what it is |
             |---|---|
             | `prometheus.yml` | a whole configuration, with every member of the cluster as a target |
+            | `prometheus.swarm.yml` | the same by [Docker's service discovery](#service-discovery) |
             | `rules.yml` | the alerts below |
             | `alerts.md` | what to do about each alert. Name the address at which you show it, `"monitoring": { "alertPage": "https://…/alerts.md" }`, and each alert has a link to its entry |
             | `alertmanager.example.yml` | an example: critical alerts at once, the others in working hours; without receivers |
@@ -48,6 +49,15 @@ internal static class MonitoringPage
             `instance`, and every alert asks for its own cluster, so that one Prometheus can watch several. After a change of the manifest, build, and give it the new files.
 
             Prometheus may run anywhere from where it reaches `haproxy.statsPort` (7000) of the hosts by the names in the manifest. Keep it off the cluster's hosts: it would be lost with them.
+
+            ## Service discovery
+
+            With the entries of `prometheus.swarm.yml` in the place of those of `prometheus.yml`, Prometheus asks a manager for the swarm's
+            nodes (`dockerswarm_sd_configs`) and takes those with the cluster's node labels, by their addresses. It needs no names of hosts,
+            follows a host that is replaced, and finds a member that is added under its usual name. Series have the same labels but for `job`.
+
+            The file names the socket `/var/run/docker.sock`. Whoever may use it owns the swarm: give Prometheus the address of a proxy that
+            lets only reads through. A host that has a proxy and nothing else is known by its node's host name.
 
             ## Prometheus of the stack
 

@@ -14,15 +14,19 @@ internal static class PrometheusFiles
     /// Where proxies show Prometheus and Alertmanager of the stack, for links in alerts: on their host, where it has a proxy.
     /// </summary>
     public static string StatusPage(ClusterTopology topology, PrometheusTopology prometheus) =>
-        FormattableString.Invariant($"https://{Near(topology, prometheus.Host)}:{topology.HAProxy.StatsPort}");
+        FormattableString.Invariant($"https://{MetricsTarget.Near(topology, prometheus.Host)}:{topology.HAProxy.StatsPort}");
 
     public static IReadOnlyList<Artifact> Render(ClusterTopology topology) =>
         [
-            Artifact.From("monitoring/prometheus.yml", YamlText.Of(Configuration(topology))),
+            Artifact.From("monitoring/prometheus.yml", YamlText.Of(Configuration(topology, [Named(topology)]))),
             Artifact.From("monitoring/rules.yml", YamlText.Of(Rules(topology))),
         ];
 
-    private static YamlMap Configuration(ClusterTopology topology)
+    /// <summary>For a Prometheus of the user's own, which may ask a manager.</summary>
+    public static Artifact Discovering(ClusterTopology topology) =>
+        Artifact.From("monitoring/prometheus.swarm.yml", YamlText.Of(Configuration(topology, SwarmDiscovery.Jobs(topology))));
+
+    private static YamlMap Configuration(ClusterTopology topology, IEnumerable<YamlMap> jobs)
     {
         YamlMap configuration = new()
         {
@@ -37,21 +41,23 @@ internal static class PrometheusFiles
             alertmanager["static_configs"] = new List<object> { beside };
             configuration["alerting"] = new YamlMap { ["alertmanagers"] = new List<object> { alertmanager } };
         }
-        YamlMap cluster = LoggedIn(topology);
-        cluster.Insert(0, "job_name", topology.Name);
-        cluster["static_configs"] = Targets(topology).Select(t => Target(topology, t)).ToList();
-        configuration["scrape_configs"] = new List<object> { cluster };
+        configuration["scrape_configs"] = jobs.ToList();
         return configuration;
     }
 
-    private static YamlMap LoggedIn(ClusterTopology topology) =>
-        new()
-        {
-            ["scheme"] = "https",
-            // Beside this file. No password is in it.
-            ["basic_auth"] = new YamlMap { ["username"] = topology.HAProxy.StatsUser, ["password_file"] = "password" },
-            ["tls_config"] = new YamlMap { ["ca_file"] = "ca.crt" },
-        };
+    public static YamlMap Job(ClusterTopology topology, string name)
+    {
+        YamlMap job = LoggedIn(topology);
+        job.Insert(0, "job_name", name);
+        return job;
+    }
+
+    private static YamlMap Named(ClusterTopology topology)
+    {
+        YamlMap job = Job(topology, topology.Name);
+        job["static_configs"] = MetricsTarget.All(topology).Select(t => Target(topology, t)).ToList();
+        return job;
+    }
 
     private static YamlMap Target(ClusterTopology topology, MetricsTarget target) =>
         new()
@@ -67,35 +73,14 @@ internal static class PrometheusFiles
             },
         };
 
-    // A member is asked by the proxy of its own host; one whose host has none, by the first.
-    private static string Near(ClusterTopology topology, string host) =>
-        topology.HAProxy.Hosts.Contains(host) ? host : topology.HAProxy.Hosts[0];
-
-    private static IEnumerable<MetricsTarget> Targets(ClusterTopology topology)
-    {
-        foreach (string host in topology.HAProxy.Hosts)
+    private static YamlMap LoggedIn(ClusterTopology topology) =>
+        new()
         {
-            yield return new(host, "haproxy", $"haproxy-{host}", "/metrics");
-            yield return new(host, "host", $"host-{host}", "/metrics/host");
-        }
-        foreach (string host in topology.PgBouncer.Hosts)
-            yield return new(host, "pgbouncer", $"pgbouncer-{host}", "/metrics/pgbouncer");
-        foreach (PatroniMember member in topology.Patroni.Members)
-        {
-            yield return new(Near(topology, member.Host), "patroni", member.Name, $"/metrics/patroni/{member.Name}");
-            yield return new(Near(topology, member.Host), "postgresql", member.Name, $"/metrics/postgresql/{member.Name}");
-        }
-        foreach (EtcdMember member in topology.Etcd.Members)
-            yield return new(Near(topology, member.Host), "etcd", member.Name, $"/metrics/etcd/{member.Name}");
-        // The service of one that is away from the swarm runs on any host.
-        foreach (BackupRepository repository in topology.Backup?.Repositories ?? [])
-            yield return new(
-                Near(topology, repository.Host ?? topology.HAProxy.Hosts[0]),
-                "backup",
-                repository.Name,
-                $"/metrics/backup/{repository.Name}"
-            );
-    }
+            ["scheme"] = "https",
+            // Beside this file. No password is in it.
+            ["basic_auth"] = new YamlMap { ["username"] = topology.HAProxy.StatsUser, ["password_file"] = "password" },
+            ["tls_config"] = new YamlMap { ["ca_file"] = "ca.crt" },
+        };
 
     private static YamlMap Rules(ClusterTopology topology) =>
         new()
@@ -120,7 +105,4 @@ internal static class PrometheusFiles
             ["annotations"] = annotations,
         };
     }
-
-    /// <param name="Host">Whose proxy is asked.</param>
-    private sealed record MetricsTarget(string Host, string Component, string Instance, string Path);
 }

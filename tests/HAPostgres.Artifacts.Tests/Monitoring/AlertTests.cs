@@ -102,6 +102,7 @@ public sealed partial class AlertTests : IDisposable
     {
         Write(Example.Compile($$"""{ "name": "orders", "monitoring": { "enabled": true }, {{manifest}} }"""));
         await Promtool("check", "config", Path.Combine(_folder, "monitoring/prometheus.yml"));
+        await Promtool("check", "config", Path.Combine(_folder, "monitoring/prometheus.swarm.yml"));
         await Promtool("check", "rules", "--lint-fatal", Path.Combine(_folder, "monitoring/rules.yml"));
     }
 
