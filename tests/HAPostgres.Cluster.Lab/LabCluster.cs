@@ -108,7 +108,10 @@ public class LabCluster
             if (healthy)
                 return members;
             if (DateTime.UtcNow > end)
-                throw new TimeoutException($"the cluster is not healthy after {bound}: {members}");
+                throw new TimeoutException(
+                    $"the cluster is not healthy after {bound}: "
+                        + string.Join(", ", all.Select(static m => $"{m.Name} is {m.Role}, {m.State}, on timeline {m.Timeline}"))
+                );
             await Task.Delay(500);
         }
     }
