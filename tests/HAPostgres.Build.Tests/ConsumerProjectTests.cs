@@ -94,7 +94,7 @@ public class ConsumerProjectTests
         Assert.NotEqual("", with.GetProperty("NoWarn").GetString());
     }
 
-    [Fact]
+    [LongFact]
     public void A_generator_that_does_not_run_stops_the_build_with_its_reason()
     {
         using ThrowAwayProject project = new();

@@ -257,7 +257,7 @@ public class IncrementalBuildTests
         Assert.False(Directory.Exists(project.PathOf("app/artifacts/orders-staging")));
     }
 
-    [Fact]
+    [LongFact]
     public void Several_manifests_give_a_folder_each_and_publish_takes_them_along()
     {
         using ThrowAwayProject project = new(

@@ -30,7 +30,7 @@ public class ReportingTests
         Assert.Empty(project.FilesBelow("app/artifacts"));
     }
 
-    [Fact]
+    [LongFact]
     public void A_warning_can_be_configured_and_an_error_cannot()
     {
         using ThrowAwayProject project = new();

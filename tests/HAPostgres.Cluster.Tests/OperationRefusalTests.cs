@@ -96,7 +96,7 @@ public class OperationRefusalTests(DeployedCluster cluster)
         await cluster.WaitUntilHealthy(s_bound);
     }
 
-    [Fact]
+    [LongFact]
     public async Task What_cannot_be_done_is_refused_with_the_reason()
     {
         await Ready();

@@ -9,7 +9,7 @@ public sealed partial class ProofTests : IClassFixture<OpenTools>
     public static IEnumerable<TheoryDataRow<string>> Proven =>
         AllProofs.All.Select(static p => new TheoryDataRow<string>(p.Rule).WithTrait("Rule", p.Rule));
 
-    [Theory]
+    [LongTheory]
     [MemberData(nameof(Proven))]
     [Trait("Category", "Tools")]
     public async Task The_tool_itself_objects_to_the_bad_manifest_and_not_to_the_good_one(string rule)

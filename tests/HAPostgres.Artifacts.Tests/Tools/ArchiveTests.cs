@@ -223,7 +223,7 @@ public class ArchiveTests
     /// PostgreSQL keeps all WAL from the oldest file that one repository has not taken. The other gets what is written meanwhile, and all
     /// of it; the first misses one run of files, and the disk holds no more than its limit.
     /// </summary>
-    [Theory]
+    [LongTheory]
     [InlineData("refuses")]
     [InlineData("never answers")]
     public async Task A_repository_misses_no_wal_because_another_one_(string fault) =>

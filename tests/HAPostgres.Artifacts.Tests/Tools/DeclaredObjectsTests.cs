@@ -9,7 +9,7 @@ public class DeclaredObjectsTests
 {
     private const int Edits = 25;
 
-    [Fact]
+    [LongFact]
     public async Task After_each_of_many_edits_the_server_is_as_the_manifest_says_and_what_was_made_by_hand_stays()
     {
         Random random = new(20261224);

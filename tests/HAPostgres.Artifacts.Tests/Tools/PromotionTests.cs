@@ -8,7 +8,7 @@ public class PromotionTests
     /// What the synchronous replica lacks was acknowledged to nobody: the WAL of a transaction that still runs. Patroni holds
     /// maximum_lag_on_failover against it all the same, once the leader has published how far it wrote.
     /// </summary>
-    [Theory]
+    [LongTheory]
     [InlineData("on")]
     [InlineData("quorum")]
     public Task A_synchronous_replica_is_promoted_however_far_it_lags(string mode) =>

@@ -217,7 +217,7 @@ public class RestoreTests
     /// The cluster got more connections, workers and prepared transactions, settings that end sessions or that no server takes, and another
     /// tablespace; then its repository was copied by a program that keeps no file times.
     /// </summary>
-    [Theory]
+    [LongTheory]
     [MemberData(nameof(PostgresVersions.WhereLong), MemberType = typeof(PostgresVersions))]
     public async Task A_restore_arrives_whatever_was_changed_since_the_backup(int version) =>
         await BackupContainer.Run(
