@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# Passes every test, on a Debian machine that has only the .NET SDK.
+# Passes the tests, on a Debian machine that has only the .NET SDK.
 #
-#   build/test.sh            everything: units, generated code, packages, tools, and a real three-host swarm
+#   build/test.sh            all but the long ones: units, generated code, packages, tools, and a real three-host swarm
 #   build/test.sh long       those too that take too long for every run, with 20 cuts of a host and every version of PostgreSQL
 #   build/test.sh units      only what needs neither an engine, nor a build in a throw-away folder, nor a minute of its own
 #

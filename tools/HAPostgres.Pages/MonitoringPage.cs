@@ -54,7 +54,7 @@ internal static class MonitoringPage
 
             With the entries of `prometheus.swarm.yml` in the place of those of `prometheus.yml`, Prometheus asks a manager for the swarm's
             nodes (`dockerswarm_sd_configs`) and takes those with the cluster's node labels, by their addresses. It needs no names of hosts,
-            follows a host that is replaced, and finds a member that is added under its usual name. Series have the same labels but for `job`.
+            follows a host that is replaced, and finds a member that is added under its usual name. Only the label `job` differs.
 
             The file names the socket `/var/run/docker.sock`. Whoever may use it owns the swarm: give Prometheus the address of a proxy that
             lets only reads through. A host that has a proxy and nothing else is known by its node's host name.

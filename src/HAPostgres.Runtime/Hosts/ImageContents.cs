@@ -31,7 +31,7 @@ internal sealed record ImageContents(IReadOnlyList<string> Lacks, IReadOnlyList<
         if (faults.OfType<string>().ToArray() is { Length: > 0 } found)
             throw new DeployException(
                 ExitCode.PreconditionMissing,
-                $"{string.Join("; ", found)}. No service was given such an image.",
+                $"{string.Join("; ", found)}. No service was changed.",
                 "Build FROM the cluster's own image, or leave the setting out. The rendered images/README.md says what one needs."
             );
 
