@@ -223,7 +223,8 @@ internal static class BackupContainer
                 .. network,
             ]
         );
-        Assert.True(code == 0 && output.TrimEnd().EndsWith("done", StringComparison.Ordinal), output);
+        // Standard error follows, where bash tells of a server that did not end cleanly when it was killed.
+        Assert.True(code == 0 && output.Split('\n').Contains("done"), output);
         return output;
     }
 
