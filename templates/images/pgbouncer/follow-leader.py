@@ -26,8 +26,11 @@ HOLD = '/run/pgbouncer/hold'
 # Seconds between two looks.
 PAUSE = 0.1
 
-# Seconds in which a new leader answers the first logins.
-LONGEST_HOLD = 1
+# Seconds for which logins that a new leader refuses are tried again.
+PATIENCE = 1
+
+# Seconds for two slow logins in a row: of the role that looks up the others, and of one of those.
+LONGEST_HOLD = 6
 
 # HAProxy's numbers: of a server that is not used, and of the result of its last check.
 DOWN = '0'
@@ -159,7 +162,7 @@ def clients_held() -> Iterator[None]:
         with open(os.open(HOLD, os.O_WRONLY | os.O_CREAT, 0o600), 'wb', buffering=0) as file:
             file.write(struct.pack('=q', int(moment * 1000)))
 
-    until(time.monotonic() + 2 * LONGEST_HOLD)
+    until(time.monotonic() + LONGEST_HOLD + 1)
     try:
         yield
     finally:
@@ -178,12 +181,24 @@ def without_server(pool: dict[str, str]) -> bool:
 
 
 def log_in(console: Session) -> None:
-    """Until each pool has a server. One may never get any: its role may not connect, or its database is gone."""
-    end = time.monotonic() + LONGEST_HOLD
+    """Until each pool has a server.
+
+    One may never get any: its role may not connect, or its database is gone. So only a pool's first login is waited for, and its error is
+    the one that clients get afterwards.
+    """
+    start = progress = time.monotonic()
     users: dict[tuple[str, str], threading.Thread] = {}
-    while time.monotonic() < end:
-        lacking = [(pool['user'], pool['database']) for pool in console.run('SHOW POOLS') if without_server(pool)]
-        if not lacking:
+    begun: set[tuple[str, str]] = set()
+    failed: set[tuple[str, str]] = set()
+    while True:
+        lacking = {(pool['user'], pool['database']): pool for pool in console.run('SHOW POOLS') if without_server(pool)}
+        under_way = {name for name, pool in lacking.items() if int(pool['sv_login'])}
+        now = time.monotonic()
+        if (begun | under_way) - failed:
+            progress = now
+        failed |= (begun - under_way) & lacking.keys()
+        begun = under_way
+        if not lacking or now > min(progress + PATIENCE, start + LONGEST_HOLD):
             return
         for pool in lacking:
             if pool not in users or not users[pool].is_alive():

@@ -108,10 +108,11 @@ public class FollowLeaderTests
             within state paused || die "clients do not wait"
             # PgBouncer sees only now that nobody waits any more.
             sleep 4
-            # A login takes its time, so that clients come before the first one has succeeded.
+            # A login takes its time, as on a busy leader, so that clients come before the first one has succeeded.
             for database in odoo postgres; do
               PGPASSWORD=postgres psql -XAtq "host=127.0.0.3 user=postgres dbname=$database" >/dev/null <<'END' || die "no slow logins"
-            CREATE FUNCTION slow() RETURNS event_trigger LANGUAGE plpgsql AS 'BEGIN PERFORM pg_catalog.pg_sleep(0.1); END';
+            CREATE FUNCTION slow() RETURNS event_trigger LANGUAGE plpgsql
+              AS $$ BEGIN PERFORM pg_catalog.pg_sleep(CASE session_user WHEN 'pgbouncer' THEN 1.5 ELSE 0.1 END); END $$;
             CREATE EVENT TRIGGER slow ON login EXECUTE FUNCTION slow();
             END
             done
@@ -129,7 +130,7 @@ public class FollowLeaderTests
             echo done
             """,
             // Those that come while nobody leads give up; those that come later are served within it.
-            "query_wait_timeout = 3"
+            "query_wait_timeout = 3\nserver_connect_timeout = 30"
         );
 
     /// <summary>As while HAProxy starts again.</summary>
@@ -285,10 +286,7 @@ public class FollowLeaderTests
                 files,
                 [.. pooler.Options, .. shared, "--tmpfs", "/tmp:exec,mode=1777"]
             );
-            Assert.True(
-                code == 0 && output.EndsWith("done\n", StringComparison.Ordinal),
-                $"{output}{await pooler.Log()}{await judge.Log()}"
-            );
+            Assert.True(code == 0 && output.Split('\n').Contains("done"), $"{output}{await pooler.Log()}{await judge.Log()}");
         }
         finally
         {

@@ -7,6 +7,7 @@ import tempfile
 import threading
 import time
 import unittest
+from unittest import mock
 
 import follow_leader
 from follow_leader import Leader, judge
@@ -50,6 +51,33 @@ class Judge(unittest.TestCase):
 
     def test_a_leader_that_left_the_configuration_stays_until_there_is_another(self):
         self.assertEqual(Leader('c', '10.0.0.3'), judge(state(DOWN, DOWN), Leader('c', '10.0.0.3')))
+
+
+def held(pool):
+    """Seconds for which clients wait, where `pool` tells for each moment how many servers are logging in, and how many are there."""
+    clock = mock.Mock()
+    clock.monotonic.return_value = 0
+
+    def show_pools(_):
+        clock.monotonic.return_value += 0.01
+        logging_in, there = pool(clock.monotonic())
+        return [{'user': 'u', 'database': 'd', 'sv_login': int(logging_in), 'sv_idle': int(there)}]
+
+    with mock.patch.multiple(follow_leader, time=clock, use=mock.DEFAULT):
+        follow_leader.log_in(mock.Mock(run=show_pools))
+    return round(clock.monotonic(), 1)
+
+
+class Logins(unittest.TestCase):
+    def test_a_slow_one_is_waited_for(self):
+        self.assertEqual(2.5, held(lambda now: (now < 2.5, now >= 2.5)))
+
+    def test_one_that_never_ends_is_not(self):
+        self.assertEqual(6, held(lambda now: (True, False)))
+
+    def test_a_pool_that_is_refused_again_and_again_costs_a_second(self):
+        self.assertEqual(1.1, held(lambda now: (now % 0.3 < 0.1, False)))
+        self.assertEqual(1, held(lambda now: (False, False)))
 
 
 class Proxy(socketserver.StreamRequestHandler):
