@@ -48,6 +48,33 @@ public class RewindTests
             """
         );
 
+    /// <summary>The cluster that it follows is lost, which is how its pg_rewind ends half way.</summary>
+    [LongFact]
+    public Task The_leader_of_a_standby_cluster_gives_way_to_a_member_whose_data_is_whole() =>
+        PatroniContainer.Run(
+            """
+            member 1
+            within 60 leads /tmp/m1 || die "no leader"
+            member 2
+            within 60 holds 1 'm[1]["role"] == "quorum_standby"' || die "no synchronous replica"
+            sql 1 -qc 'CREATE TABLE kept AS SELECT 1 AS g'
+            curl -sf -XPATCH -d '{"standby_cluster": {"host": "127.0.0.9", "port": 5432}}' http://127.0.0.1:8008/config >/dev/null
+            within 30 grep -q 'no action.*the standby leader with the lock' /tmp/m?/log || die "nobody leads the standby cluster"
+            follows='sorted((x["role"], x["state"]) for x in m)[0] == ("replica", "streaming") and "standby_leader" in str(m)'
+            within 30 holds 1 "$follows" || die "no standby cluster: $(members 1 m)"
+            first=$(members 1 'next(x["name"][1] for x in m if x["role"] == "standby_leader")')
+            data=/tmp/m$first/data
+
+            touch "$data/witness"
+            mkfifo "$data/hapostgres.rewinding"
+            pg_ctl -D "$data" -m immediate -w stop >/dev/null
+            within 15 holds 1 "m[$((2 - first))]['role'] == 'standby_leader'" || die "the other member does not lead"
+            within 30 holds 1 "$follows" || die "the former leader does not follow: $(members 1 m)"
+            [[ $(sql "$first" -c 'TABLE kept') == 1 && ! -e $data/witness ]] || die "its data is not the leader's"
+            echo done
+            """
+        );
+
     /// <summary>It wrote so much that its own copy of the WAL begins after the last checkpoint that both have.</summary>
     [LongTheory]
     [MemberData(nameof(PostgresVersions.WhereLong), MemberType = typeof(PostgresVersions))]

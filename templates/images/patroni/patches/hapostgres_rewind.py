@@ -41,9 +41,12 @@ def run(postgresql, command, env, communicate):
 
 def recover(ha):
     """In place of Ha.recover, which starts a PostgreSQL that does not run."""
-    # Whoever has the lock and was rewound leads a standby cluster, and has no member to copy from.
-    if not os.path.exists(mark_of(ha.state_handler)) or ha.has_lock():
+    if not os.path.exists(mark_of(ha.state_handler)):
         return ha.recover()
+    # Whoever has the lock and was rewound leads a standby cluster.
+    if ha.has_lock():
+        ha.release_leader_key_voluntarily()
+        return 'pg_rewind ended half way: released the leader key'
     leader = ha.cluster.leader
     if ha.cluster.is_unlocked() or leader.member.state != 'running':
         return 'pg_rewind ended half way: waiting for a leader to copy the data from'
