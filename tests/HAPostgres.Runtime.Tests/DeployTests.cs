@@ -95,8 +95,11 @@ public class DeployTests
         VirtualTime.Run(static async clock =>
         {
             using InMemoryCluster cluster = await InMemoryRun.UpAsync(clock, InMemoryRun.Manifest, "a", "b", "c");
-            cluster.BrokenFile = "sql/b.sql";
+            cluster.BrokenFile = ("sql/b.sql", 4);
             DeployException failed = await Assert.ThrowsAsync<DeployException>(() => cluster.DeployAsync(InMemoryRun.WithSqlFiles));
+            Assert.Contains("sql/b.sql did not run in the database app", failed.Message, StringComparison.Ordinal);
+            cluster.BrokenFile = ("sql/b.sql", 3);
+            failed = await Assert.ThrowsAsync<DeployException>(() => cluster.DeployAsync(InMemoryRun.WithSqlFiles));
             Assert.Contains("sql/b.sql failed in the database app, and nothing of it is there", failed.Message, StringComparison.Ordinal);
             (cluster.BrokenFile, cluster.UnansweredFile) = (null, "sql/b.sql");
             failed = await Assert.ThrowsAsync<DeployException>(() => cluster.DeployAsync(InMemoryRun.WithSqlFiles));

@@ -64,8 +64,8 @@ internal sealed class InMemoryCluster : IDisposable
     /// <summary>Which extensions and locales the databases use.</summary>
     public JobAnswer PackageUse { get; set; } = new("");
 
-    /// <summary>An SQL file that fails.</summary>
-    public string? BrokenFile { get; set; }
+    /// <summary>An SQL file that fails, and the exit code of its script.</summary>
+    public (string File, int ExitCode)? BrokenFile { get; set; }
 
     /// <summary>An SQL file whose COMMIT takes place and gets no answer.</summary>
     public string? UnansweredFile { get; set; }
@@ -192,8 +192,8 @@ internal sealed class InMemoryCluster : IDisposable
 
     private JobAnswer RunFile(JobRequest job)
     {
-        if (job["HAPG_FILE"] == BrokenFile)
-            return new JobAnswer("", 3, $"psql:/etc/hapostgres/{BrokenFile}:1: ERROR:  syntax error");
+        if (BrokenFile is { } broken && job["HAPG_FILE"] == broken.File)
+            return new JobAnswer("", broken.ExitCode, "it failed");
         SqlFiles.Add((job["HAPG_DATABASE"], job["HAPG_FILE"], job["HAPG_SUM"]));
         return job["HAPG_FILE"] == UnansweredFile ? new JobAnswer("", 2, "connection to server was lost") : new JobAnswer("");
     }

@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # Runs an SQL file in HAPG_DATABASE as its owner, and notes in the same transaction that it ran: all of it is there, or nothing.
+# Ends with 4 where it has nothing to log in with, and otherwise as psql does.
 set -euo pipefail
 server="port=$HAPG_PORT sslmode=verify-full"
 host=$(psql --no-psqlrc --command='\echo :HOST' "host=$HAPG_HOSTS $server user=$HAPG_SUPERUSER dbname=postgres target_session_attrs=read-write")
@@ -19,7 +20,7 @@ SQL
 if [[ $HAPG_OWNER != "$HAPG_SUPERUSER" ]]; then
   if grep --quiet '^SCRAM-SHA-256\$' "/run/secrets/role_${HAPG_OWNER}_password"; then
     echo "it runs as $HAPG_OWNER, whose secret is a SCRAM verifier, and a login needs the password" >&2
-    exit 3
+    exit 4
   fi
   printf '*:*:*:%s:%s\n' "$HAPG_OWNER" "$(sed 's/[\\:]/\\&/g' "/run/secrets/role_${HAPG_OWNER}_password")" >/tmp/pgpass
 fi

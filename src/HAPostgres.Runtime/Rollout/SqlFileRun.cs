@@ -46,6 +46,12 @@ internal static class SqlFileRun
             [.. InternalJob.Superuser, .. asSuperuser ? [] : new[] { $"role_{database.Owner}_password" }],
             cancel
         );
+        if (result.ExitCode == 4)
+            throw new DeployException(
+                ExitCode.Failed,
+                $"The stack is deployed, but {file} did not run in the database {database.Name}: {result.Error.Trim()}",
+                $"Give {database.Owner} a password by secrets rotate, or take the file out of the manifest and run it yourself."
+            );
         // psql ends with 3 after an error of a statement. Any other end may have come after the COMMIT.
         if (!result.Succeeded && result.ExitCode != 3)
             throw new DeployException(
