@@ -83,6 +83,63 @@ public sealed class PackageTests(PackedProjects packed) : IClassFixture<PackedPr
         Assert.Empty(_folder.FilesBelow("infra/artifacts"));
     }
 
+    /// <summary>The test project has no package of the product: it gets what it needs by the library.</summary>
+    [LongFact]
+    public void A_project_of_tests_has_the_classes_of_a_library()
+    {
+        _folder.Write("library/cluster.hapg.json", Shop);
+        _folder.Write(
+            "library/library.csproj",
+            $"""
+            <Project Sdk="Microsoft.NET.Sdk">
+              <PropertyGroup>
+                <TargetFramework>net8.0</TargetFramework>
+                <RootNamespace>Acme</RootNamespace>
+                <HAPostgresRender>false</HAPostgresRender>
+              </PropertyGroup>
+              <ItemGroup>
+                <PackageReference Include="HAPostgres.Client" Version="{_version}" />
+                <PackageReference Include="HAPostgres.Build" Version="{_version}" PrivateAssets="all" />
+              </ItemGroup>
+            </Project>
+            """
+        );
+        _folder.Write(
+            "tests/tests.csproj",
+            """
+            <Project Sdk="Microsoft.NET.Sdk">
+              <PropertyGroup>
+                <OutputType>Exe</OutputType>
+                <TargetFramework>net10.0</TargetFramework>
+              </PropertyGroup>
+              <ItemGroup>
+                <PackageReference Include="xunit.v3" Version="4.0.2" />
+                <ProjectReference Include="../library/library.csproj" />
+              </ItemGroup>
+            </Project>
+            """
+        );
+        _folder.Write(
+            "tests/ShopTests.cs",
+            """
+            public class ShopTests
+            {
+                [Xunit.Fact]
+                public void Tests_have_a_server_of_their_own()
+                {
+                    using HAPostgres.Client.HAPostgresDataSource shop = new(Acme.Orders.Databases.Shop, new() { ConnectionString = "Host=here" });
+                    Xunit.Assert.Contains("Host=here", shop.Pool.ConnectionString);
+                }
+            }
+            """
+        );
+
+        _folder.Run("build", "tests", "-warnaserror", $"-p:RestoreAdditionalProjectSources={_folder.PathOf("feed")}").Succeeded();
+
+        Assert.Contains("Total: 1, Errors: 0, Failed: 0", _folder.Run("tests/bin/Debug/net10.0/tests.dll", "-noColor").Succeeded().Output);
+        OnlyOfTheClient("tests/bin/Debug/net10.0");
+    }
+
     /// <summary>Every warning of the trimmer and of the native compiler is an error.</summary>
     [LongTheory]
     [InlineData("PublishAot")]
