@@ -133,6 +133,19 @@ public class FollowLeaderTests
             "query_wait_timeout = 3\nserver_connect_timeout = 30"
         );
 
+    /// <summary>PgBouncer takes "md5" for the password of a role that has none, and its pool still has connections.</summary>
+    [Fact]
+    public Task A_role_whose_password_was_disabled_gets_in_by_none() =>
+        Run(
+            """
+            PGPASSWORD=postgres psql -XAtq "host=127.0.0.2 user=postgres" -c 'ALTER ROLE odoo PASSWORD NULL' || die "it has a password"
+            for PGPASSWORD in role_odoo md5; do
+              [[ $(ask) == *"SASL authentication failed"* ]] || die "with $PGPASSWORD: $(ask)"
+            done
+            echo done
+            """
+        );
+
     /// <summary>As while HAProxy starts again.</summary>
     [Fact]
     public Task Sessions_go_on_while_the_proxy_says_nothing() =>
