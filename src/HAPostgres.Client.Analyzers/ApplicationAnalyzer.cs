@@ -5,7 +5,9 @@ using Microsoft.CodeAnalysis.Operations;
 
 namespace HAPostgres.Client.Analyzers;
 
-/// <summary>Finds what cannot work on a cluster in the code of an application. Where a connection leads nobody knows, it is silent.</summary>
+/// <summary>
+/// Finds what cannot work on a cluster in the code of an application. Where a connection leads nobody knows, it is silent.
+/// </summary>
 [DiagnosticAnalyzer(LanguageNames.CSharp)]
 public sealed class ApplicationAnalyzer : DiagnosticAnalyzer
 {

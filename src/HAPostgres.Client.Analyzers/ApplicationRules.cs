@@ -2,7 +2,9 @@ using Microsoft.CodeAnalysis;
 
 namespace HAPostgres.Client.Analyzers;
 
-/// <summary>What the analyzer finds. The first digit names the family as in the compiler's rules; the second is 5 for application code.</summary>
+/// <summary>
+/// What the analyzer finds. The first digit names the family as in the compiler's rules; the second is 5 for application code.
+/// </summary>
 public static class ApplicationRules
 {
     private const string Category = "HAPostgres";
@@ -10,7 +12,8 @@ public static class ApplicationRules
     public static readonly DiagnosticDescriptor Listen = new(
         "HAPG4501",
         "LISTEN through a pool that keeps no session",
-        "The pool gives the next transaction another session, so that no notification arrives; LISTEN on the leader's own port, with Leader or Endpoints.Primary",
+        "The pool gives the next transaction another session, so that no notification arrives; LISTEN on the leader's own port, with "
+            + "Leader or Endpoints.Primary",
         Category,
         DiagnosticSeverity.Warning,
         isEnabledByDefault: true

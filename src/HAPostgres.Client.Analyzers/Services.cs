@@ -100,7 +100,9 @@ internal sealed class Services(Routes routes, INamedTypeSymbol dataSource)
         : options?.Type is INamedTypeSymbol type ? type.TypeArguments
         : Array.Empty<ITypeSymbol>();
 
-    /// <returns>The type of the service that an operation comes from, as in <c>shop.Database</c> or <c>source.OpenConnection()</c>; null for others.</returns>
+    /// <returns>
+    /// The type of the service that an operation comes from, as in <c>shop.Database</c> or <c>source.OpenConnection()</c>; null for others.
+    /// </returns>
     public INamedTypeSymbol? Of(IOperation? operation)
     {
         while (operation is not null && !IsContext(operation.Type) && !IsSame(operation.Type, dataSource))

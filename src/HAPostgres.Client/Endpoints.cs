@@ -78,8 +78,8 @@ internal sealed class Endpoints(ClusterDatabase database, HAPostgresOptions opti
     private string? Stated =>
         options.Hosts?.Contains(':') == true
             ? throw new ArgumentException(
-                $"HAPostgres:{Cluster.Name}:Hosts is '{options.Hosts}': name hosts only, without ports. Those are the manifest's; a server with "
-                    + "another port needs a ConnectionString."
+                $"HAPostgres:{Cluster.Name}:Hosts is '{options.Hosts}': name hosts only, without ports. Those are the manifest's; a server "
+                    + "with another port needs a ConnectionString."
             )
             : options.Hosts;
 
@@ -133,7 +133,9 @@ internal sealed class Endpoints(ClusterDatabase database, HAPostgresOptions opti
 
     private string PasswordTarget => $"role_{database.Role.Name}_password";
 
-    /// <summary>A secret of the cluster that the application's service mounts, by its own name or as the cluster's containers see it.</summary>
+    /// <summary>
+    /// A secret of the cluster that the application's service mounts, by its own name or as the cluster's containers see it.
+    /// </summary>
     private string Secret(string target, string setting)
     {
         string[] names = [target, .. Cluster.Secrets.Where(s => s.Target == target).Select(static s => s.Name)];

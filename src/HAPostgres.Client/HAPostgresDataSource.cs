@@ -77,7 +77,9 @@ public sealed class HAPostgresDataSource : IAsyncDisposable, IDisposable
     public Task<T> ReadAsync<T>(Func<NpgsqlConnection, CancellationToken, Task<T>> read, CancellationToken cancellationToken = default) =>
         AttemptAsync(read, cancellationToken);
 
-    /// <summary>Whether the transaction of a <see cref="CommitOutcomeUnknownException"/> has committed; if it has not, it never will.</summary>
+    /// <summary>
+    /// Whether the transaction of a <see cref="CommitOutcomeUnknownException"/> has committed; if it has not, it never will.
+    /// </summary>
     public Task<bool> ResolveAsync(Guid token, CancellationToken cancellationToken = default) =>
         _outcomes.ResolveAsync(token, cancellationToken);
 

@@ -4,8 +4,8 @@ using Microsoft.Extensions.Configuration;
 namespace HAPostgres.Client;
 
 /// <summary>
-/// What differs between environments. Each value can stand in the configuration, below <c>HAPostgres:&lt;cluster&gt;</c>; what is null comes
-/// from the manifest, or lies where Docker mounts secrets.
+/// What differs between environments. Each value can stand in the configuration, below <c>HAPostgres:&lt;cluster&gt;</c>; what is null
+/// comes from the manifest, or lies where Docker mounts secrets.
 /// </summary>
 public sealed class HAPostgresOptions
 {

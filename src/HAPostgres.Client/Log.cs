@@ -57,7 +57,8 @@ internal sealed partial class Log(ILogger logger, string cluster)
     [LoggerMessage(
         4,
         LogLevel.Warning,
-        "Cluster {Cluster}: what waits for a host that is cut off will wait for the command's time-out with this version of Npgsql: {Reason}"
+        "Cluster {Cluster}: what waits for a host that is cut off will wait for the command's time-out with this version of Npgsql: "
+            + "{Reason}"
     )]
     private static partial void Deaf(ILogger logger, string cluster, string reason);
 

@@ -7,8 +7,9 @@ using NpgsqlTypes;
 namespace HAPostgres.Client;
 
 /// <summary>
-/// The table by which a lost answer to COMMIT is found out. Each transaction writes a row with a token of its own; who asks later writes a row
-/// of the same token that says "not committed". Only one of the two can be there, so the answer is final: a COMMIT that arrives late fails.
+/// The table by which a lost answer to COMMIT is found out. Each transaction writes a row with a token of its own; who asks later writes a
+/// row of the same token that says "not committed". Only one of the two can be there, so the answer is final: a COMMIT that arrives late
+/// fails.
 /// </summary>
 internal sealed class Outcomes(HostsDataSource pool, TimeSpan maxWait, Log log)
 {
@@ -68,7 +69,8 @@ internal sealed class Outcomes(HostsDataSource pool, TimeSpan maxWait, Log log)
         try
         {
             using Warnings warnings = new(connection);
-            // Both in one message. No token of the caller's: a COMMIT that is cancelled while it waits for a replica is answered as if it were safe.
+            // Both in one message. No token of the caller's: a COMMIT that is cancelled while it waits for a replica is answered as if it
+            // were safe.
             await using (NpgsqlBatch batch = new(connection) { Timeout = Seconds, BatchCommands = { With(token), new("COMMIT") } })
                 await batch.ExecuteNonQueryAsync(CancellationToken.None).ConfigureAwait(false);
             if (!warnings.Any)

@@ -8,7 +8,9 @@ internal static class PackageContents
 {
     private static readonly string[] s_required = ["icon.png", "README.md", "LICENSE"];
 
-    /// <summary>Each package of the folder "feed" has icon, readme and licences, also those of the assemblies that are not ours, and symbols.</summary>
+    /// <summary>
+    /// Each package of the folder "feed" has icon, readme and licences, also those of the assemblies that are not ours, and symbols.
+    /// </summary>
     public static void AreComplete(ThrowAwayFolder folder)
     {
         string[] feed = folder.FilesBelow("feed");

@@ -340,7 +340,8 @@ public sealed class PackageTests(PackedProjects packed) : IClassFixture<PackedPr
                 .Replace($"\"HAPostgres\" Version=\"{_version}", $"\"HAPostgres\" Version=\"{other}", StringComparison.Ordinal)
         );
         Assert.Contains(
-            $"The package HAPostgres is of version {other}, and HAPostgres.Build of version {_version}: give all packages of HAPostgres the same version.",
+            $"The package HAPostgres is of version {other}, and HAPostgres.Build of version {_version}: give all packages of HAPostgres "
+                + "the same version.",
             _folder.Build().Failed().Output,
             StringComparison.Ordinal
         );

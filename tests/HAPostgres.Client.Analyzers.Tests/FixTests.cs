@@ -34,8 +34,10 @@ public sealed class FixTests
 
     [Theory]
     [InlineData(
-        "long id = await shop.ReadAsync((c, cancel) => c.ExecuteScalarAsync<long>(\"INSERT INTO orders (item) VALUES ('tea') RETURNING id\"));",
-        "long id = await shop.RunAsync((c, cancel) => c.ExecuteScalarAsync<long>(\"INSERT INTO orders (item) VALUES ('tea') RETURNING id\"));"
+        "long id = await shop.ReadAsync((c, cancel) => c.ExecuteScalarAsync<long>(\"INSERT INTO orders (item) VALUES ('tea') RETURNING "
+            + "id\"));",
+        "long id = await shop.RunAsync((c, cancel) => c.ExecuteScalarAsync<long>(\"INSERT INTO orders (item) VALUES ('tea') RETURNING "
+            + "id\"));"
     )]
     [InlineData(
         "new DbContextOptionsBuilder<Shop>().UseHAPostgres(shop, n => n.EnableRetryOnFailure());",

@@ -89,24 +89,29 @@ public sealed class PoolTests
     [Theory]
     [InlineData("await using var command = (await shop.Pool.OpenConnectionAsync()).CreateCommand(); command.CommandText = \"LISTEN x\";")]
     [InlineData(
-        "await using var connection = await shop.Pool.OpenConnectionAsync().ConfigureAwait(false); await connection.ExecuteAsync(\"LISTEN x\");"
+        "await using var connection = await shop.Pool.OpenConnectionAsync().ConfigureAwait(false); await connection.ExecuteAsync(\"LISTEN "
+            + "x\");"
     )]
     [InlineData("var command = new NpgsqlCommand { CommandText = \"LISTEN x\", Connection = await shop.Pool.OpenConnectionAsync() };")]
     [InlineData(
-        "await using var connection = await shop.Pool.OpenConnectionAsync(); var command = new NpgsqlCommand(\"LISTEN x\") { Connection = connection };"
+        "await using var connection = await shop.Pool.OpenConnectionAsync(); var command = new NpgsqlCommand(\"LISTEN x\") { Connection = "
+            + "connection };"
     )]
     [InlineData(
         "var batch = new NpgsqlBatch(await shop.Pool.OpenConnectionAsync()) { BatchCommands = { new(\"SELECT 1\"), new(\"LISTEN x\") } };"
     )]
     [InlineData("var batch = (await shop.Pool.OpenConnectionAsync()).CreateBatch(); batch.BatchCommands.Add(new(\"LISTEN x\"));")]
     [InlineData(
-        "string s = Orders.Endpoints.Pool.ConnectionString(\"shop\", \"shop\", password, \"ca.crt\"); var c = new NpgsqlConnection(s); c.Execute(\"LISTEN x\");"
+        "string s = Orders.Endpoints.Pool.ConnectionString(\"shop\", \"shop\", password, \"ca.crt\"); var c = new NpgsqlConnection(s); "
+            + "c.Execute(\"LISTEN x\");"
     )]
     [InlineData(
-        "var source = NpgsqlDataSource.Create(Orders.Endpoints.Pool.ConnectionString(\"shop\", \"shop\", password, \"ca.crt\")); source.CreateCommand(\"LISTEN x\");"
+        "var source = NpgsqlDataSource.Create(Orders.Endpoints.Pool.ConnectionString(\"shop\", \"shop\", password, \"ca.crt\")); "
+            + "source.CreateCommand(\"LISTEN x\");"
     )]
     [InlineData(
-        "var source = new NpgsqlDataSourceBuilder(Orders.Endpoints.Pool.UnverifiedConnectionString(\"shop\", \"shop\", \"\")).Build(); source.CreateCommand(\"LISTEN x\");"
+        "var source = new NpgsqlDataSourceBuilder(Orders.Endpoints.Pool.UnverifiedConnectionString(\"shop\", \"shop\", \"\")).Build(); "
+            + "source.CreateCommand(\"LISTEN x\");"
     )]
     [InlineData("var source = shop.Pool; source.CreateCommand($\"LISTEN {password}\");")]
     [InlineData("const string Verb = \"LISTEN\"; shop.Pool.CreateCommand($\"{Verb} x\");")]
@@ -133,7 +138,8 @@ public sealed class PoolTests
     [InlineData("context.Database.ExecuteSqlRaw(\"LISTEN x\");")]
     [InlineData("builder.Services.AddDbContext<Shop>(o => o.UseNpgsql(password)); context.Database.ExecuteSqlRaw(\"LISTEN x\");")]
     [InlineData(
-        "builder.Services.AddDbContext<Shop>((s, o) => { if (password == \"\") o.UseNpgsql(password); else o.UseHAPostgres(s); }); context.Database.ExecuteSqlRaw(\"LISTEN x\");"
+        "builder.Services.AddDbContext<Shop>((s, o) => { if (password == \"\") o.UseNpgsql(password); else o.UseHAPostgres(s); }); "
+            + "context.Database.ExecuteSqlRaw(\"LISTEN x\");"
     )]
     [InlineData("Console.WriteLine(\"LISTEN x\"); string sql = \"LISTEN x\";")]
     [InlineData(Listener)]
@@ -153,7 +159,8 @@ public sealed class PoolTests
                 Application
                     .Check(
                         [
-                            $"new NpgsqlConnection({name}.Endpoints.Pool.UnverifiedConnectionString(\"a\", \"b\", \"\")).Execute(\"LISTEN x\");",
+                            $"new NpgsqlConnection({name}.Endpoints.Pool.UnverifiedConnectionString(\"a\", \"b\", \"\")).Execute(\"LISTEN "
+                                + "x\");",
                         ],
                         clusters
                     )

@@ -30,19 +30,23 @@ public sealed class RetryTests
         $"bool done = false; while (!done) {{ try {{ {Transaction} done = true; }} catch (Exception e) {{ Console.WriteLine(e); }} }}"
     )]
     [InlineData(
-        $"foreach (int pause in new[] {{ 1, 2 }}) {{ try {{ {Transaction} break; }} catch (NpgsqlException e) when (e.IsTransient) {{ await Task.Delay(pause); }} }}"
+        $"foreach (int pause in new[] {{ 1, 2 }}) {{ try {{ {Transaction} break; }} catch (NpgsqlException e) when (e.IsTransient) {{ "
+            + "await Task.Delay(pause); } }"
     )]
     [InlineData(
-        $"for (int i = 0; i < 3; i++) {{ try {{ try {{ {Transaction} }} catch {{ Console.WriteLine(); throw; }} return; }} catch (NpgsqlException) {{ }} }}"
+        $"for (int i = 0; i < 3; i++) {{ try {{ try {{ {Transaction} }} catch {{ Console.WriteLine(); throw; }} return; }} catch "
+            + "(NpgsqlException) { } }"
     )]
     [InlineData($"for (int i = 0; i < 3; i++) {{ try {{ {Unit} return; }} catch (Exception) {{ }} }}")]
     [InlineData($"for (int i = 0; i < 3; i++) {{ try {{ {Save} return; }} catch (Exception) {{ }} }}")]
     [InlineData($"await Policy.Handle<NpgsqlException>().RetryAsync(3).ExecuteAsync(async () => {{ {Transaction} }});")]
     [InlineData(
-        $"var again = Policy.Handle<Exception>().WaitAndRetryAsync(3, i => TimeSpan.Zero); await again.ExecuteAsync(async () => {{ {Unit} }});"
+        $"var again = Policy.Handle<Exception>().WaitAndRetryAsync(3, i => TimeSpan.Zero); await again.ExecuteAsync(async () => {{ {Unit} "
+            + "});"
     )]
     [InlineData(
-        $"var again = new ResiliencePipelineBuilder().AddRetry(new RetryStrategyOptions()).Build(); await again.ExecuteAsync(async cancel => {{ {Transaction} }});"
+        "var again = new ResiliencePipelineBuilder().AddRetry(new RetryStrategyOptions()).Build(); await again.ExecuteAsync(async cancel "
+            + $"=> {{ {Transaction} }});"
     )]
     public void A_transaction_that_is_run_again_after_a_lost_answer_is_found(string code) =>
         Assert.Equal("HAPG9502", Assert.Single(Application.Check(code)).Id);
@@ -63,7 +67,8 @@ public sealed class RetryTests
     [InlineData($"try {{ {Transaction} }} catch (NpgsqlException) {{ }}")]
     [InlineData($"await Policy.TimeoutAsync(3).ExecuteAsync(async () => {{ {Transaction} }});")]
     [InlineData(
-        $"await new ResiliencePipelineBuilder().AddTimeout(TimeSpan.FromSeconds(1)).Build().ExecuteAsync(async cancel => {{ {Transaction} }});"
+        $"await new ResiliencePipelineBuilder().AddTimeout(TimeSpan.FromSeconds(1)).Build().ExecuteAsync(async cancel => {{ {Transaction} "
+            + "});"
     )]
     // Somebody looks whether the rows are there.
     [InlineData($"while (true) {{ try {{ if (password == \"\") return; {Transaction} return; }} catch (NpgsqlException) {{ }} }}")]

@@ -19,7 +19,8 @@ public sealed class WriteTests
             Assert
                 .Single(
                     Application.Check(
-                        $"new NpgsqlConnection(Orders.Endpoints.Replicas.UnverifiedConnectionString(\"a\", \"b\", \"\")).Execute(\"{sql}\");"
+                        "new NpgsqlConnection(Orders.Endpoints.Replicas.UnverifiedConnectionString(\"a\", \"b\", "
+                            + $"\"\")).Execute(\"{sql}\");"
                     )
                 )
                 .Id

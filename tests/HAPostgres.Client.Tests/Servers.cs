@@ -50,7 +50,8 @@ public sealed class Servers : IDisposable
         new()
         {
             ConnectionString =
-                $"Host={string.Join(',', Hosts.Select(static h => $"127.0.0.1:{h.Port}"))};Username=shop;Database=shop;SSL Mode=Disable;Maximum Pool Size=20",
+                $"Host={string.Join(',', Hosts.Select(static h => $"127.0.0.1:{h.Port}"))};Username=shop;Database=shop;SSL "
+                + "Mode=Disable;Maximum Pool Size=20",
             MaxWait = maxWait,
         };
 

@@ -117,7 +117,8 @@ public sealed class RolloutTests(DeployedCluster cluster) : RolloutOnDeployedClu
             ),
             (
                 "\"owner\": \"odoo\" }",
-                "\"owner\": \"odoo\" }, { \"name\": \"reports\", \"owner\": \"report\", \"extensions\": [\"citext\"], \"grants\": [\"odoo\"] }"
+                "\"owner\": \"odoo\" }, { \"name\": \"reports\", \"owner\": \"report\", \"extensions\": [\"citext\"], \"grants\": "
+                    + "[\"odoo\"] }"
             )
         );
         string[] before = await TasksAsync();
@@ -140,7 +141,8 @@ public sealed class RolloutTests(DeployedCluster cluster) : RolloutOnDeployedClu
         Assert.Equal(
             "report",
             await ScalarAsync(
-                "SELECT pg_get_userbyid(datdba) FROM pg_database WHERE datname = 'reports' AND has_database_privilege('odoo', oid, 'CONNECT') AND NOT has_database_privilege('pg_monitor', oid, 'CONNECT')"
+                "SELECT pg_get_userbyid(datdba) FROM pg_database WHERE datname = 'reports' AND has_database_privilege('odoo', oid, "
+                    + "'CONNECT') AND NOT has_database_privilege('pg_monitor', oid, 'CONNECT')"
             )
         );
     }

@@ -52,7 +52,8 @@ public class SpecificationTests(DeployedCluster cluster)
     }
 
     private static string WithoutOrigin(KeyValuePair<string, string> service) =>
-        $"{service.Key} {Regex.Replace(service.Value, $"{ServiceNames.SwarmVariable}=[a-z0-9]*|,\"{StackLabels.Version}\":\"[^\"]*\"", "")}";
+        $"{service.Key} "
+        + $"{Regex.Replace(service.Value, $"{ServiceNames.SwarmVariable}=[a-z0-9]*|,\"{StackLabels.Version}\":\"[^\"]*\"", "")}";
 
     /// <summary>Without tasks: only what is asked for is compared with what is there.</summary>
     [LongFact]

@@ -45,8 +45,8 @@ public sealed class UpdateTests : IAsyncDisposable
         await writer.Stop();
 
         Measured.Note(
-            $"{release} updated, rolled back and updated again, writes through the pool: longest gap {writer.LongestGap.TotalSeconds:0.0} s, "
-                + $"{writer.Failed} statements failed, {writer.AcknowledgedIds.Count} rows acknowledged"
+            $"{release} updated, rolled back and updated again, writes through the pool: longest gap {writer.LongestGap.TotalSeconds:0.0} "
+                + $"s, {writer.Failed} statements failed, {writer.AcknowledgedIds.Count} rows acknowledged"
         );
         Assert.Empty(await writer.LostRows(cluster.ConnectionString(cluster.Topology.HAProxy.PrimaryPort)));
         (await Deploy("verify")).Succeeded();

@@ -66,7 +66,8 @@ public class ClassWriterTests
 
         Assembly assembly = GeneratedCode.Load([
             .. GeneratedCode.Write(topology),
-            $"namespace Acme; public static class Use {{ public static HAPostgres.ClusterDatabase Report => {className}.{nested}.Topology.As({className}.Roles.Report); }}",
+            "namespace Acme; public static class Use { public static HAPostgres.ClusterDatabase Report => "
+                + $"{className}.{nested}.Topology.As({className}.Roles.Report); }}",
         ]);
 
         Type databases = assembly.GetType($"Acme.{className}+{nested}")!;

@@ -11,7 +11,9 @@ public class DifferentialTests
 {
     private const int Seed = 20_260;
 
-    /// <summary>Choices of these are missing in conda-forge's build, which is all that there is of 16, and not in Debian's of the others.</summary>
+    /// <summary>
+    /// Choices of these are missing in conda-forge's build, which is all that there is of 16, and not in Debian's of the others.
+    /// </summary>
     private static readonly string[] s_ofBuild = ["default_toast_compression", "huge_page_size", "wal_compression"];
 
     [LongTheory]

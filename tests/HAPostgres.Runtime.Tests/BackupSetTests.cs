@@ -67,8 +67,8 @@ public class BackupSetTests
         RepositoryState state = Assert.Single(BackupSet.Parse([Answer], [s_repositories[0]]).Repositories);
         Assert.True(state.Unread);
         Assert.StartsWith(
-            "the SSH server presents the host key SHA256:eLW0mNbRfz9jUawfytvXjIBL96LXZBoXXCYmeKLlNS8, and the manifest's \"fingerprint\" is "
-                + "SHA256:up3jyElGWDJCX7hyxR35RA/iGcfLb8aCxplVpnjOe9U:",
+            "the SSH server presents the host key SHA256:eLW0mNbRfz9jUawfytvXjIBL96LXZBoXXCYmeKLlNS8, and the manifest's \"fingerprint\" "
+                + "is SHA256:up3jyElGWDJCX7hyxR35RA/iGcfLb8aCxplVpnjOe9U:",
             state.Fault,
             StringComparison.Ordinal
         );

@@ -57,7 +57,8 @@ public class LogsCommandTests
         InMemoryCluster cluster = await CommandRun.UpAsync(clock);
         cluster.Swarm.Log(
             "orders_patroni-a",
-            "2026-01-01T00:00:01.000000000Z task=1 patroni-a: lost the lock\n2026-01-01T00:00:04.000000000Z task=1 patroni-a: following patroni-b\n"
+            "2026-01-01T00:00:01.000000000Z task=1 patroni-a: lost the lock\n2026-01-01T00:00:04.000000000Z task=1 patroni-a: following "
+                + "patroni-b\n"
         );
         cluster.Swarm.Log(
             "orders_patroni-b",

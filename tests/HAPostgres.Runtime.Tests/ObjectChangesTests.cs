@@ -27,8 +27,8 @@ public class ObjectChangesTests
         ClusterTopology edited = Topology(""" "databases": [{ "name": "app", "encoding": "LATIN1" }] """);
 
         Assert.Equal(
-            "the encoding of the database app is UTF8, and cannot become LATIN1; write UTF8 into the manifest, or add a database of another name "
-                + "and move the data by pg_dump and pg_restore",
+            "the encoding of the database app is UTF8, and cannot become LATIN1; write UTF8 into the manifest, or add a database of "
+                + "another name and move the data by pg_dump and pg_restore",
             Assert.Single(ObjectChanges.Fixed(edited, With(Observation.Seen(new DeclaredObjects(found, Follows: false)))))
         );
     }

@@ -5,7 +5,9 @@ using Xunit;
 
 namespace HAPostgres.Runtime.Tests;
 
-/// <summary>What <c>plan</c> shows is what <c>deploy</c> does, from any cluster to any other, also after a run that was cut short.</summary>
+/// <summary>
+/// What <c>plan</c> shows is what <c>deploy</c> does, from any cluster to any other, also after a run that was cut short.
+/// </summary>
 [Trait("Category", "Slow")]
 public class RolloutStepsTests
 {

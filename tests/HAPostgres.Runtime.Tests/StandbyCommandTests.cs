@@ -35,7 +35,9 @@ public class StandbyCommandTests
             Assert.False(cluster.Patroni.IsStandby);
         });
 
-    /// <summary>The other cluster changed the passwords of its roles: with the data they are this cluster's, whose members have the earlier ones.</summary>
+    /// <summary>
+    /// The other cluster changed the passwords of its roles: with the data they are this cluster's, whose members have the earlier ones.
+    /// </summary>
     [Fact]
     public void It_takes_over_the_passwords_that_the_other_cluster_has_changed() =>
         VirtualTime.Run(static async clock =>
@@ -71,7 +73,9 @@ public class StandbyCommandTests
             Assert.DoesNotContain(changes, static c => c.StartsWith("update orders", StringComparison.Ordinal));
         });
 
-    /// <summary>No commit waits for its replicas, whatever the manifest says for the time after 'promote', and nobody uses its pool.</summary>
+    /// <summary>
+    /// No commit waits for its replicas, whatever the manifest says for the time after 'promote', and nobody uses its pool.
+    /// </summary>
     [Fact]
     public void Its_members_restart_one_after_the_other_as_those_of_any_cluster() =>
         VirtualTime.Run(static async clock =>

@@ -7,7 +7,9 @@ using Xunit;
 
 namespace HAPostgres.Runtime.Tests;
 
-/// <summary>Asks after every change of the swarm whether all containers that run trust each other, and have the keys of their certificates.</summary>
+/// <summary>
+/// Asks after every change of the swarm whether all containers that run trust each other, and have the keys of their certificates.
+/// </summary>
 internal sealed class TrustWatch : IDisposable
 {
     private readonly InMemoryCluster _cluster;

@@ -51,7 +51,9 @@ internal sealed class InMemoryRoles(InMemorySwarm swarm, Func<ClusterTopology> t
         return new JobAnswer("");
     }
 
-    /// <returns>What a one-shot service hears that logs in at members as the monitor with another password; null where it has the right one.</returns>
+    /// <returns>
+    /// What a one-shot service hears that logs in at members as the monitor with another password; null where it has the right one.
+    /// </returns>
     public JobAnswer? Refuses(JobRequest job) =>
         _passwords.TryGetValue(topology().Postgres.MonitorUser, out string? password) && job.Secrets["monitor_password"] != password
             ? new JobAnswer(string.Join('\n', job.Words("HAPG_MEMBERS").Select(static m => $"silent|{m}|password authentication failed")))

@@ -3,7 +3,9 @@ using Xunit;
 
 namespace HAPostgres;
 
-/// <summary>What the pages tell a reader to type is there: docs/commands.md has every command and option, from the program's own help.</summary>
+/// <summary>
+/// What the pages tell a reader to type is there: docs/commands.md has every command and option, from the program's own help.
+/// </summary>
 public partial class CommandExampleTests
 {
     private const string Everywhere = "Options of every command";

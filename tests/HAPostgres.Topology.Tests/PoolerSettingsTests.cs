@@ -12,7 +12,8 @@ public class PoolerSettingsTests
     [InlineData("\"pgbouncer\": { \"expectedPools\": 1 }")]
     [InlineData("\"pgbouncer\": { \"expectedPools\": 2, \"readPools\": true }")]
     [InlineData(
-        "\"pgbouncer\": { \"readPools\": true }, \"postgres\": { \"databases\": [\"a23456789012345678901234567890123456789012345678901234\"] }"
+        "\"pgbouncer\": { \"readPools\": true }, \"postgres\": { \"databases\": "
+            + "[\"a23456789012345678901234567890123456789012345678901234\"] }"
     )]
     [InlineData("\"pgbouncer\": { \"ignoreStartupParameters\": [\"extra_float_digits\", \"jit\", \"geqo\"] }")]
     [InlineData("\"postgres\": { \"version\": 18 }, \"pgbouncer\": { \"ignoreStartupParameters\": [\"search_path\"] }")]
@@ -29,7 +30,8 @@ public class PoolerSettingsTests
     [InlineData("HAPG4012", "\"pgbouncer\": { \"readPools\": true }, \"postgres\": { \"version\": 15 }")]
     [InlineData(
         "HAPG4012",
-        "\"pgbouncer\": { \"readPools\": true }, \"postgres\": { \"databases\": [\"a234567890123456789012345678901234567890123456789012345\"] }"
+        "\"pgbouncer\": { \"readPools\": true }, \"postgres\": { \"databases\": "
+            + "[\"a234567890123456789012345678901234567890123456789012345\"] }"
     )]
     [InlineData("HAPG5006", "\"haproxy\": { \"clientTimeout\": \"61min\" }")]
     [InlineData("HAPG4011", "\"pgbouncer\": { \"ignoreStartupParameters\": [\"extra_float_digits\", \"options\", \"search_path\"] }")]

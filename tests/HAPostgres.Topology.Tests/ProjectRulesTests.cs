@@ -66,7 +66,9 @@ public class ProjectRulesTests
             Assert.Contains(message, Assert.Single(found), StringComparison.Ordinal);
     }
 
-    /// <summary>What the followed cluster has beside a slot "dr" and a bucket, what its standby cluster has, and what is reported.</summary>
+    /// <summary>
+    /// What the followed cluster has beside a slot "dr" and a bucket, what its standby cluster has, and what is reported.
+    /// </summary>
     [Theory]
     [InlineData(Timezone, Timezone, null)]
     [InlineData(Timezone, "", "HAPG9317")]

@@ -37,7 +37,8 @@ public class RecoveryEstimateTests
     [InlineData(
         "the leader's disk hangs",
         "49s",
-        "noticed and ended 19s + ttl 20s + loopWait 5s + wal_retrieve_retry_interval 500ms + promotion 2s + checkInterval 2s + serverLoginRetry 300ms"
+        "noticed and ended 19s + ttl 20s + loopWait 5s + wal_retrieve_retry_interval 500ms + promotion 2s + checkInterval 2s + "
+            + "serverLoginRetry 300ms"
     )]
     [InlineData(
         "the leader's container is killed",
@@ -48,7 +49,8 @@ public class RecoveryEstimateTests
     [InlineData(
         "a switchover is requested",
         "25s",
-        "loopWait 5s + primaryStopTimeout 15s + wal_retrieve_retry_interval 500ms + promotion 2s + checkInterval 2s + serverLoginRetry 300ms"
+        "loopWait 5s + primaryStopTimeout 15s + wal_retrieve_retry_interval 500ms + promotion 2s + checkInterval 2s + serverLoginRetry "
+            + "300ms"
     )]
     public void Three_hosts_by_default(string fault, string time, string because) =>
         Assert.Equal((time, because, "nothing"), Of("", fault) is var f ? (f.WritesStopText, f.Because, f.Lost) : default);

@@ -111,7 +111,8 @@ public class RuleTests
     [InlineData("HAPG3086", "\"postgres\": { \"databases\": [{ \"name\": \"x\", \"sqlFiles\": [\"a.sql\", \"b.sql\", \"a.sql\"] }] }")]
     [InlineData(
         "HAPG3086",
-        "\"postgres\": { \"roles\": [{ \"name\": \"g\", \"login\": false }], \"databases\": [{ \"name\": \"x\", \"sqlFiles\": [\"a.sql\"] }] }"
+        "\"postgres\": { \"roles\": [{ \"name\": \"g\", \"login\": false }], \"databases\": [{ \"name\": \"x\", \"sqlFiles\": [\"a.sql\"] "
+            + "}] }"
     )]
     [InlineData("HAPG0006", "\"postgres\": { \"databases\": [{ \"name\": \"x\", \"sqlFiles\": [\"../a.sql\"] }] }")]
     [InlineData("HAPG3008", "\"postgres\": { \"databases\": [\"postgres\"] }")]

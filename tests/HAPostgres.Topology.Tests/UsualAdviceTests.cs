@@ -30,14 +30,16 @@ public class UsualAdviceTests
     [Theory]
     [InlineData("\"patroni\": { \"ttl\": \"30s\", \"loopWait\": \"10s\", \"retryTimeout\": \"10s\", \"maximumLagOnFailover\": \"1MB\" }")]
     [InlineData(
-        "\"haproxy\": { \"maxConnections\": 100, \"connectTimeout\": \"4s\", \"checkTimeout\": \"5s\", \"checkInterval\": \"3s\", \"rise\": 2 }"
+        "\"haproxy\": { \"maxConnections\": 100, \"connectTimeout\": \"4s\", \"checkTimeout\": \"5s\", \"checkInterval\": \"3s\", "
+            + "\"rise\": 2 }"
     )]
     [InlineData("\"pgbouncer\": { \"maxDatabaseConnections\": 10 }")]
     [InlineData("\"postgres\": { \"parameters\": { \"max_connections\": 40 } }")]
     [InlineData("\"postgres\": { \"databases\": [\"a\", \"b\", \"c\", \"d\"], \"parameters\": { \"max_connections\": 100 } }")]
     [InlineData("\"postgres\": { \"parameters\": { \"wal_sender_timeout\": \"60s\", \"idle_in_transaction_session_timeout\": \"1d\" } }")]
     [InlineData(
-        "\"postgres\": { \"parameters\": { \"track_activity_query_size\": 4096, \"work_mem\": 16384, \"archive_mode\": \"on\", \"archive_command\": \"cd .\" } }"
+        "\"postgres\": { \"parameters\": { \"track_activity_query_size\": 4096, \"work_mem\": 16384, \"archive_mode\": \"on\", "
+            + "\"archive_command\": \"cd .\" } }"
     )]
     public void Samples_of_the_tools(string section) => AssertSilent($"\"hosts\": [\"a\", \"b\", \"c\"], {section}");
 
@@ -61,7 +63,9 @@ public class UsualAdviceTests
         Assert.Equal("60", result.Topology.Postgres.FindParameter("tcp_keepalives_idle")!.Value);
     }
 
-    /// <summary>Tuners and applications reckon with sessions that do not all sort, and workers that seldom have so many dead rows.</summary>
+    /// <summary>
+    /// Tuners and applications reckon with sessions that do not all sort, and workers that seldom have so many dead rows.
+    /// </summary>
     [Theory]
     [InlineData(
         "8GB",

@@ -87,7 +87,9 @@ internal static class CommandsPage
         page.Append($"\n## {command.Name}\n\n{command.Description}\n");
         if (command is DetailedCommand detailed)
             page.Append(
-                $"\n```\n{detailed.Details.Replace(CommandLine.ExitCodes, "\n", StringComparison.Ordinal).ReplaceLineEndings("\n").TrimEnd()}\n```\n"
+                "\n```\n"
+                    + $"{detailed.Details.Replace(CommandLine.ExitCodes, "\n", StringComparison.Ordinal).ReplaceLineEndings("\n").TrimEnd()}\n"
+                    + "```\n"
             );
         if (command.Arguments.Count > 0 || command.Options.Count > 0)
             page.Append('\n');

@@ -53,7 +53,8 @@ internal static class ConnectionAlerts
             FiveMinutes,
             "haproxy_frontend_current_sessions{$,proxy=~\"primary-clients|replicas-clients\"} "
                 + $"> {topology.HAProxy.PortConnections / 10 * 9L}",
-            $"The port {{{{ $labels.proxy }}}} of the proxy of {Host} has {{{{ $value }}}} of {topology.HAProxy.PortConnections} connections",
+            $"The port {{{{ $labels.proxy }}}} of the proxy of {Host} has {{{{ $value }}}} of {topology.HAProxy.PortConnections} "
+                + "connections",
             "Further clients wait.",
             "Let applications use the pool on 6432, or raise haproxy.maxConnections."
         );

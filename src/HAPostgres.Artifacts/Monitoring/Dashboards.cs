@@ -1,8 +1,8 @@
 namespace HAPostgres.Artifacts.Monitoring;
 
 /// <summary>
-/// What to look at first, and a dashboard for each part of the cluster. While the cluster works nothing is empty but what a first restore has
-/// to prove.
+/// What to look at first, and a dashboard for each part of the cluster. While the cluster works nothing is empty but what a first restore
+/// has to prove.
 /// </summary>
 internal static class Dashboards
 {

@@ -14,8 +14,8 @@ internal sealed class RepositoryLeavesRule : ChangeRule
             yield break;
         string stays = $"{string.Join(" and ", left)} left the manifest: what is there stays, but no command sees it any more";
         if (places.Length == 0)
-            yield return $"{stays}, no WAL is archived and no backup is taken. Where \"backup\" comes back later, the archive has a gap, and "
-                + "times after it can be restored only from the next backup on";
+            yield return $"{stays}, no WAL is archived and no backup is taken. Where \"backup\" comes back later, the archive has a gap, "
+                + "and times after it can be restored only from the next backup on";
         else if (left.Length == before.Repositories.Count)
             yield return $"{stays}, and the cluster cannot be restored until the first full backup in {string.Join(" and ", places)} has "
                 + $"ended, nor to any time before it. Keep the old repository beside the new one until its backups are not needed any more";

@@ -16,8 +16,8 @@ internal sealed class SecretIsReplacedRule : ChangeRule
         List<SecretFile> passphrase = [.. replaced.Where(static s => s.Key == "backup_passphrase")];
         if (passphrase.Count > 0)
         {
-            yield return $"{Named(passphrase, before)}. A repository keeps the passphrase that it was made with: with another one no WAL is "
-                + "archived and no backup can be read. Restore the name, or secrets.version";
+            yield return $"{Named(passphrase, before)}. A repository keeps the passphrase that it was made with: with another one no WAL "
+                + "is archived and no backup can be read. Restore the name, or secrets.version";
         }
         List<SecretFile> passwords = [.. replaced.Where(static s => s.Kind == SecretKind.Password).Except(passphrase)];
         if (passwords.Count > 0)

@@ -71,8 +71,8 @@ internal sealed class BackupRepositorySettings
     public S3RepositorySettings S3 { get; set; } = new();
 
     [Setting(
-        "A directory on an SSH server that keeps the repository. The private key is the user's: tls/backup-sftp_ssh.key, with the repository's "
-            + "name where it has another. Not with PostgreSQL 15, whose pgBackRest has no SFTP."
+        "A directory on an SSH server that keeps the repository. The private key is the user's: tls/backup-sftp_ssh.key, with the "
+            + "repository's name where it has another. Not with PostgreSQL 15, whose pgBackRest has no SFTP."
     )]
     public SftpRepositorySettings Sftp { get; set; } = new();
 }
@@ -145,8 +145,8 @@ internal sealed class SftpRepositorySettings
     public string? Path { get; set; }
 
     [Setting(
-        "The fingerprint of the server's host key, as \"ssh-keygen -l -f /etc/ssh/ssh_host_ecdsa_key.pub\" shows it there. Where the server has "
-            + "no ECDSA key, that of ssh_host_ed25519_key.pub.",
+        "The fingerprint of the server's host key, as \"ssh-keygen -l -f /etc/ssh/ssh_host_ecdsa_key.pub\" shows it there. Where the "
+            + "server has no ECDSA key, that of ssh_host_ed25519_key.pub.",
         Required = true,
         Pattern = "SHA256:[A-Za-z0-9+/]{43}",
         PatternText = "\"SHA256:\" and 43 letters and digits, as ssh-keygen shows it"

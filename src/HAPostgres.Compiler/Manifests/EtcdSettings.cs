@@ -23,8 +23,8 @@ internal sealed class EtcdSettings
     public ByteSize QuotaBackend { get; set; }
 
     [Setting(
-        "A port of each member's host by which the others reach it when Swarm's overlay network does not know the way, as for up to a minute "
-            + "after a cut between hosts. It takes etcd's own certificate only.",
+        "A port of each member's host by which the others reach it when Swarm's overlay network does not know the way, as for up to a "
+            + "minute after a cut between hosts. It takes etcd's own certificate only.",
         Derived = "none, so that members reach each other by the overlay network only",
         Min = "1",
         Max = "65535"

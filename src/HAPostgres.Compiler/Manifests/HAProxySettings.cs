@@ -49,7 +49,8 @@ internal sealed class HAProxySettings
     public string StatsUser { get; set; } = "";
 
     [Setting(
-        "Connections, per proxy: half of them for a pooler of an earlier release during an update, a quarter for each of primaryPort and replicasPort.",
+        "Connections, per proxy: half of them for a pooler of an earlier release during an update, a quarter for each of primaryPort and "
+            + "replicasPort.",
         Default = "10000",
         Min = "4",
         Max = "1000000"

@@ -147,7 +147,8 @@ internal sealed class SecretSettings
 {
     [Setting(
         "The version at the end of every secret's name, for a swarm that still has the secrets of an earlier cluster of this name. "
-            + "It rotates nothing: a running cluster keeps its version, and another one is refused (HAPG8201). `secrets rotate` changes passwords.",
+            + "It rotates nothing: a running cluster keeps its version, and another one is refused (HAPG8201). `secrets rotate` changes "
+            + "passwords.",
         Default = "1",
         Min = "1",
         Max = "999999"

@@ -54,8 +54,8 @@ internal sealed class StandbySuccessionRule : StandbyRule
             );
         if (Memory(standby) is ByteSize small && Memory(other) is ByteSize large && small < large / 4)
             yield return new(
-                $"the smallest host of {standby.Name} has {small} of memory, and that of {other.Name} {large}: what is read from memory there "
-                    + $"comes from the disk once {standby.Name} is promoted, and its applications wait. Use hosts of a similar size",
+                $"the smallest host of {standby.Name} has {small} of memory, and that of {other.Name} {large}: what is read from memory "
+                    + $"there comes from the disk once {standby.Name} is promoted, and its applications wait. Use hosts of a similar size",
                 ["hosts"],
                 ["hosts"]
             );

@@ -18,8 +18,8 @@ internal sealed class StandbyWayDiffersRule : StandbyRule
             );
         if (followed.Hosts.Count == 0 && standby.Objectives.RecoveryPoint < other.Objectives.RecoveryPoint)
             yield return new(
-                $"objectives.recoveryPoint is {standby.Objectives.RecoveryPoint} here, and {standby.Name} reads what {other.Name} archives, which "
-                    + $"may be {other.Objectives.RecoveryPoint} old: so much is lost when it is promoted. Write "
+                $"objectives.recoveryPoint is {standby.Objectives.RecoveryPoint} here, and {standby.Name} reads what {other.Name} "
+                    + $"archives, which may be {other.Objectives.RecoveryPoint} old: so much is lost when it is promoted. Write "
                     + $"{standby.Objectives.RecoveryPoint} there, or stream by \"hosts\"",
                 ["objectives.recoveryPoint", "standbyOf"],
                 ["objectives.recoveryPoint"]

@@ -1,6 +1,8 @@
 namespace HAPostgres.Rules;
 
-/// <summary>Hosts on which the same thing is too much: one mistake, whose report works out the worst of them and names the others.</summary>
+/// <summary>
+/// Hosts on which the same thing is too much: one mistake, whose report works out the worst of them and names the others.
+/// </summary>
 /// <param name="Index">The worst one's position in the manifest.</param>
 /// <param name="Worst">The host that lacks most.</param>
 /// <param name="Others">Nothing, or " (likewise on "b", "c")".</param>
@@ -30,5 +32,6 @@ internal sealed record HostsAtFault(int Index, HostTopology Worst, string Others
     private static string Name(List<string> others) =>
         others.Count == 0
             ? ""
-            : $" (likewise on {string.Join(", ", others.Take(Shown).Select(static h => $"\"{h}\""))}{(others.Count > Shown ? ", ..." : "")})";
+            : " (likewise on "
+                + $"{string.Join(", ", others.Take(Shown).Select(static h => $"\"{h}\""))}{(others.Count > Shown ? ", ..." : "")})";
 }

@@ -45,7 +45,9 @@ internal sealed record ClusterEndpoints(
     string StatsUser
 )
 {
-    /// <summary>What PgBouncer keeps for each client: its own list, and track_extra_parameters of its settings, as far as PostgreSQL reports them.</summary>
+    /// <summary>
+    /// What PgBouncer keeps for each client: its own list, and track_extra_parameters of its settings, as far as PostgreSQL reports them.
+    /// </summary>
     private const string Kept = "application_name,client_encoding,DateStyle,IntervalStyle,standard_conforming_strings,TimeZone";
 
     public static ClusterEndpoints Of(ClusterTopology topology)

@@ -18,8 +18,9 @@ internal static class DatabasesWriter
                             () =>
                                 code.Summary($"The database {database.Name}, as {database.Owner} uses it.")
                                     .Line(
-                                        $"public static {TypeName.Of(typeof(ClusterDatabase))} {identifiers[i]} {{ get; }} = new({cluster}.Topology, "
-                                            + $"{Literal.Of(database.Name)}, new({Literal.Of(database.Owner)}), {Literal.Of(names.LongestFailover)});"
+                                        $"public static {TypeName.Of(typeof(ClusterDatabase))} {identifiers[i]} {{ get; }} = "
+                                            + $"new({cluster}.Topology, {Literal.Of(database.Name)}, new({Literal.Of(database.Owner)}), "
+                                            + $"{Literal.Of(names.LongestFailover)});"
                                     )
                     )
                 );
@@ -39,7 +40,8 @@ internal static class DatabasesWriter
                             () =>
                                 code.Summary($"The role {role}.")
                                     .Line(
-                                        $"public static {TypeName.Of(typeof(ClusterRole))} {identifiers[i]} {{ get; }} = new({Literal.Of(role)});"
+                                        $"public static {TypeName.Of(typeof(ClusterRole))} {identifiers[i]} {{ get; }} = "
+                                            + $"new({Literal.Of(role)});"
                                     )
                     )
                 );

@@ -162,8 +162,8 @@ internal static class EndpointsWriter
             .Line("/// <param name=\"password\">The role's password.</param>")
             .Line("/// <returns>The connection string.</returns>")
             .Line(
-                "[global::System.Obsolete(\"Nothing checks who answers: give the file of the cluster's authority as the fourth argument, or "
-                    + "call UnverifiedConnectionString.\")]"
+                "[global::System.Obsolete(\"Nothing checks who answers: give the file of the cluster's authority as the fourth argument, "
+                    + "or call UnverifiedConnectionString.\")]"
             )
             .Line("public static string ConnectionString(string database, string username, string password) =>")
             .Indented(() => code.Line("UnverifiedConnectionString(database, username, password);"));

@@ -27,8 +27,8 @@ internal sealed class ArchiveOwnership(CommandContext context)
     public string Unseen =>
         _unseen.Count == 0
             ? ""
-            : $" Whose archive {Names(_unseen)} holds could not be read. If another cluster still writes there, give this one another path or "
-                + "directory in backup.repositories first.";
+            : $" Whose archive {Names(_unseen)} holds could not be read. If another cluster still writes there, give this one another "
+                + "path or directory in backup.repositories first.";
 
     /// <summary>An owner closes a WAL file in each recovery point, also where nothing is written.</summary>
     private TimeSpan Silence => (2 * context.Topology.Objectives.RecoveryPoint.TimeSpan) + s_slack;
@@ -99,9 +99,11 @@ internal sealed class ArchiveOwnership(CommandContext context)
                 (
                     result.ExitCode == ForeignWal
                         ? "another cluster writes into its archive, so this one archives nothing there. "
-                        : $"its archive was not taken over, and this cluster archives nothing there: {BackupProbe.Shortened(result.Error)}. "
+                        : "its archive was not taken over, and this cluster archives nothing there: "
+                            + $"{BackupProbe.Shortened(result.Error)}. "
                 )
-                    + "Give this cluster another path or directory in backup.repositories; or, once the other one is gone for good, 'backup take-over'"
+                    + "Give this cluster another path or directory in backup.repositories; or, once the other one is gone for good, "
+                    + "'backup take-over'"
             );
         return result.Succeeded;
     }

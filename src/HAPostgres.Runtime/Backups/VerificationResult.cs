@@ -61,7 +61,8 @@ public sealed record VerificationResult(string Repository, bool Passed, string M
 
     internal string Text =>
         Passed
-            ? $"verified at {StoredBackup.Utc(Ended)}, restored up to {(Recovered.Length > 0 ? $"{Recovered} UTC" : "the newest backup")}{Compared}"
+            ? $"verified at {StoredBackup.Utc(Ended)}, restored up to "
+                + $"{(Recovered.Length > 0 ? $"{Recovered} UTC" : "the newest backup")}{Compared}"
             : $"the verification at {StoredBackup.Utc(Ended)} failed: {Message}";
 
     private string Compared =>

@@ -114,8 +114,8 @@ internal static class ClusterGuard
         else
             throw new DeployException(
                 ExitCode.PreconditionMissing,
-                $"Whether {cluster} is in Patroni's maintenance mode, in which '{request.Command}' is refused, could not be read: {reason}. "
-                    + "Nothing was changed.",
+                $"Whether {cluster} is in Patroni's maintenance mode, in which '{request.Command}' is refused, could not be read: "
+                    + $"{reason}. Nothing was changed.",
                 request.Guard.Maintenance == InMaintenance.RefusedWhenSeen
                     ? "'status' and 'doctor' show what runs. If no member can answer and this is to repair that, run it with "
                         + "--maintenance-unseen."

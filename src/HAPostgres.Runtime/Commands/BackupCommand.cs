@@ -15,8 +15,8 @@ internal static class BackupCommand
     private static readonly Argument<string?> s_action = new("action")
     {
         Description =
-            "check: take no backup, and check that WAL arrives in every repository. take-over: take no backup, and let this cluster write into "
-            + "the archive of a cluster in another swarm that is gone for good.",
+            "check: take no backup, and check that WAL arrives in every repository. take-over: take no backup, and let this cluster write "
+            + "into the archive of a cluster in another swarm that is gone for good.",
         Arity = ArgumentArity.ZeroOrOne,
     };
     private static readonly Option<bool> s_full = new("--full") { Description = "A copy of everything." };

@@ -29,8 +29,8 @@ internal static class CertsCommand
     public static CommandDefinition Definition { get; } =
         new(
             "certs",
-            "Show the cluster's certificates: who holds each, for which names, until when. Or replace them, member by member; a change that was cut "
-                + "short goes on where it was.",
+            "Show the cluster's certificates: who holds each, for which names, until when. Or replace them, member by member; a change "
+                + "that was cut short goes on where it was.",
             static (context, parsed, cancel) =>
                 (parsed.GetValue(s_action), parsed.GetValue(s_names) ?? []) switch
                 {

@@ -77,8 +77,8 @@ internal static class DemoteCommand
         if (TakesWrites(context.Topology, other, here, there, discardWrites))
         {
             context.Report.ConfirmTyped(
-                $"{other.Cluster} takes writes, and {topology.Name} will follow it: whatever was written to {topology.Name} and did not reach "
-                    + $"{other.Cluster} before that one was promoted is deleted.",
+                $"{other.Cluster} takes writes, and {topology.Name} will follow it: whatever was written to {topology.Name} and did not "
+                    + $"reach {other.Cluster} before that one was promoted is deleted.",
                 topology.Name,
                 confirm
             );

@@ -96,7 +96,8 @@ internal static class DrillCommand
                 "'doctor' shows what is wrong."
             );
         context.Report.Confirm(
-            $"Run on {topology.Name}, for real{(runs == 1 ? "" : $" and {runs} times each")}: {string.Join(", ", faults)}? Clients will notice.",
+            $"Run on {topology.Name}, for real{(runs == 1 ? "" : $" and {runs} times each")}: {string.Join(", ", faults)}? Clients will "
+                + "notice.",
             context.Options.Yes
         );
         List<SwarmNode> nodes =

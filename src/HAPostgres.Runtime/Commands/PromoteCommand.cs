@@ -91,9 +91,9 @@ internal static class PromoteCommand
                 {
                     context.Report.ConfirmTyped(
                         $"{other.Cluster} could not be read ({unseen}). The last transaction that arrived from it is of "
-                            + $"{LastTransaction(here)}: what it acknowledged after that is lost. Whether it was restored to an earlier time "
-                            + "since is not known. Should it still run and take writes, there will be two clusters with different data: make "
-                            + "sure that it is down, or reached by no client",
+                            + $"{LastTransaction(here)}: what it acknowledged after that is lost. Whether it was restored to an earlier "
+                            + "time since is not known. Should it still run and take writes, there will be two clusters with different "
+                            + "data: make sure that it is down, or reached by no client",
                         other.Cluster,
                         confirm
                     );
@@ -159,8 +159,8 @@ internal static class PromoteCommand
             (
                 asked
                     ? ""
-                    : $"The repository of {other.Cluster} could not be read ({unseen}): what it has archived last, and whether it was restored to "
-                        + "an earlier time, is not known. "
+                    : $"The repository of {other.Cluster} could not be read ({unseen}): what it has archived last, and whether it was "
+                        + "restored to an earlier time, is not known. "
             )
                 + $"Only the archive of {other.Cluster} is known here, not whether it still takes writes. The last transaction that "
                 + $"arrived is of {LastTransaction(here!)}: what it acknowledged after that is lost. Make sure that it is down, or "

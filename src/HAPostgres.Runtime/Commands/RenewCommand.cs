@@ -20,8 +20,8 @@ internal static class RenewCommand
             if (authorities.Count > 1)
                 throw new DeployException(
                     ExitCode.PreconditionMissing,
-                    $"The authority of {context.Topology.Name} is being replaced, and clients may not trust certificates of the new one yet. "
-                        + "Nothing was changed.",
+                    $"The authority of {context.Topology.Name} is being replaced, and clients may not trust certificates of the new one "
+                        + "yet. Nothing was changed.",
                     "'certs rotate-ca' replaces all certificates, and ends that."
                 );
             authorities.CheckDeployed(await CertificateProbe.ReadAsync(context, cancel));

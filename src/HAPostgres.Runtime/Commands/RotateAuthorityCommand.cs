@@ -41,8 +41,8 @@ internal static class RotateAuthorityCommand
                 if (left.Count > 0)
                     throw new DeployException(
                         ExitCode.Failed,
-                        $"Containers still have certificates of the earlier authority ({string.Join(", ", left.Select(static s => s.Key))}), "
-                            + "so it stays trusted.",
+                        "Containers still have certificates of the earlier authority "
+                            + $"({string.Join(", ", left.Select(static s => s.Key))}), so it stays trusted.",
                         "'certs' shows who holds them. Run 'certs rotate-ca' again: it goes on."
                     );
                 await rotation.ChangeAsync([authority], () => certificates.KeepNewest(next), cancel);
@@ -87,8 +87,8 @@ internal static class RotateAuthorityCommand
         if (await ClientsAsync(context, authority, cancel) is { Count: > 0 } clients)
             throw new DeployException(
                 ExitCode.PreconditionMissing,
-                $"{string.Join(", ", clients.Select(static c => c.Service))} could not connect any more: what it mounts has the earlier authority alone. "
-                    + "Nothing was changed.",
+                $"{string.Join(", ", clients.Select(static c => c.Service))} could not connect any more: what it mounts has the earlier "
+                    + "authority alone. Nothing was changed.",
                 string.Join(Environment.NewLine, clients.Select(static c => c.Command))
             );
     }
@@ -110,7 +110,8 @@ internal static class RotateAuthorityCommand
                     .Select(m =>
                         (
                             s.Spec!.Name!,
-                            $"docker service update --secret-rm {earlier[m.SecretID!]} --secret-add source={now},target={m.File?.Name} {s.Spec.Name}"
+                            $"docker service update --secret-rm {earlier[m.SecretID!]} --secret-add source={now},target={m.File?.Name} "
+                                + $"{s.Spec.Name}"
                         )
                     )
             ),
@@ -134,7 +135,8 @@ internal static class RotateAuthorityCommand
         {
             context.Report.Good(
                 "authority",
-                $"only the new one is trusted. Clients that have the file with both need nothing; give new ones {trusted.Path}, and keep ca.key in a safe place"
+                $"only the new one is trusted. Clients that have the file with both need nothing; give new ones {trusted.Path}, and keep "
+                    + "ca.key in a safe place"
             );
             return;
         }

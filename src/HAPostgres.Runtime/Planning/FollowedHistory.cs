@@ -17,9 +17,9 @@ internal sealed record FollowedHistory(string Cluster, WalPosition Own, WalPosit
     public override string ToString() =>
         Follows ? $"is on timeline {Own.History.Timeline}, {Cluster} on {Other.History.Timeline}"
         : Own.System != Other.System ? $"has the data of another database cluster than {Cluster} has now"
-        : $"is on timeline {Own.History.Timeline} up to {TimelineHistory.Position(Own.Bytes)}, and the history of {Cluster}, which is on timeline "
-            + $"{Other.History.Timeline}, left that at {TimelineHistory.Position(Own.History.SharedWith(Other.History))}: {Cluster} was restored "
-            + "to an earlier time, or lost its newest writes in a failover";
+        : $"is on timeline {Own.History.Timeline} up to {TimelineHistory.Position(Own.Bytes)}, and the history of {Cluster}, which is on "
+            + $"timeline {Other.History.Timeline}, left that at {TimelineHistory.Position(Own.History.SharedWith(Other.History))}: "
+            + $"{Cluster} was restored to an earlier time, or lost its newest writes in a failover";
 
     /// <param name="topology">Of the cluster that cannot follow any more.</param>
     public static string Remedy(ClusterTopology topology)

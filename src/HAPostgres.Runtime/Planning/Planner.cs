@@ -63,9 +63,9 @@ internal static class Planner
     {
         if (basis.UnseenTopologies.Count > 0 && changes.Count > 0)
             yield return new Blocker(
-                $"What was deployed last cannot be read, so nothing says whether these changes lose data ({string.Join("; ", basis.UnseenTopologies)}). "
-                    + $"Deploy with the release of HAPostgres that deployed it, or a later one. If you have compared the two manifests yourself, "
-                    + $"deploy with {Blocker.Unchecked}.",
+                "What was deployed last cannot be read, so nothing says whether these changes lose data "
+                    + $"({string.Join("; ", basis.UnseenTopologies)}). Deploy with the release of HAPostgres that deployed it, or a later "
+                    + $"one. If you have compared the two manifests yourself, deploy with {Blocker.Unchecked}.",
                 Blocker.Unchecked
             );
     }

@@ -51,7 +51,9 @@ internal sealed record RolloutState
     /// <summary>Whether the leader restarts first for that; otherwise standbys do, for what grows at the same time.</summary>
     public bool LeaderFirst { get; init; }
 
-    /// <summary>How often this run has restarted each member: one that still waits after its second restart waits for something else.</summary>
+    /// <summary>
+    /// How often this run has restarted each member: one that still waits after its second restart waits for something else.
+    /// </summary>
     public IReadOnlyDictionary<string, int> Restarts { get; private init; } = s_none;
 
     /// <summary>Members of Patroni that this run has made.</summary>

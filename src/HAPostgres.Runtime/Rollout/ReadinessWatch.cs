@@ -139,7 +139,8 @@ internal sealed class ReadinessWatch(CommandContext context, DesiredState desire
             look => ClusterHealth.Missing(Topology, look, due),
             missing =>
                 after is null
-                    ? $"No member was restarted: the cluster is not healthy after {context.Options.Timeout.TotalSeconds:0} s, since {missing}."
+                    ? $"No member was restarted: the cluster is not healthy after {context.Options.Timeout.TotalSeconds:0} s, since "
+                        + $"{missing}."
                     : $"The cluster is not healthy {context.Options.Timeout.TotalSeconds:0} s after {after}: {missing}.",
             cancel
         );

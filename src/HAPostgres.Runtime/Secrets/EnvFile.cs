@@ -30,8 +30,8 @@ internal sealed class EnvFile
         _given.Password(name) ?? (_values.TryGetValue(name, out string? value) && value.Length > 0 ? value : null);
 
     /// <summary>
-    /// What a server may take while a password changes, the present value first; empty where there is none. The next one is in a line of its
-    /// own until the end.
+    /// What a server may take while a password changes, the present value first; empty where there is none. The next one is in a line of
+    /// its own until the end.
     /// </summary>
     public IReadOnlyList<string> Accepted(string name) => [.. new[] { this[name], this[NextOf(name)] }.OfType<string>().Distinct()];
 

@@ -45,7 +45,9 @@ internal sealed class SecretsDirectory
 
     public string TlsDirectory => Path.Combine(FullPath, TlsName);
 
-    /// <summary>Certificates and keys that take the place of those in <see cref="TlsDirectory"/>, until all of the cluster has them.</summary>
+    /// <summary>
+    /// Certificates and keys that take the place of those in <see cref="TlsDirectory"/>, until all of the cluster has them.
+    /// </summary>
     public string NextTlsDirectory => Path.Combine(TlsDirectory, "next");
 
     public string CaPath => TlsFile("ca.crt");

@@ -82,8 +82,8 @@ internal sealed class SettingsChecks(CommandContext context, Database database, 
                         await ValueAsync(
                             "TLS of replication",
                             leader,
-                            "SELECT CASE WHEN bool_and(s.ssl) THEN 'TLS for all ' || count(*) ELSE 'plain' END FROM pg_stat_replication r JOIN "
-                                + "pg_stat_ssl s USING (pid)",
+                            "SELECT CASE WHEN bool_and(s.ssl) THEN 'TLS for all ' || count(*) ELSE 'plain' END FROM pg_stat_replication r "
+                                + "JOIN pg_stat_ssl s USING (pid)",
                             "TLS",
                             cancel
                         ),

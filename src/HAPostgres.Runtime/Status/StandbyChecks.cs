@@ -32,7 +32,8 @@ internal sealed class StandbyChecks(CommandContext context, Database database, I
             );
             string last = await Database.ScalarAsync<string>(
                 leader,
-                "SELECT coalesce(to_char(pg_last_xact_replay_timestamp() AT TIME ZONE 'UTC', 'YYYY-MM-DD HH24:MI:SS \"UTC\"'), 'not known')",
+                "SELECT coalesce(to_char(pg_last_xact_replay_timestamp() AT TIME ZONE 'UTC', 'YYYY-MM-DD HH24:MI:SS \"UTC\"'), 'not "
+                    + "known')",
                 cancel
             );
             if (topology.StandbyOf is not { Hosts.Count: 0, Repository: { } upstream })

@@ -97,7 +97,8 @@ internal sealed class SwarmJobRunner(SwarmClient swarm, string cluster)
                 false,
                 -1,
                 "",
-                $"{node.Hostname} takes no containers: its availability is \"{node.Availability}\" (docker node update --availability active)"
+                $"{node.Hostname} takes no containers: its availability is \"{node.Availability}\" (docker node update --availability "
+                    + "active)"
             );
         string name = $"{Shortened(cluster)}-{job.Purpose}-{Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(4))}";
         job = job with { Image = await ImageAsync(job, cancel) };

@@ -4,8 +4,9 @@ using Docker.DotNet.Models;
 namespace HAPostgres.Runtime.Swarm;
 
 /// <summary>
-/// The swarm's secrets by the names that manifests give them. Swarm cannot change a secret, so a changed one is a secret of its own, with the
-/// manifest's name and a number as labels: the highest number counts. A certificate and its key name each other, and count once both are there.
+/// The swarm's secrets by the names that manifests give them. Swarm cannot change a secret, so a changed one is a secret of its own, with
+/// the manifest's name and a number as labels: the highest number counts. A certificate and its key name each other, and count once both
+/// are there.
 /// </summary>
 internal sealed class SwarmSecrets(IEnumerable<Secret> all)
 {

@@ -79,8 +79,8 @@ public sealed record BackupRepository
         : $"{Directory} on \"{Host}\"";
 
     /// <summary>
-    /// Where it is away from the swarm: the volume, on the host of its service, that holds a lock, and the copy that is restored for a proof;
-    /// null otherwise.
+    /// Where it is away from the swarm: the volume, on the host of its service, that holds a lock, and the copy that is restored for a
+    /// proof; null otherwise.
     /// </summary>
     public string? Volume => IsRemote ? Name : null;
 

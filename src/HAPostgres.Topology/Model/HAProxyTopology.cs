@@ -61,8 +61,8 @@ public sealed record HAProxyTopology
     public required ResourceTopology Resources { get; init; }
 
     /// <summary>
-    /// How many connections an application keeps open to one of the two published database ports of one proxy at the most, so that a second one
-    /// on the same machine finds as many.
+    /// How many connections an application keeps open to one of the two published database ports of one proxy at the most, so that a second
+    /// one on the same machine finds as many.
     /// </summary>
     public int ClientPoolSize => Math.Max(1, MaxConnectionsPerSource / 2);
 

@@ -101,8 +101,8 @@ public sealed record PgBouncerTopology
         );
 
     /// <summary>
-    /// How many connections an application keeps open to one pooler at the most, so that a second one of the same role and database finds as
-    /// many. With session pooling each of them holds a server connection, idle or not.
+    /// How many connections an application keeps open to one pooler at the most, so that a second one of the same role and database finds
+    /// as many. With session pooling each of them holds a server connection, idle or not.
     /// </summary>
     public int ClientPoolSize => ClientPoolSizeIn(PoolMode, PoolConnections);
 

@@ -1,6 +1,8 @@
 namespace HAPostgres.Artifacts.Tests.Tools;
 
-/// <summary>Clients that name a schema in their connection string, as Npgsql's <c>Search Path</c> and JDBC's <c>currentSchema</c> do.</summary>
+/// <summary>
+/// Clients that name a schema in their connection string, as Npgsql's <c>Search Path</c> and JDBC's <c>currentSchema</c> do.
+/// </summary>
 [Trait("Category", "Tools")]
 public class ClientSchemaTests
 {

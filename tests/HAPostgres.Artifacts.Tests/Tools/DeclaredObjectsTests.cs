@@ -171,7 +171,8 @@ public class DeclaredObjectsTests
         Assert.Equal(
             "app|t\nsales|f\n",
             await server.Query(
-                "SELECT datname, has_database_privilege('pg_monitor', oid, 'CONNECT') FROM pg_database WHERE datname IN ('app', 'sales') ORDER BY 1"
+                "SELECT datname, has_database_privilege('pg_monitor', oid, 'CONNECT') FROM pg_database WHERE datname IN ('app', 'sales') "
+                    + "ORDER BY 1"
             )
         );
     }

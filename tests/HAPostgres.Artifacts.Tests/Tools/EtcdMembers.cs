@@ -3,8 +3,8 @@ using YamlDotNet.RepresentationModel;
 namespace HAPostgres.Artifacts.Tests.Tools;
 
 /// <summary>
-/// Real members of etcd by their image's entrypoint, in one container: each has a loopback address, a second one for its host, and its data in
-/// /tmp/NAME.
+/// Real members of etcd by their image's entrypoint, in one container: each has a loopback address, a second one for its host, and its data
+/// in /tmp/NAME.
 /// </summary>
 internal static class EtcdMembers
 {

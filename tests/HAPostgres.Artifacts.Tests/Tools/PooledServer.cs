@@ -6,7 +6,8 @@ namespace HAPostgres.Artifacts.Tests.Tools;
 internal static class PooledServer
 {
     /// <summary>
-    /// <c>own</c>: asks PostgreSQL as the superuser. <c>ask DATABASE [CONNECTION PARAMETER]...</c>: asks as the role "app" through the pool.
+    /// <c>own</c>: asks PostgreSQL as the superuser. <c>ask DATABASE [CONNECTION PARAMETER]...</c>: asks as the role "app" through the
+    /// pool.
     /// </summary>
     private const string Server = """
         set -e

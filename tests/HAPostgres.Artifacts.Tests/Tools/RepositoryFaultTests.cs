@@ -1,8 +1,8 @@
 namespace HAPostgres.Artifacts.Tests.Tools;
 
 /// <summary>
-/// A repository fails while rows are written and the first backup runs: the cluster goes on, and the archive and the backups are complete again
-/// by themselves.
+/// A repository fails while rows are written and the first backup runs: the cluster goes on, and the archive and the backups are complete
+/// again by themselves.
 /// </summary>
 [Trait("Category", "Tools")]
 public class RepositoryFaultTests

@@ -45,8 +45,8 @@ internal static class BurdenFaults
             Name = "load-beyond-link",
             What = "a bulk load faster than the link to the replicas, and after 10 s the leader's host without power, 40 s",
             Explanation =
-                "The replicas lack the end of the load, which was acknowledged to nobody. Other commits wait behind it: the gap begins with "
-                + "the load. The replica with the most is promoted, however far it lags behind the lost leader.",
+                "The replicas lack the end of the load, which was acknowledged to nobody. Other commits wait behind it: the gap begins "
+                + "with the load. The replica with the most is promoted, however far it lags behind the lost leader.",
             Inject = static async scene =>
             {
                 await scene.LimitLink(scene.Leader);
@@ -63,8 +63,8 @@ internal static class BurdenFaults
             Name = "replay-behind",
             What = "the leader's host without power, 40 s, while both replicas have 10 s of a bulk load still to replay",
             Explanation =
-                "Commits wait until a replica has their WAL, not until it has replayed it. So the new leader replays first; proxies lead nobody "
-                + "to it before it takes writes.",
+                "Commits wait until a replica has their WAL, not until it has replayed it. So the new leader replays first; proxies lead "
+                + "nobody to it before it takes writes.",
             Inject = static async scene =>
             {
                 string[] replicas = [scene.Synchronous, scene.Other];
@@ -85,8 +85,8 @@ internal static class BurdenFaults
             Name = "silent-clients",
             What = "the leader's container is killed beside 1,350 connections that never log in",
             Explanation =
-                "Proxies and poolers drop clients that say nothing, and give each address and each port a share of its own, so that the others "
-                + "get through while they all connect again.",
+                "Proxies and poolers drop clients that say nothing, and give each address and each port a share of its own, so that the "
+                + "others get through while they all connect again.",
             Inject = static async scene =>
             {
                 scene.Begun.Add(await scene.FloodAsync());

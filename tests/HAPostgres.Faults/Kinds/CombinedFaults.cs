@@ -101,8 +101,9 @@ internal static class CombinedFaults
             Name = "host-after-host",
             What = "a replica's host is cut off for 15 s, and 4 s after its return the other replica's, 20 s",
             Explanation =
-                "The leader's host is never cut. For up to a minute after the first cut Swarm's overlay network lacks names and ways between the hosts: "
-                + "etcd's members find each other by their hosts' addresses (`etcd.hostPort`), and without these they may not.",
+                "The leader's host is never cut. For up to a minute after the first cut Swarm's overlay network lacks names and ways "
+                + "between the hosts: etcd's members find each other by their hosts' addresses (`etcd.hostPort`), and without these they "
+                + "may not.",
             Inject = static async scene =>
             {
                 await scene.Lab.Cut(scene.Other);

@@ -66,8 +66,8 @@ internal static class ContainerFaults
             Name = "haproxy-kill",
             What = "SIGKILL of HAProxy on the client's host",
             Explanation =
-                "Its connections end. Clients of 5000 and 5001 go to the next host, or wait until Swarm has started it again; the pooler goes "
-                + "on with the leader that it knows.",
+                "Its connections end. Clients of 5000 and 5001 go to the next host, or wait until Swarm has started it again; the pooler "
+                + "goes on with the leader that it knows.",
             Inject = static scene => scene.DockerOn(scene.Leader, "kill", "--signal", "KILL", scene.HAProxy(scene.Leader)),
             Estimate = PoolerLost,
             ClientsShare = s_connect,

@@ -43,8 +43,8 @@ internal static class EtcdFaults
             Name = "etcd-slow-disk",
             What = "the disks of all etcd take 10 writes a second, 60 s",
             Explanation =
-                "etcd answers once a majority has written to disk. Patroni's lock takes longer to renew, and the leader stays leader as long as that "
-                + "is done within `retryTimeout`, or in failsafe mode as long as it reaches every other member.",
+                "etcd answers once a majority has written to disk. Patroni's lock takes longer to renew, and the leader stays leader as "
+                + "long as that is done within `retryTimeout`, or in failsafe mode as long as it reaches every other member.",
             Inject = static scene => OfAll(scene, slow: true),
             Heal = static scene => OfAll(scene, slow: false),
             Hold = TimeSpan.FromSeconds(60),

@@ -34,8 +34,8 @@ internal static class PlannedFaults
             Name = "deploy",
             What = "an edit that restarts every member is deployed",
             Explanation =
-                "`deploy` replaces one replica after the other and then hands the leader's role over, as `switchover` does, before it replaces the former "
-                + "leader.",
+                "`deploy` replaces one replica after the other and then hands the leader's role over, as `switchover` does, before it "
+                + "replaces the former leader.",
             Inject = static scene => scene.DeployEdit(),
             Estimate = Estimate,
         };

@@ -38,8 +38,8 @@ internal static class ProcessFaults
             Name = "patroni-kill",
             What = "SIGKILL of the leader's Patroni",
             Explanation =
-                "PostgreSQL runs on, and Patroni starts again beside it within a second, with its lock still held. Proxies that asked meanwhile end "
-                + "their connections.",
+                "PostgreSQL runs on, and Patroni starts again beside it within a second, with its lock still held. Proxies that asked "
+                + "meanwhile end their connections.",
             Inject = static scene => scene.InPatroni(scene.Leader, $"kill -KILL {Patroni}"),
             Estimate = ContainerFaults.Killed,
         },

@@ -37,16 +37,17 @@ internal static class ReliabilityPage
     private static RunResult[] Judged(FaultResult result) => [.. result.Runs.Where(static r => r.NotJudged is null)];
 
     private static string Sums(RunResult[] runs) =>
-        $"In {runs.Length} runs {runs.Sum(static r => r.Lost)} acknowledged rows were lost, {runs.Sum(static r => r.Unasked)} rows were there "
-        + $"that had been refused or never sent, {runs.Sum(static r => r.WritesOfTwoPrimaries)} were acknowledged by a former leader after a "
-        + $"new one had acknowledged some, and {runs.Sum(static r => r.History?.Wrong.Count ?? 0)} results of transactions fitted into no order."
+        $"In {runs.Length} runs {runs.Sum(static r => r.Lost)} acknowledged rows were lost, {runs.Sum(static r => r.Unasked)} rows were "
+        + $"there that had been refused or never sent, {runs.Sum(static r => r.WritesOfTwoPrimaries)} were acknowledged by a former leader "
+        + $"after a new one had acknowledged some, and {runs.Sum(static r => r.History?.Wrong.Count ?? 0)} results of transactions fitted "
+        + "into no order."
         + Units([.. runs.Where(static r => r.Units is not null)]);
 
     private static string Units(RunResult[] runs) =>
         runs is []
             ? ""
-            : $"\n\nAn application on HAPostgres.Client, in {runs.Length} of the runs: {runs.Sum(static r => r.Units!.Done)} units of work, "
-                + $"{runs.Sum(static r => r.Units!.Exceptions.Count)} exceptions, {runs.Sum(static r => r.Units!.Lost)} rows lost, "
+            : $"\n\nAn application on HAPostgres.Client, in {runs.Length} of the runs: {runs.Sum(static r => r.Units!.Done)} units of "
+                + $"work, {runs.Sum(static r => r.Units!.Exceptions.Count)} exceptions, {runs.Sum(static r => r.Units!.Lost)} rows lost, "
                 + $"{runs.Sum(static r => r.Units!.Doubled)} doubled. Clients without it met "
                 + $"{runs.Sum(static r => r.Failures.Values.Sum())} failed statements in the same runs.";
 

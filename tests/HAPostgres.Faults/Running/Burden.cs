@@ -14,7 +14,9 @@ internal static class Burden
     /// <summary>Below what the lab's disks take, so that the replicas fall behind.</summary>
     private const string SlowLink = "60mbit";
 
-    /// <summary>As many synchronous writes a second as a worn or shared disk may do; etcd's documentation asks for 50 at the least.</summary>
+    /// <summary>
+    /// As many synchronous writes a second as a worn or shared disk may do; etcd's documentation asks for 50 at the least.
+    /// </summary>
     private const int SlowDisk = 10;
 
     /// <summary>Lets a host send no faster than a slow link takes. It ends with the host, or with <see cref="FreeLink"/>.</summary>
@@ -77,7 +79,8 @@ internal static class Burden
             host,
             // 0 takes the limit away. The device is the one on which the volumes lie.
             $"for group in $(find /sys/fs/cgroup -type d -name '{scene.EtcdOn(host)}' -path '*blkio*'); do "
-                + $"echo \"$(mountpoint --fs-devno /var/lib/docker) {(slow ? SlowDisk : 0)}\" >$group/blkio.throttle.write_iops_device; done"
+                + $"echo \"$(mountpoint --fs-devno /var/lib/docker) {(slow ? SlowDisk : 0)}\" >$group/blkio.throttle.write_iops_device; "
+                + "done"
         );
 
     /// <summary>Further machines that connect to every port of every host and never say who they are.</summary>

@@ -3,7 +3,9 @@ using Npgsql;
 
 namespace HAPostgres.Faults.Running;
 
-/// <summary>The example cluster with a version of PostgreSQL, deployed on a swarm of the lab: what breaks, and when it is redundant again.</summary>
+/// <summary>
+/// The example cluster with a version of PostgreSQL, deployed on a swarm of the lab: what breaks, and when it is redundant again.
+/// </summary>
 internal sealed class FaultCluster : IDisposable
 {
     private readonly ExampleSwarm _swarm;

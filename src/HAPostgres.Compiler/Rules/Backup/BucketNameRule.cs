@@ -17,8 +17,8 @@ internal sealed class BucketNameRule : Rule
                 continue;
             context.Report(
                 Descriptor,
-                $"the service of the repository would not start: the certificate of {bucket.Endpoint} is for one label before its name, and "
-                    + $"\"{bucket.Bucket}\" is several. Use a bucket without a dot"
+                $"the service of the repository would not start: the certificate of {bucket.Endpoint} is for one label before its name, "
+                    + $"and \"{bucket.Bucket}\" is several. Use a bucket without a dot"
                     + (version >= TakesDotsInPaths ? ", or \"pathStyle\": true where the server takes it" : ""),
                 $"{path}.bucket"
             );

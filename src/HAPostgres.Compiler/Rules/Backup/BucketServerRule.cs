@@ -44,9 +44,9 @@ internal sealed class BucketServerRule : Rule
         if (!bucket.PathStyle && ((PrivateNames.Contains(endpoint) && !PrivateNames.IsAddress(endpoint)) || s_paths.IsMatch(endpoint)))
             yield return (
                 "pathStyle",
-                $"requests go to \"{bucket.Bucket}.{endpoint}\", and {(s_paths.IsMatch(endpoint) ? "this service has no" : "a server of one's own seldom has a")} "
-                    + "name for each bucket. Write "
-                    + "\"pathStyle\": true"
+                $"requests go to \"{bucket.Bucket}.{endpoint}\", and "
+                    + $"{(s_paths.IsMatch(endpoint) ? "this service has no" : "a server of one's own seldom has a")} name for each bucket. "
+                    + "Write \"pathStyle\": true"
             );
         if (bucket.PathStyle && endpoint.EndsWith(".aliyuncs.com", StringComparison.OrdinalIgnoreCase))
             yield return (

@@ -24,8 +24,9 @@ internal sealed class EndlessBackupChainRule : Rule
         else if (backup.Full.Split(' ')[3] != "*" && BackupCalendar.DaysBetween(backup.Full) is > Usual and int days)
             context.Report(
                 Descriptor,
-                $"full backups are {(days >= 366 ? "a year or more" : $"up to {days} days")} apart: all later backups and WAL build on the last one, and retention keeps "
-                    + $"{backup.KeepFull} of them with all of that. State when full backups run, such as \"monthly\"",
+                $"full backups are {(days >= 366 ? "a year or more" : $"up to {days} days")} apart: all later backups and WAL build on "
+                    + $"the last one, and retention keeps {backup.KeepFull} of them with all of that. State when full backups run, such "
+                    + "as \"monthly\"",
                 "backup.schedule.full"
             );
     }

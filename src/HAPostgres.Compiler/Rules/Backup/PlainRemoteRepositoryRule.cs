@@ -12,8 +12,8 @@ internal sealed class PlainRemoteRepositoryRule : Rule
         )
             context.Report(
                 Descriptor,
-                $"backup.encrypted is false, and the repository {remote.Place} is away from the swarm: whoever reads it there, or a copy of "
-                    + "it, has every row of the database. Remove \"encrypted\"; or suppress the rule, with what protects the repository",
+                $"backup.encrypted is false, and the repository {remote.Place} is away from the swarm: whoever reads it there, or a copy "
+                    + "of it, has every row of the database. Remove \"encrypted\"; or suppress the rule, with what protects the repository",
                 "backup.encrypted"
             );
     }

@@ -13,8 +13,8 @@ internal sealed class RepeatedRepositoryRule : Rule
             if (!places.Add(repositories[i].Place))
                 context.Report(
                     Descriptor,
-                    $"another repository is {repositories[i].Place} already: both would write the same files, and one copy is what there is. "
-                        + "Give this one a place of its own, or remove it",
+                    $"another repository is {repositories[i].Place} already: both would write the same files, and one copy is what there "
+                        + "is. Give this one a place of its own, or remove it",
                     FormattableString.Invariant($"backup.repositories[{i}]")
                 );
         }

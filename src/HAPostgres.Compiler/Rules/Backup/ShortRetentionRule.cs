@@ -14,8 +14,8 @@ internal sealed class ShortRetentionRule : Rule
             context.Report(
                 Descriptor,
                 $"{daily} full backups a day and retention.full {kept}: each new one deletes the oldest, so the cluster can be restored to "
-                    + $"{kept} x {24 * 60 / daily} min = {kept * 24 * 60 / daily} min ago at the most, and a mistake of yesterday cannot be "
-                    + "undone. State retention.days, such as 7, or take full backups daily and incremental ones between them",
+                    + $"{kept} x {24 * 60 / daily} min = {kept * 24 * 60 / daily} min ago at the most, and a mistake of yesterday cannot "
+                    + "be undone. State retention.days, such as 7, or take full backups daily and incremental ones between them",
                 "backup.retention.full",
                 "backup.schedule.full"
             );

@@ -19,8 +19,8 @@ internal sealed class IgnoredParametersRule : Rule
         if (dropped.Length > 0)
             context.Report(
                 Descriptor,
-                $"{string.Join("; ", dropped.Select(static p => $"a client that sends {p.Name} at login is let in, but {s_effects[p.Name]}"))}"
-                    + ". Leave it out, and such a client is refused with the name of the parameter; set that for the client's role by ALTER "
+                $"{string.Join("; ", dropped.Select(static p => $"a client that sends {p.Name} at login is let in, but {s_effects[p.Name]}"))}. "
+                    + "Leave it out, and such a client is refused with the name of the parameter; set that for the client's role by ALTER "
                     + "ROLE … SET, or for all in postgres.parameters",
                 [.. dropped.Select(static p => p.Path)]
             );

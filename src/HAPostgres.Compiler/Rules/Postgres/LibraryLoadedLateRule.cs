@@ -15,8 +15,8 @@ internal sealed class LibraryLoadedLateRule : Rule
         foreach (string library in late.Except(early).Where(ImageExtensions.NeedsLibrary))
             context.Report(
                 Descriptor,
-                $"{AtLogin} loads {library} at each login, and it must be loaded when PostgreSQL starts: it does nothing, or refuses the login. "
-                    + $"Write {library} in shared_preload_libraries",
+                $"{AtLogin} loads {library} at each login, and it must be loaded when PostgreSQL starts: it does nothing, or refuses the "
+                    + $"login. Write {library} in shared_preload_libraries",
                 $"postgres.parameters.{AtLogin}"
             );
     }

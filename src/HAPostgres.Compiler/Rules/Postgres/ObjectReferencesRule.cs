@@ -22,7 +22,8 @@ internal sealed class ObjectReferencesRule : Rule
         void Report(string message, params string[] at) => context.Report(Descriptor, message, at);
 
         string Missing(string role) =>
-            $"there is no role \"{role}\"; {(roles.Nearest(role) is { } meant ? $"did you mean \"{meant}\"?" : "add it to postgres.roles")}";
+            $"there is no role \"{role}\"; "
+            + $"{(roles.Nearest(role) is { } meant ? $"did you mean \"{meant}\"?" : "add it to postgres.roles")}";
 
         void CheckRole(RoleTopology role, string path)
         {
@@ -101,13 +102,15 @@ internal sealed class ObjectReferencesRule : Rule
                     Report($"rights are to go to \"{grant.Role}\", and {Missing(grant.Role)}", $"{path}.grants[{i}].role");
                 else if (grant.Role == database.Owner && grant.Role == database.OwnerOf(grant.Schema))
                     Report(
-                        $"\"{grant.Role}\" owns {database.Name} and its schema \"{grant.Schema}\", and so has all rights there. Remove the grant",
+                        $"\"{grant.Role}\" owns {database.Name} and its schema \"{grant.Schema}\", and so has all rights there. Remove "
+                            + "the grant",
                         $"{path}.grants[{i}].role",
                         $"{path}.owner"
                     );
                 if (grant.Schema != "public" && database.Schemas.All(s => s.Name != grant.Schema))
                     Report(
-                        $"{database.Name} has no schema \"{grant.Schema}\" in which \"{grant.Role}\" could have rights; add it to {path}.schemas",
+                        $"{database.Name} has no schema \"{grant.Schema}\" in which \"{grant.Role}\" could have rights; add it to "
+                            + $"{path}.schemas",
                         $"{path}.grants[{i}].schema"
                     );
             }

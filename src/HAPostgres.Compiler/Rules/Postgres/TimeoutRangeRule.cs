@@ -58,7 +58,8 @@ internal sealed class TimeoutRangeRule : Rule
         ),
         ["idle_in_transaction_session_timeout"] = new(
             Duration.FromSeconds(1),
-            "an application that does anything between two statements of a transaction, such as waiting for a garbage collection, loses its session",
+            "an application that does anything between two statements of a transaction, such as waiting for a garbage collection, loses "
+                + "its session",
             Duration.FromSeconds(86400),
             "a transaction that somebody forgot keeps its locks for as long, and VACUUM from removing rows"
         ),

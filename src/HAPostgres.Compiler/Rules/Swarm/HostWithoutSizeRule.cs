@@ -17,8 +17,8 @@ internal sealed class HostWithoutSizeRule : Rule
             context.Report(
                 Descriptor,
                 $"\"{topology.Hosts[unstated].Name}\" states no memory and is taken for a host of 4GB, so PostgreSQL gets {limit} on every "
-                    + $"host, although the others have {stated} or more. Write {{ \"name\": \"{topology.Hosts[unstated].Name}\", \"memory\": "
-                    + "\"…\" }, or state patroni.resources.limits.memory",
+                    + $"host, although the others have {stated} or more. Write {{ \"name\": \"{topology.Hosts[unstated].Name}\", "
+                    + "\"memory\": \"…\" }, or state patroni.resources.limits.memory",
                 FormattableString.Invariant($"hosts[{unstated}]")
             );
     }

@@ -24,8 +24,8 @@ internal static class CertificateChoice
         if (all.GroupBy(static s => s.Name).FirstOrDefault(g => g.Count() > 1 && g.Any(chosen.Contains)) is { } shared)
             throw new DeployException(
                 ExitCode.PreconditionMissing,
-                $"{string.Join(", ", shared.Select(static s => s.Key))} are one Swarm secret, {shared.Key}, by the manifest's secrets.names. "
-                    + "Nothing was changed.",
+                $"{string.Join(", ", shared.Select(static s => s.Key))} are one Swarm secret, {shared.Key}, by the manifest's "
+                    + "secrets.names. Nothing was changed.",
                 "Take those names out of it, run 'setup', which signs a certificate for each, and 'deploy' (docs/certificates.md)."
             );
         return chosen;
@@ -37,8 +37,8 @@ internal static class CertificateChoice
         if (files.FirstOrDefault(f => context.Secrets.Given.TlsFile(f.Key) is not null) is { } given)
             throw new DeployException(
                 ExitCode.PreconditionMissing,
-                $"The environment gives {given.Key} ({GivenSecrets.TlsVariable(given.Key)}), and new certificates are made in the secrets directory. "
-                    + "Nothing was changed.",
+                $"The environment gives {given.Key} ({GivenSecrets.TlsVariable(given.Key)}), and new certificates are made in the secrets "
+                    + "directory. Nothing was changed.",
                 "Run this with the secrets directory and without such variables; then give the pipeline the new files."
             );
     }

@@ -3,7 +3,9 @@ namespace HAPostgres.Runtime.Commands.Rotation;
 /// <summary>Which passwords a command means.</summary>
 internal static class PasswordChoice
 {
-    /// <param name="names">As the manifest's <c>secrets.names</c> has them, or roles of the manifest; empty for all of the cluster's own.</param>
+    /// <param name="names">
+    /// As the manifest's <c>secrets.names</c> has them, or roles of the manifest; empty for all of the cluster's own.
+    /// </param>
     /// <exception cref="DeployException">There is none of a name, or it cannot be changed here.</exception>
     public static IReadOnlyList<SecretFile> Of(ClusterTopology topology, IReadOnlyCollection<string> names)
     {

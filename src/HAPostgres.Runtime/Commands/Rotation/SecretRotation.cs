@@ -9,8 +9,8 @@ using HAPostgres.Runtime.Swarm;
 namespace HAPostgres.Runtime.Commands.Rotation;
 
 /// <summary>
-/// Changes secrets everywhere: in PostgreSQL, in the swarm, in what runs, and on this machine. Every step can be taken again: a run that was
-/// cut short is simply repeated.
+/// Changes secrets everywhere: in PostgreSQL, in the swarm, in what runs, and on this machine. Every step can be taken again: a run that
+/// was cut short is simply repeated.
 /// </summary>
 /// <param name="back">Whether passwords return to what they were before the last change.</param>
 internal sealed class SecretRotation(CommandContext command, bool back = false)
@@ -32,7 +32,9 @@ internal sealed class SecretRotation(CommandContext command, bool back = false)
         return unfinished;
     }
 
-    /// <param name="make">Makes new certificates and keys in tls/next, where some are chosen; null where the change was begun already.</param>
+    /// <param name="make">
+    /// Makes new certificates and keys in tls/next, where some are chosen; null where the change was begun already.
+    /// </param>
     public async Task ChangeAsync(IReadOnlyList<SecretFile> chosen, Action? make, CancellationToken cancel)
     {
         bool goesOn = make is null;
@@ -45,7 +47,8 @@ internal sealed class SecretRotation(CommandContext command, bool back = false)
         // An observer of its own: what it logs in with may have changed.
         using CommandContext context = command.With(command.Topology);
         NewSecrets secrets = new(context);
-        // The monitor may have a Swarm secret that PostgreSQL does not take yet, or no more, and then nobody could read the cluster's settings.
+        // The monitor may have a Swarm secret that PostgreSQL does not take yet, or no more, and then nobody could read the cluster's
+        // settings.
         if (follows)
         {
             await BeginAsync();
@@ -104,14 +107,15 @@ internal sealed class SecretRotation(CommandContext command, bool back = false)
         if (before.Cluster is not { } cluster || cluster.UnseenForOrder is { Count: > 0 })
             throw new DeployException(
                 ExitCode.Failed,
-                $"Not all of the running cluster could be read: {string.Join("; ", before.Cluster?.UnseenForOrder ?? ["no member runs"])}. Nothing was changed.",
+                "Not all of the running cluster could be read: "
+                    + $"{string.Join("; ", before.Cluster?.UnseenForOrder ?? ["no member runs"])}. Nothing was changed.",
                 "'status' and 'doctor' show more."
             );
         if (!goesOn && cluster.Dynamic.IsSeen(out JsonObject? dynamic, out _) && CertificateLogins.AreOpen(dynamic, topology))
             throw new DeployException(
                 ExitCode.PreconditionMissing,
-                $"The passwords of {topology.Name} are being changed from another machine, whose {context.Secrets.EnvPath} has the new ones. "
-                    + "Nothing was changed.",
+                $"The passwords of {topology.Name} are being changed from another machine, whose {context.Secrets.EnvPath} has the new "
+                    + "ones. Nothing was changed.",
                 "Run 'secrets rotate' there again: it goes on. Or copy the secrets directory from there first."
             );
         // Configs that no service mounts change nothing.
@@ -124,8 +128,9 @@ internal sealed class SecretRotation(CommandContext command, bool back = false)
         if (others.Count > 0)
             throw new DeployException(
                 ExitCode.Failed,
-                $"The cluster is not as the manifest has it ({others[0].Name}{(others.Count > 1 ? $" and {others.Count - 1} more changes" : "")}), and only "
-                    + "secrets shall change now. Nothing was changed.",
+                "The cluster is not as the manifest has it "
+                    + $"({others[0].Name}{(others.Count > 1 ? $" and {others.Count - 1} more changes" : "")}), and only secrets shall "
+                    + "change now. Nothing was changed.",
                 goesOn
                     ? "Build the manifest that is deployed, and run this again; then 'deploy' the other one."
                     : "'deploy' first; 'plan' shows what it does."
@@ -143,7 +148,8 @@ internal sealed class SecretRotation(CommandContext command, bool back = false)
             context.Report.Good(
                 secret.Key,
                 PasswordChoice.IsApplications(secret)
-                    ? $"changed; its application takes the Swarm secret {there.Find(secret.Name)?.Spec?.Name}, or {secret.Variable} of {context.Secrets.EnvPath}"
+                    ? $"changed; its application takes the Swarm secret {there.Find(secret.Name)?.Spec?.Name}, or {secret.Variable} of "
+                        + $"{context.Secrets.EnvPath}"
                     : "changed"
             );
     }

@@ -11,8 +11,8 @@ using HAPostgres.Runtime.Swarm;
 namespace HAPostgres.Runtime.Commands.Rotation;
 
 /// <summary>
-/// Changes secrets that services of the cluster hold, which get them when they restart. PostgreSQL has one password for a role: until all have
-/// the new one, members log in by their certificate alone, and poolers as a second role.
+/// Changes secrets that services of the cluster hold, which get them when they restart. PostgreSQL has one password for a role: until all
+/// have the new one, members log in by their certificate alone, and poolers as a second role.
 /// </summary>
 /// <param name="chosen">Whose roles get the new passwords here.</param>
 /// <param name="letsIn">Whether members log in by their certificates meanwhile, although no role is changed here.</param>

@@ -69,7 +69,8 @@ internal sealed class Certificates(string directory, ClusterTopology topology)
         if (new DateTimeOffset(issuer.NotAfter) - DateTimeOffset.UtcNow < ClusterCertificate.Soon)
             throw new DeployException(
                 ExitCode.PreconditionMissing,
-                $"The authority {FullName(AuthorityFile)} ends on {issuer.NotAfter:yyyy-MM-dd}, and what it signs ends with it. Nothing was changed.",
+                $"The authority {FullName(AuthorityFile)} ends on {issuer.NotAfter:yyyy-MM-dd}, and what it signs ends with it. Nothing "
+                    + "was changed.",
                 "'certs rotate-ca' replaces it, and all certificates with it."
             );
         Empty(into);
@@ -131,7 +132,8 @@ internal sealed class Certificates(string directory, ClusterTopology topology)
             throw new DeployException(
                 ExitCode.PreconditionMissing,
                 $"{what} must be signed, and {directory} does not hold ca.key, the key of the authority ca.crt.",
-                "Put ca.key there for this run of setup; afterwards it may go back to where it is kept. If it is lost: docs/certificates.md."
+                "Put ca.key there for this run of setup; afterwards it may go back to where it is kept. If it is lost: "
+                    + "docs/certificates.md."
             );
         try
         {

@@ -37,8 +37,8 @@ internal sealed class InheritedSecrets
             ? new(from, there)
             : throw new DeployException(
                 ExitCode.PreconditionMissing,
-                $"{context.Topology.Name} has the roles of {other.Cluster}, and so its passwords and its certificate authority; {from.FullPath} "
-                    + "does not hold them.",
+                $"{context.Topology.Name} has the roles of {other.Cluster}, and so its passwords and its certificate authority; "
+                    + $"{from.FullPath} does not hold them.",
                 $"Copy {string.Join(", ", s_files)} from the machine on which 'setup' ran for {other.Cluster} to {context.Secrets.Chosen}."
             );
     }

@@ -58,8 +58,9 @@ internal static class BackupFindings
                 Severity.Problem,
                 bad.Repository,
                 $"its newest backup {bad.Label} met damaged pages, so nothing is restored from it: {report.PagesOf(bad)}",
-                "A disk has changed them. Read the whole table on each member: it fails where the pages are damaged. 'reinit' that member, the "
-                    + "leader after a 'switchover'; an index is made again with REINDEX. Then 'backup --full'. Older backups stay until then."
+                "A disk has changed them. Read the whole table on each member: it fails where the pages are damaged. 'reinit' that member, "
+                    + "the leader after a 'switchover'; an index is made again with REINDEX. Then 'backup --full'. Older backups stay "
+                    + "until then."
             );
         foreach ((string name, Observation<RepositoryFacts> look) in report.Facts)
         {
@@ -76,8 +77,8 @@ internal static class BackupFindings
                 yield return new(
                     room.Free < room.Spare ? Severity.Problem : Severity.Warning,
                     name,
-                    $"its disk runs full: {Size(room.Free)} are free, of which {Size(room.Spare)} are kept for WAL, and the next full backup "
-                        + $"takes {Size(room.Needed)}",
+                    $"its disk runs full: {Size(room.Free)} are free, of which {Size(room.Spare)} are kept for WAL, and the next full "
+                        + $"backup takes {Size(room.Needed)}",
                     "Make the disk larger, or backup.retention shorter: after 'deploy' older backups go at once."
                 );
             foreach (ArchiveGap gap in facts.Gaps)

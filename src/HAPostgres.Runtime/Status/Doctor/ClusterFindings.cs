@@ -54,7 +54,8 @@ internal static class ClusterFindings
                     : "'logs' of the members shows why; 'failover --to <member>' where none comes back by itself."
                         + (
                             topology.StandbyOf is { } other
-                                ? $" Where {topology.Name} followed {other.Cluster}, and that one was restored since: 'demote --discard-writes'."
+                                ? $" Where {topology.Name} followed {other.Cluster}, and that one was restored since: 'demote "
+                                    + "--discard-writes'."
                                 : ""
                         )
             );

@@ -31,7 +31,8 @@ internal static class HostFindings
             yield return new(
                 Severity.Warning,
                 host.Node,
-                $"does not reach {port}/tcp of {other}: after a cut between them, members of etcd may not find each other for up to a minute",
+                $"does not reach {port}/tcp of {other}: after a cut between them, members of etcd may not find each other for up to a "
+                    + "minute",
                 "Let the hosts reach each other there (docs/security.md), or take etcd.hostPort out of the manifest."
             );
         foreach (DiskUse disk in host.Disks)

@@ -101,7 +101,8 @@ internal static class SwarmFindings
             yield return new(
                 Severity.Problem,
                 service.Spec!.Name!,
-                $"{service.ServiceStatus!.RunningTasks} of {service.ServiceStatus.DesiredTasks} tasks run{(waits is null ? "" : $": {waits}")}",
+                $"{service.ServiceStatus!.RunningTasks} of {service.ServiceStatus.DesiredTasks} tasks "
+                    + $"run{(waits is null ? "" : $": {waits}")}",
                 waits is null
                     ? $"'logs {service.Spec.Name![(topology.Name.Length + 1)..]}' shows why."
                     : "Swarm starts the task as soon as a node takes it; 'status' shows the nodes with their state and labels."
@@ -193,7 +194,8 @@ internal static class SwarmFindings
                 Severity.Warning,
                 string.Join(", ", open.Select(static p => p.Node)),
                 $"{open.Key}/tcp answers this machine, which is no host of the swarm{overlay}",
-                "A firewall on each host takes it from the swarm's hosts only, and 2377/tcp, 7946/tcp, 7946/udp and 4789/udp: docs/security.md."
+                "A firewall on each host takes it from the swarm's hosts only, and 2377/tcp, 7946/tcp, 7946/udp and 4789/udp: "
+                    + "docs/security.md."
             );
         }
     }

@@ -11,8 +11,8 @@ namespace HAPostgres.Runtime.Status.Page;
 /// was given, so that no site can reach it by a name that it made point here.
 /// </summary>
 /// <remarks>
-/// HttpListener is part of .NET's runtime. ASP.NET Core is a framework of its own: a reference would make every program that is compiled for
-/// a cluster need it where it runs.
+/// HttpListener is part of .NET's runtime. ASP.NET Core is a framework of its own: a reference would make every program that is compiled
+/// for a cluster need it where it runs.
 /// </remarks>
 internal sealed class StatusServer : IDisposable
 {
@@ -96,8 +96,8 @@ internal sealed class StatusServer : IDisposable
                     await WriteAsync(
                         response,
                         "text/html; charset=utf-8",
-                        $"default-src 'none'; script-src 'nonce-{nonce}'; style-src 'nonce-{nonce}'; img-src 'self' data:; connect-src 'self'; "
-                            + "base-uri 'none'; form-action 'none'; frame-ancestors 'none'",
+                        $"default-src 'none'; script-src 'nonce-{nonce}'; style-src 'nonce-{nonce}'; img-src 'self' data:; connect-src "
+                            + "'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'",
                         s_page.Replace(NonceMark, nonce, StringComparison.Ordinal),
                         cancel
                     );
