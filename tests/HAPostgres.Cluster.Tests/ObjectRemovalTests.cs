@@ -47,7 +47,7 @@ public sealed class ObjectRemovalTests(DeployedCluster cluster)
 
         await writer.WaitForRows(10, s_bound);
         await writer.Stop();
-        Assert.Equal(0, writer.Failed);
+        Assert.Empty(writer.Ledger.Failures);
         Assert.Empty(await writer.LostRows(pool));
         await using NpgsqlConnection monitor = new(pool);
         await monitor.OpenAsync(TestContext.Current.CancellationToken);

@@ -132,7 +132,7 @@ public sealed class RolloutFailureTests(DeployedCluster cluster) : RolloutOnDepl
         ShellResult back = await Cluster.Swarm.Deploy("deploy", "--rollback", "--yes");
         await writer.Stop();
         Assert.True(back.ExitCode == 0, back.Output);
-        Assert.Equal(0, writer.Failed);
+        Assert.Empty(writer.Ledger.Failures);
         Assert.Empty(await writer.LostRows(Primary));
         await NoChangeAsync(original);
     }

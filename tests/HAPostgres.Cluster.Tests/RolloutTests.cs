@@ -100,7 +100,7 @@ public sealed class RolloutTests(DeployedCluster cluster) : RolloutOnDeployedClu
         Note("an edit that restarts every member, transaction pooling", writer);
 
         Assert.True(deploy.ExitCode == 0, deploy.Output);
-        Assert.Equal(0, writer.Failed);
+        Assert.Empty(writer.Ledger.Failures);
         Assert.Empty(await writer.LostRows(Primary));
     }
 
@@ -134,7 +134,7 @@ public sealed class RolloutTests(DeployedCluster cluster) : RolloutOnDeployedClu
         Assert.True(deploy.ExitCode == 0, deploy.Output);
         Assert.Equal(before, await TasksAsync());
         Assert.Equal("2MB", await ScalarAsync("SHOW work_mem"));
-        Assert.Equal(0, writer.Failed);
+        Assert.Empty(writer.Ledger.Failures);
         Assert.Empty(await writer.LostRows(Primary));
         Assert.Contains("role report, role odoo setting lock_timeout: 1h, database reports", deploy.Output, StringComparison.Ordinal);
         await NoChangeAsync(edited);
