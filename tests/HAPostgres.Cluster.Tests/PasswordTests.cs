@@ -20,10 +20,11 @@ public sealed class PasswordTests(DeployedCluster cluster)
         string variable = $"ROLE_{role.Name.ToUpperInvariant()}_PASSWORD";
         string application = As(cluster.Topology.PgBouncer.Port, role.Name, LabCluster.Variable(variable), database);
         Dictionary<string, string> before = Passwords();
+        string shown;
 
         await using (MeasuringWriter writer = await MeasuringWriter.Start(application))
         {
-            (await cluster.Swarm.Deploy("secrets", "rotate", "--yes")).Succeeded();
+            shown = await Rotate();
             await writer.WaitForRows(10, s_bound);
             await writer.Stop();
             string gap = FormattableString.Invariant(
@@ -34,7 +35,7 @@ public sealed class PasswordTests(DeployedCluster cluster)
             );
             Assert.Empty(await writer.LostRows(application));
         }
-        (await cluster.Swarm.Deploy("secrets", "rotate", role.Name, "--yes")).Succeeded();
+        shown += await Rotate(role.Name);
 
         Dictionary<string, string> after = Passwords();
         Assert.Equal(before.Keys.Append($"{variable}_PREVIOUS").Order(), after.Keys.Order());
@@ -63,40 +64,21 @@ public sealed class PasswordTests(DeployedCluster cluster)
             );
             Assert.Equal("28P01", refused.SqlState);
         }
-        await AssertNowhere(before.Values.Concat(after.Values).Distinct());
+        string[] all = [.. before.Values.Union(after.Values)];
+        SecretScan.AssertNotIn(shown, "pgbouncer.ini", all);
+        await new SecretScan(cluster).AssertNotAtEngines(all);
+        await new SecretScan(cluster).AssertNotOnDisks(all);
 
         (await cluster.Swarm.Deploy("secrets", "rotate", "--rollback", "--yes")).Succeeded();
         await LogIn(application);
     }
 
-    /// <summary>Whoever may ask an engine sees none of them.</summary>
-    private async Task AssertNowhere(IEnumerable<string> passwords)
+    /// <returns>What it said, and the command lines of all processes meanwhile.</returns>
+    private async Task<string> Rotate(params string[] names)
     {
-        string seen = "";
-        string[] managers = ["service ls", "config ls", "secret ls"];
-        foreach (string list in managers)
-        {
-            string kind = list.Split(' ')[0];
-            string[] ids = (await cluster.Swarm.Lab.Docker("node1", kind, "ls", "--quiet"))
-                .Succeeded()
-                .Output.Split('\n', StringSplitOptions.RemoveEmptyEntries);
-            seen += (await cluster.Swarm.Lab.Docker("node1", [kind, "inspect", .. ids])).Succeeded().Output;
-        }
-        foreach (string host in cluster.Topology.Hosts.Select(static h => h.Name))
-        {
-            string[] tasks = (await cluster.Swarm.Lab.Docker("node1", "node", "ps", "--quiet", host))
-                .Succeeded()
-                .Output.Split('\n', StringSplitOptions.RemoveEmptyEntries);
-            string[] containers = (await cluster.Swarm.Lab.Docker(host, "ps", "--all", "--quiet"))
-                .Succeeded()
-                .Output.Split('\n', StringSplitOptions.RemoveEmptyEntries);
-            seen += (await cluster.Swarm.Lab.Docker("node1", ["inspect", "--type", "task", .. tasks])).Output;
-            seen += (await cluster.Swarm.Lab.Docker(host, ["inspect", .. containers])).Succeeded().Output;
-            foreach (string container in containers)
-                seen += (await cluster.Swarm.Lab.Docker(host, "logs", container)).Output;
-        }
-        Assert.Contains("superuser_password", seen, StringComparison.Ordinal);
-        Assert.All(passwords, p => Assert.False(seen.Contains(p, StringComparison.Ordinal), "a password is shown"));
+        Task<ShellResult> rotation = cluster.Swarm.Deploy(["secrets", "rotate", .. names, "--yes"]);
+        string processes = await SecretScan.ProcessListsDuring(rotation);
+        return processes + (await rotation).Succeeded().Output;
     }
 
     private static async Task LogIn(string connectionString)

@@ -1,4 +1,3 @@
-using System.Text;
 using Xunit;
 
 namespace HAPostgres.Cluster;
@@ -113,24 +112,6 @@ public sealed class SecurityContainerTests(DeployedCluster cluster) : SecurityTe
                 .Where(static v => v.Length >= 16),
         ];
         Assert.NotEmpty(values);
-        foreach (HostTopology host in Topology.Hosts)
-        {
-            string seen = (
-                await Lab.Exec(
-                    host.Name,
-                    "bash",
-                    "-c",
-                    "docker ps -aq | xargs -r docker inspect; docker ps -aq | xargs -rn1 docker logs 2>&1; docker service ls -q | xargs "
-                        + "-r docker service inspect; docker config ls -q | xargs -r docker config inspect --pretty; docker secret ls "
-                        + "-q | xargs -r docker secret inspect; ps axww -o args"
-                )
-            ).Output;
-            Assert.Contains(Topology.Name, seen, StringComparison.Ordinal);
-            Assert.All(values, v => Assert.DoesNotContain(v, seen, StringComparison.Ordinal));
-            Assert.All(
-                values,
-                v => Assert.DoesNotContain(Convert.ToBase64String(Encoding.ASCII.GetBytes(v)), seen, StringComparison.Ordinal)
-            );
-        }
+        await new SecretScan(Cluster).AssertNotAtEngines(values);
     }
 }
