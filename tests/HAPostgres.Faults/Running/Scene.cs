@@ -103,7 +103,14 @@ internal sealed class Scene
     }
 
     /// <summary>The product's own program, such as its switchover.</summary>
-    public async Task Command(params string[] arguments) => (await _program(arguments)).Succeeded();
+    public async Task Command(params string[] arguments) => (await Try(arguments)).Succeeded();
+
+    /// <summary>The same, however it ends.</summary>
+    public Task<ShellResult> Try(params string[] arguments) => _program(arguments);
+
+    /// <summary>What the swarm has of a service of the stack.</summary>
+    public async Task<string> Specification(string service) =>
+        (await Lab.Docker(Other, "service", "inspect", "--pretty", $"{_cluster.Topology.Name}_{service}")).Succeeded().Output;
 
     /// <summary>The same, without waiting: for a command that ends only once the fault is healed.</summary>
     public void Begin(params string[] arguments) => Begun.Add(new RunningCommand(Command(arguments)));
