@@ -147,6 +147,10 @@ internal sealed class Outcomes(HostsDataSource pool, TimeSpan maxWait, Log log)
             await command.ExecuteNonQueryAsync().ConfigureAwait(false);
             await transaction.CommitAsync().ConfigureAwait(false);
         }
+        catch (PostgresException e) when (e.SqlState == PostgresErrorCodes.UniqueViolation)
+        {
+            // Another session has made it. Who waited for the lock meanwhile still has in its cache that the schema is missing.
+        }
         catch (PostgresException e) when (e.SqlState == PostgresErrorCodes.InsufficientPrivilege)
         {
             throw new InvalidOperationException(

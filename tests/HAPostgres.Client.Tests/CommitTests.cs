@@ -113,6 +113,31 @@ public sealed class CommitTests(Servers servers) : IClassFixture<Servers>
         Assert.Equal(1, runs);
     }
 
+    /// <summary>Again and again: a session notices the other's schema only by chance, as when it lacks something in its caches.</summary>
+    [Fact]
+    public async Task Two_applications_make_the_table_at_the_same_time()
+    {
+        CancellationToken cancel = TestContext.Current.CancellationToken;
+        await using HAPostgresDataSource one = servers.Connect(),
+            other = servers.Connect(),
+            third = servers.Connect();
+        await using NpgsqlConnection holder = await third.Pool.OpenConnectionAsync(cancel);
+        await using NpgsqlCommand hold = new("BEGIN; SELECT pg_advisory_xact_lock(7453010320371871342)", holder),
+            release = new("COMMIT", holder);
+        for (int round = 0; round < 4; round++)
+        {
+            servers.LeadingServer.Sql("DROP SCHEMA IF EXISTS hapostgres CASCADE", "shop");
+            await hold.ExecuteNonQueryAsync(cancel);
+
+            Task both = Task.WhenAll(Task.Run(() => one.RunAsync("SELECT")), Task.Run(() => other.RunAsync("SELECT")));
+            servers.LeadingServer.Until("SELECT count(*) FROM pg_locks WHERE locktype = 'advisory' AND NOT granted", "2");
+            await release.ExecuteNonQueryAsync(cancel);
+            await both;
+
+            Assert.Equal("2", servers.LeadingServer.Sql("SELECT count(*) FROM hapostgres.outcome", "shop"));
+        }
+    }
+
     [Fact]
     public async Task A_role_that_owns_nothing_commits_and_cannot_change_what_was_said()
     {
