@@ -127,7 +127,8 @@ public sealed class PackageTests(PackedProjects packed) : IClassFixture<PackedPr
                 [Xunit.Fact]
                 public void Tests_have_a_server_of_their_own()
                 {
-                    using HAPostgres.Client.HAPostgresDataSource shop = new(Acme.Orders.Databases.Shop, new() { ConnectionString = "Host=here" });
+                    using HAPostgres.Client.HAPostgresDataSource shop =
+                        new(Acme.Orders.Databases.Shop, new() { ConnectionString = "Host=here" });
                     Xunit.Assert.Contains("Host=here", shop.Pool.ConnectionString);
                 }
             }
