@@ -53,6 +53,25 @@ public class VerifyCommandTests
         });
 
     [Fact]
+    public void One_service_of_its_own_at_a_time_keeps_the_hosts_busy() =>
+        VirtualTime.Run(static async clock =>
+        {
+            using InMemoryCluster cluster = await CommandRun.UpAsync(clock);
+            List<DateTimeOffset> starts = [];
+            Func<JobRequest, JobAnswer> run = cluster.Swarm.RunJob;
+            cluster.Swarm.Creation = Task.Delay(TimeSpan.FromSeconds(5), clock);
+            cluster.Swarm.RunJob = job =>
+            {
+                starts.Add(clock.GetUtcNow());
+                cluster.Swarm.Creation = Task.Delay(TimeSpan.FromSeconds(5), clock);
+                return run(job);
+            };
+            await cluster.RunAsync(VerifyCommand.Definition);
+            Assert.True(starts.Count >= 4);
+            Assert.Distinct(starts);
+        });
+
+    [Fact]
     public void A_member_whose_PostgreSQL_does_not_start_fails_as_a_replica_and_in_its_settings() =>
         VirtualTime.Run(static async clock =>
         {

@@ -69,13 +69,13 @@ internal static class VerifyCommand
             ? Observation.NotYet<ClusterView>()
             : await context.Observer.LookAsync(cancel);
         bool follows = members.IsSeen(out ClusterView? view, out _) && view.IsStandby;
-        SettingsChecks settings = new(context, database, nodes);
-        Task<IReadOnlyList<Check>>[] groups =
+        // One after the other: while several one-shot services start, a login on a small host takes longer than a pooler waits for it.
+        return
         [
-            GroupAsync("patroni", () => MembershipChecks.RunAsync(context, cancel), cancel),
-            GroupAsync("ports", () => PortsAsync(context, cancel), cancel),
-            GroupAsync("etcd", () => EtcdAsync(context, cancel), cancel),
-            GroupAsync(
+            .. await GroupAsync("patroni", () => MembershipChecks.RunAsync(context, cancel), cancel),
+            .. await GroupAsync("ports", () => PortsAsync(context, cancel), cancel),
+            .. await GroupAsync("etcd", () => EtcdAsync(context, cancel), cancel),
+            .. await GroupAsync(
                 "data",
                 () =>
                     follows
@@ -83,15 +83,13 @@ internal static class VerifyCommand
                         : new DataChecks(context, database, nodes).RunAsync(cancel),
                 cancel
             ),
-            GroupAsync("history", () => HistoryAsync(context, members, follows, cancel), cancel),
-            GroupAsync("settings", () => settings.RunAsync(cancel), cancel),
-            GroupAsync(DeclaredObjects.Name, async () => [await DeclaredObjects.CheckAsync(context, cancel)], cancel),
-            GroupAsync("certificates", async () => [await CertificatesAsync(context, cancel)], cancel),
+            .. await GroupAsync("history", () => HistoryAsync(context, members, follows, cancel), cancel),
+            .. await GroupAsync("settings", () => new SettingsChecks(context, database, nodes).RunAsync(cancel), cancel),
+            .. await GroupAsync(DeclaredObjects.Name, async () => [await DeclaredObjects.CheckAsync(context, cancel)], cancel),
+            .. await GroupAsync("certificates", async () => [await CertificatesAsync(context, cancel)], cancel),
+            // pgBackRest checks no archive without a primary.
+            .. follows ? [] : await GroupAsync("archive", () => ArchiveCheck.RunAsync(context, cancel), cancel),
         ];
-        IReadOnlyList<Check>[] results = await Task.WhenAll(groups);
-        // After the others: their one-shot services keep a small host busy enough. pgBackRest checks no archive without a primary.
-        IReadOnlyList<Check> archive = follows ? [] : await GroupAsync("archive", () => ArchiveCheck.RunAsync(context, cancel), cancel);
-        return [.. results.SelectMany(static g => g), .. archive];
     }
 
     private static async Task<IReadOnlyList<Check>> HistoryAsync(
