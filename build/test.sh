@@ -33,13 +33,15 @@ count() {
   awk -v key="$1:" '$1 == key { sum += $2 } END { print sum + 0 }' "$log"
 }
 
-# The failed tests with the begin and the end of their messages: between thousands of other lines nobody finds them.
+# The failed tests, each with the begin and the end of its message and the lines between that name a failure: between thousands of other
+# lines nobody finds them. All tests of a fixture that failed have one message, which is shown once.
 failures() {
   awk '
-    function flush(  i) {
-      for (i = 1; i <= lines; i++)
-        if (i <= 4 || i > lines - 16) print substr(line[i], 1, 250)
-        else if (i == 5) print "  ..."
+    function flush(  i, message, named) {
+      for (i = 2; i <= lines; i++)
+        if (i <= 4 || i > lines - 16 || (line[i] ~ /FAIL|failed|[Ee]rror/ && named++ < 12)) message = message substr(line[i], 1, 250) "\n"
+        else if (message !~ /\.\.\.\n$/) message = message "  ...\n"
+      if (lines) printf "%s\n%s", line[1], shown[message]++ ? "" : message
       lines = 0
     }
     /^[^ ]/ { flush(); failing = /^failed / }
