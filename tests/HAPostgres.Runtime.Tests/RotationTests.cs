@@ -27,6 +27,21 @@ public class RotationTests
     ];
 
     [Fact]
+    public void Passwords_change_after_deployments_that_restarted_no_member() =>
+        VirtualTime.Run(static async clock =>
+        {
+            using InMemoryCluster cluster = await CommandRun.UpAsync(clock);
+            await cluster.SetupAsync(InMemoryRun.MoreObjects);
+            // After three no record of a deployment keeps the configs that the members still have.
+            await cluster.DeployAsync(InMemoryRun.Reloads);
+            await cluster.DeployAsync(InMemoryRun.Reloads.Replace("7MB", "8MB", StringComparison.Ordinal));
+            await cluster.DeployAsync(InMemoryRun.MoreObjects);
+            await cluster.RotateUntilAsync([], CancellationToken.None);
+            using CommandContext context = cluster.Open(cluster.Manifest);
+            Assert.Empty((await PlanCommand.MakeAsync(context, CancellationToken.None)).Changes);
+        });
+
+    [Fact]
     public void All_of_the_clusters_own_passwords_change_with_one_switchover_and_nobody_is_locked_out() =>
         VirtualTime.Run(static async clock =>
         {

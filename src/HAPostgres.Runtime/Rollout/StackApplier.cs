@@ -26,7 +26,8 @@ internal sealed class StackApplier(CommandContext context)
             context.Report.Good("network", name);
         }
         HashSet<string> needed = [.. desired.ConfigsFor(Planner.Applied(desired, before))];
-        foreach ((string name, byte[] data) in desired.Configs.Where(c => needed.Contains(c.Key) && !before.Configs.Contains(c.Key)))
+        needed.ExceptWith((await ConfigsAsync(cancel)).Keys);
+        foreach ((string name, byte[] data) in desired.Configs.Where(c => needed.Contains(c.Key)))
             await CreateConfigAsync(name, data, cancel);
         _networks = (await Swarm.Api.Networks.ListNetworksAsync(new NetworksListParameters(), cancel))
             .Where(static n => n.Scope == "swarm")

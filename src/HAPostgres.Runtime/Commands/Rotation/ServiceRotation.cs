@@ -61,7 +61,9 @@ internal sealed class ServiceRotation(
             State = before.State with { Cluster = before.Cluster! with { Dynamic = Observation.Seen(_meanwhile.Dynamic) } },
         };
         await publish();
-        await _applier.PrepareAsync(_meanwhile, before, cancel);
+        // Services are due from now on, and take along the configs that were no reason for a restart.
+        PlanBasisReader reader = new(context);
+        await _applier.PrepareAsync(_meanwhile, await reader.ReadSwarmAsync(cancel), cancel);
         ReadinessWatch readiness = new(context, _meanwhile, await TaskWatch.BeginAsync(context, _meanwhile, cancel));
         try
         {
@@ -92,6 +94,7 @@ internal sealed class ServiceRotation(
             );
         }
         await settings.ApplyAsync(wanted.Dynamic, cancel);
+        await _applier.RemoveUnusedAsync(Planner.Unused(context.Topology, wanted, await reader.ReadSwarmAsync(cancel)), cancel);
         if (ChangesLookup)
             await PasswordChange.RunAsync(context, new PasswordChange { Dropped = CertificateLogins.SecondLookupRole }, cancel);
     }
