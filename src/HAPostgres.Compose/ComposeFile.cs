@@ -39,6 +39,9 @@ internal sealed record ComposeNetwork
     /// <summary>Of Docker's network drivers, for that of overlay networks: the MTU between the hosts.</summary>
     public const string MtuOption = "com.docker.network.driver.mtu";
 
+    /// <summary>Of the overlay driver, which takes it without a value.</summary>
+    public const string EncryptedOption = "encrypted";
+
     public string? Name { get; init; }
 
     public bool? External { get; init; }

@@ -38,8 +38,8 @@ internal static class StackFile
             ]),
             Networks = Ordered([
                 (topology.Networks.Application, new ComposeNetwork { Name = topology.Networks.Application, External = true }),
-                (topology.Networks.Internal, Inside(topology, topology.Networks.InternalSubnet)),
-                (topology.Networks.Backend, Inside(topology, topology.Networks.BackendSubnet)),
+                (topology.Networks.Internal, Inside(topology, topology.Networks.InternalSubnet, topology.Networks.InternalAttachable)),
+                (topology.Networks.Backend, Inside(topology, topology.Networks.BackendSubnet, topology.Networks.BackendAttachable)),
                 .. topology.HasRemoteRepository
                     ? [(ServiceNames.RepositoryNetwork, WithWayOut(topology, topology.Networks.RepositoryEgressSubnet))]
                     : Array.Empty<(string, ComposeNetwork)>(),
@@ -63,19 +63,18 @@ internal static class StackFile
             Secrets = Ordered(topology.Secrets.Select(static s => (s.Key, new ComposeSecret { Name = s.Name, External = true }))),
         };
 
-    /// <summary>Internal, and only for services: a container that is started by hand cannot join.</summary>
-    private static ComposeNetwork Inside(ClusterTopology topology, string? subnet) =>
+    private static ComposeNetwork Inside(ClusterTopology topology, string? subnet, bool attachable) =>
         new()
         {
             Driver = "overlay",
             DriverOpts = Options(topology.Networks) is { Count: > 0 } options ? options : null,
             Ipam = subnet is null ? null : new() { Config = [new() { Subnet = subnet }] },
             Internal = true,
-            Attachable = false,
+            Attachable = attachable,
         };
 
     private static ComposeNetwork WithWayOut(ClusterTopology topology, string? subnet) =>
-        Inside(topology, subnet) with
+        Inside(topology, subnet, attachable: false) with
         {
             Internal = false,
         };
@@ -84,7 +83,7 @@ internal static class StackFile
     {
         OrderedDictionary<string, string> options = [];
         if (networks.Encrypted)
-            options.Add("encrypted", ""); // An option without a value is how Docker's overlay driver has it.
+            options.Add(ComposeNetwork.EncryptedOption, "");
         if (networks.Mtu is int mtu)
             options.Add(ComposeNetwork.MtuOption, mtu.ToString(CultureInfo.InvariantCulture));
         return options;

@@ -16,6 +16,12 @@ internal sealed class InnerNetworkChangesRule : ChangeRule
             ("networks.backend", before.Backend, now.Backend),
             ("networks.encrypted", Text(before.Encrypted), Text(now.Encrypted)),
         ];
+        (string Setting, string Before, string Now)[] options =
+        [
+            ("networks.internal.attachable", Text(before.InternalAttachable), Text(now.InternalAttachable)),
+            ("networks.backend.attachable", Text(before.BackendAttachable), Text(now.BackendAttachable)),
+            ("networks.mtu", Text(before.Mtu), Text(now.Mtu)),
+        ];
         return networks
             .Where(static n => n.Before != n.Now)
             .Select(static n =>
@@ -28,7 +34,7 @@ internal sealed class InnerNetworkChangesRule : ChangeRule
                     .Where(static s => s.Network != OverlayNetwork.Application)
                     .Select(static s => Fixed($"{s.Network}.subnet", s.Before, s.Now))
             )
-            .Concat(before.Mtu == now.Mtu ? [] : [Fixed("networks.mtu", Text(before.Mtu), Text(now.Mtu))]);
+            .Concat(options.Where(static o => o.Before != o.Now).Select(static o => Fixed(o.Setting, o.Before, o.Now)));
     }
 
     private static string Fixed(string setting, string before, string now) =>

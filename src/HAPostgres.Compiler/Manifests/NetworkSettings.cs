@@ -4,11 +4,10 @@ internal sealed class NetworkSettings
 {
     [Setting(
         "The network on which applications of the same swarm reach pool and proxy. It exists outside of the stack, under exactly this "
-            + "name. `setup` makes it attachable: not only services can join it, but also containers that are started by hand "
-            + "(`docker run --network`).",
+            + "name.",
         Derived = "named after the cluster, with \"-network\" behind it"
     )]
-    public NamedNetworkSettings Application { get; set; } = new();
+    public ApplicationNetworkSettings Application { get; set; } = new();
 
     [Setting("The network of etcd and Patroni, inside the stack.", Derived = "named patroni-internal")]
     public NamedNetworkSettings Internal { get; set; } = new();
@@ -55,8 +54,21 @@ internal class SubnetSettings
 }
 
 [Shorthand(nameof(Name))]
-internal sealed class NamedNetworkSettings : SubnetSettings
+internal class NamedNetworkSettings : SubnetSettings
 {
     [Setting("The network's name.", Pattern = NamePatterns.NetworkName, PatternText = NamePatterns.NetworkNameText)]
     public string? Name { get; set; }
+
+    [Setting(
+        "Whether not only services can join it, but also containers that are started by hand on any host (`docker run --network`).",
+        Derived = "true for the application network, false for the others"
+    )]
+    public bool? Attachable { get; set; }
+}
+
+[Shorthand(nameof(Name))]
+internal sealed class ApplicationNetworkSettings : NamedNetworkSettings
+{
+    [Setting("Whether the hosts encrypt what they send each other on it (IPsec), also between applications.", Default = "false")]
+    public bool Encrypted { get; set; }
 }

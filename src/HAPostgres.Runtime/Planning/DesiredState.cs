@@ -123,13 +123,15 @@ internal sealed record DesiredState
     public static NetworksCreateParameters ApplicationNetwork(NetworkTopology networks)
     {
         Dictionary<string, string> options = [];
+        if (networks.ApplicationEncrypted)
+            options.Add(ComposeNetwork.EncryptedOption, "");
         if (networks.Mtu is int mtu)
             options.Add(ComposeNetwork.MtuOption, mtu.ToString(CultureInfo.InvariantCulture));
         return new()
         {
             Name = networks.Application,
             Driver = "overlay",
-            Attachable = true,
+            Attachable = !networks.ApplicationForServicesOnly,
             Options = options,
             IPAM = NetworkAddresses.Of(networks.ApplicationSubnet)!,
         };

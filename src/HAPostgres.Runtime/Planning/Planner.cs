@@ -123,8 +123,8 @@ internal static class Planner
             yield return ("driver", there.Driver, wanted.Driver);
         if (there.Internal != wanted.Internal)
             yield return ("internal", Text(there.Internal), Text(wanted.Internal));
-        if (there.Attachable != wanted.Attachable)
-            yield return ("attachable", Text(there.Attachable), Text(wanted.Attachable));
+        if (wanted.Attachable && !there.Attachable)
+            yield return ("attachable", Text(false), Text(true));
         foreach ((string, string?, string?) difference in StatedDifferences(there, wanted))
             yield return difference;
     }
@@ -135,6 +135,8 @@ internal static class Planner
         NetworksCreateParameters wanted
     )
     {
+        if (!wanted.Attachable && there.Attachable)
+            yield return ("attachable", Text(true), Text(false));
         (string? current, string? subnet) = (NetworkAddresses.SubnetOf(there.IPAM), NetworkAddresses.SubnetOf(wanted.IPAM));
         if (subnet is not null && subnet != current)
             yield return ("subnet", current, subnet);

@@ -12,17 +12,33 @@ public sealed record NetworkTopology
     [AddedLater]
     public string? ApplicationSubnet { get; init; }
 
+    /// <summary>Whether <see cref="Application"/> is not attachable: containers that are started by hand cannot join it.</summary>
+    [AddedLater]
+    public bool ApplicationForServicesOnly { get; init; }
+
+    /// <summary>Whether the hosts encrypt what they send each other on <see cref="Application"/> (IPsec).</summary>
+    [AddedLater]
+    public bool ApplicationEncrypted { get; init; }
+
     /// <summary>etcd and Patroni; inside the stack, without a way out.</summary>
     public required string Internal { get; init; }
 
     [AddedLater]
     public string? InternalSubnet { get; init; }
 
+    /// <summary>Whether containers that are started by hand can join <see cref="Internal"/>.</summary>
+    [AddedLater]
+    public bool InternalAttachable { get; init; }
+
     /// <summary>Proxy and Patroni; inside the stack, without a way out.</summary>
     public required string Backend { get; init; }
 
     [AddedLater]
     public string? BackendSubnet { get; init; }
+
+    /// <summary>Whether containers that are started by hand can join <see cref="Backend"/>.</summary>
+    [AddedLater]
+    public bool BackendAttachable { get; init; }
 
     /// <summary>Of <see cref="ServiceNames.EtcdHostsNetwork"/>.</summary>
     [AddedLater]

@@ -90,7 +90,7 @@ internal sealed record SetupPlan
                 + $"({string.Join(", ", MissingSecrets.Select(static s => s.Key))}), and the passwords and certificates for them that "
                 + "are not there yet";
         if (Network is not null)
-            yield return $"make the attachable overlay network {Network}";
+            yield return $"make the overlay network {Network}";
     }
 
     public async Task ApplyAsync(CommandContext context, CancellationToken cancel)
