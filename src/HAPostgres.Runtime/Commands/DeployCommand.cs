@@ -2,6 +2,7 @@ using System.CommandLine;
 using Docker.DotNet.Models;
 using HAPostgres.Runtime.Cli;
 using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Commands.Rotation;
 using HAPostgres.Runtime.Hosts;
 using HAPostgres.Runtime.Membership;
 using HAPostgres.Runtime.Patroni;
@@ -165,6 +166,8 @@ internal static class DeployCommand
                 Changes = [.. plan.Changes.Where(static c => c.Subject is not (Subject.Role or Subject.Database))],
                 Steps = [.. plan.Steps.Where(static s => s.Kind != RolloutStepKind.Objects)],
             };
+        else if (before.Services.Count > 0)
+            plan = await DueCertificates.AddToAsync(context, plan, cancel);
         PlanText.Write(context.Report, plan);
         Refuse(plan, options);
         if (plan.Blockers.Any(static b => b.Flag == Blocker.Unchecked))
@@ -220,6 +223,11 @@ internal static class DeployCommand
         await records.CompleteAsync(record, cancel);
         await applier.RemoveUnusedAsync(Planner.Unused(context.Topology, desired, await reader.ReadSwarmAsync(cancel)), cancel);
         await EarlierSecrets.RemoveAsync(context, cancel);
+        if (plan.Steps is [.., { Kind: RolloutStepKind.Renew } renewal])
+        {
+            update.Begin(renewal);
+            await DueCertificates.RenewAsync(context, renewal, cancel);
+        }
         await WarnOfCertificatesAsync(context, cancel);
         return update.Taken;
     }

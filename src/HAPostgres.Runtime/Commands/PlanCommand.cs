@@ -1,5 +1,6 @@
 using HAPostgres.Runtime.Cli;
 using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Commands.Rotation;
 using HAPostgres.Runtime.Hosts;
 using HAPostgres.Runtime.Planning;
 
@@ -43,6 +44,8 @@ internal static class PlanCommand
         PlanBasis basis = await new PlanBasisReader(context).ReadAsync(cancel);
         DesiredState desired = DesiredState.Of(context.Topology, context.Swarm.SwarmId);
         Plan plan = Planner.Make(context.Topology, desired.WithHostNames(context.Topology, basis.State.Nodes), basis);
+        if (basis.Services.Count > 0)
+            plan = await DueCertificates.AddToAsync(context, plan, cancel);
         plan = plan with { Notes = [.. plan.Notes, .. await SecurityUpdates.NotesAsync(context, cancel)] };
         if (!NewImages.IsNeeded(plan))
             return plan;

@@ -34,6 +34,9 @@ internal enum RolloutStepKind
 
     /// <summary>Roles, databases and what is in them.</summary>
     Objects,
+
+    /// <summary>Certificates that end soon are replaced, and what holds them restarts.</summary>
+    Renew,
 }
 
 /// <summary>What a step needs to know, or to have.</summary>
@@ -59,6 +62,9 @@ internal sealed record RolloutStep(RolloutStepKind Kind, string Subject, string 
     /// <summary>Of <see cref="RolloutStepKind.Configure"/>: what the members shall have.</summary>
     public JsonObject? Dynamic { get; init; }
 
+    /// <summary>Of <see cref="RolloutStepKind.Renew"/>: their files, such as "pgbouncer.crt".</summary>
+    public IReadOnlyList<string> Certificates { get; init; } = [];
+
     public RolloutPhase Phase { get; init; }
 
     /// <summary>What happens to whom, without the reason.</summary>
@@ -83,6 +89,7 @@ internal sealed record RolloutStep(RolloutStepKind Kind, string Subject, string 
             RolloutStepKind.HandOver => "hands the leader's role over",
             RolloutStepKind.Leave => "leaves the cluster",
             RolloutStepKind.Remove => "is removed",
+            RolloutStepKind.Renew => "are renewed",
             _ => "are brought in line with the manifest",
         };
 

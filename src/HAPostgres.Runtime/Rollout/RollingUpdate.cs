@@ -110,7 +110,8 @@ internal sealed class RollingUpdate(
             );
     }
 
-    private void Begin(RolloutStep step)
+    /// <summary>Counts a step, and says that it begins.</summary>
+    public void Begin(RolloutStep step)
     {
         _taken.Add(step);
         string number = string.Create(CultureInfo.InvariantCulture, $"step {_taken.Count} of {Math.Max(_planned, _taken.Count)}");

@@ -11,12 +11,7 @@ internal static class CertificateChoice
     /// <exception cref="DeployException">There is none of a name, or it cannot be renewed here.</exception>
     public static IReadOnlyList<SecretFile> Of(CommandContext context, IReadOnlyCollection<string> names)
     {
-        List<SecretFile> all =
-        [
-            .. context.Topology.Secrets.Where(static s =>
-                s is { Kind: not SecretKind.Password, Given: false, Key: not ClusterCertificate.Authority }
-            ),
-        ];
+        List<SecretFile> all = [.. Own(context.Topology)];
         HashSet<string> pairs = [.. all.Select(SecretStore.PairOf)];
         HashSet<string> wanted = names.Count == 0 ? pairs : [.. names.Select(n => Find(context.Topology, pairs, n))];
         List<SecretFile> chosen = [.. all.Where(s => wanted.Contains(SecretStore.PairOf(s)))];
@@ -30,6 +25,10 @@ internal static class CertificateChoice
             );
         return chosen;
     }
+
+    /// <summary>Those that the cluster's authority signs, and their keys.</summary>
+    public static IEnumerable<SecretFile> Own(ClusterTopology topology) =>
+        topology.Secrets.Where(static s => s is { Kind: not SecretKind.Password, Given: false, Key: not ClusterCertificate.Authority });
 
     /// <exception cref="DeployException">A pipeline gives them, and would go on giving the earlier ones.</exception>
     public static void RefuseGiven(CommandContext context, IEnumerable<SecretFile> files)
