@@ -46,7 +46,7 @@ internal static class ReliabilityPage
     private static string Units(RunResult[] runs) =>
         runs is []
             ? ""
-            : $"\n\nAn application on HAPostgres.Client, in {runs.Length} of the runs: {runs.Sum(static r => r.Units!.Done)} units of "
+            : $"\n\n`RunAsync` of HAPostgres.Client, in {runs.Length} of the runs: {runs.Sum(static r => r.Units!.Done)} units of "
                 + $"work, {runs.Sum(static r => r.Units!.Exceptions.Count)} exceptions, {runs.Sum(static r => r.Units!.Lost)} rows lost, "
                 + $"{runs.Sum(static r => r.Units!.Doubled)} doubled. Clients without it met "
                 + $"{runs.Sum(static r => r.Failures.Values.Sum())} failed statements in the same runs.";
