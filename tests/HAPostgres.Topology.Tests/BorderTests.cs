@@ -153,6 +153,7 @@ public class BorderTests
             { "HAPG7046", Image("17.2-3"), Image("18.1-bookworm") },
             { "HAPG3009", Audited("ddl, -READ"), Audited("reads") },
             { "HAPG3009", Audited("ddl", "Notice"), Audited("ddl", "error") },
+            { "HAPG3087", BeginsAs("shop"), BeginsAs("postgres") },
             { "HAPG3043", Created("pg_partman"), Created("pg_patrman") },
             { "HAPG3043", Created("pg_tde"), Created("timescaledb-toolkit") },
             { "HAPG3043", Created("plpython3u"), Created("plpython3") },
@@ -432,6 +433,13 @@ public class BorderTests
 
     private static string Audited(string classes, string level = "log") =>
         $$""" {{Image("17.2")}}, {{Parameters($"\"shared_preload_libraries\": \"pgaudit\", \"pgaudit.log\": \"{classes}\", \"pgaudit.log_level\": \"{level}\"")}} """;
+
+    private static string BeginsAs(string role) =>
+        $$"""
+            "postgres": {
+              "roles": [{ "name": "app", "memberOf": ["shop"], "settings": { "role": "{{role}}" } }, { "name": "shop", "login": false }]
+            }
+            """;
 
     private static string Created(string extension) =>
         $$""" {{Image("17.2")}}, "postgres": { "databases": [{ "name": "app", "extensions": ["{{extension}}"] }] } """;

@@ -156,6 +156,26 @@ public class DeclaredObjectsTests
     }
 
     [Fact]
+    public async Task Sessions_of_a_role_begin_as_its_group_and_stay_so_when_a_pool_resets_them()
+    {
+        await using ObjectsServer server = await ObjectsServer.Start(Topology(""" "roles": ["app"] """));
+        await server.Deploy(
+            Topology(
+                """
+                "roles": [{ "name": "app", "memberOf": ["shop"], "settings": { "Role": "shop" } }, { "name": "shop", "login": false }]
+                """
+            )
+        );
+        Assert.Equal(
+            "shop\nshop\n",
+            await server.Ask(
+                null,
+                """PGPASSWORD='secret of app' psql -XAtq "host=$at user=app" -c 'SELECT user' -c 'DISCARD ALL' -c 'SELECT user'"""
+            )
+        );
+    }
+
+    [Fact]
     public async Task A_database_that_a_deployment_left_open_is_closed_by_the_next()
     {
         ClusterTopology topology = Topology(""" "databases": ["app", "sales"] """);

@@ -1,5 +1,6 @@
 using HAPostgres.Names;
 using HAPostgres.Parameters;
+using HAPostgres.Resolving;
 
 namespace HAPostgres.Rules;
 
@@ -13,15 +14,20 @@ internal sealed class SessionSettingRule : Rule
         if (ParameterCatalog.Of(postgres.Version) is not { } catalog)
             return;
         for (int i = 0; i < postgres.Roles.Count; i++)
-            Check($"postgres.roles[{i}]", postgres.Roles[i].Name, postgres.Roles[i].Settings);
+            Check($"postgres.roles[{i}]", postgres.Roles[i].Name, postgres.Roles[i].Settings, postgres.Roles[i].MemberOf);
         for (int i = 0; i < postgres.Databases.Count; i++)
-            Check($"postgres.databases[{i}]", postgres.Databases[i].Name, postgres.Databases[i].Settings);
+            Check($"postgres.databases[{i}]", postgres.Databases[i].Name, postgres.Databases[i].Settings, groups: default);
 
-        void Check(string path, string name, EquatableArray<PostgresParameter> settings)
+        void Check(string path, string name, EquatableArray<PostgresParameter> settings, EquatableArray<string> groups)
         {
             foreach (PostgresParameter setting in settings.Where(static s => !s.Name.Contains('.')))
             {
-                if (Objection(catalog, postgres.Version, setting) is { } objection)
+                string? objection =
+                    setting.Name != SessionSettings.Role ? Objection(catalog, postgres.Version, setting)
+                    : groups.Contains(setting.Value) ? null
+                    : "a session can begin as another role only where its own is a member of that. Write it in the settings of a role, "
+                        + "and in its memberOf";
+                if (objection is not null)
                     context.Report(
                         Descriptor,
                         $"{name} cannot have {setting.Name} \"{setting.Value}\": {objection}",
