@@ -7,19 +7,13 @@ namespace HAPostgres.Cluster;
 
 /// <summary>
 /// Faults of the matrix that are over within seconds, one run each, with its clients and its judgement: no row lost, none that
-/// was never sent, one primary, serializable, and no longer than the settings promise. build/faults.sh has them all, and allows for no load
-/// beside them.
+/// was never sent, one primary, serializable. build/faults.sh has them all, and also holds their times against the computed worst case:
+/// here they are noted, since they depend on what else the machine does.
 /// </summary>
 [Trait("Category", "Cluster")]
 [Collection(OnDeployedCluster.Name)]
 public sealed class ShortFaultTests(DeployedCluster cluster)
 {
-    /// <summary>
-    /// Allowed beyond the computed worst case, which knows nothing of load: hosts, clients and watch share one machine. Chosen; seen was
-    /// a killed postmaster that took 9.6 s instead of 9 s, with a load of 13 on two processors.
-    /// </summary>
-    private static readonly TimeSpan s_sharedMachine = TimeSpan.FromSeconds(5);
-
     [Theory]
     [InlineData("switchover")]
     [InlineData("postmaster-kill")]
@@ -27,7 +21,7 @@ public sealed class ShortFaultTests(DeployedCluster cluster)
     [InlineData("container-kill")]
     [InlineData("replica-kill")]
     [InlineData("haproxy-kill")]
-    public async Task A_fault_loses_nothing_and_stays_within_the_computed_worst_case(string name)
+    public async Task A_fault_loses_nothing(string name)
     {
         ClusterTests.SkipUnlessWanted();
         if (name != "container-kill")
@@ -44,8 +38,6 @@ public sealed class ShortFaultTests(DeployedCluster cluster)
         FaultResult result = FaultResult.Of(fault, faults.Topology.Postgres.Version, worstCase: null, conditions) with { Runs = [run] };
         string[] problems = [.. Verdict.Of(result)];
         Assert.True(problems is [], string.Join('\n', problems));
-        var gap = TimeSpan.FromSeconds(run.Gaps[result.Compared]);
-        Assert.True(gap <= worst + s_sharedMachine, $"no write for {gap}, and the computed worst case is {worst}");
     }
 
     /// <summary>Lost together, they would keep Patroni's lock alive for up to another ttl.</summary>
