@@ -34,6 +34,16 @@ public class ObjectChangesTests
     }
 
     [Fact]
+    public void What_the_server_has_besides_is_a_note()
+    {
+        Dictionary<ItemKey, string> found = new() { [new(ItemKey.Role, "hand", "other")] = "" };
+        Assert.Equal(
+            ["roles that are not in the manifest stay as they are: \"hand\""],
+            ObjectChanges.Fixed(Example.Topology, With(Observation.Seen(new DeclaredObjects(found, Follows: false))))
+        );
+    }
+
+    [Fact]
     public void A_cluster_that_follows_another_one_gets_them_from_there() => Assert.Equal("", Changes(follows: true));
 
     [Fact]

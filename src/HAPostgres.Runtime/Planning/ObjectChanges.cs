@@ -6,13 +6,14 @@ namespace HAPostgres.Runtime.Planning;
 /// <summary>What the server has not, or has otherwise, of the roles and databases of the manifest.</summary>
 internal static class ObjectChanges
 {
-    /// <summary>What it has otherwise, and no deployment changes.</summary>
+    /// <summary>What it has otherwise or besides, and no deployment changes.</summary>
     public static IEnumerable<string> Fixed(ClusterTopology topology, PlanBasis basis) =>
         basis.Cluster is { } cluster && cluster.Objects.IsSeen(out DeclaredObjects? there, out _)
             ? there
                 .Fixed(topology)
                 .Select(static f => $"{f.What}; {f.Remedy}")
                 .Concat(DatabaseFiles.Changed(topology, there.Found, there.Sums))
+                .Concat(there.Others(topology))
             : [];
 
     public static IEnumerable<Change> Of(ClusterTopology topology, PlanBasis basis) =>

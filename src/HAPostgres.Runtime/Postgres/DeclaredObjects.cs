@@ -12,6 +12,8 @@ internal sealed record DeclaredObjects(IReadOnlyDictionary<ItemKey, string> Foun
 {
     public const string Name = "roles and databases";
 
+    private const int Listed = 20;
+
     /// <summary>The hashes of the rendered SQL files, by their paths from the manifest.</summary>
     public IReadOnlyDictionary<string, string> Sums { get; init; } = new Dictionary<string, string>();
 
@@ -99,6 +101,23 @@ internal sealed record DeclaredObjects(IReadOnlyDictionary<ItemKey, string> Foun
                     $"write {s.From} into the manifest, or add a database of another name and move the data by pg_dump and pg_restore"
                 )
             );
+
+    /// <summary>Roles and databases that are neither the manifest's nor the cluster's own: a sentence for each of the two kinds.</summary>
+    public IEnumerable<string> Others(ClusterTopology wanted)
+    {
+        HashSet<(string, string)> own =
+        [
+            .. RolePassword.Own(wanted).Select(static r => (ItemKey.Role, r.Role)),
+            (ItemKey.Database, wanted.Postgres.MonitorUser),
+        ];
+        return from key in Found.Keys.OrderBy(static k => k.Name, StringComparer.Ordinal)
+            where key.What == "other" && !own.Contains((key.Kind, key.Name))
+            // Whoever may create one chooses its name.
+            group JsonSerializer.Serialize(key.Name) by key.Kind into names
+            orderby names.Key descending
+            select $"{names.Key}s that are not in the manifest stay as they are: {string.Join(", ", names.Take(Listed))}"
+                + (names.Count() > Listed ? $" and {names.Count() - Listed} more" : "");
+    }
 
     public static async Task<Check> CheckAsync(CommandContext context, CancellationToken cancel)
     {

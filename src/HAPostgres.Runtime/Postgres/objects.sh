@@ -73,7 +73,7 @@ FROM pg_database d, LATERAL (
 WHERE datname = ANY (string_to_array(:'databases', ' '));
 SQL
 
-# What every cluster has.
+# What every cluster has, and the names of all else.
 ask postgres <<'SQL'
 SELECT json_build_array(kind, name, what, detail, value)
 FROM (
@@ -89,6 +89,11 @@ FROM (
   FROM pg_auth_members JOIN pg_roles g ON g.oid = roleid
   WHERE rolname = 'pg_use_reserved_connections' AND pg_has_role(member, roleid, 'USAGE')
     AND pg_get_userbyid(member) <> ALL (string_to_array(:'roles', ' '))
+  UNION
+  SELECT 'role', rolname::text, 'other', '', '' FROM pg_roles WHERE rolname !~ '^pg_' AND rolname <> ALL (string_to_array(:'roles', ' '))
+  UNION
+  SELECT 'database', datname::text, 'other', '', '' FROM pg_database
+  WHERE datname NOT IN ('postgres', 'template0', 'template1') AND datname <> ALL (string_to_array(:'databases', ' '))
 ) AS said;
 SQL
 

@@ -156,6 +156,22 @@ public class DeclaredObjectsTests
     }
 
     [Fact]
+    public async Task What_was_made_by_hand_is_listed()
+    {
+        ClusterTopology topology = Topology(""" "roles": ["app"], "databases": ["app"] """);
+        await using ObjectsServer server = await ObjectsServer.Start(topology);
+        Assert.Empty((await server.Look(topology)).Others(topology));
+        await server.Query(
+            $"CREATE DATABASE U&\"two\\000Alines\"; {string.Concat(Enumerable.Range(10, 22).Select(static i => $"CREATE ROLE r{i};"))}"
+        );
+        Assert.Collection(
+            (await server.Look(topology)).Others(topology),
+            static roles => Assert.Matches("^roles that .*: \"r10\", .*, \"r29\" and 2 more$", roles),
+            static databases => Assert.Equal("databases that are not in the manifest stay as they are: \"two\\nlines\"", databases)
+        );
+    }
+
+    [Fact]
     public async Task Sessions_of_a_role_begin_as_its_group_and_stay_so_when_a_pool_resets_them()
     {
         await using ObjectsServer server = await ObjectsServer.Start(Topology(""" "roles": ["app"] """));
