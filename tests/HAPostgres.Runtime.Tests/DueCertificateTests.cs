@@ -1,5 +1,3 @@
-using System.Security.Cryptography;
-using System.Security.Cryptography.X509Certificates;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Commands;
 using HAPostgres.Runtime.Commands.Setup;
@@ -77,6 +75,27 @@ public class DueCertificateTests
             );
         });
 
+    [Theory]
+    [InlineData("create secret orders_pgbouncer.crt_v1.2")]
+    [InlineData("update orders_pgbouncer")]
+    public void A_deployment_that_is_interrupted_in_it_is_finished_by_the_next(string after) =>
+        VirtualTime.Run(async clock =>
+        {
+            using InMemoryCluster cluster = new(clock, "a", "b", "c");
+            string tls = await UpAsync(cluster, "pgbouncer", days: 29);
+            await cluster.InterruptAsync(InMemoryRun.Manifest, after);
+
+            (string planned, string done) = await cluster.PlanAndDeployAsync(InMemoryRun.Manifest, new());
+
+            Assert.Equal(planned, done);
+            Assert.False(Directory.Exists($"{tls}/next"));
+            Assert.Equal(
+                await File.ReadAllTextAsync($"{tls}/pgbouncer.crt"),
+                TrustWatch.Mounted(cluster).First(static m => m.Service == "orders_pgbouncer").Files["pgbouncer.crt"]
+            );
+            Assert.Empty((await PlanAsync(cluster)).Steps);
+        });
+
     private static async Task<Plan> PlanAsync(InMemoryCluster cluster)
     {
         using CommandContext context = cluster.Open(cluster.Manifest);
@@ -89,13 +108,7 @@ public class DueCertificateTests
         using CommandContext context = cluster.Open(InMemoryRun.Manifest);
         string tls = context.Secrets.TlsDirectory;
         new Certificates(tls, context.Topology).Complete([pair], []);
-        using X509Certificate2 issuer = X509Certificate2.CreateFromPemFile($"{tls}/ca.crt", $"{tls}/ca.key"),
-            usual = X509CertificateLoader.LoadCertificateFromFile($"{tls}/{pair}.crt");
-        CertificateRequest request = new(usual.SubjectName, usual.PublicKey, HashAlgorithmName.SHA256);
-        foreach (X509Extension extension in usual.Extensions)
-            request.CertificateExtensions.Add(extension);
-        using X509Certificate2 shorter = request.Create(issuer, usual.NotBefore, DateTimeOffset.UtcNow.AddDays(days), [1]);
-        await File.WriteAllTextAsync($"{tls}/{pair}.crt", shorter.ExportCertificatePem());
+        CertificateEnd.Set(tls, pair, days);
         await cluster.SetupAsync(InMemoryRun.Manifest);
         await cluster.DeployAsync(InMemoryRun.Manifest);
         return tls;

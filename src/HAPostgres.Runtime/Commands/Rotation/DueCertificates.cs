@@ -13,33 +13,42 @@ internal static class DueCertificates
     public static async Task<Plan> AddToAsync(CommandContext context, Plan plan, CancellationToken cancel)
     {
         List<SecretFile> own = [.. CertificateChoice.Own(context.Topology)];
+        List<SecretFile> begun = [.. new NewSecrets(context).Unfinished];
+        if (begun.Count > 0)
+            return begun.TrueForAll(own.Contains) ? With(begun.Where(IsCertificate).Select(static s => (s, "is half replaced"))) : plan;
         DateTimeOffset now = DateTimeOffset.UtcNow;
-        if (!CanSign(context, own) || !own.Exists(s => s.Kind == SecretKind.Certificate && MayBeDue(context.Secrets.TlsFile(s.Key), now)))
+        if (!CanSign(context, own) || !own.Where(IsCertificate).Any(s => MayBeDue(context.Secrets.TlsFile(s.Key), now)))
             return plan;
         var look = await Observation.OfAsync(() => CertificateProbe.ReadAsync(context, cancel), cancel);
         if (!look.IsSeen(out IReadOnlyList<ClusterCertificate>? deployed, out string? reason))
             return plan with { Unseen = [.. plan.Unseen, $"whether a certificate ends soon: {reason}"] };
-        List<ClusterCertificate> due =
+        List<(SecretFile, string)> due =
         [
-            .. deployed.Where(c => c.IsDue(now) && own.Exists(s => s.Key == c.File)).DistinctBy(static c => c.File),
+            .. own.Join(deployed.Where(c => c.IsDue(now)), static s => s.Key, static c => c.File, (s, c) => (s, c.End(now)))
+                .DistinctBy(static d => d.s),
         ];
-        if (
-            due.Count == 0
-            || deployed.Where(static c => c.File == ClusterCertificate.Authority).ToList() is not [var authority]
-            || authority.IsDue(now)
-            || !Authorities.ReadLocal(context).Keys.SequenceEqual([authority.Key])
-        )
-            return plan;
-        List<Change> changes = [.. due.Select(c => new Change(Subject.Secret, c.File, "", c.End(now), "a new one", EffectOf(c)))];
-        string ends = string.Join("; ", due.Select(c => $"{c.File} {c.End(now)}"));
-        RolloutStep step = new(RolloutStepKind.Renew, "certificates", ends, changes.Max(static c => c.Effect))
-        {
-            Certificates = [.. due.Select(static c => c.File)],
-        };
-        return plan with { Changes = [.. plan.Changes, .. changes], Steps = [.. plan.Steps, step] };
+        bool signs =
+            deployed.Where(static c => c.File == ClusterCertificate.Authority).ToList() is [var authority]
+            && !authority.IsDue(now)
+            && Authorities.ReadLocal(context).Keys.SequenceEqual([authority.Key]);
+        return due.Count > 0 && signs ? With(due) : plan;
 
-        Effect EffectOf(ClusterCertificate certificate) =>
-            !own.Single(s => s.Key == certificate.File).MountedBy.Contains(ServiceRole.Patroni) ? Effect.Restart
+        Plan With(IEnumerable<(SecretFile File, string Why)> renewed)
+        {
+            List<Change> changes =
+            [
+                .. renewed.Select(r => new Change(Subject.Secret, r.File.Key, "", r.Why, "a new one", EffectOf(r.File))),
+            ];
+            string why = string.Join("; ", changes.Select(static c => $"{c.Name} {c.From}"));
+            RolloutStep step = new(RolloutStepKind.Renew, "certificates", why, changes.Max(static c => c.Effect))
+            {
+                Certificates = [.. changes.Select(static c => c.Name)],
+            };
+            return plan with { Changes = [.. plan.Changes, .. changes], Steps = [.. plan.Steps, step] };
+        }
+
+        Effect EffectOf(SecretFile certificate) =>
+            !certificate.MountedBy.Contains(ServiceRole.Patroni) ? Effect.Restart
             : context.Topology.Patroni.Members.Count > 1 ? Effect.Switchover
             : Effect.RestartOfLeader;
     }
@@ -48,15 +57,18 @@ internal static class DueCertificates
     public static async Task RenewAsync(CommandContext context, RolloutStep step, CancellationToken cancel)
     {
         using CommandContext confirmed = context.With(context.Topology) with { Options = context.Options with { Yes = true } };
-        await RenewCommand.ChangeAsync(confirmed, new SecretRotation(confirmed), CertificateChoice.Of(context, step.Certificates), cancel);
+        SecretRotation rotation = new(confirmed);
+        if (await rotation.EndBegunAsync(authority: false, cancel) is [])
+            await RenewCommand.ChangeAsync(confirmed, rotation, CertificateChoice.Of(context, step.Certificates), cancel);
     }
 
-    /// <summary>Not a pipeline's files, nor those that share one Swarm secret, nor during another change.</summary>
+    private static bool IsCertificate(SecretFile secret) => secret.Kind == SecretKind.Certificate;
+
+    /// <summary>Not a pipeline's files, nor those that share one Swarm secret.</summary>
     private static bool CanSign(CommandContext context, List<SecretFile> own) =>
         File.Exists(Path.Combine(context.Secrets.TlsDirectory, "ca.key"))
         && own.TrueForAll(s => context.Secrets.Given.TlsFile(s.Key) is null)
-        && own.DistinctBy(static s => s.Name).Count() == own.Count
-        && !new NewSecrets(context).Unfinished.Any();
+        && own.DistinctBy(static s => s.Name).Count() == own.Count;
 
     /// <summary>Asking the swarm takes seconds, and this machine's copy mostly tells that there is no need.</summary>
     private static bool MayBeDue(string file, DateTimeOffset now)
