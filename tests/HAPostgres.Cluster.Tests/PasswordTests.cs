@@ -38,7 +38,8 @@ public sealed class PasswordTests(DeployedCluster cluster)
         shown += await Rotate(role.Name);
 
         Dictionary<string, string> after = Passwords();
-        Assert.Equal(before.Keys.Append($"{variable}_PREVIOUS").Order(), after.Keys.Order());
+        Assert.Equal(before.Keys.Order(), after.Keys.Order());
+        Assert.Equal(before[variable], LabCluster.Variable($"{variable}_PREVIOUS"));
         Assert.All(
             // Those of roles that another test had in its manifest stay.
             before.Where(p =>
@@ -73,6 +74,25 @@ public sealed class PasswordTests(DeployedCluster cluster)
         await LogIn(application);
     }
 
+    [Fact]
+    public async Task A_second_operator_fetches_what_commands_need()
+    {
+        ClusterTests.SkipUnlessWanted();
+        await cluster.WaitUntilHealthy(s_bound);
+        DirectoryInfo own = Directory.CreateTempSubdirectory("hapostgres-operator-");
+        try
+        {
+            (await cluster.Swarm.Deploy("secrets", "fetch", "--secrets", own.FullName)).Succeeded();
+            Assert.Equal(File.ReadAllBytes($"{ExampleSwarm.Secrets}/tls/ca.crt"), File.ReadAllBytes($"{own.FullName}/tls/ca.crt"));
+            string[] fetched = ["HAPOSTGRES_MONITOR_PASSWORD", "HAPROXY_STATS_PASSWORD"];
+            Assert.Equal(fetched.Select(static v => $"{v}={LabCluster.Variable(v)}"), File.ReadLines($"{own.FullName}/.env"));
+        }
+        finally
+        {
+            own.Delete(recursive: true);
+        }
+    }
+
     /// <returns>What it said, and the command lines of all processes meanwhile.</returns>
     private async Task<string> Rotate(params string[] names)
     {
@@ -100,5 +120,6 @@ public sealed class PasswordTests(DeployedCluster cluster)
     private static Dictionary<string, string> Passwords() =>
         File.ReadLines(Path.Combine(ExampleSwarm.Secrets, ".env"))
             .Where(static l => l.Contains('=', StringComparison.Ordinal) && l[0] != '#')
+            .Where(static l => !l.Contains("_PREVIOUS=", StringComparison.Ordinal))
             .ToDictionary(static l => l.Split('=', 2)[0], static l => l.Split('=', 2)[1]);
 }

@@ -30,7 +30,7 @@ public sealed class StatusPortTests : IDisposable
     [Theory]
     [InlineData(200, View, null)]
     [InlineData(200, "<html>", "answers with something that is not Patroni's view of a cluster")]
-    [InlineData(401, "", "refuses the password HAPROXY_STATS_PASSWORD of .env: the swarm's secret holds another one")]
+    [InlineData(401, "", "refuses the password HAPROXY_STATS_PASSWORD of .env: the swarm's secret holds another one ('secrets fetch')")]
     [InlineData(503, "", "answers 503: its proxy reaches no member of Patroni")]
     [InlineData(404, "", "answers 404")]
     public async Task An_answer_is_a_view_or_a_reason(int status, string body, string? reason)

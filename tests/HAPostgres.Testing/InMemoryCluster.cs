@@ -1,3 +1,5 @@
+using System.Security.Cryptography;
+using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Docker.DotNet.Models;
@@ -161,6 +163,7 @@ internal sealed class InMemoryCluster : IDisposable
             "backup" or "restore" or "restore-point" or "restore-point-note" or "archive-check" or "aside" or "discard" or "stanza" =>
                 Repository.Run(job),
             "certificates" => new JobAnswer(string.Concat(job.Secrets.Select(static s => $"file {s.Key}\n{s.Value}\n"))),
+            "fetch" => Fetch(job),
             "followers" => new JobAnswer(string.Join('\n', Followers)),
             "catalogue" => Objects(),
             "objects" => Objects(_topology),
@@ -170,6 +173,19 @@ internal sealed class InMemoryCluster : IDisposable
             "release" or "drop-slots" or "alter-system" or "damaged-relations" => new JobAnswer(""),
             _ => throw new NotSupportedException(job.Purpose),
         };
+    }
+
+    private static JobAnswer Fetch(JobRequest job)
+    {
+        using RSA key = RSA.Create();
+        key.ImportFromPem(job["HAPG_KEY"]);
+        return new(
+            string.Concat(
+                from secret in job.Secrets
+                from part in Encoding.UTF8.GetBytes(secret.Value).Chunk(256)
+                select $"{secret.Key}|{Convert.ToBase64String(key.Encrypt(part, RSAEncryptionPadding.OaepSHA256))}\n"
+            )
+        );
     }
 
     // The first start makes what the manifest then has.

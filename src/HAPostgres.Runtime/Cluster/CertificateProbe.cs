@@ -7,8 +7,8 @@ using HAPostgres.Runtime.Swarm;
 namespace HAPostgres.Runtime.Cluster;
 
 /// <summary>
-/// Reads the certificates that containers have. The swarm gives no secret back, and this machine may have others: so a one-shot service
-/// mounts them.
+/// Reads the certificates that containers have. The engine shows no secret's content, and this machine may have others: so a one-shot
+/// service mounts them.
 /// </summary>
 internal static class CertificateProbe
 {

@@ -32,14 +32,14 @@ internal sealed class ClusterObserver : IDisposable
             throw new DeployException(
                 ExitCode.PreconditionMissing,
                 $"{env.Path} has no {variable}, without which the cluster's state cannot be read.",
-                $"Run 'setup', which makes it; or copy {context.Secrets.FullPath} from the machine on which setup ran."
+                "Run 'setup' for a new cluster, and 'secrets fetch' for one that was set up from another machine."
             );
         if (!File.Exists(context.Secrets.CaPath))
         {
             throw new DeployException(
                 ExitCode.PreconditionMissing,
                 $"{context.Secrets.CaPath} is missing, without which no server of the cluster can be trusted.",
-                $"Run 'setup', which makes it; or copy {context.Secrets.FullPath} from the machine on which setup ran."
+                "Run 'setup' for a new cluster, and 'secrets fetch' for one that was set up from another machine."
             );
         }
         HAProxyTopology proxy = context.Topology.HAProxy;

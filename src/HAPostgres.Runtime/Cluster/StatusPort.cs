@@ -63,7 +63,7 @@ internal sealed class StatusPort : IDisposable
             {
                 HttpStatusCode.OK => Observation.Seen(ClusterView.Parse(await response.Content.ReadAsStringAsync(cancel))),
                 HttpStatusCode.Unauthorized => Observation.NotSeen<ClusterView>(
-                    "refuses the password HAPROXY_STATS_PASSWORD of .env: the swarm's secret holds another one"
+                    "refuses the password HAPROXY_STATS_PASSWORD of .env: the swarm's secret holds another one ('secrets fetch')"
                 ),
                 HttpStatusCode.ServiceUnavailable => Observation.NotSeen<ClusterView>(
                     "answers 503: its proxy reaches no member of Patroni"

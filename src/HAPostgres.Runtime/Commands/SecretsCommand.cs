@@ -5,13 +5,20 @@ using HAPostgres.Runtime.Commands.Rotation;
 
 namespace HAPostgres.Runtime.Commands;
 
-/// <summary>Changes passwords.</summary>
+/// <summary>Changes passwords, and fetches those of a running cluster.</summary>
 internal static class SecretsCommand
 {
-    private static readonly Argument<string> s_action = new("action") { Description = "rotate: change passwords." };
+    private const string Fetch = "fetch";
+
+    private static readonly Argument<string> s_action = new("action")
+    {
+        Description = $"rotate: change passwords. {Fetch}: write what the swarm's secrets hold into the secrets directory of this machine.",
+    };
     private static readonly Argument<string[]> s_names = new("name")
     {
-        Description = "Secrets as in secrets.names, or roles of the manifest. Default: all that only the cluster itself uses.",
+        Description =
+            "Secrets as in secrets.names, or roles of the manifest. Default: all that only the cluster itself uses; for "
+            + $"{Fetch}, the three that deploy, status and verify need.",
         Arity = ArgumentArity.ZeroOrMore,
     };
     private static readonly Option<bool> s_rollback = new("--rollback")
@@ -19,27 +26,37 @@ internal static class SecretsCommand
         Description = "Return to the passwords that the last change from this machine replaced: to all of them, or to those named.",
     };
 
-    static SecretsCommand() => s_action.AcceptOnlyFromAmong("rotate");
+    static SecretsCommand() => s_action.AcceptOnlyFromAmong("rotate", Fetch);
 
     public static CommandDefinition Definition { get; } =
         new(
             "secrets",
             "Change passwords everywhere: in PostgreSQL, in the swarm, in what runs, member by member, "
-                + "and in .env. One that was cut short goes on where it was.",
+                + "and in .env. One that was cut short goes on where it was. Or fetch secrets for another operator's machine.",
             static (context, parsed, cancel) =>
-                parsed.GetValue(s_rollback)
-                    ? RollBackAsync(context, parsed.GetValue(s_names) ?? [], cancel)
-                    : RunAsync(context, parsed.GetValue(s_names) ?? [], cancel)
+                (parsed.GetValue(s_action), parsed.GetValue(s_rollback), parsed.GetValue(s_names) ?? []) switch
+                {
+                    (Fetch, true, _) => throw new DeployException(
+                        ExitCode.BadUsage,
+                        $"--rollback is for rotate, not {Fetch}.",
+                        "Leave it away."
+                    ),
+                    (Fetch, _, var names) => FetchAsync(context, names, cancel),
+                    (_, true, var names) => RollBackAsync(context, names, cancel),
+                    (_, _, var names) => RunAsync(context, names, cancel),
+                }
         )
         {
             Guard = new(true, InMaintenance.Refused, false, "Patroni does not start the PostgreSQL of a member that was restarted"),
             Arguments = [s_action, s_names],
             Options = [s_rollback],
+            Reads = static parsed => parsed.GetValue(s_action) == Fetch,
             Examples =
             [
                 "secrets rotate                       all of the cluster's own passwords",
                 "secrets rotate shop                  that of an application's role",
                 "ROLE_SHOP_PASSWORD_NEXT_FILE=/dev/stdin ./Deploy secrets rotate shop --yes <new.txt",
+                "secrets fetch                        on another operator's machine, before the first deploy",
             ],
         };
 
@@ -56,6 +73,13 @@ internal static class SecretsCommand
                 : await ChangeAsync(context, rotation, [.. asked.Except(changed)], cancel),
         ];
         context.Report.Json(new { Changed = changed.Select(static s => s.Key) });
+        return ExitCode.Success;
+    }
+
+    private static async Task<ExitCode> FetchAsync(CommandContext context, string[] names, CancellationToken cancel)
+    {
+        IReadOnlyList<SecretFile> written = await new SecretFetch(context).RunAsync(names, cancel);
+        context.Report.Json(new { Changed = written.Select(static s => s.Key) });
         return ExitCode.Success;
     }
 

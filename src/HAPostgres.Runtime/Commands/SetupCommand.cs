@@ -62,11 +62,7 @@ internal static class SetupCommand
         DirectoryOwnership.Check(context.Topology, hosts, states, taken);
         SetupPlan plan = await SetupPlan.MakeAsync(context, hosts, states, cancel);
         foreach (string gap in plan.Gaps)
-            context.Report.Warn(
-                "secrets",
-                $"the swarm has a value that {context.Secrets.FullPath} lacks, and does not give it back: {gap}. Copy that directory from "
-                    + "the machine on which setup ran first."
-            );
+            context.Report.Warn("secrets", $"the swarm has a value that {context.Secrets.FullPath} lacks: {gap}. 'secrets fetch' gets it.");
         foreach (string warning in plan.Upkeep.Warnings())
             context.Report.Warn("secrets", warning);
         if (await context.Swarm.HeartbeatAsync(cancel) is { } heartbeat && SwarmHeartbeat.Advice(heartbeat) is { } advice)

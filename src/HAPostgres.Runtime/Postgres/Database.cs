@@ -28,7 +28,7 @@ internal sealed class Database
             throw new DeployException(
                 ExitCode.PreconditionMissing,
                 $"{env.Path} has no {_variable}, the password of the role {context.Topology.Postgres.MonitorUser}.",
-                $"Run 'setup', which makes it; or copy {context.Secrets.FullPath} from the machine on which setup ran."
+                "Run 'setup' for a new cluster, and 'secrets fetch' for one that was set up from another machine."
             );
     }
 
@@ -147,7 +147,7 @@ internal sealed class Database
         {
             PostgresException p when IsPassword(p) =>
                 $"refused: {p.MessageText}. {_variable} in {_context.Secrets.EnvPath} is not the password that the cluster was made with: "
-                    + "copy that directory from the machine on which setup ran, or set it: ALTER ROLE "
+                    + "'secrets fetch' gets the swarm's, or set it: ALTER ROLE "
                     + $"{_context.Topology.Postgres.MonitorUser} PASSWORD …",
             PostgresException p => $"{p.MessageText} ({p.SqlState})",
             _ => (e.InnerException ?? e).Message,

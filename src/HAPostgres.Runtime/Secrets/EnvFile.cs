@@ -82,7 +82,7 @@ internal sealed class EnvFile
         {
             string old = File.Exists(Path)
                 ? File.ReadAllText(Path)
-                : "# Passwords of the cluster. Keep this file: the swarm does not give them back.\n";
+                : "# Passwords of the cluster. Keep a copy: a swarm that is lost takes its secrets along.\n";
             if (old.Length > 0 && !old.EndsWith('\n'))
                 old += "\n";
             foreach (string name in made)

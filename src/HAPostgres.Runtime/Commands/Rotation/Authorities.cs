@@ -21,7 +21,7 @@ internal sealed record Authorities(string Path, IReadOnlyList<string> Keys)
             : throw new DeployException(
                 ExitCode.PreconditionMissing,
                 $"{path} is missing, or holds no certificate in PEM.",
-                "Copy the secrets directory from the machine on which 'setup' ran."
+                "'secrets fetch' gets it."
             );
     }
 

@@ -6,7 +6,7 @@ using HAPostgres.Runtime.Swarm;
 
 namespace HAPostgres.Runtime.Commands.Setup;
 
-/// <summary>The cluster's secrets: values on the operator's machine, and copies in the swarm, which never gives a value back.</summary>
+/// <summary>The cluster's secrets: values on the operator's machine, and copies in the swarm.</summary>
 internal sealed class SecretStore(SwarmClient swarm, ClusterTopology topology, SecretsDirectory secrets)
 {
     /// <summary>Finds a cluster's secrets among those of the swarm. Holds nothing that depends on the value.</summary>

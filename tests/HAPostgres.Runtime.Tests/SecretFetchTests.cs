@@ -1,0 +1,100 @@
+using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Commands;
+using HAPostgres.Runtime.Secrets;
+using HAPostgres.Testing;
+using Xunit;
+
+namespace HAPostgres.Runtime.Tests;
+
+/// <summary>A second operator, whose machine has no secret of the running cluster, or those of before a change.</summary>
+public class SecretFetchTests
+{
+    private const string Monitor = "HAPOSTGRES_MONITOR_PASSWORD";
+
+    [Fact]
+    public void With_what_is_fetched_an_operator_deploys_and_replaces_passwords_and_the_authority() =>
+        VirtualTime.Run(static async clock =>
+        {
+            using InMemoryCluster cluster = await CommandRun.UpAsync(clock);
+            SecretsDirectory secrets = Of(cluster);
+            (string? monitor, string authority) = (secrets.ReadEnv()[Monitor], await File.ReadAllTextAsync(secrets.CaPath));
+            Directory.Delete(secrets.FullPath, recursive: true);
+            DeployException lacking = await Assert.ThrowsAsync<DeployException>(() => cluster.DeployAsync(InMemoryRun.Reloads));
+            Assert.Contains("'secrets fetch'", lacking.Remedy, StringComparison.Ordinal);
+
+            CommandAnswer answer = await cluster.RunAsync(SecretsCommand.Definition, "fetch");
+
+            Assert.Equal(["monitor_password", "haproxy_stats_password", "ca.crt"], answer.Strings("changed"));
+            Assert.Equal([Monitor, "HAPROXY_STATS_PASSWORD"], EnvFile.Parse(EnvFile.Lines(secrets.EnvPath)).Keys);
+            Assert.Equal((monitor, authority), (secrets.ReadEnv()[Monitor], await File.ReadAllTextAsync(secrets.CaPath)));
+            Assert.DoesNotContain(monitor!, answer.Said, StringComparison.Ordinal);
+            Assert.Empty(SecretsUpkeep.Exposed(secrets.FullPath));
+            Assert.True(secrets.IsIgnored);
+            await cluster.DeployAsync(InMemoryRun.Reloads);
+            await cluster.RotateUntilAsync([], CancellationToken.None);
+            await cluster.RotateAuthorityUntilAsync(CancellationToken.None);
+            await cluster.RotateAuthorityUntilAsync(CancellationToken.None);
+            Assert.NotEqual(monitor, secrets.ReadEnv()[Monitor]);
+            Assert.DoesNotContain(authority, await File.ReadAllTextAsync(secrets.CaPath), StringComparison.Ordinal);
+        });
+
+    [Fact]
+    public void What_is_named_is_fetched_and_what_it_replaces_stays() =>
+        VirtualTime.Run(static async clock =>
+        {
+            using InMemoryCluster cluster = await CommandRun.UpAsync(clock);
+            SecretsDirectory secrets = Of(cluster);
+            string earlier = await File.ReadAllTextAsync(secrets.EnvPath),
+                key = secrets.TlsFile("internal-client.key"),
+                present = await File.ReadAllTextAsync(key);
+            string? before = secrets.ReadEnv()["ROLE_APP_PASSWORD"];
+            await cluster.RotateUntilAsync(["app"], CancellationToken.None);
+            string? after = secrets.ReadEnv()["ROLE_APP_PASSWORD"];
+            await File.WriteAllTextAsync(secrets.EnvPath, earlier);
+            await File.WriteAllTextAsync(key, "another");
+            string[] fetch = ["fetch", "app", "internal-client.key", "superuser_password"];
+
+            Assert.Equal(
+                ["role_app_password", "internal-client.key"],
+                (await cluster.RunAsync(SecretsCommand.Definition, fetch)).Strings("changed")
+            );
+            Assert.Empty((await cluster.RunAsync(SecretsCommand.Definition, fetch)).Strings("changed"));
+
+            Assert.Equal((after, before), (secrets.ReadEnv()["ROLE_APP_PASSWORD"], secrets.ReadEnv()["ROLE_APP_PASSWORD_REPLACED"]));
+            Assert.Equal((present, "another"), (await File.ReadAllTextAsync(key), await File.ReadAllTextAsync($"{key}.replaced")));
+        });
+
+    [Theory]
+    [InlineData("shop", "no Swarm secret 'shop'", "It has superuser_password, ")]
+    [InlineData("ca.key", "no Swarm secret 'ca.key'", "'certs rotate-ca'")]
+    [InlineData("--rollback", "is for rotate", "Leave it away")]
+    public void What_cannot_be_fetched_is_refused(string argument, string words, string remedy) =>
+        VirtualTime.Run(async clock =>
+        {
+            using InMemoryCluster cluster = await CommandRun.UpAsync(clock);
+            DeployException refused = await cluster.RefusesAsync(ExitCode.BadUsage, words, SecretsCommand.Definition, "fetch", argument);
+            Assert.Contains(remedy, refused.Remedy, StringComparison.Ordinal);
+        });
+
+    [Fact]
+    public void Nothing_is_written_where_the_secrets_were_not_read_or_this_machine_is_changing_them() =>
+        VirtualTime.Run(static async clock =>
+        {
+            using InMemoryCluster cluster = await CommandRun.UpAsync(clock);
+            string env = Of(cluster).EnvPath;
+            await File.WriteAllTextAsync(env, "");
+            cluster.Swarm.RunJob = static _ => new JobAnswer("");
+            await cluster.RefusesAsync(ExitCode.Failed, "the answer lacks one", SecretsCommand.Definition, "fetch");
+            cluster.Refuse("fetch");
+            await cluster.RefusesAsync(ExitCode.Failed, "No such image", SecretsCommand.Definition, "fetch");
+            Assert.Empty(await File.ReadAllTextAsync(env));
+            await File.WriteAllTextAsync(env, $"{Monitor}_NEXT_SECRET=next");
+            await cluster.RefusesAsync(ExitCode.PreconditionMissing, "monitor_password was begun", SecretsCommand.Definition, "fetch");
+        });
+
+    private static SecretsDirectory Of(InMemoryCluster cluster)
+    {
+        using CommandContext context = cluster.Open(cluster.Manifest);
+        return context.Secrets;
+    }
+}
