@@ -54,7 +54,7 @@ internal sealed class SecretScan(DeployedCluster cluster)
             ps axww -o args
             """;
         foreach (string host in Hosts)
-            AssertNotIn((await Lab.Exec(host, "bash", "-c", Look)).Output, "superuser_password", passwords);
+            AssertNotIn(await Seen(host, Look), "superuser_password", passwords);
     }
 
     /// <summary>Every file of the engine, with images and etcd's volumes, of PostgreSQL with its WAL, and of the repository.</summary>
@@ -65,18 +65,20 @@ internal sealed class SecretScan(DeployedCluster cluster)
         {
             string directories = string.Join(' ', Runtime.Hosts.HostNeeds.Directories(cluster.Topology, host).Select(static d => d.Path));
             // Mounts below them are the containers' secrets and scratch space, which are in memory.
-            ShellResult found = await Lab.Exec(
+            string found = await Seen(
                 host,
-                "bash",
-                "-c",
                 $"""
                 echo "{passwords[0]}" >{Planted}
                 find {directories} /var/lib/docker -xdev -ignore_readdir_race -type f -print0 |
-                  LC_ALL=C xargs -0 grep --no-messages --files-with-matches --fixed-strings -e {string.Join(" -e ", passwords)}
+                  LC_ALL=C xargs -0 grep --files-with-matches --fixed-strings -e {string.Join(" -e ", passwords)}
                 rm {Planted}
                 """
             );
-            Assert.Equal(Planted, found.Succeeded().Output.Trim());
+            Assert.Equal(Planted, found.Trim());
         }
     }
+
+    /// <summary>No command of the script may fail, but for a container or file that has gone since it was listed.</summary>
+    private async Task<string> Seen(string host, string script) =>
+        (await Lab.Exec(host, "bash", "-c", $"{{ {script}\n}} 2>/run/look; ! grep -vi 'no such' /run/look")).Succeeded().Output;
 }
