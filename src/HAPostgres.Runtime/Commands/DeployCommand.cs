@@ -252,7 +252,7 @@ internal static class DeployCommand
             RollbackTarget.Of(all)
             ?? throw new DeployException(
                 ExitCode.Failed,
-                "There is no earlier stack to go back to: the swarm has the record of one deployment at most.",
+                "There is no earlier stack to go back to: there was none, or services have come or gone since, such as members or metrics.",
                 "Build the earlier manifest and run 'deploy'."
             );
         // Members come and go by a protocol of their own, and the way back needs the earlier manifest.
