@@ -1,6 +1,8 @@
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
+using HAPostgres.Runtime.Swarm;
+using HAPostgres.Testing;
 using Xunit;
 
 namespace HAPostgres.Cluster;
@@ -102,6 +104,37 @@ public sealed class CertificateTests(DeployedCluster cluster)
         string after = await File.ReadAllTextAsync(Tls("ca.crt"), TestContext.Current.CancellationToken);
         Assert.NotEqual(before, after);
         Assert.Equal(2, after.Split("BEGIN CERTIFICATE").Length);
+    }
+
+    [LongFact]
+    public async Task A_deployment_renews_a_certificate_that_ends_soon()
+    {
+        ClusterTests.SkipUnlessWanted();
+        await cluster.WaitUntilHealthy(s_bound);
+        CancellationToken cancel = TestContext.Current.CancellationToken;
+        CertificateEnd.Set(Tls(""), "haproxy", days: 20);
+        using SwarmClient swarm = await SwarmClient.ConnectAsync(cluster.Swarm.Lab.EngineOf("node1"), cancel);
+        SwarmSecrets there = await SwarmSecrets.ReadAsync(swarm, cancel);
+        string name = cluster.Topology.Secrets.Single(static s => s.Key == "haproxy.crt").Name,
+            ending = Issued();
+        await swarm.Api.Secrets.CreateAsync(
+            new()
+            {
+                Name = there.NextName(name),
+                Labels = there.NextLabels(name, null),
+                Data = File.ReadAllBytes(Tls("haproxy.crt")),
+            },
+            cancel
+        );
+        (await cluster.Swarm.Deploy("deploy", "--yes")).Succeeded();
+        Assert.Equal(ending, await ServedAsync());
+
+        Assert.Contains("step 1: certificates are renewed", (await cluster.Swarm.Deploy("plan")).Output, StringComparison.Ordinal);
+        TestContext.Current.TestOutputHelper!.WriteLine((await cluster.Swarm.Deploy("deploy", "--yes")).Succeeded().Output);
+
+        Assert.NotEqual(ending, Issued());
+        Assert.Equal(Issued(), await ServedAsync());
+        (await cluster.Swarm.Deploy("plan")).Succeeded();
     }
 
     private async Task ReplaceAsync(string what, params string[][] runs)

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Shows the secrets that it finds, in parts, as "FILE|PART". A service's log is a file on its host: so each part is encrypted for the RSA key
-# HAPG_KEY, whose private half never leaves the program that asks.
+# Shows the secrets that it finds, in parts, as "FILE|PART". A service's log is a file on its host: so each part is encrypted for the RSA
+# key HAPG_KEY, whose private half never leaves the program that asks.
 set -euo pipefail
 shopt -s nullglob
 printf '%s\n' "$HAPG_KEY" >/tmp/key

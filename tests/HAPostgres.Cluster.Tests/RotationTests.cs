@@ -1,0 +1,137 @@
+using System.Diagnostics;
+using Npgsql;
+using Xunit;
+
+namespace HAPostgres.Cluster;
+
+/// <summary>Passwords that change under writers on every way in: the pool in session and in transaction pooling, and port 5000.</summary>
+[Trait("Category", "Cluster")]
+[Collection(OnDeployedCluster.Name)]
+public sealed class RotationTests(DeployedCluster cluster)
+{
+    private const int Kills = 10;
+
+    private static readonly TimeSpan s_bound = TimeSpan.FromMinutes(4);
+
+    /// <summary>As docs/certificates.md has them, and in both pool modes.</summary>
+    private static ArtifactsVariant TwoRoles() =>
+        ExampleSwarm.Variant(
+            (
+                "\"roles\": [",
+                """
+                "roles": [
+                  { "name": "shop", "login": false },
+                  { "name": "shop_a", "memberOf": ["shop"], "settings": { "role": "shop" }, "poolSize": 5 },
+                  { "name": "shop_b", "memberOf": ["shop"], "settings": { "role": "shop" }, "poolSize": 5, "poolMode": "transaction" },
+                """
+            ),
+            ("\"databases\": [", """ "databases": [{ "name": "shop", "owner": "shop" }, """)
+        );
+
+    [LongFact]
+    public Task An_application_with_two_roles_in_turn_has_no_failed_statement() =>
+        WithTwoRoles(async variant =>
+        {
+            int pool = cluster.Topology.PgBouncer.Port,
+                direct = cluster.Topology.HAProxy.PrimaryPort;
+            foreach ((string used, string idle) in new[] { ("shop_a", "shop_b"), ("shop_b", "shop_a"), ("shop_a", "shop_b") })
+            {
+                string earlier = As(idle, pool);
+                // Each empties the tables that the other role has made.
+                await using MeasuringWriter pooled = await Start(used, pool, "pooled"),
+                    straight = await Start(used, direct, "straight"),
+                    // One that has not moved yet keeps its connection.
+                    late = await Start(idle, direct, "late");
+                (await cluster.Swarm.Run(variant, "secrets", "rotate", idle, "--yes")).Succeeded();
+                foreach (MeasuringWriter writer in new[] { pooled, straight, late })
+                {
+                    await writer.WaitForRows(10, s_bound);
+                    await writer.Stop();
+                    Assert.Empty(writer.Ledger.Failures);
+                    Assert.Empty(await writer.LostRows(As(idle, pool)));
+                }
+                await Assert.ThrowsAsync<PostgresException>(() => pooled.LostRows(earlier));
+            }
+        });
+
+    [LongFact]
+    public Task A_rotation_that_is_killed_again_and_again_ends_and_loses_no_row() =>
+        WithTwoRoles(async variant =>
+        {
+            int pool = cluster.Topology.PgBouncer.Port;
+            await using MeasuringWriter session = await Start("shop_a", pool, "session_pooling"),
+                transaction = await Start("shop_b", pool, "transaction_pooling"),
+                straight = await Start("shop_a", cluster.Topology.HAProxy.PrimaryPort, "straight");
+            string before = LabCluster.Variable("POSTGRES_SUPERUSER_PASSWORD");
+            for (int kill = 0; kill < Kills; kill++)
+                await RotateAndKill(variant, TimeSpan.FromSeconds(Random.Shared.Next(0, 25)));
+
+            (await cluster.Swarm.Run(variant, "secrets", "rotate", "--yes")).Succeeded();
+
+            foreach (MeasuringWriter writer in new[] { session, transaction, straight })
+            {
+                await writer.WaitForRows(10, s_bound);
+                await writer.Stop();
+                Measured.Note(
+                    FormattableString.Invariant(
+                        $"rotation killed {Kills} times, {writer.Table}: longest gap {writer.LongestGap.TotalSeconds:0.0} s, "
+                    ) + $"{writer.Failed} statements failed, {writer.AcknowledgedIds.Count} rows acknowledged"
+                );
+                Assert.Empty(await writer.LostRows(As("shop_a", pool)));
+            }
+            Assert.NotEqual(before, LabCluster.Variable("POSTGRES_SUPERUSER_PASSWORD"));
+            Assert.DoesNotContain("_NEXT", await File.ReadAllTextAsync($"{ExampleSwarm.Secrets}/.env"), StringComparison.Ordinal);
+            (await cluster.Swarm.Run(variant, "plan")).Succeeded();
+            (await cluster.Swarm.Run(variant, "verify")).Succeeded();
+        });
+
+    /// <param name="after">From when it says that it has begun, or goes on.</param>
+    private async Task RotateAndKill(ArtifactsVariant variant, TimeSpan after)
+    {
+        ProcessStartInfo start = new("dotnet", variant.Command("secrets", "rotate", "--yes", "--break-lock"))
+        {
+            RedirectStandardOutput = true,
+        };
+        foreach ((string name, string value) in ExampleSwarm.Environment(cluster.Swarm.Lab.EngineOf("node1")))
+            start.Environment[name] = value;
+        using Process process = Process.Start(start)!;
+        string said = "";
+        while (await process.StandardOutput.ReadLineAsync() is { } line && !line.Contains("members: ", StringComparison.Ordinal))
+            said += line + "\n";
+        Task<string> rest = process.StandardOutput.ReadToEndAsync();
+        if (await Task.WhenAny(rest, Task.Delay(after)) != rest)
+            process.Kill();
+        await process.WaitForExitAsync();
+        said += await rest;
+        TestContext.Current.TestOutputHelper!.WriteLine($"after {after}: {said.TrimEnd().Split('\n')[^1]}");
+        Assert.True(process.ExitCode is 0 or 128 + 9, said);
+    }
+
+    private async Task WithTwoRoles(Func<ArtifactsVariant, Task> test)
+    {
+        ClusterTests.SkipUnlessWanted();
+        await cluster.WaitUntilHealthy(s_bound);
+        using ArtifactsVariant variant = TwoRoles();
+        (await cluster.Swarm.Run(variant, "setup", "--yes")).Succeeded();
+        try
+        {
+            (await cluster.Swarm.Run(variant, "deploy", "--yes")).Succeeded();
+            await test(variant);
+        }
+        finally
+        {
+            (await cluster.Swarm.Deploy("deploy", "--yes")).Succeeded();
+        }
+    }
+
+    private Task<MeasuringWriter> Start(string role, int port, string table) =>
+        MeasuringWriter.Start(As(role, port), table, new ClientOptions(TimeSpan.FromMilliseconds(100)));
+
+    private string As(string role, int port) =>
+        new NpgsqlConnectionStringBuilder(cluster.ConnectionString(port))
+        {
+            Username = role,
+            Password = LabCluster.Variable($"ROLE_{role.ToUpperInvariant()}_PASSWORD"),
+            Database = "shop",
+        }.ConnectionString;
+}
