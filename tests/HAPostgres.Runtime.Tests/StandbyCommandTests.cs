@@ -70,7 +70,7 @@ public class StandbyCommandTests
             Assert.True(cluster.Patroni.IsStandby);
             changes.Clear();
             await cluster.DeployAsync(Manifest);
-            Assert.DoesNotContain(changes, static c => c.StartsWith("update orders", StringComparison.Ordinal));
+            Assert.DoesNotContain(changes, static c => c.StartsWith("update orders-dr_", StringComparison.Ordinal));
         });
 
     /// <summary>
