@@ -55,24 +55,27 @@ internal sealed class PgBench : IAsyncDisposable
     /// <param name="arguments">As above; "SCRIPT" stands for the script's file.</param>
     /// <param name="connection">As above.</param>
     /// <param name="script">A load of its own.</param>
-    public async Task<ShellResult> RunAsync(
+    public Task<ShellResult> RunAsync(
         string service,
         int port,
         string arguments,
         string connection = "sslmode=require",
         string script = ""
-    )
+    ) =>
+        ClientAsync(service, port, $"pgbench -n {arguments.Replace("SCRIPT", "$script", StringComparison.Ordinal)} '{connection}'", script);
+
+    /// <summary>Runs a command that finds the server by libpq's variables, and its script in the file <c>$script</c>.</summary>
+    public async Task<ShellResult> ClientAsync(string service, int port, string client, string script)
     {
         string format = "{{range .NetworkSettings.Networks}}{{.IPAddress}} {{end}}";
         ShellResult addresses = await _lab.Docker(Host, "inspect", "--format", format, await ServerAsync(service));
         string address = addresses.Succeeded().Output.Split(' ')[0];
         // The password comes by standard input: a command line can be read by everybody.
         string command = $"""
-            read -r PGPASSWORD; export PGPASSWORD
+            read -r PGPASSWORD; export PGPASSWORD PGHOST={address} PGPORT={port} PGUSER=odoo PGDATABASE=odoo
             script=$(mktemp)
             cat >"$script"
-            exec pgbench -n {arguments.Replace("SCRIPT", "$script", StringComparison.Ordinal)} \
-              "host={address} port={port} user=odoo dbname=odoo {connection}"
+            exec {client}
             """;
         return await Shell.Run(
             "docker",

@@ -16,8 +16,8 @@ if (args is ["units" or "lost-host"])
     ["archiving"] or ["ways"] => [("session pooling", [])],
     ["backups"] => [("1 GB", []), ("10 GB", [])],
     // A crowd that shares some server connections needs a pool that gives them back after each transaction.
-    ["crowd"] => [("transaction pooling", [transactions])],
-    _ => throw new ArgumentException("hops, ways, commits, archiving, backups, crowd, lost-host or units"),
+    ["crowd" or "logins"] => [("transaction pooling", [transactions])],
+    _ => throw new ArgumentException("hops, ways, commits, archiving, backups, crowd, logins, lost-host or units"),
 };
 
 ExampleSwarm swarm = new();
@@ -40,7 +40,7 @@ foreach ((string name, (string Text, string Instead)[] edits) in clusters)
     LabCluster cluster = new(swarm.Lab, variant.Topology);
     string leader = await cluster.LeaderHost();
     // The crowd outlives the leader's host.
-    string host = args is ["crowd"] ? variant.Topology.Hosts.Select(static h => h.Name).First(h => h != leader) : leader;
+    string host = args is ["crowd" or "logins"] ? variant.Topology.Hosts.Select(static h => h.Name).First(h => h != leader) : leader;
     await using PgBench bench = await PgBench.StartAsync(swarm.Lab, cluster, host);
     Console.WriteLine($"\n### {name}");
     await (
@@ -51,6 +51,7 @@ foreach ((string name, (string Text, string Instead)[] edits) in clusters)
             ["commits"] => Commits.RunAsync(bench),
             ["archiving"] => Archiving.RunAsync(bench, swarm.Lab, variant.Topology),
             ["backups"] => new Backups(swarm, variant, bench).RunAsync(scale: name == "1 GB" ? 68 : 680),
+            ["logins"] => Logins.RunAsync(bench, swarm.Lab),
             _ => Crowd.RunAsync(bench, swarm.Lab, leader),
         }
     );
