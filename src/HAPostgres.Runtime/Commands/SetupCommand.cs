@@ -62,7 +62,10 @@ internal static class SetupCommand
         DirectoryOwnership.Check(context.Topology, hosts, states, taken);
         SetupPlan plan = await SetupPlan.MakeAsync(context, hosts, states, cancel);
         foreach (string gap in plan.Gaps)
-            context.Report.Warn("secrets", $"the swarm has a value that {context.Secrets.FullPath} lacks: {gap}. 'secrets fetch' gets it.");
+            context.Report.Warn(
+                "secrets",
+                $"the swarm has a value that {context.Secrets.FullPath} lacks: {gap}. 'secrets fetch NAME' gets it."
+            );
         foreach (string warning in plan.Upkeep.Warnings())
             context.Report.Warn("secrets", warning);
         if (await context.Swarm.HeartbeatAsync(cancel) is { } heartbeat && SwarmHeartbeat.Advice(heartbeat) is { } advice)
