@@ -3,6 +3,7 @@
 #
 #   build/faults.sh [FAULT...] [--runs N=1] [--version 15|17|18]     all faults where none is named
 #                     [--transaction-pooling]                        in place of the example's session pooling
+#                     [--during-rotation]                            while `secrets rotate` is half done
 #   build/faults.sh --random SEED [--minutes N=10]                   faults at random, one after the other; a seed repeats their order
 #                     [--runs N=1]                                   as many seeds, from this one on
 #                     [--etcd-host-port]                             with etcd.hostPort in the manifest

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using HAPostgres.Runtime;
 
 namespace HAPostgres.Cluster;
@@ -144,6 +145,15 @@ internal sealed class ExampleSwarm
     /// <summary>Runs the program of a variant against the first host's engine.</summary>
     public Task<ShellResult> Run(ArtifactsVariant variant, params string[] arguments) =>
         Shell.Run("dotnet", variant.Command(arguments), s_bound, Environment(Lab.EngineOf("node1")));
+
+    /// <summary>The same, for who reads its output meanwhile, or ends it.</summary>
+    public Process Start(ArtifactsVariant variant, params string[] arguments)
+    {
+        ProcessStartInfo start = new("dotnet", variant.Command(arguments)) { RedirectStandardOutput = true };
+        foreach ((string name, string value) in Environment(Lab.EngineOf("node1")))
+            start.Environment[name] = value;
+        return Process.Start(start)!;
+    }
 
     private static string Variable(string name, string otherwise) =>
         System.Environment.GetEnvironmentVariable(name) is { Length: > 0 } value ? value : otherwise;

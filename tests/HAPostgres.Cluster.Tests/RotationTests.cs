@@ -88,13 +88,7 @@ public sealed class RotationTests(DeployedCluster cluster)
     /// <param name="after">From when it says that it has begun, or goes on.</param>
     private async Task RotateAndKill(ArtifactsVariant variant, TimeSpan after)
     {
-        ProcessStartInfo start = new("dotnet", variant.Command("secrets", "rotate", "--yes", "--break-lock"))
-        {
-            RedirectStandardOutput = true,
-        };
-        foreach ((string name, string value) in ExampleSwarm.Environment(cluster.Swarm.Lab.EngineOf("node1")))
-            start.Environment[name] = value;
-        using Process process = Process.Start(start)!;
+        using Process process = cluster.Swarm.Start(variant, "secrets", "rotate", "--yes", "--break-lock");
         string said = "";
         while (await process.StandardOutput.ReadLineAsync() is { } line && !line.Contains("members: ", StringComparison.Ordinal))
             said += line + "\n";

@@ -49,6 +49,20 @@ public class ArgumentsTests
     }
 
     [Fact]
+    public void During_a_rotation_nothing_is_deployed()
+    {
+        Arguments arguments = Arguments.Parse(["--during-rotation"], ["deploy", "switchover", "rotation-host-cut"]);
+
+        Assert.True(arguments.DuringRotation);
+        Assert.Equal(["switchover"], arguments.Faults);
+        Assert.Contains(
+            "no fault that deploys",
+            Arguments.Parse(["deploy", "--during-rotation"], ["deploy"]).Mistake,
+            StringComparison.Ordinal
+        );
+    }
+
+    [Fact]
     public void Its_faults_are_in_the_catalogue() => Assert.Empty(Running.HandWritten.Faults.Except(FaultCatalogue.Names));
 
     [Theory]

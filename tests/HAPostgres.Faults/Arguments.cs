@@ -13,6 +13,7 @@ internal sealed record Arguments(IReadOnlyList<string> Faults, int Runs, int Ver
     private const string HandWrittenOption = "--hand-written";
     private const string EtcdHostPortOption = "--etcd-host-port";
     private const string TransactionPoolingOption = "--transaction-pooling";
+    private const string DuringRotationOption = "--during-rotation";
 
     /// <summary>Of the first series of faults at random, each further run having the next one; null for single ones.</summary>
     public int? Seed { get; private init; }
@@ -25,6 +26,9 @@ internal sealed record Arguments(IReadOnlyList<string> Faults, int Runs, int Ver
 
     /// <summary>In place of the example's session pooling.</summary>
     public bool TransactionPooling { get; private init; }
+
+    /// <summary>Whether each fault meets a <see cref="Running.HalfRotation"/>.</summary>
+    public bool DuringRotation { get; private init; }
 
     /// <param name="known">The names of all faults, which are run where none is named.</param>
     public static Arguments Parse(IReadOnlyList<string> args, IReadOnlyList<string> known)
@@ -54,7 +58,7 @@ internal sealed record Arguments(IReadOnlyList<string> Faults, int Runs, int Ver
                     return Wrong($"{wrong}, not '{value}'");
                 numbers[argument] = number;
             }
-            else if (argument is HandWrittenOption or EtcdHostPortOption or TransactionPoolingOption)
+            else if (argument is HandWrittenOption or EtcdHostPortOption or TransactionPoolingOption or DuringRotationOption)
             {
                 continue;
             }
@@ -62,7 +66,8 @@ internal sealed record Arguments(IReadOnlyList<string> Faults, int Runs, int Ver
             {
                 return Wrong(
                     $"there is no option '{argument}'; there are --runs N, --version 15|17|18, --random SEED, --minutes N, "
-                        + $"{EtcdHostPortOption}, {TransactionPoolingOption}, {HandWrittenOption}, --list and --page"
+                        + $"{EtcdHostPortOption}, {TransactionPoolingOption}, {DuringRotationOption}, {HandWrittenOption}, "
+                        + "--list and --page"
                 );
             }
             else if (!known.Contains(argument))
@@ -81,6 +86,11 @@ internal sealed record Arguments(IReadOnlyList<string> Faults, int Runs, int Ver
         int version = numbers.GetValueOrDefault("--version", 17);
         if (handWritten && version != 17)
             return Wrong($"{HandWrittenOption} runs with PostgreSQL 17 only");
+        bool duringRotation = args.Contains(DuringRotationOption);
+        if (duringRotation && (handWritten || !faults.All(Running.HalfRotation.Allows)))
+            return Wrong($"{DuringRotationOption} takes no {HandWrittenOption}, and no fault that deploys or has a rotation of its own");
+        if (duringRotation)
+            known = [.. known.Where(Running.HalfRotation.Allows)];
         int? seed = numbers.TryGetValue("--random", out int given) ? given : null;
         if (seed is null && numbers.ContainsKey("--minutes"))
             return Wrong("--minutes says how long --random SEED goes on; a single fault takes its own time");
@@ -95,6 +105,7 @@ internal sealed record Arguments(IReadOnlyList<string> Faults, int Runs, int Ver
             Minutes = numbers.GetValueOrDefault("--minutes", 10),
             EtcdHostPort = etcdHostPort,
             TransactionPooling = args.Contains(TransactionPoolingOption),
+            DuringRotation = duringRotation,
         };
     }
 

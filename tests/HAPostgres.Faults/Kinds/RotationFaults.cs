@@ -8,19 +8,6 @@ namespace HAPostgres.Faults.Kinds;
 /// </summary>
 internal static class RotationFaults
 {
-    /// <summary>All of the cluster's own but the two with which the clients and the watch of a run log in.</summary>
-    private static readonly string[] s_rotate =
-    [
-        "secrets",
-        "rotate",
-        "superuser_password",
-        "replication_password",
-        "rewind_password",
-        "restapi_password",
-        "pgbouncer_password",
-        "--yes",
-    ];
-
     public static IEnumerable<Fault> All { get; } =
     [
         new()
@@ -55,11 +42,9 @@ internal static class RotationFaults
 
     private static async Task During(Scene scene, Func<Task> fault)
     {
-        Task<ShellResult> first = scene.Try(s_rotate);
-        // Poolers come right after the roles, and before any member.
+        Task<ShellResult> first = scene.Try(HalfRotation.Command);
         await LabCluster.Until(
-            async () =>
-                first.IsCompleted || (await scene.Specification("pgbouncer")).Contains("HAPG_LOOKUP_ROLE", StringComparison.Ordinal),
+            async () => first.IsCompleted || (await scene.Specification("pgbouncer")).Contains(HalfRotation.Mark, StringComparison.Ordinal),
             "the poolers get no second role"
         );
         if (first.IsCompleted)
@@ -69,6 +54,6 @@ internal static class RotationFaults
             return;
         Console.WriteLine($"secrets rotate ended, and is run again: {(await first).Output.Trim().Split('\n').TakeLast(2).First()}");
         await scene.UntilHealthy();
-        await scene.Command(s_rotate);
+        await scene.Command(HalfRotation.Command);
     }
 }

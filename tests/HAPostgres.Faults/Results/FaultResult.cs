@@ -22,9 +22,12 @@ internal sealed record FaultResult(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public SeriesResult? Series { get; init; }
 
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool DuringRotation { get; init; }
+
     public static FaultResult Of(Fault fault, int version, TimeSpan? worstCase, Conditions conditions) =>
         new(fault.Name, version, worstCase?.TotalSeconds, fault.Compared, conditions, []);
 
-    /// <summary>What follows a name where the pool mode is not the example's.</summary>
-    public string Pooling() => TransactionPooling ? ", transaction pooling" : "";
+    /// <summary>What follows a name where the cluster is not the example at rest.</summary>
+    public string Variant() => (TransactionPooling ? ", transaction pooling" : "") + (DuringRotation ? ", during a rotation" : "");
 }

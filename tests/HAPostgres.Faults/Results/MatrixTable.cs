@@ -43,7 +43,7 @@ internal static class MatrixTable
             )
         );
 
-    private static string SeriesName(FaultResult result) => $"`{result.Fault}`, PostgreSQL {result.Version}{result.Pooling()}";
+    private static string SeriesName(FaultResult result) => $"`{result.Fault}`, PostgreSQL {result.Version}{result.Variant()}";
 
     public static string Table(IReadOnlyCollection<string> columns, IEnumerable<IEnumerable<string>> rows) =>
         string.Join('\n', [Row(columns), Row(columns.Select(static _ => "---")), .. rows.Select(Row)]);

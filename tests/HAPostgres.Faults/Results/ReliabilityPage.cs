@@ -58,7 +58,7 @@ internal static class ReliabilityPage
         [
             .. results
                 .Where(static r => !r.HandWritten)
-                .GroupBy(static r => $"`{r.Fault}`{r.Pooling()}")
+                .GroupBy(static r => $"`{r.Fault}`{r.Variant()}")
                 .Select(static g => (g.Key, g.SelectMany(Judged).Where(static r => r.Others.Count > 0).ToArray()))
                 .Where(static r => r.Item2 is not []),
         ];
@@ -91,7 +91,7 @@ internal static class ReliabilityPage
     private static string Tables(IReadOnlyList<FaultResult> results) =>
         string.Join(
             "\n\n",
-            results.GroupBy(static r => $"{r.Version}{r.Pooling()}").Select(static v => $"PostgreSQL {v.Key}:\n\n{Table([.. v])}")
+            results.GroupBy(static r => $"{r.Version}{r.Variant()}").Select(static v => $"PostgreSQL {v.Key}:\n\n{Table([.. v])}")
         );
 
     private static string Table(FaultResult[] results)

@@ -31,12 +31,11 @@ internal sealed class ResultsFile
 
     public static string Text(IEnumerable<FaultResult> results) => JsonSerializer.Serialize(results, s_options) + "\n";
 
-    /// <summary>Puts a result in the place of the earlier one of the same fault, version, stack and pool mode.</summary>
+    /// <summary>Puts a result in the place of the earlier one of the same fault, version, stack and variant.</summary>
     public void Write(FaultResult result)
     {
         _results.RemoveAll(r =>
-            (r.Fault, r.Version, r.HandWritten, r.TransactionPooling)
-            == (result.Fault, result.Version, result.HandWritten, result.TransactionPooling)
+            (r.Fault, r.Version, r.HandWritten, r.Variant()) == (result.Fault, result.Version, result.HandWritten, result.Variant())
         );
         _results.Add(result);
         File.WriteAllText(JsonPath, Text(Ordered()));
@@ -50,7 +49,7 @@ internal sealed class ResultsFile
         [
             .. _results
                 .OrderBy(static r => r.Version)
-                .ThenBy(static r => r.TransactionPooling)
+                .ThenBy(static r => (r.DuringRotation, r.TransactionPooling))
                 .ThenBy(static r => FaultCatalogue.Names.ToList().IndexOf(r.Fault))
                 .ThenBy(static r => r.HandWritten)
                 .ThenBy(static r => (r.Series?.EtcdHostPort, r.Series?.Seed, r.Series?.Minutes)),

@@ -11,10 +11,10 @@ internal static class Verdict
         if (result.Runs is [])
             yield return $"{result.Fault}: there was no run";
         foreach (string problem in result.Series?.Problems() ?? [])
-            yield return $"{result.Fault}{result.Pooling()}, at {problem}";
+            yield return $"{result.Fault}{result.Variant()}, at {problem}";
         foreach ((int number, RunResult run) in result.Runs.Index())
         {
-            string name = $"{result.Fault}{result.Pooling()}, run {number + 1}";
+            string name = $"{result.Fault}{result.Variant()}, run {number + 1}";
             if (run.NotJudged is { } reason)
             {
                 yield return $"{name}: cannot be judged: {reason}";

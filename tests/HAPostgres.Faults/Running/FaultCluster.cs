@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using HAPostgres.Cluster;
 using Npgsql;
 
@@ -53,6 +54,9 @@ internal sealed class FaultCluster : IDisposable
 
     /// <summary>The product's program, for this cluster.</summary>
     public Task<ShellResult> ProgramAsync(params string[] arguments) => _swarm.Run(_variant, arguments);
+
+    /// <summary>The same, for who ends it.</summary>
+    public Process Start(params string[] arguments) => _swarm.Start(_variant, arguments);
 
     public void Dispose() => _variant.Dispose();
 

@@ -15,6 +15,8 @@ internal static class Matrix
         await using RunningCluster running = await RunningCluster.DeployAsync(arguments, cancel);
         RecoveryEstimate estimate = RecoveryEstimate.Of(running.Cluster.Topology);
         List<FaultResult> results = [];
+        if (arguments.DuringRotation)
+            await HalfRotation.BeginAsync(running.Cluster);
         if (arguments.Seed is int first)
         {
             await RaiseHeartbeatAsync(running.Cluster.Lab, cancel);
@@ -22,13 +24,13 @@ internal static class Matrix
             {
                 SeriesResult series = new(seed, arguments.Minutes, arguments.EtcdHostPort, estimate.HostLost.TimeSpan.TotalSeconds, []);
                 FaultResult result = await new FaultSeries(running.Cluster, series).RunAsync(conditions, cancel);
-                results.Add(result with { TransactionPooling = arguments.TransactionPooling });
+                results.Add(result with { TransactionPooling = arguments.TransactionPooling, DuringRotation = arguments.DuringRotation });
                 file.Write(results[^1]);
                 if (Verdict.Of(result).Any())
                     await KeepLogsAsync(running.Cluster, $"random-{seed}");
             }
             await Console.Out.WriteLineAsync($"\n{MatrixTable.OfSeries(results)}");
-            return await JudgeAsync([.. results.SelectMany(Verdict.Of)]);
+            return await JudgeAsync(results, arguments, running.Cluster);
         }
         bool whole = true;
         foreach (Fault fault in FaultCatalogue.All.Where(f => arguments.Faults.Contains(f.Name)))
@@ -37,6 +39,7 @@ internal static class Matrix
             {
                 HandWritten = arguments.HandWritten,
                 TransactionPooling = arguments.TransactionPooling,
+                DuringRotation = arguments.DuringRotation,
             };
             results.Add(result);
             for (int run = 1; run <= arguments.Runs && whole; run++)
@@ -53,7 +56,7 @@ internal static class Matrix
             }
         }
         await Console.Out.WriteLineAsync($"\n{MatrixTable.Of(results)}");
-        return await JudgeAsync([.. results.SelectMany(Verdict.Of)]);
+        return await JudgeAsync(results, arguments, running.Cluster);
     }
 
     private static async Task KeepLogsAsync(FaultCluster cluster, string name) =>
@@ -69,10 +72,13 @@ internal static class Matrix
         await Task.Delay(TimeSpan.FromSeconds(15), cancel);
     }
 
-    private static async Task<int> JudgeAsync(IReadOnlyList<string> problems)
+    private static async Task<int> JudgeAsync(IEnumerable<FaultResult> results, Arguments arguments, FaultCluster cluster)
     {
+        List<string> problems = [.. results.SelectMany(Verdict.Of)];
         foreach (string problem in problems)
             await Console.Error.WriteLineAsync($"faults.sh: {problem}");
+        if (arguments.DuringRotation)
+            await HalfRotation.EndAsync(cluster);
         return problems.Count == 0 ? 0 : 1;
     }
 }
