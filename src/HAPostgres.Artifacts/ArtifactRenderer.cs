@@ -49,8 +49,7 @@ public static class ArtifactRenderer
             .. (sqlFiles ?? new Dictionary<string, string>()).Select(static f => new Artifact(SqlFiles.ArtifactOf(f.Key), f.Value, false)),
             .. topology.Monitoring is null
                 ? []
-                : Monitoring(topology, text)
-                    .ExceptBy(configs.Prometheus.Select(static c => c.Artifact.RelativePath), static a => a.RelativePath),
+                : Monitoring(topology, text).ExceptBy(configs.All.Select(static c => c.Artifact.RelativePath), static a => a.RelativePath),
             .. templates.Below(ManifestSchema).Select(static file => Artifact.From(file.Path, file.Text)),
             .. templates
                 .Below("images/")

@@ -63,6 +63,12 @@ internal static class TemplateModel
             ["prometheus_port"] = PrometheusTopology.Port,
             ["alertmanager_port"] = PrometheusTopology.AlertmanagerPort,
             ["prometheus_network"] = ServiceNames.PrometheusNetwork,
+            ["prometheus_page"] = topology.Monitoring?.Prometheus is { } own ? Monitoring.PrometheusFiles.StatusPage(topology, own) : null,
+            ["grafana"] = topology.Monitoring?.Prometheus?.Grafana,
+            ["grafana_name"] = $"{ServiceNames.Grafana}.{topology.Domain}",
+            ["grafana_port"] = GrafanaService.Port,
+            ["status_page"] = topology.Monitoring?.StatusPage,
+            ["status_socket"] = StatusService.Socket,
         };
     }
 

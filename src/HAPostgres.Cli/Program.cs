@@ -5,4 +5,5 @@ using HAPostgres.Runtime.Commands;
 
 RootCommand root = CommandLine.Build(compiled: null);
 root.Subcommands.Add(BuildCommandLine.Build());
+root.Subcommands.Add(StatusServiceCommand.Build());
 return await DeployProgram.RunAsync(root, args);

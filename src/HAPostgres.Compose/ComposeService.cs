@@ -9,6 +9,9 @@ internal sealed record ComposeService
 
     public string? Hostname { get; init; }
 
+    /// <summary>Uid and gid; null for those of the image.</summary>
+    public string? User { get; init; }
+
     public List<string>? Command { get; init; }
 
     /// <summary>Whether the engine's own init is process 1, which reaps what others leave.</summary>

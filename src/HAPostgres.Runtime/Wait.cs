@@ -31,4 +31,20 @@ internal static class Wait
         }
         return ExitCode.Success;
     }
+
+    /// <summary>Runs all until the first one ends, and ends the others. Where it has failed, that is thrown on.</summary>
+    public static async Task FirstAsync(CancellationToken cancel, params Func<CancellationToken, Task>[] works)
+    {
+        using CancellationTokenSource end = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        Task[] all = [.. works.Select(run => run(end.Token))];
+        try
+        {
+            await await Task.WhenAny(all);
+        }
+        finally
+        {
+            await end.CancelAsync();
+            await ((Task)Task.WhenAll(all)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
 }

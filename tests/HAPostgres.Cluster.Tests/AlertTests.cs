@@ -1,72 +1,174 @@
+using System.Diagnostics;
 using HAPostgres.Runtime;
+using Npgsql;
 using Xunit;
 
 namespace HAPostgres.Cluster;
 
-/// <summary>Prometheus and Alertmanager of the stack, on a swarm where no container finds a host by its name.</summary>
+/// <summary>Critical alerts reach Alertmanager for their real causes, and no others do.</summary>
 [Trait("Category", "Cluster")]
-public class AlertTests
+[Collection(MonitoredSwarm.Name)]
+public sealed class AlertTests(MonitoredSwarm swarm)
 {
-    private static readonly TimeSpan s_bound = TimeSpan.FromMinutes(5);
+    private const string StopPostgres = "/usr/lib/postgresql/17/bin/pg_ctl stop --mode=fast --pgdata=/var/lib/postgresql/data";
 
-    private static readonly string[] s_hosts = ["node1", "node2", "node3"];
+    private static readonly string[] s_hosts = MonitoredSwarm.Hosts;
 
-    private const string Manifest = """
-        {
-          "name": "orders",
-          "hosts": ["node1", "node2", "node3"],
-          "postgres": { "parameters": { "shared_buffers": "64MB", "min_wal_size": "128MB", "max_wal_size": "512MB", "max_connections": 100 } },
-          "patroni": { "resources": { "limits": { "cpus": 2, "memory": "1GB" }, "reservations": { "cpus": 0.05, "memory": "64MB" } } },
-          "etcd": { "resources": { "limits": { "cpus": 1, "memory": "256MB" }, "reservations": { "cpus": 0.05, "memory": "32MB" } } },
-          "pgbouncer": { "maxClientConnections": 500, "defaultPoolSize": 5, "minPoolSize": 0, "reservePoolSize": 0 },
-          "haproxy": { "maxConnections": 500 },
-          "backup": {
-            "repositories": [{ "host": "node3" }],
-            "resources": { "limits": { "cpus": 1, "memory": "256MB" }, "reservations": { "cpus": 0.05, "memory": "32MB" } }
-          },
-          "monitoring": { "prometheus": "node3" },
-          "objectives": { "recoveryPoint": "10s" }
-        }
-        """;
+    /// <summary>All at the end: each cause takes minutes.</summary>
+    private readonly List<string> _wrong = [];
 
     [Fact]
-    public async Task A_leader_that_ends_is_told_of_until_it_is_back_and_nothing_else_is()
+    public async Task Each_cause_has_its_alerts_and_no_others()
     {
-        ClusterTests.SkipUnlessLongWanted("takes a swarm of its own and ten minutes");
-        await using ManifestSwarm swarm = await ManifestSwarm.Boot(3);
-        ClusterTopology topology = ManifestCompiler.Compile(new ManifestFile("cluster.hapg.json", Manifest)).Topology!;
-        await swarm.Lab.Load([topology.Monitoring!.Image, topology.Monitoring.Prometheus!.Image]);
-        (await swarm.Run(Manifest, "up", "--yes")).Succeeded();
-        (await swarm.Run(Manifest, "verify")).Succeeded();
-        using StackPrometheus prometheus = new(swarm.Lab.AddressOf("node1"), topology.HAProxy);
-        // Proxy and host on three hosts, pooler, PostgreSQL, Patroni and etcd, and a repository.
-        await LabCluster.Until(async () => (await prometheus.AskAsync("up == 1")).Count == 19, "not every target answers");
-        await LabCluster.Until(
-            async () => (await prometheus.AskAsync("hapostgres_backup_end_time_seconds")).Count > 0,
-            "the first backup does not end"
+        await swarm.Ready();
+
+        string leader = await LeaderAsync();
+        await Scale(0, $"patroni-{leader}");
+        await Expect("the leader ends", $"PostgresNotSeen patroni-{leader}");
+        await Heal(Scale(1, $"patroni-{leader}"));
+
+        string lost = await LeaderAsync() == "node1" ? "node2" : "node1";
+        await swarm.Swarm.Lab.Cut(lost);
+        await Expect("a host is cut off", $"ProxyNotSeen haproxy-{lost}");
+        await Heal(swarm.Swarm.Lab.Heal(lost));
+
+        await swarm.Docker("node", "update", "--label-rm", "orders.pgbouncer", "node1");
+        await Scale(0, "etcd-node1", "etcd-node2");
+        await Expect(
+            "a pooler and two members of etcd end",
+            ["PoolerNotSeen pgbouncer-node1", "EtcdWithoutLeader etcd-node3", "FailsafeMode", .. Each("EtcdNotReached patroni")]
         );
-        Assert.Empty(await prometheus.ToldAsync());
+        await swarm.Docker("node", "update", "--label-add", "orders.pgbouncer=true", "node1");
+        await Heal(Scale(1, "etcd-node1", "etcd-node2"));
 
-        string leader = $"patroni-{await swarm.LeaderHost(s_hosts)}";
-        await Scale(0);
-        string[] told = await ToldAsync(static alerts => alerts.Length > 0);
-        Assert.Equal([$"PostgresNotSeen {leader}"], told);
-        await Scale(1);
-        Assert.Empty(await ToldAsync(static alerts => alerts.Length == 0));
+        leader = await LeaderAsync();
+        await swarm.Run("pause", "--yes");
+        await Member(leader, StopPostgres);
+        await Expect(
+            "the leader stops in maintenance mode",
+            ["NoLeader", $"PostgresNotSeen patroni-{leader}", .. Each("ProxySeesNoLeader haproxy")]
+        );
+        await Heal(swarm.Run("resume"));
 
-        async Task Scale(int tasks) =>
-            (await swarm.Lab.Docker("node1", "service", "scale", "--detach", $"orders_{leader}={tasks}")).Succeeded();
+        leader = await LeaderAsync();
+        await swarm.Run("pause", "--yes");
+        await Sql(s_hosts.First(h => h != leader), "SELECT pg_promote()");
+        await Expect("a replica is promoted by hand", "TwoLeaders");
+        await Heal(swarm.Run("resume"));
 
-        async Task<string[]> ToldAsync(Func<string[], bool> enough)
-        {
-            string[] alerts = [];
-            await Wait.UntilAsync(
-                TimeProvider.System,
-                s_bound,
-                async () => enough(alerts = await prometheus.ToldAsync()),
-                TestContext.Current.CancellationToken
-            );
-            return alerts;
-        }
+        string[] members = [.. s_hosts.Select(static h => $"patroni-{h}")];
+        await Scale(0, members);
+        await Expect("all members end", ["LeaderNotKnown", .. Each("PostgresNotSeen patroni"), .. Each("ProxySeesNoLeader haproxy")]);
+        await Heal(Scale(1, members));
+
+        await SlowCausesAsync(await LeaderAsync());
+        Assert.True(_wrong is [], string.Join('\n', _wrong));
     }
+
+    /// <summary>Those of alerts that wait for five minutes or ten, all at once. They are not healed.</summary>
+    private async Task SlowCausesAsync(string leader)
+    {
+        string[] replicas = [.. s_hosts.Where(h => h != leader)];
+        string repository = MonitoredSwarm.Topology.Backup!.Repositories[0].Name;
+        await swarm.On("node3", $"find {MonitoredSwarm.Repository}/backup -type f -size +100k -not -name 'backup.*' | xargs truncate -s 9");
+        Assert.Equal(1, (await swarm.Swarm.Run(swarm.Deployed, "restore", "--verify")).ExitCode);
+        await Member(
+            leader,
+            """
+            for file in {1..40}; do psql -U postgres -qc "SELECT pg_logical_emit_message(true, 'a', 'b')" -c 'SELECT pg_switch_wal()'; done
+            psql -U postgres -qc CHECKPOINT
+            """
+        );
+        await swarm.On(
+            "node3",
+            $"""
+            cd {MonitoredSwarm.Repository}
+            find archive -type d | xargs chmod a-w
+            fallocate --length $(($(df --output=avail . | tail -n 1) - 100000))K filler
+            """
+        );
+        await swarm.In("node1", "etcd-node1", "for key in {1..54}; do printf %1000000s | entrypoint etcdctl put /filler/$key; done");
+        await Sql(leader, $"ALTER ROLE {MonitoredSwarm.Topology.Postgres.ReplicationUser} NOLOGIN");
+        await Sql(leader, "SELECT pg_terminate_backend(pid) FROM pg_stat_replication");
+        await Member(replicas[0], $"{StopPostgres} --no-wait; rm -r /var/lib/postgresql/data/pg_notify");
+        using CancellationTokenSource end = new();
+        Task crowd = CrowdPoolAsync(end.Token);
+
+        await Expect(
+            "seven causes at once",
+            [
+                $"VerificationFailed {repository}",
+                .. Each("SlotLost patroni").Where(a => !a.EndsWith(replicas[0], StringComparison.Ordinal)),
+                $"ArchiveFails patroni-{leader}",
+                $"DiskNearlyFull {repository}",
+                .. Each("EtcdNearlyFull etcd"),
+                "NoFailoverPossible",
+                $"ReplicationStopped patroni-{replicas[1]}",
+                $"PostgresNotRunning patroni-{replicas[0]}",
+                $"PostgresNotSeen patroni-{replicas[0]}",
+                "PoolFull pgbouncer-node1",
+                "ClientsWaitLong pgbouncer-node1",
+            ],
+            TimeSpan.FromMinutes(12)
+        );
+        await end.CancelAsync();
+        await crowd;
+    }
+
+    /// <summary>One more client of the first host's pool every ten seconds, none of which ends by itself.</summary>
+    private async Task CrowdPoolAsync(CancellationToken end)
+    {
+        await using var pool = NpgsqlDataSource.Create(swarm.Swarm.ConnectionString(6432, "node1") + ";Command Timeout=0");
+        List<Task> clients = [];
+        while (!end.IsCancellationRequested)
+        {
+            clients.Add(pool.CreateCommand("SELECT pg_sleep(1000)").ExecuteNonQueryAsync(end));
+            await Task.Delay(TimeSpan.FromSeconds(10), CancellationToken.None);
+        }
+        // Each has waited too long, or is cancelled.
+        await Task.WhenAll(clients)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+    }
+
+    private Task Expect(string cause, params string[] alerts) => Expect(cause, alerts, TimeSpan.FromMinutes(3));
+
+    private async Task Expect(string cause, string[] alerts, TimeSpan bound)
+    {
+        string[] told = [];
+        var clock = Stopwatch.StartNew();
+        bool same = await Wait.UntilAsync(
+            TimeProvider.System,
+            bound,
+            async () =>
+            {
+                // The causes before are theirs, for an hour.
+                told = [.. (await swarm.Prometheus.ToldAsync()).Where(static a => !a.Contains("ChangesOften", StringComparison.Ordinal))];
+                return told.ToHashSet().SetEquals(alerts);
+            },
+            TestContext.Current.CancellationToken
+        );
+        Measured.Note($"{cause}: {(told is [] ? "no alert" : string.Join(", ", told))} after {clock.Elapsed.TotalSeconds:0} s");
+        if (!same)
+            _wrong.Add(
+                $"{cause}: missing [{string.Join(", ", alerts.Except(told))}], beside them [{string.Join(", ", told.Except(alerts))}]"
+            );
+    }
+
+    private async Task Heal(Task healing)
+    {
+        await healing;
+        await swarm.UntilHealthy();
+        await Expect("healed");
+    }
+
+    private static IEnumerable<string> Each(string alert) => s_hosts.Select(h => $"{alert}-{h}");
+
+    private Task<string> LeaderAsync() => new LabCluster(swarm.Swarm.Lab, MonitoredSwarm.Topology).LeaderHost();
+
+    private Task Scale(int tasks, params string[] services) =>
+        swarm.Docker(["service", "scale", "--detach", .. services.Select(s => $"orders_{s}={tasks}")]);
+
+    private Task<string> Member(string host, string script) => swarm.In(host, $"patroni-{host}", script);
+
+    private Task<string> Sql(string host, string statement) => Member(host, $"psql -U postgres -qc '{statement}'");
 }

@@ -25,6 +25,9 @@ internal sealed class StackPrometheus : IDisposable
         );
     }
 
+    /// <summary>For the other pages at this port.</summary>
+    public HttpClient Client => _client;
+
     /// <summary>The labels of each series that an expression has now.</summary>
     public async Task<IReadOnlyList<JsonNode>> AskAsync(string expression) =>
         [

@@ -24,6 +24,7 @@ public class CommandSequenceTests
         InMemoryRun.MoreObjects,
         InMemoryRun.Monitored,
         InMemoryRun.WithPrometheus,
+        InMemoryRun.WithPages,
         InMemoryRun.Five,
         """{ "name": "orders", "hosts": ["a", "b", "c"], "pgbouncer": { "poolMode": "transaction", "readPools": true } }""",
         """{ "name": "orders", "hosts": ["a", "b", "c"], "backup": { "repositories": [{ "host": "c" }] } }""",

@@ -44,6 +44,9 @@ internal static class InMemoryRun
 
     public const string WithPrometheus = $$"""{ {{Three}}, "patroni": { {{On}} }, "monitoring": { "prometheus": "c" } }""";
 
+    public const string WithPages =
+        $$"""{ {{Three}}, "patroni": { {{On}} }, "monitoring": { "statusPage": true, "prometheus": { "host": "c", "grafana": "g:1" } } }""";
+
     private const string Three = """ "name": "orders", "hosts": ["a", "b", "c"] """;
     private const string On = """ "synchronousMode": "on" """;
 

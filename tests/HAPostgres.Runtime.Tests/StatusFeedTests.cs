@@ -174,6 +174,33 @@ public class StatusFeedTests
             );
         });
 
+    [Fact]
+    public void As_a_service_it_looks_only_while_a_browser_shows_the_page() =>
+        VirtualTime.Run(static async clock =>
+        {
+            using InMemoryCluster cluster = await CommandRun.UpAsync(clock);
+            using CommandContext context = cluster.Open(cluster.Manifest);
+            using CancellationTokenSource end = new();
+            StatusFeed feed = new(context, inSwarm: true);
+            List<string> changes = cluster.Record();
+            Task service = feed.WhileShownAsync(end.Token);
+            await clock.PassAsync(TimeSpan.FromMinutes(5));
+            Assert.Empty(changes);
+
+            await foreach (PageState state in feed.StatesAsync(end.Token))
+            {
+                if (state.Findings.Rows is not null)
+                    break;
+            }
+            await ShownAsync(clock, () => feed.State.Members.Rows is null);
+            changes.Clear();
+            await clock.PassAsync(TimeSpan.FromMinutes(5));
+
+            Assert.Empty(changes);
+            await end.CancelAsync();
+            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => service);
+        });
+
     /// <returns>How many states came within the time of some looks.</returns>
     private static async Task<int> CountAsync(StatusFeed feed, VirtualTime clock)
     {

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Sockets;
 using System.Text.Json;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Commands;
@@ -67,6 +68,24 @@ public class StatusServerTests
                 using HttpResponseMessage drawing = await http.GetAsync("/topology.svg?stacked=1");
                 Assert.Equal("image/svg+xml", drawing.Content.Headers.ContentType!.MediaType);
                 Assert.Contains("not seen", await drawing.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+            }
+        );
+
+    [Fact]
+    public Task A_proxy_gets_the_page_by_a_unix_socket_also_where_a_killed_service_has_left_one() =>
+        ServeAsync(
+            static async (http, _) =>
+            {
+                string path = Path.GetTempFileName();
+                using CancellationTokenSource end = new();
+                Task relay = SocketRelay.RunAsync(path, http.BaseAddress!.Port, end.Token);
+                using Socket proxy = new(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
+                await proxy.ConnectAsync(new UnixDomainSocketEndPoint(path));
+                await proxy.SendAsync("GET / HTTP/1.1\r\nHost: 127.0.0.1\r\nConnection: close\r\n\r\n"u8.ToArray());
+                using StreamReader answer = new(new NetworkStream(proxy));
+                Assert.Matches("(?s)^HTTP/1.1 200 .*</html>", await answer.ReadToEndAsync());
+                await end.CancelAsync();
+                await Assert.ThrowsAnyAsync<OperationCanceledException>(() => relay);
             }
         );
 

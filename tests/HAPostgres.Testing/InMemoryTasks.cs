@@ -248,6 +248,7 @@ internal sealed class InMemoryTasks(InMemorySwarm swarm)
             .Select(static c => c.Split("==", 2, StringSplitOptions.TrimEntries))
             .All(c =>
                 c[0] == "node.id" ? node.ID == c[1]
+                : c[0] == "node.role" ? node.Spec!.Role == c[1]
                 : c[0].StartsWith("node.labels.", StringComparison.Ordinal)
                     ? node.Spec!.Labels?.TryGetValue(c[0]["node.labels.".Length..], out string? value) == true && value == c[1]
                 : throw new NotSupportedException(c[0])

@@ -13,7 +13,7 @@ internal static class MonitoringPage
                     "cluster.hapg.json",
                     """
                     {
-                      "name": "orders", "monitoring": { "enabled": true }, "hosts": ["a", "b", "c"],
+                      "name": "orders", "monitoring": { "statusPage": true }, "hosts": ["a", "b", "c"],
                       "backup": { "repositories": [{ "host": "c" }] }
                     }
                     """
@@ -89,7 +89,20 @@ internal static class MonitoringPage
 
             ## Grafana
 
-            It is not part of the stack. Any Grafana from 10 on takes the dashboards of `artifacts/orders/monitoring` and the Prometheus above by these two files:
+            **In the stack.** Name an image that the host of Prometheus can pull, then build, `setup` and `deploy`:
+
+            ```json
+            "monitoring": { "prometheus": { "host": "c", "grafana": "grafana/grafana:12.2.0" } }
+            ```
+
+            `https://HOST:7000/grafana/` shows the dashboards, with the login of the status page. It keeps nothing, and nothing can be saved in it. The image needs `curl`, as Grafana's own
+            have from 10 on.
+
+            **This has not run with Grafana itself**, of which Debian has no package. Its settings are those of Grafana's manual; a stand-in has shown that it gets its files, that the
+            proxies reach it, and that its data source leads to Prometheus. For the same reason there is no picture of a dashboard here. If it does not start, `logs grafana` shows why; the
+            cluster runs without it.
+
+            **A Grafana of your own**, from 10 on, takes the dashboards of `artifacts/orders/monitoring` and the Prometheus above by these two files:
 
             ```yaml
             # /etc/grafana/provisioning/datasources/orders.yml
@@ -146,6 +159,14 @@ internal static class MonitoringPage
             | `hapostgres_host_time_seconds` | the clock of each host with a proxy |
             | `hapostgres_version_info` | the version that deployed the cluster |
 
+            What only managers know comes with [`statusPage`](#status-page-of-the-stack), once a minute and as a part of `/metrics/host`:
+
+            | series | what it is |
+            |---|---|
+            | `hapostgres_deployment_start_time_seconds`, `hapostgres_deployment_done` | when the last deployment that changed the stack began, and whether it has ended well |
+            | `hapostgres_drifted_services` | how many services differ from that deployment in their `secrets`, or in other `settings`. Drift of PostgreSQL's settings, roles and databases is seen by `plan` alone |
+            | `hapostgres_image_security_updates` | for each running image that has some, as `doctor --updates` last found them |
+
             What cannot be read has no series, and is never 0. `hapostgres_repository_read_time_seconds` and `hapostgres_host_read_time_seconds` say when backups and Docker's disk were looked at; the
             other disks are looked at when Prometheus asks.
 
@@ -173,6 +194,15 @@ internal static class MonitoringPage
             - The page changes nothing, holds no password, and is served on the loopback interface alone, without a login: every user of this machine can open it. From another one:
               `ssh -L 7080:localhost:7080 manager`.
 
+            ## Status page of the stack
+
+            With `"monitoring": { "statusPage": true }` the same page is at `https://HOST:7000/status/` of every manager that has a proxy, behind the login of HAProxy's status page. Other
+            hosts answer 503. Each host with a proxy needs the image `hapostgres/cli` (`images/build.sh cli`); then `setup` and `deploy`.
+
+            - **The service has the Docker socket of its manager**, and so could do anything to the swarm: [security.md](security.md#metrics). The page itself changes nothing.
+            - It looks only while a browser shows the page, so its events begin when it is opened.
+            - It restarts with every change of the manifest, last of all services. Clients of PostgreSQL do not notice.
+
             ## Traces of commands
 
             The program sends each command as one trace of OpenTelemetry to the collector that the standard variables name:
@@ -195,7 +225,7 @@ internal static class MonitoringPage
 
             ## Alerts
 
-            The limits below are those of three hosts and no other settings. Those of a cluster are in its `alerts.md`. Commands are those of the program
+            The limits below are those of three hosts with a repository and `statusPage`. Those of a cluster are in its `alerts.md`. Commands are those of the program
             ([commands.md](commands.md)).
 
             Each is tried with series in which it fires and others in which it stays silent (`promtool test rules`). Two have been seen for their real cause: `PostgresNotSeen` on a swarm

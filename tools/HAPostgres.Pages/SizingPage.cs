@@ -32,6 +32,8 @@ internal static class SizingPage
             | HAProxy | 1/32, from 64MB to 1GB | half of the host's, at most 1 |
             | metrics, where `monitoring` is on | 128MB | 0.5 |
             | Prometheus with Alertmanager, where `monitoring.prometheus` names a host | 512MB | 1 |
+            | Grafana, where `monitoring.prometheus.grafana` names an image | 512MB | 1 |
+            | the status page, with `monitoring.statusPage` | 256MB | 1 |
 
             The rest is the operating system's. A quarter of each processor limit and half of each memory limit are reserved. What is placed on a host is checked against what it
             has: [HAPG7002](rules/HAPG7002.md) memory, [HAPG7005](rules/HAPG7005.md) reserved processors, [HAPG7009](rules/HAPG7009.md) processors of one service. `/dev/shm` is a quarter

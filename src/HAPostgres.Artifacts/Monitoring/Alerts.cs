@@ -23,6 +23,7 @@ internal static class Alerts
             .. ConnectionAlerts.Of(topology),
             .. SessionAlerts.Of(topology.Postgres),
             .. HostAlerts.Of(),
+            .. topology.Monitoring?.StatusPage is null ? [] : DeploymentAlerts.Of(),
             .. topology.Backup is { } backup ? BackupAlerts.Of(backup) : [],
         ];
 

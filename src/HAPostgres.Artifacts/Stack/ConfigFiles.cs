@@ -78,6 +78,14 @@ internal sealed class ConfigFiles
                 // Under the name of the user's own, for which it stands until there is one.
                 OfPrometheus(SecretFile.Alertmanager, Rendered(text, PrometheusFiles.Alertmanager)),
             ];
+        if (topology.Monitoring?.Prometheus?.Grafana is not null)
+            Grafana =
+            [
+                OfGrafana("", Rendered(text, "monitoring/grafana/grafana.ini")),
+                OfGrafana("provisioning/datasources/", Rendered(text, "monitoring/grafana/datasources.yml")),
+                OfGrafana("provisioning/dashboards/", Rendered(text, "monitoring/grafana/dashboards.yml")),
+                .. Dashboards.Render(topology).Select(static d => OfGrafana("dashboards/", d)),
+            ];
         Topology = new("topology", "", Artifact.From("topology.json", TopologyJson.Write(topology)));
         All =
         [
@@ -90,6 +98,7 @@ internal sealed class ConfigFiles
             .. new[] { BackupClient, UpstreamClient, Upstream }.OfType<ConfigFile>(),
             .. Metrics,
             .. Prometheus,
+            .. Grafana,
             .. _repositories.Values,
         ];
     }
@@ -118,7 +127,10 @@ internal sealed class ConfigFiles
     /// <summary>Of Prometheus and Alertmanager in the stack; empty where they run elsewhere.</summary>
     public IReadOnlyList<ConfigFile> Prometheus { get; } = [];
 
-    /// <summary>What the stack was rendered from. No container reads it: the next deployment does, to see what it would change.</summary>
+    /// <summary>Its settings, data source and dashboards; empty where it runs elsewhere.</summary>
+    public IReadOnlyList<ConfigFile> Grafana { get; } = [];
+
+    /// <summary>What the stack was rendered from. The next deployment reads it, to see what it would change.</summary>
     public ConfigFile Topology { get; }
 
     public IReadOnlyList<ConfigFile> All { get; }
@@ -134,6 +146,12 @@ internal sealed class ConfigFiles
 
     private static ConfigFile OfPrometheus(string name, Artifact file) =>
         new($"prometheus_{name.Replace('.', '_')}", $"/etc/prometheus/{name}", file);
+
+    private static ConfigFile OfGrafana(string folder, Artifact file)
+    {
+        string name = Path.GetFileName(file.RelativePath);
+        return new($"grafana_{name.Replace('.', '_')}", $"/etc/grafana/{folder}{name}", file);
+    }
 
     private static Artifact Rendered(TemplateRenderer text, string path) => Artifact.From(path, text.Render(path));
 }

@@ -23,12 +23,7 @@ internal static class StackFile
                 .. topology.Patroni.Members.Select(m => (m.Name, PatroniService.Of(topology, m, configs))),
                 (ServiceNames.PgBouncer, PgBouncerService.Of(topology, configs)),
                 (ServiceNames.HAProxy, HAProxyService.Of(topology, configs)),
-                .. topology.Monitoring is { } monitoring
-                    ? [(ServiceNames.Metrics, MetricsService.Of(topology, monitoring, configs.Metrics))]
-                    : Array.Empty<(string, ComposeService)>(),
-                .. topology.Monitoring?.Prometheus is { } prometheus
-                    ? [(ServiceNames.Prometheus, PrometheusService.Of(topology, prometheus, configs.Prometheus))]
-                    : Array.Empty<(string, ComposeService)>(),
+                .. Monitoring(topology, configs),
                 .. topology.Backup is { } backup
                     ? backup.Repositories.Select(r => (r.Name, BackupService.Of(topology, backup, r, configs)))
                     : [],
@@ -62,6 +57,19 @@ internal static class StackFile
             ),
             Secrets = Ordered(topology.Secrets.Select(static s => (s.Key, new ComposeSecret { Name = s.Name, External = true }))),
         };
+
+    private static IEnumerable<(string, ComposeService)> Monitoring(ClusterTopology topology, ConfigFiles configs)
+    {
+        if (topology.Monitoring is not { } monitoring)
+            yield break;
+        yield return (ServiceNames.Metrics, MetricsService.Of(topology, monitoring, configs.Metrics));
+        if (monitoring.Prometheus is { } prometheus)
+            yield return (ServiceNames.Prometheus, PrometheusService.Of(topology, prometheus, configs.Prometheus));
+        if (monitoring.Prometheus?.Grafana is { } grafana)
+            yield return (ServiceNames.Grafana, GrafanaService.Of(topology, monitoring.Prometheus.Host, grafana, configs.Grafana));
+        if (monitoring.StatusPage is { } page)
+            yield return (ServiceNames.Status, StatusService.Of(topology, page, configs));
+    }
 
     private static ComposeNetwork Inside(ClusterTopology topology, string? subnet, bool attachable) =>
         new()

@@ -12,7 +12,7 @@ internal sealed record OverlayNetwork(string Setting, string? Subnet, params Ser
     public static IEnumerable<OverlayNetwork> Of(ClusterTopology topology)
     {
         NetworkTopology networks = topology.Networks;
-        yield return new(Application, networks.ApplicationSubnet, ServiceRole.PgBouncer, ServiceRole.HAProxy);
+        yield return new(Application, networks.ApplicationSubnet, ServiceRole.PgBouncer, ServiceRole.HAProxy, ServiceRole.Status);
         yield return new(
             "networks.internal",
             networks.InternalSubnet,
@@ -28,7 +28,8 @@ internal sealed record OverlayNetwork(string Setting, string? Subnet, params Ser
             ServiceRole.HAProxy,
             ServiceRole.PgBouncer,
             ServiceRole.Metrics,
-            ServiceRole.Prometheus
+            ServiceRole.Prometheus,
+            ServiceRole.Grafana
         );
         if (topology.Etcd.HostPort is not null)
             yield return new("networks.etcdHosts", networks.EtcdHostsSubnet, ServiceRole.Etcd);

@@ -182,7 +182,7 @@ internal sealed class MonitoringSettings
     [Setting(
         "Whether Prometheus gets metrics of every component, at /metrics of haproxy.statsPort, and the build renders its configuration and "
             + "alerts (docs/monitoring.md).",
-        Derived = "false; true where prometheus names a host"
+        Derived = "false; true with prometheus or statusPage"
     )]
     public bool? Enabled { get; set; }
 
@@ -196,6 +196,13 @@ internal sealed class MonitoringSettings
 
     [Setting("Prometheus and Alertmanager as a service of the stack. A plain name stands for the host that runs them.")]
     public PrometheusSettings Prometheus { get; set; } = new();
+
+    [Setting(
+        "Whether each manager with a proxy serves the status page, at /status/ of haproxy.statsPort, and gives metrics of drift and of the "
+            + "last deployment. That service has the Docker socket of its host (docs/security.md).",
+        Default = "false"
+    )]
+    public bool StatusPage { get; set; }
 }
 
 [Shorthand(nameof(Host))]
@@ -214,6 +221,14 @@ internal sealed class PrometheusSettings
         Max = "64TB"
     )]
     public ByteSize? MaxSize { get; set; }
+
+    [Setting(
+        "An image of Grafana, such as grafana/grafana:12.2.0. It runs on the same host with the cluster's dashboards, at /grafana/ of "
+            + "haproxy.statsPort.",
+        Pattern = NamePatterns.Image,
+        PatternText = NamePatterns.ImageText
+    )]
+    public string? Grafana { get; set; }
 }
 
 internal sealed class SuppressionSettings

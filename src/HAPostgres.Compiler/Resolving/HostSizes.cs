@@ -24,6 +24,8 @@ internal sealed class HostSizes(ByteSize memory, decimal cpus)
             MemoryReservation = ByteSize.FromMegabytes(64),
         };
 
+    public static ResourceTopology StatusPage { get; } = Metrics with { CpuLimit = 1, MemoryLimit = ByteSize.FromMegabytes(256) };
+
     /// <summary>For the metrics of one cluster, with room for the start, at which it reads what it had not yet put in order.</summary>
     public static ResourceTopology Prometheus { get; } =
         new()

@@ -108,7 +108,7 @@ internal static class Resolver
     private static MonitoringTopology? Monitoring(Manifest manifest)
     {
         PrometheusSettings prometheus = manifest.Monitoring.Prometheus;
-        if (!(manifest.Monitoring.Enabled ?? prometheus.Host is not null))
+        if (!(manifest.Monitoring.Enabled ?? (prometheus.Host is not null || manifest.Monitoring.StatusPage)))
             return null;
         var most = ByteSize.FromGigabytes(5);
         ByteSize? share = manifest.Hosts.Find(h => h.Name == prometheus.Host)?.Disk / 10;
@@ -126,8 +126,10 @@ internal static class Resolver
                     Retention = prometheus.Retention,
                     MaxSize = prometheus.MaxSize ?? (share < most ? HostSizes.WholeMegabytes(share.Value) : most),
                     Resources = HostSizes.Prometheus,
+                    Grafana = prometheus.Grafana is { } image ? new() { Image = image, Resources = HostSizes.Prometheus } : null,
                 }
                 : null,
+            StatusPage = manifest.Monitoring.StatusPage ? new() { Image = Image(manifest, "cli"), Resources = HostSizes.StatusPage } : null,
         };
     }
 

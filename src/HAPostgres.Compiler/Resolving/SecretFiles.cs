@@ -29,6 +29,10 @@ internal static class SecretFiles
         // It logs in as the monitor, asks etcd, which answers only who has a client's certificate, and tells when each certificate ends.
         ServiceRole[] collector = monitoring is null ? [] : [ServiceRole.Metrics];
         ServiceRole[] prometheus = monitoring?.Prometheus is null ? [] : [ServiceRole.Prometheus];
+        ServiceRole[] grafana = monitoring?.Prometheus?.Grafana is null ? [] : [ServiceRole.Grafana];
+        ServiceRole[] status = monitoring?.StatusPage is null ? [] : [ServiceRole.Status];
+        // Who logs in where operators do.
+        ServiceRole[] viewers = [.. prometheus, .. grafana, .. status];
 
         SecretFile Secret(string target, SecretKind kind, string variable, params ServiceRole[] mountedBy) =>
             new()
@@ -50,8 +54,8 @@ internal static class SecretFiles
             Secret("restapi_password", SecretKind.Password, "PATRONI_ADMIN_PASSWORD", ServiceRole.Patroni),
             Secret("monitor_password", SecretKind.Password, "HAPOSTGRES_MONITOR_PASSWORD", [ServiceRole.Patroni, .. collector]),
             Secret("pgbouncer_password", SecretKind.Password, "PGBOUNCER_AUTH_PASSWORD", ServiceRole.Patroni, ServiceRole.PgBouncer),
-            Secret("haproxy_stats_password", SecretKind.Password, "HAPROXY_STATS_PASSWORD", [ServiceRole.HAProxy, .. prometheus]),
-            Secret("ca.crt", SecretKind.Certificate, "", [.. s_everywhere, .. prometheus]),
+            Secret("haproxy_stats_password", SecretKind.Password, "HAPROXY_STATS_PASSWORD", [ServiceRole.HAProxy, .. viewers]),
+            Secret("ca.crt", SecretKind.Certificate, "", [.. s_everywhere, .. viewers]),
             // A pair for each component, so that the key of one container is not valid for another component.
             Secret("etcd.crt", SecretKind.Certificate, "", ServiceRole.Etcd),
             Secret("etcd.key", SecretKind.PrivateKey, "", ServiceRole.Etcd),
@@ -81,6 +85,11 @@ internal static class SecretFiles
         {
             yield return Secret("prometheus.crt", SecretKind.Certificate, "", prometheus);
             yield return Secret("prometheus.key", SecretKind.PrivateKey, "", prometheus);
+            if (grafana.Length > 0)
+            {
+                yield return Secret("grafana.crt", SecretKind.Certificate, "", grafana);
+                yield return Secret("grafana.key", SecretKind.PrivateKey, "", grafana);
+            }
             // Until the user names one, the rendered example serves.
             if (settings.Names.ContainsKey(SecretFile.Alertmanager))
                 yield return Secret(SecretFile.Alertmanager, SecretKind.Configuration, "", prometheus) with

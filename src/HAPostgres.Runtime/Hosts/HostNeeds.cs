@@ -18,9 +18,11 @@ internal static class HostNeeds
             images.Add(topology.HAProxy.Image);
             if (topology.Monitoring is { } monitoring)
                 images.Add(monitoring.Image);
+            if (topology.Monitoring?.StatusPage is { } page)
+                images.Add(page.Image);
         }
         if (topology.Monitoring?.Prometheus is { } prometheus && prometheus.Host == host)
-            images.Add(prometheus.Image);
+            images.AddRange(prometheus.Grafana is { } grafana ? [prometheus.Image, grafana.Image] : [prometheus.Image]);
         return [.. images.Distinct()];
     }
 

@@ -34,7 +34,10 @@ internal sealed class DeploymentHistory(CommandContext context)
                     Parse(g.First(static c => Label(c, StateLabel) == "started").Spec!.Data),
                     g.Any(static c => Label(c, StateLabel) == "done"),
                     g.Any(static c => Label(c, RollbackLabel) == "true")
-                ))
+                )
+                {
+                    Begun = g.Min(static c => c.CreatedAt)!.Value,
+                })
                 .OrderBy(static r => r.Number),
         ];
     }
@@ -110,7 +113,11 @@ internal sealed class DeploymentHistory(CommandContext context)
 
 /// <param name="Done">Whether that deployment ended well.</param>
 /// <param name="Rollback">Whether it was a return to an earlier one.</param>
-internal sealed record DeploymentRecord(int Number, DesiredState State, bool Done, bool Rollback);
+internal sealed record DeploymentRecord(int Number, DesiredState State, bool Done, bool Rollback)
+{
+    /// <summary>By the clock of the leading manager, in UTC.</summary>
+    public DateTime Begun { get; init; }
+}
 
 internal static class RollbackTarget
 {

@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Docker.DotNet.Models;
+using HAPostgres.Artifacts.Stack;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Etcd;
 using HAPostgres.Runtime.Hosts;
@@ -253,7 +254,8 @@ internal static class Planner
     /// <summary>Whether a service mounts what outlives it.</summary>
     public static bool HoldsData(ClusterTopology topology, ServiceSpec service) =>
         (service.TaskTemplate?.ContainerSpec?.Mounts ?? []).Any(m =>
-            m.Type == "bind" || (m.Type == "volume" && m.Source != $"{topology.Name}_{ServiceNames.ProxySocketVolume}")
+            m is { Type: "bind", Source: not StatusService.Engine }
+            || (m.Type == "volume" && m.Source != $"{topology.Name}_{ServiceNames.ProxySocketVolume}")
         );
 
     private static bool BelongsTo(ClusterTopology topology, IDictionary<string, string>? labels) =>

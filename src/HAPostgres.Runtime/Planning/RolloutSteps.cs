@@ -48,6 +48,8 @@ internal static class RolloutSteps
         ?? Update(topology, state, ServiceKind.Pooler)
         ?? Update(topology, state, ServiceKind.Metrics)
         ?? Update(topology, state, ServiceKind.Prometheus)
+        ?? Update(topology, state, ServiceKind.Grafana)
+        ?? Update(topology, state, ServiceKind.Status)
         ?? (state.Extra.Values.Contains(MemberKind.Etcd) ? OfEtcd(state, static s => s.Leaves) : null)
         ?? Leaving(state, MemberKind.Etcd)
         ?? Removed(state)

@@ -30,6 +30,15 @@ internal static class Preconditions
                 $"The swarm is not ready for {topology.Name}: {string.Join("; ", missing)}.",
                 "Run 'setup' first."
             );
+        if (
+            topology.Monitoring?.StatusPage is not null
+            && !nodes.Any(n => n.Manager && n.Label($"{topology.LabelPrefix}haproxy") == "true")
+        )
+            throw new DeployException(
+                ExitCode.PreconditionMissing,
+                $"monitoring.statusPage runs on managers with a proxy, and none of {string.Join(", ", topology.HAProxy.Hosts)} is a manager.",
+                "Give a manager a proxy (haproxy.hosts), promote one of these hosts (docker node promote), or leave statusPage out."
+            );
         IReadOnlyList<SwarmService> all = await context.Swarm.AllServicesAsync(cancel);
         CheckPorts(topology, nodes, all);
         if (!all.Any(s => s.Spec?.Name == $"{topology.Name}_{ServiceNames.PgBouncer}"))

@@ -16,6 +16,11 @@ internal enum ServiceKind
     /// <summary>Prometheus and Alertmanager.</summary>
     Prometheus,
 
+    Grafana,
+
+    /// <summary>The status page.</summary>
+    Status,
+
     /// <summary>Not of the manifest: somebody else's, or a member that left.</summary>
     Other,
 }
@@ -30,6 +35,8 @@ internal static class ServiceKinds
             ServiceNames.PgBouncer => ServiceKind.Pooler,
             ServiceNames.Metrics when topology.Monitoring is not null => ServiceKind.Metrics,
             ServiceNames.Prometheus when topology.Monitoring?.Prometheus is not null => ServiceKind.Prometheus,
+            ServiceNames.Grafana when topology.Monitoring?.Prometheus?.Grafana is not null => ServiceKind.Grafana,
+            ServiceNames.Status when topology.Monitoring?.StatusPage is not null => ServiceKind.Status,
             string key when topology.Patroni.Members.Any(m => m.Name == key) => ServiceKind.Patroni,
             string key when topology.Etcd.Members.Any(m => m.Name == key) => ServiceKind.Etcd,
             string key when topology.Backup?.Repositories.Any(r => r.Name == key) == true => ServiceKind.Backup,

@@ -41,6 +41,7 @@ internal sealed class ServiceTranslator(StackNames names, SwarmIds ids)
         {
             Image = service.Image,
             Hostname = service.Hostname,
+            User = service.User,
             Env = service
                 .Environment?.Select(e => $"{e.Key}={(e.Key == ServiceNames.SwarmVariable ? ids.Swarm : e.Value)}")
                 .Order(StringComparer.Ordinal)

@@ -14,6 +14,18 @@ public sealed record MonitoringTopology
     /// <summary>Null where Prometheus runs elsewhere.</summary>
     [AddedLater]
     public PrometheusTopology? Prometheus { get; init; }
+
+    /// <summary>The program as a service, on each manager that has a proxy; null where the stack has none.</summary>
+    [AddedLater]
+    public ServiceTopology? StatusPage { get; init; }
+}
+
+/// <summary>A service that keeps nothing.</summary>
+public sealed record ServiceTopology
+{
+    public required string Image { get; init; }
+
+    public required ResourceTopology Resources { get; init; }
 }
 
 /// <summary>Prometheus and Alertmanager, as one service of the stack.</summary>
@@ -38,4 +50,8 @@ public sealed record PrometheusTopology
     public required ByteSize MaxSize { get; init; }
 
     public required ResourceTopology Resources { get; init; }
+
+    /// <summary>On the same host; null where it runs elsewhere.</summary>
+    [AddedLater]
+    public ServiceTopology? Grafana { get; init; }
 }

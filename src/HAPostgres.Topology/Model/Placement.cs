@@ -29,6 +29,11 @@ public static class Placement
                 yield return (host, metrics);
             if (monitoring.Prometheus is { } prometheus)
                 yield return (prometheus.Host, new(ServiceRole.Prometheus, ServiceNames.Prometheus, prometheus.Resources));
+            if (monitoring.Prometheus?.Grafana is { } grafana)
+                yield return (monitoring.Prometheus.Host, new(ServiceRole.Grafana, ServiceNames.Grafana, grafana.Resources));
+            // Any of them may be a manager.
+            foreach (string host in monitoring.StatusPage is null ? [] : topology.HAProxy.Hosts.Distinct())
+                yield return (host, new(ServiceRole.Status, ServiceNames.Status, monitoring.StatusPage!.Resources));
         }
         foreach (BackupRepository repository in topology.Backup?.Repositories ?? [])
         {

@@ -70,4 +70,9 @@ public enum ServiceRole
 
     /// <summary>Prometheus and Alertmanager.</summary>
     Prometheus,
+
+    Grafana,
+
+    /// <summary>The status page.</summary>
+    Status,
 }

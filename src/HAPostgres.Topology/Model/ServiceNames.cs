@@ -16,6 +16,11 @@ public static class ServiceNames
     /// <summary>The network, inside the stack, by which they reach the hosts' proxies, and who is told of alerts.</summary>
     public const string PrometheusNetwork = "prometheus-egress";
 
+    public const string Grafana = "grafana";
+
+    /// <summary>The status page, where the stack has it.</summary>
+    public const string Status = "status";
+
     /// <summary>What the certificate of etcd's and Patroni's clients is for, below the cluster's domain; no service has the name.</summary>
     public const string InternalClient = "internal-client";
 

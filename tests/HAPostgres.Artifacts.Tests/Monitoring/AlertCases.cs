@@ -33,6 +33,11 @@ internal sealed record AlertCase(string Alert, string[] Fires, string[] Silent, 
             [Proxy, """up{$,component="etcd",host="a"} 0x999"""],
             ["""up{$,component="haproxy",host="a"} 0x999""", """up{$,component="etcd",host="a"} 0x999"""]
         ),
+        new("DeploymentNotSeen", [Proxy], ["hapostgres_deployment_done{$} 0x999"]),
+        new("DeploymentUnfinished", ["hapostgres_deployment_done{$} 0x999"], ["hapostgres_deployment_done{$} 0x50 1x5 0x50"]),
+        new("ServiceDrift", Drift(settings: 1, secrets: 0), Drift(settings: 0, secrets: 1)),
+        new("SecretDrift", Drift(settings: 0, secrets: 1), Drift(settings: 1, secrets: 0)),
+        new("ImageBehind", ["""hapostgres_image_security_updates{$,image="a"} 1x999"""], [Proxy]),
         new("PostgresNotSeen", ["pg_up{$} 0x999"], ["pg_up{$} 1x999"]),
         new("LeaderNotKnown", [Proxy], ["""patroni_primary{$,instance="b"} 0x999"""]),
         new("NoLeader", Members("patroni_primary", 0, 0), [.. Members("patroni_primary", 0, 1)]),
@@ -201,6 +206,12 @@ internal sealed record AlertCase(string Alert, string[] Fires, string[] Silent, 
             $"patroni_postgres_server_version{{$,instance=\"a\"}} {version}x999",
             "patroni_postgres_server_version{$,instance=\"b\"} 170011x999",
             "patroni_postgres_server_version{$,instance=\"c\"} 0x999",
+        ];
+
+    private static string[] Drift(int settings, int secrets) =>
+        [
+            $"hapostgres_drifted_services{{$,in=\"settings\"}} {settings}x999",
+            $"hapostgres_drifted_services{{$,in=\"secrets\"}} {secrets}x999",
         ];
 
     private static string[] Due(string what) => [$"hapostgres_due_time_seconds{{$,of=\"{what}\"}} 0x1999"];

@@ -13,7 +13,7 @@ public sealed partial class AlertTests : IDisposable
     private static readonly ClusterTopology s_topology = Example.Compile(
         """
         {
-          "name": "orders", "monitoring": { "enabled": true }, "hosts": ["a", "b", "c"],
+          "name": "orders", "monitoring": { "statusPage": true }, "hosts": ["a", "b", "c"],
           "backup": { "repositories": [{ "host": "c" }] },
           "objectives": { "recoveryTime": "60s" },
           "postgres": { "roles": ["app", { "name": "jobs", "poolSize": 2 }] }

@@ -86,7 +86,7 @@ public class PrometheusServiceTests
         Assert.Equal("on-call-2", Example.Stack(told).Scalar("secrets/alertmanager.yml/name"));
     }
 
-    private static IEnumerable<string> Targets(YamlNode service, string kind) =>
+    internal static IEnumerable<string> Targets(YamlNode service, string kind) =>
         ((YamlSequenceNode)service[kind]).Select(static m => m.Scalar("target")!);
 
     private static ClusterTopology Compile(string settings) =>

@@ -18,6 +18,7 @@ internal static class Certificates
         "backup",
         "backup-client",
         "prometheus",
+        "grafana",
     ];
 
     /// <param name="others">Pairs below /run/secrets/others, for servers and clients alike, each with a name of its own.</param>

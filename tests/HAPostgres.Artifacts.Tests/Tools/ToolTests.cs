@@ -21,6 +21,7 @@ public class ToolTests
             """{ "name": "read", "hosts": ["a", "b", "c"], "pgbouncer": { "readPools": true }, "haproxy": { "replicasFallback": "none" } }""",
             """{ "name": "watched", "hosts": ["a", "b", "c"], "monitoring": { "enabled": true } }""",
             """{ "name": "alone", "hosts": ["a", "b", "c"], "monitoring": { "prometheus": "c" } }""",
+            Monitoring.StackPagesTests.Manifest,
         ];
 
     [Theory]
@@ -125,9 +126,7 @@ public class ToolTests
     [Fact]
     public async Task The_status_page_passes_queries_and_silences_on_and_nothing_else_that_changes_something()
     {
-        ClusterTopology topology = Example.Compile(
-            """{ "name": "orders", "hosts": ["a", "b", "c"], "monitoring": { "prometheus": "c" } }"""
-        );
+        ClusterTopology topology = Example.Compile(Monitoring.StackPagesTests.Manifest);
         Dictionary<string, string> files = Certificates.Files(topology);
         files["/etc/haproxy/haproxy.cfg"] = Example
             .Text("haproxy/haproxy.cfg", topology)
@@ -153,6 +152,13 @@ public class ToolTests
             ask POST /alertmanager/-/reload "$login"
             ask POST /alertmanager/api/v2/alerts "$login"
             ask POST /cluster "$login"
+            ask GET /grafana/ ""
+            ask POST /grafana/api/ds/query "$login"
+            ask POST /grafana/api/datasources "$login"
+            ask GET /status/events ""
+            ask GET /status "$login"
+            ask GET /status/events "$login"
+            ask POST /status/ "$login"
             """;
         (int code, string output) = await ToolImage.Run(HAProxyImage, Script, files);
         Assert.True(code == 0, output);
@@ -168,6 +174,13 @@ public class ToolTests
                 "403 POST /alertmanager/-/reload",
                 "403 POST /alertmanager/api/v2/alerts",
                 "403 POST /cluster",
+                "401 GET /grafana/",
+                "503 POST /grafana/api/ds/query",
+                "403 POST /grafana/api/datasources",
+                "401 GET /status/events",
+                "302 GET /status",
+                "503 GET /status/events",
+                "403 POST /status/",
             ],
             output.Split('\n', StringSplitOptions.RemoveEmptyEntries)
         );

@@ -12,6 +12,10 @@ internal sealed class DuplicateServiceNameRule : Rule
             taken.Add(ServiceNames.Metrics);
         if (topology.Monitoring?.Prometheus is not null)
             taken.Add(ServiceNames.Prometheus);
+        if (topology.Monitoring?.Prometheus?.Grafana is not null)
+            taken.Add(ServiceNames.Grafana);
+        if (topology.Monitoring?.StatusPage is not null)
+            taken.Add(ServiceNames.Status);
         if (topology.StandbyOf?.Repository is { } upstream)
             taken.Add(upstream.Source.Name);
         for (int i = 0; i < topology.Etcd.Members.Count; i++)

@@ -121,6 +121,7 @@ internal sealed class Certificates(string directory, ClusterTopology topology)
             new(ServiceNames.Backup, [ServerUse, ClientUse], [members, .. local]),
             new(ServiceNames.BackupClient, [ServerUse, ClientUse], [members, .. local]),
             new(ServiceNames.Prometheus, [ServerUse], [$"{ServiceNames.Prometheus}.{topology.Domain}", .. local]),
+            new(ServiceNames.Grafana, [ServerUse], [$"{ServiceNames.Grafana}.{topology.Domain}", .. local]),
             new("haproxy", [ServerUse], [$"{ServiceNames.HAProxy}.{topology.Domain}", .. local, .. hosts]),
         ];
     }

@@ -12,7 +12,8 @@ namespace HAPostgres.Runtime.Status.Doctor;
 /// Takes the snapshot, all parts at once, and resumes poolers that were left paused. A part that cannot be read is a finding of its own.
 /// </summary>
 /// <param name="resumes">Whether it may resume them; otherwise it changes nothing.</param>
-internal sealed class Examination(CommandContext context, bool resumes = true)
+/// <param name="inSwarm">Whether this runs in a container of the swarm, which reaches the swarm's own ports as a host does.</param>
+internal sealed class Examination(CommandContext context, bool resumes = true, bool inSwarm = false)
 {
     private const StateParts Parts =
         StateParts.Members
@@ -45,7 +46,7 @@ internal sealed class Examination(CommandContext context, bool resumes = true)
             Hosts = [.. hosts.Zip(facts, static (host, look) => (host.Hostname, look))],
             ExposedSecrets = SecretsUpkeep.Exposed(context.Secrets.FullPath),
             Updates = await SecurityUpdates.KnownAsync(context, cancel),
-            OpenPorts = await SwarmPorts.LookAsync(swarm.Nodes, Topology.Etcd.HostPort, cancel),
+            OpenPorts = inSwarm ? [] : await SwarmPorts.LookAsync(swarm.Nodes, Topology.Etcd.HostPort, cancel),
         };
         // Last: its own one-shot services have shown by then what time the swarm has.
         return snapshot with { Leftovers = await context.Jobs.LeftoversAsync(deadOwner: null, cancel) };

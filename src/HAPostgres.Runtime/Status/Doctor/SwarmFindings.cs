@@ -145,6 +145,8 @@ internal static class SwarmFindings
             ServiceKind.Pooler => topology.PgBouncer.Image,
             ServiceKind.Metrics => topology.Monitoring!.Image,
             ServiceKind.Prometheus => topology.Monitoring!.Prometheus!.Image,
+            ServiceKind.Grafana => topology.Monitoring!.Prometheus!.Grafana!.Image,
+            ServiceKind.Status => topology.Monitoring!.StatusPage!.Image,
             _ => null,
         };
 

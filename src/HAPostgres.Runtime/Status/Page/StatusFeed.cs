@@ -10,7 +10,8 @@ namespace HAPostgres.Runtime.Status.Page;
 /// What managers and Patroni say at once is looked at every second; what takes one-shot services, every minute. Findings are worked out
 /// again from both after each look.
 /// </remarks>
-internal sealed class StatusFeed(CommandContext context)
+/// <param name="inSwarm">As of <see cref="Examination"/>.</param>
+internal sealed class StatusFeed(CommandContext context, bool inSwarm = false)
 {
     private const int EventsKept = 50;
 
@@ -34,10 +35,13 @@ internal sealed class StatusFeed(CommandContext context)
     private readonly StateReader _reader = new(context);
     private TaskCompletionSource _changed = NewChange();
     private Observation<Snapshot> _examined = Observation.NotYet<Snapshot>();
+    private int _browsers;
 
     public ClusterTopology Topology => context.Topology;
 
-    public PageState State { get; private set; } = new() { Cluster = context.Topology.Name, At = context.Clock.GetUtcNow() };
+    public PageState State { get; private set; } = Empty(context);
+
+    private bool HasBrowsers => Volatile.Read(ref _browsers) > 0;
 
     /// <summary>
     /// The newest state, and every later one; who reads slowly misses those between. Without a new one the same comes again, by which a
@@ -45,14 +49,43 @@ internal sealed class StatusFeed(CommandContext context)
     /// </summary>
     public async IAsyncEnumerable<PageState> StatesAsync([EnumeratorCancellation] CancellationToken cancel)
     {
-        while (true)
+        Interlocked.Increment(ref _browsers);
+        try
         {
-            (PageState state, Task next) = Newest();
-            yield return state;
-            await Task.WhenAny(next, Task.Delay(s_sign, context.Clock, cancel));
-            cancel.ThrowIfCancellationRequested();
+            while (true)
+            {
+                (PageState state, Task next) = Newest();
+                yield return state;
+                await Task.WhenAny(next, Task.Delay(s_sign, context.Clock, cancel));
+                cancel.ThrowIfCancellationRequested();
+            }
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _browsers);
         }
     }
+
+    /// <summary>Looks only while a browser shows the page, until it is cancelled. The next one is shown nothing of an earlier time.</summary>
+    public async Task WhileShownAsync(CancellationToken cancel)
+    {
+        while (true)
+        {
+            await Wait.UntilAsync(context.Clock, TimeSpan.MaxValue, () => Task.FromResult(HasBrowsers), cancel);
+            await Wait.FirstAsync(cancel, WatchAsync, ExamineAsync, UntilNobodyLooksAsync);
+            lock (_lock)
+                (State, _examined) = (Empty(context), Observation.NotYet<Snapshot>());
+        }
+    }
+
+    /// <summary>A page that is loaded again is back within a moment.</summary>
+    private async Task UntilNobodyLooksAsync(CancellationToken cancel)
+    {
+        while (await Wait.UntilAsync(context.Clock, 2 * s_sign, () => Task.FromResult(HasBrowsers), cancel))
+            await Task.Delay(s_sign, context.Clock, cancel);
+    }
+
+    private static PageState Empty(CommandContext context) => new() { Cluster = context.Topology.Name, At = context.Clock.GetUtcNow() };
 
     private (PageState State, Task Next) Newest()
     {
@@ -144,7 +177,7 @@ internal sealed class StatusFeed(CommandContext context)
         {
             StatusCollector collector = new(context);
             Observation<Snapshot> examined = await Observation.OfAsync(
-                () => new Examination(context, resumes: false).TakeAsync(cancel),
+                () => new Examination(context, resumes: false, inSwarm).TakeAsync(cancel),
                 cancel
             );
             Observation<StatusReport> measured = examined.IsSeen(out Snapshot? snapshot, out string? reason)

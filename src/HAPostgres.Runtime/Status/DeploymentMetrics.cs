@@ -1,0 +1,63 @@
+using System.Text;
+using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Hosts;
+using HAPostgres.Runtime.Planning;
+
+namespace HAPostgres.Runtime.Status;
+
+/// <summary>What managers know of a cluster, as Prometheus reads it. It takes no one-shot service.</summary>
+internal static class DeploymentMetrics
+{
+    private static readonly TimeSpan s_pause = TimeSpan.FromMinutes(1);
+
+    /// <summary>Writes them every minute, until it is cancelled. What could not be read has no series.</summary>
+    public static async Task KeepAsync(CommandContext context, string file, CancellationToken cancel)
+    {
+        while (true)
+        {
+            if (!(await Observation.OfAsync(() => ReadAsync(context, cancel), cancel)).IsSeen(out string? text, out string? reason))
+                context.Report.Warn("metrics", $"what is deployed could not be read: {reason}");
+            File.WriteAllText($"{file}.new", text);
+            File.Move($"{file}.new", file, overwrite: true);
+            await Task.Delay(s_pause, context.Clock, cancel);
+        }
+    }
+
+    public static async Task<string> ReadAsync(CommandContext context, CancellationToken cancel)
+    {
+        StringBuilder text = new();
+        if (await new DeploymentHistory(context).ListAsync(cancel) is [.., var last])
+        {
+            long begun = new DateTimeOffset(last.Begun.Ticks, TimeSpan.Zero).ToUnixTimeSeconds();
+            Gauge("deployment_start_time_seconds", "When the last deployment that changed the stack began.", ("", begun));
+            Gauge("deployment_done", "Whether it has ended well.", ("", last.Done ? 1 : 0));
+        }
+        PlanBasis basis = await new PlanBasisReader(context).ReadSwarmAsync(cancel);
+        if (basis.Deployed is { } deployed)
+        {
+            ILookup<bool, string> secrets = Planner
+                .Services(context.Topology, deployed, basis, static _ => Effect.Nothing)
+                .ToLookup(static c => c.What.StartsWith("secret ", StringComparison.Ordinal), static c => c.Name);
+            Gauge(
+                "drifted_services",
+                "How many services differ from what was deployed.",
+                ("{in=\"secrets\"}", secrets[true].Distinct().Count()),
+                ("{in=\"settings\"}", secrets[false].Distinct().Count())
+            );
+        }
+        if ((await SecurityUpdates.KnownAsync(context, cancel)).IsSeen(out IReadOnlyList<ImageUpdates>? images, out _))
+            Gauge(
+                "image_security_updates",
+                "How many packages of a running image had security updates when doctor --updates last asked.",
+                [.. images.Select(static i => ($"{{image=\"{i.Image}\"}}", (long)i.Packages.Count))]
+            );
+        return text.ToString();
+
+        void Gauge(string name, string help, params (string Labels, long Value)[] series)
+        {
+            text.Append(FormattableString.Invariant($"# HELP hapostgres_{name} {help}\n# TYPE hapostgres_{name} gauge\n"));
+            foreach ((string labels, long value) in series)
+                text.Append(FormattableString.Invariant($"hapostgres_{name}{labels} {value}\n"));
+        }
+    }
+}

@@ -1,0 +1,105 @@
+using System.Globalization;
+using System.Text.Json.Nodes;
+using Xunit;
+
+namespace HAPostgres.Cluster;
+
+/// <summary>The status page, Grafana's place and the exporters of a cluster that is well.</summary>
+[Trait("Category", "Cluster")]
+[Collection(MonitoredSwarm.Name)]
+public sealed class MonitoringServicesTests(MonitoredSwarm swarm)
+{
+    private static readonly TimeSpan s_load = TimeSpan.FromMinutes(2);
+
+    private static CancellationToken Cancel => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task Each_managers_proxy_shows_the_status_page_with_every_part_seen()
+    {
+        await swarm.Ready();
+        foreach (string host in MonitoredSwarm.Hosts)
+        {
+            using StackPrometheus proxy = new(swarm.Swarm.Lab.AddressOf(host), MonitoredSwarm.Topology.HAProxy);
+            Assert.Contains("new EventSource('events')", await proxy.Client.GetStringAsync("/status/", Cancel), StringComparison.Ordinal);
+            Assert.Contains("<svg", await proxy.Client.GetStringAsync("/status/topology.svg?stacked=1", Cancel), StringComparison.Ordinal);
+        }
+
+        using StreamReader events = new(await swarm.Prometheus.Client.GetStreamAsync("/status/events", Cancel));
+        JsonObject state = [];
+        await LabCluster.Until(
+            async () =>
+            {
+                string line = await events.ReadLineAsync(Cancel) ?? throw new IOException("the events have ended");
+                Assert.DoesNotContain(LabCluster.Variable("HAPROXY_STATS_PASSWORD"), line, StringComparison.Ordinal);
+                if (line.Length > 0)
+                    state = JsonNode.Parse(line["data: ".Length..])!["state"]!.AsObject();
+                return state["findings"]?["rows"] is not null;
+            },
+            "the page has no findings"
+        );
+
+        TestContext.Current.TestOutputHelper!.WriteLine(state["findings"]!.ToJsonString());
+        Assert.Empty(state.Where(static p => p.Value is JsonObject part && part["unseen"] is not null).Select(static p => $"{p}"));
+        Assert.DoesNotContain(state["findings"]!["rows"]!.AsArray(), static f => (string)f!["severity"]! == "problem");
+        Assert.Equal(3, state["members"]!["rows"]!.AsArray().Count);
+    }
+
+    [Fact]
+    public async Task A_service_that_was_changed_by_hand_is_drift()
+    {
+        await swarm.Ready();
+        await swarm.UntilSeries("hapostgres_deployment_done == 1", 3);
+        await swarm.UntilSeries("hapostgres_drifted_services == 0", 6);
+
+        await swarm.Docker("service", "update", "--detach", "--label-add", "by=hand", "orders_pgbouncer");
+        await swarm.UntilSeries("ALERTS{alertname=\"ServiceDrift\"}", 1);
+
+        await swarm.Run("deploy", "--yes");
+    }
+
+    /// <summary>With tests/lab/grafana-stand-in.</summary>
+    [Fact]
+    public async Task Grafanas_files_lead_to_the_dashboards_and_to_prometheus()
+    {
+        await swarm.Ready();
+
+        string dashboards = await swarm.Prometheus.Client.GetStringAsync("/grafana/", Cancel);
+        using HttpResponseMessage answer = await swarm.Prometheus.Client.PostAsync("/grafana/api/ds/query", null, Cancel);
+
+        Assert.Equal(5, JsonNode.Parse(dashboards)!.AsArray().Count);
+        Assert.Equal(19, JsonNode.Parse(await answer.Content.ReadAsStringAsync(Cancel))!["data"]!["result"]!.AsArray().Count);
+    }
+
+    [Fact]
+    public async Task Writes_and_a_deployment_that_restarts_every_member_fire_no_alert()
+    {
+        await swarm.Ready();
+        await using MeasuringWriter writer = await MeasuringWriter.Start(swarm.Swarm.ConnectionString(6432, MonitoredSwarm.Hosts));
+        string[] services = ["metrics", "prometheus", "status"];
+        (double Seconds, double Megabytes)[] before = await Task.WhenAll(services.Select(UseAsync));
+        await Task.Delay(s_load, Cancel);
+        foreach ((string service, (double seconds, _)) in services.Zip(before))
+        {
+            (double after, double megabytes) = await UseAsync(service);
+            Measured.Note($"{service} of one host: {(after - seconds) / s_load.TotalSeconds:0.0%} of a processor, {megabytes:0} MB");
+        }
+
+        swarm.Deployed = MonitoredSwarm.Manifest.Replace("\"memory\": \"1GB\"", "\"memory\": \"1100MB\"", StringComparison.Ordinal);
+        await swarm.Run("deploy", "--yes");
+        await Task.Delay(TimeSpan.FromSeconds(30), Cancel);
+
+        Assert.Empty(await swarm.Prometheus.AskAsync("max_over_time(ALERTS{alertstate=\"firing\"}[1h])"));
+    }
+
+    /// <summary>Of the container on the third host, with its health checks: processor time so far, and memory without files.</summary>
+    private async Task<(double Seconds, double Megabytes)> UseAsync(string service)
+    {
+        Dictionary<string, string> use = (await swarm.In("node3", service, "cat /sys/fs/cgroup/{cpu,memory}.stat"))
+            .Split('\n', StringSplitOptions.RemoveEmptyEntries)
+            .Select(static l => l.Split(' '))
+            .ToDictionary(static l => l[0], static l => l[1]);
+        return (Millions("usage_usec"), Millions("anon"));
+
+        double Millions(string key) => double.Parse(use[key], CultureInfo.InvariantCulture) / 1e6;
+    }
+}
