@@ -75,6 +75,17 @@ public class DueCertificateTests
             );
         });
 
+    [Fact]
+    public void With_the_key_of_another_authority_a_deployment_leaves_it_as_it_is() =>
+        VirtualTime.Run(static async clock =>
+        {
+            using InMemoryCluster cluster = new(clock, "a", "b", "c");
+            string tls = await UpAsync(cluster, "pgbouncer", days: 29);
+            File.Copy($"{tls}/haproxy.key", $"{tls}/ca.key", overwrite: true);
+
+            Assert.Equal(("", ""), await cluster.PlanAndDeployAsync(InMemoryRun.Manifest, new()));
+        });
+
     [Theory]
     [InlineData("create secret orders_pgbouncer.crt_v1.2")]
     [InlineData("update orders_pgbouncer")]

@@ -1,5 +1,6 @@
 using System.Security.Cryptography.X509Certificates;
 using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Commands.Setup;
 using HAPostgres.Runtime.Planning;
 
 namespace HAPostgres.Runtime.Commands.Rotation;
@@ -66,9 +67,10 @@ internal static class DueCertificates
 
     /// <summary>Not a pipeline's files, nor those that share one Swarm secret.</summary>
     private static bool CanSign(CommandContext context, List<SecretFile> own) =>
-        File.Exists(Path.Combine(context.Secrets.TlsDirectory, "ca.key"))
-        && own.TrueForAll(s => context.Secrets.Given.TlsFile(s.Key) is null)
-        && own.DistinctBy(static s => s.Name).Count() == own.Count;
+        own.TrueForAll(s => context.Secrets.Given.TlsFile(s.Key) is null)
+        && own.DistinctBy(static s => s.Name).Count() == own.Count
+        && File.Exists(Path.Combine(context.Secrets.TlsDirectory, ClusterCertificate.Authority))
+        && new Certificates(context.Secrets.TlsDirectory, context.Topology).CanSign();
 
     /// <summary>Asking the swarm takes seconds, and this machine's copy mostly tells that there is no need.</summary>
     private static bool MayBeDue(string file, DateTimeOffset now)

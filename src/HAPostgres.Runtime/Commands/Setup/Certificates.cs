@@ -126,6 +126,20 @@ internal sealed class Certificates(string directory, ClusterTopology topology)
         ];
     }
 
+    /// <summary>Whether ca.key is there, and is that of ca.crt.</summary>
+    public bool CanSign()
+    {
+        try
+        {
+            Issuer([]).Dispose();
+            return true;
+        }
+        catch (DeployException)
+        {
+            return false;
+        }
+    }
+
     private X509Certificate2 Issuer(IReadOnlyList<Leaf> missing)
     {
         string what = string.Join(", ", missing.Select(static l => $"{l.Name}.crt"));
