@@ -39,6 +39,19 @@ public class SecretFetchTests
         });
 
     [Fact]
+    public void Nothing_is_fetched_while_another_command_may_change_it() =>
+        VirtualTime.Run(static async clock =>
+        {
+            using InMemoryCluster cluster = await CommandRun.UpAsync(clock);
+            using CommandContext other = cluster.Open(cluster.Manifest);
+            await using ClusterLock held = await ClusterLock.TakeAsync(other, "secrets", false, CancellationToken.None);
+
+            DeployException refused = await Assert.ThrowsAsync<DeployException>(() => cluster.RunAsync(SecretsCommand.Definition, "fetch"));
+
+            Assert.Contains("--break-lock", refused.Remedy, StringComparison.Ordinal);
+        });
+
+    [Fact]
     public void What_is_named_is_fetched_and_what_it_replaces_stays() =>
         VirtualTime.Run(static async clock =>
         {

@@ -43,11 +43,11 @@ internal sealed record CommandDefinition(
     /// <summary>Whether the rendered stack must fit the program before the swarm is even asked.</summary>
     public bool NeedsStack { get; init; }
 
-    /// <summary>Whether these arguments let the command change nothing of its cluster, so that it needs no lock.</summary>
-    public Func<ParseResult, bool> Reads { get; init; } = static _ => false;
+    /// <summary>What is enough in the place of <see cref="Guard"/> where these arguments change nothing of the cluster; else null.</summary>
+    public Func<ParseResult, CommandGuard?> LesserGuard { get; init; } = static _ => null;
 
     /// <summary>What has to hold before these arguments may change anything.</summary>
-    public GuardRequest Request(ParseResult parsed) => GuardOptions.Read(Reads(parsed) ? CommandGuard.Reads : Guard, Name, parsed);
+    public GuardRequest Request(ParseResult parsed) => GuardOptions.Read(LesserGuard(parsed) ?? Guard, Name, parsed);
 
     /// <param name="compiled">The cluster that the program was compiled for; null for one that reads the rendered files of any.</param>
     public Command Build(ClusterTopology? compiled)

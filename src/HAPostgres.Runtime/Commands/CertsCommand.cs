@@ -47,7 +47,7 @@ internal static class CertsCommand
         {
             Guard = new(true, InMaintenance.Refused, false, "Patroni does not start the PostgreSQL of a member that was restarted"),
             Arguments = [s_action, s_names],
-            Reads = static parsed => parsed.GetValue(s_action) is null,
+            LesserGuard = static parsed => parsed.GetValue(s_action) is null ? CommandGuard.Reads : null,
             Examples =
             [
                 "certs                                who holds what, until when",

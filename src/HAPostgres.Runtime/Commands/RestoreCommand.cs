@@ -65,7 +65,7 @@ internal static class RestoreCommand
         )
         {
             Guard = new(true, InMaintenance.RefusedWhenSeen, false, "it stops all members, and Patroni would not start them again"),
-            Reads = static parsed => parsed.GetValue(s_verify) || parsed.GetValue(s_to) is not null,
+            LesserGuard = static parsed => parsed.GetValue(s_verify) || parsed.GetValue(s_to) is not null ? CommandGuard.Reads : null,
             Options = [s_time, s_name, s_position, s_backup, s_member, s_to, s_toSecrets, s_verify, s_discard, s_confirm],
             Examples =
             [

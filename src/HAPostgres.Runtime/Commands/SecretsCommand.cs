@@ -50,7 +50,9 @@ internal static class SecretsCommand
             Guard = new(true, InMaintenance.Refused, false, "Patroni does not start the PostgreSQL of a member that was restarted"),
             Arguments = [s_action, s_names],
             Options = [s_rollback],
-            Reads = static parsed => parsed.GetValue(s_action) == Fetch,
+            // Under the lock no other command changes what is fetched, and 'history' shows who has fetched it.
+            LesserGuard = static parsed =>
+                parsed.GetValue(s_action) == Fetch ? CommandGuard.Reads with { Locks = true, WorksStopped = true } : null,
             Examples =
             [
                 "secrets rotate                       all of the cluster's own passwords",
