@@ -31,7 +31,8 @@ internal static class PatroniAlerts
                 "NoLeader",
                 Critical,
                 failover,
-                "max by (cluster) (patroni_primary{$} + patroni_standby_leader{$}) == 0",
+                // Patroni goes on telling the role of a PostgreSQL that has stopped.
+                "max by (cluster) ((patroni_primary{$} + patroni_standby_leader{$}) * patroni_postgres_running{$}) == 0",
                 "The cluster has no leader",
                 $"Nothing can be written, for longer than a failover may last ({failover}).",
                 "docs/troubleshooting.md, \"There is no leader\"."
@@ -40,7 +41,7 @@ internal static class PatroniAlerts
                 "TwoLeaders",
                 Critical,
                 Minute,
-                "sum by (cluster) (patroni_primary{$}) > 1",
+                "sum by (cluster) (patroni_primary{$} * patroni_postgres_running{$}) > 1",
                 "Several members say that they lead",
                 "What clients write to one of them may be lost.",
                 "`status` shows both. Stop the one that does not hold the lock in etcd."

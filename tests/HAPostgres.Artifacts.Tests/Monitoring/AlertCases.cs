@@ -41,6 +41,8 @@ internal sealed record AlertCase(string Alert, string[] Fires, string[] Silent, 
         new("PostgresNotSeen", ["pg_up{$} 0x999"], ["pg_up{$} 1x999"]),
         new("LeaderNotKnown", [Proxy], ["""patroni_primary{$,instance="b"} 0x999"""]),
         new("NoLeader", Members("patroni_primary", 0, 0), [.. Members("patroni_primary", 0, 1)]),
+        new("NoLeader", Members("patroni_primary", 0, 1, runsOnB: 0), Members("patroni_standby_leader", 1, 0, runsOnB: 0)),
+        new("TwoLeaders", Members("patroni_primary", 1, 1), Members("patroni_primary", 1, 1, runsOnB: 0)),
         new("TwoLeaders", Members("patroni_primary", 1, 1), Members("patroni_primary", 1, 0)),
         // A member that is not asked in time has no timeline.
         new("LeaderChangesOften", ["patroni_postgres_timeline{$} 1x5 2x5 3x5 4x5"], ["patroni_postgres_timeline{$} 3x5 0x5 5x5"], 20),
@@ -129,13 +131,15 @@ internal sealed record AlertCase(string Alert, string[] Fires, string[] Silent, 
         new("VerificationLate", Due("verification"), Due("backup"), 1442),
     ];
 
-    private static string[] Members(string metric, int a, int b) =>
+    private static string[] Members(string metric, int a, int b, int runsOnB = 1) =>
         [
             .. s_roles
                 .Where(m => m != metric)
                 .SelectMany(static m => new[] { $"{m}{{$,instance=\"a\"}} 0x999", $"{m}{{$,instance=\"b\"}} 0x999" }),
             $"{metric}{{$,instance=\"a\"}} {a}x999",
             $"{metric}{{$,instance=\"b\"}} {b}x999",
+            "patroni_postgres_running{$,instance=\"a\"} 1x999",
+            $"patroni_postgres_running{{$,instance=\"b\"}} {runsOnB}x999",
         ];
 
     private static string[] Lag(long bytes) =>
