@@ -1,4 +1,5 @@
 using System.Globalization;
+using HAPostgres.Client;
 using Npgsql;
 
 namespace HAPostgres.Cluster;
@@ -77,18 +78,30 @@ internal sealed class ClusterPair : IAsyncDisposable
         );
 
     /// <summary>As the monitor role in its own database, at the port for the leader.</summary>
-    public string Leader(string name)
+    public string Leader(string name) => Leader(name, "hapostgres", "HAPOSTGRES_MONITOR_PASSWORD");
+
+    /// <summary>An application on HAPostgres.Client, with the role and the database that a manifest has by default.</summary>
+    public HAPostgresDataSource Application(string name)
+    {
+        ClusterTopology topology = _variants[name].Topology;
+        return new(
+            new(topology, "app", new("app"), RecoveryEstimate.Of(topology).HostLost),
+            new() { ConnectionString = Leader(name, "app", "ROLE_APP_PASSWORD") }
+        );
+    }
+
+    private string Leader(string name, string role, string variable)
     {
         string secrets = SecretsOf(name);
         int port = _variants[name].Topology.HAProxy.PrimaryPort;
         return new NpgsqlConnectionStringBuilder
         {
             Host = string.Create(CultureInfo.InvariantCulture, $"{Lab.AddressOf("node1")}:{port},{Lab.AddressOf("node2")}:{port}"),
-            Username = "hapostgres",
+            Username = role,
             Password = File.ReadLines(Path.Combine(secrets, ".env"))
-                .First(static l => l.StartsWith("HAPOSTGRES_MONITOR_PASSWORD=", StringComparison.Ordinal))
+                .First(l => l.StartsWith($"{variable}=", StringComparison.Ordinal))
                 .Split('=', 2)[1],
-            Database = "hapostgres",
+            Database = role,
             SslMode = SslMode.VerifyFull,
             RootCertificate = Path.Combine(secrets, "tls", "ca.crt"),
             Timeout = 3,

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using HAPostgres.Client;
 using Npgsql;
 using Xunit;
 
@@ -21,7 +22,9 @@ public class SecondClusterTests
         await BackupTests.Execute(pair.Leader("orders"), "CREATE TABLE kept AS SELECT g FROM generate_series(1, 1000) g");
         (await pair.Run("orders", "backup", "--full")).Succeeded();
         await BackupTests.Execute(pair.Leader("orders"), "INSERT INTO kept SELECT g FROM generate_series(1001, 1500) g");
+        Guid before = await CommitAsync(pair, "orders");
         (await pair.Run("orders", "restore-point", "half")).Succeeded();
+        Guid after = await CommitAsync(pair, "orders");
         await BackupTests.Execute(pair.Leader("orders"), "INSERT INTO kept SELECT g FROM generate_series(1501, 2000) g");
         (await pair.Run("orders", "backup", "check")).Succeeded();
 
@@ -35,6 +38,7 @@ public class SecondClusterTests
 
         Assert.Equal("1500", await BackupTests.Ask(pair.Leader("orders-copy"), "SELECT count(*) FROM kept"));
         Assert.Equal("2000", await BackupTests.Ask(pair.Leader("orders"), "SELECT count(*) FROM kept"));
+        await AssertOutcomesAsync(pair, "orders-copy", committed: before, not: after);
         // Its own repository takes its WAL, which is of another database cluster than the one that was deployed.
         (await pair.Run("orders-copy", "verify")).Succeeded();
         // Again, from the same point: its archive has the timeline that the first restore began.
@@ -64,6 +68,7 @@ public class SecondClusterTests
         // They change places under writes. Only now there is another cluster that orders can follow.
         pair.Declare("orders", 0, Follows(pair, "orders-dr", 5010));
         (await pair.Run("orders", "deploy", "--yes")).Succeeded();
+        Guid token = await CommitAsync(pair, "orders");
         await using (MeasuringWriter writer = await MeasuringWriter.Start(pair.Leader("orders")))
         {
             await writer.WaitForRows(20, TimeSpan.FromMinutes(1));
@@ -72,6 +77,7 @@ public class SecondClusterTests
             (await pair.Run("orders-dr", "promote")).Succeeded();
             Assert.Empty(await writer.LostRows(pair.Leader("orders-dr")));
         }
+        await AssertOutcomesAsync(pair, "orders-dr", committed: token, not: Guid.NewGuid());
         await BackupTests.Execute(pair.Leader("orders-dr"), "INSERT INTO kept SELECT g FROM generate_series(1001, 2000) g");
         await DeployedCluster.Until(
             async () => await BackupTests.Ask(pair.Leader("orders"), "SELECT count(*) FROM kept") == "2000",
@@ -145,6 +151,32 @@ public class SecondClusterTests
         Assert.Equal("3000", await BackupTests.Ask(pair.Leader("orders-dr"), "SELECT count(*) FROM kept"));
         await BackupTests.Execute(pair.Leader("orders-dr"), "INSERT INTO kept VALUES (3001)");
         (await pair.Run("orders-dr", "verify")).Succeeded();
+    }
+
+    /// <returns>The token of a unit of work that an application has committed.</returns>
+    private static async Task<Guid> CommitAsync(ClusterPair pair, string cluster)
+    {
+        await using HAPostgresDataSource application = pair.Application(cluster);
+        DateTime begun = await application.RunAsync(static (connection, cancel) => AskAsync<DateTime>(connection, "SELECT now()", cancel));
+        return await application.ReadAsync(
+            (connection, cancel) =>
+                AskAsync<Guid>(connection, $"SELECT token FROM hapostgres.outcome WHERE committed AND at = '{begun:O}'", cancel)
+        );
+    }
+
+    private static async Task<T> AskAsync<T>(NpgsqlConnection connection, string query, CancellationToken cancel)
+    {
+        await using NpgsqlCommand command = new(query, connection);
+        return (T)(await command.ExecuteScalarAsync(cancel))!;
+    }
+
+    /// <summary>The cluster tells which transactions of the other one it has, and takes new ones.</summary>
+    private static async Task AssertOutcomesAsync(ClusterPair pair, string cluster, Guid committed, Guid not)
+    {
+        await using HAPostgresDataSource application = pair.Application(cluster);
+        Assert.True(await application.ResolveAsync(committed));
+        Assert.False(await application.ResolveAsync(not));
+        Assert.True(await application.ResolveAsync(await CommitAsync(pair, cluster)));
     }
 
     private static string Follows(ClusterPair pair, string cluster, int port)
