@@ -4,7 +4,7 @@ using Xunit;
 
 namespace HAPostgres.Cluster;
 
-/// <summary>Passwords that change under writers on every way in: the pool in session and in transaction pooling, and port 5000.</summary>
+/// <summary>Secrets that change under writers on every way in: the pool in session and in transaction pooling, and port 5000.</summary>
 [Trait("Category", "Cluster")]
 [Collection(OnDeployedCluster.Name)]
 public sealed class RotationTests(DeployedCluster cluster)
@@ -12,6 +12,8 @@ public sealed class RotationTests(DeployedCluster cluster)
     private const int Kills = 10;
 
     private static readonly TimeSpan s_bound = TimeSpan.FromMinutes(4);
+
+    private static readonly string s_tls = Path.Combine(ExampleSwarm.Secrets, "tls");
 
     /// <summary>As docs/certificates.md has them, and in both pool modes.</summary>
     private static ArtifactsVariant TwoRoles() =>
@@ -55,40 +57,73 @@ public sealed class RotationTests(DeployedCluster cluster)
         });
 
     [LongFact]
-    public Task A_rotation_that_is_killed_again_and_again_ends_and_loses_no_row() =>
+    public Task A_rotation_of_passwords_that_is_killed_again_and_again_ends_and_loses_no_row() =>
         WithTwoRoles(async variant =>
         {
-            int pool = cluster.Topology.PgBouncer.Port;
-            await using MeasuringWriter session = await Start("shop_a", pool, "session_pooling"),
-                transaction = await Start("shop_b", pool, "transaction_pooling"),
-                straight = await Start("shop_a", cluster.Topology.HAProxy.PrimaryPort, "straight");
             string before = LabCluster.Variable("POSTGRES_SUPERUSER_PASSWORD");
-            for (int kill = 0; kill < Kills; kill++)
-                await RotateAndKill(variant, TimeSpan.FromSeconds(Random.Shared.Next(0, 25)));
-
-            (await cluster.Swarm.Run(variant, "secrets", "rotate", "--yes")).Succeeded();
-
-            foreach (MeasuringWriter writer in new[] { session, transaction, straight })
-            {
-                await writer.WaitForRows(10, s_bound);
-                await writer.Stop();
-                Measured.Note(
-                    FormattableString.Invariant(
-                        $"rotation killed {Kills} times, {writer.Table}: longest gap {writer.LongestGap.TotalSeconds:0.0} s, "
-                    ) + $"{writer.Failed} statements failed, {writer.AcknowledgedIds.Count} rows acknowledged"
-                );
-                Assert.Empty(await writer.LostRows(As("shop_a", pool)));
-            }
+            await KillAndEnd(
+                variant,
+                ["secrets", "rotate"],
+                static () => !File.ReadAllText($"{ExampleSwarm.Secrets}/.env").Contains("_NEXT")
+            );
             Assert.NotEqual(before, LabCluster.Variable("POSTGRES_SUPERUSER_PASSWORD"));
-            Assert.DoesNotContain("_NEXT", await File.ReadAllTextAsync($"{ExampleSwarm.Secrets}/.env"), StringComparison.Ordinal);
-            (await cluster.Swarm.Run(variant, "plan")).Succeeded();
-            (await cluster.Swarm.Run(variant, "verify")).Succeeded();
         });
 
-    /// <param name="after">From when it says that it has begun, or goes on.</param>
-    private async Task RotateAndKill(ArtifactsVariant variant, TimeSpan after)
+    /// <summary>With it every certificate and every key.</summary>
+    [LongFact]
+    public Task A_replacement_of_the_authority_that_is_killed_again_and_again_ends_loses_no_row_and_shows_no_key() =>
+        WithTwoRoles(async variant =>
+        {
+            string[] before = Keys();
+            string shown = await SecretScan.ProcessListsDuring(
+                KillAndEnd(
+                    variant,
+                    ["certs", "rotate-ca"],
+                    () => !Keys().Intersect(before).Any() && File.ReadAllText($"{s_tls}/ca.crt").Split("BEGIN").Length == 2
+                )
+            );
+            string[] all = [.. before, .. Keys()];
+            SecretScan.AssertNotIn(shown, "pgbouncer.ini", all);
+            await new SecretScan(cluster).AssertNotAtEngines(all);
+            await new SecretScan(cluster).AssertNotOnDisks(all);
+        });
+
+    /// <summary>Of each key a line that has a part of its secret. The first ones of all keys begin alike.</summary>
+    private static string[] Keys() => [.. Directory.EnumerateFiles(s_tls, "*.key").Select(static f => File.ReadLines(f).ElementAt(2))];
+
+    /// <param name="ended">Whether the command has nothing left to do after a run of it. That of the authority takes two.</param>
+    private async Task KillAndEnd(ArtifactsVariant variant, string[] command, Func<bool> ended)
     {
-        using Process process = cluster.Swarm.Start(variant, "secrets", "rotate", "--yes", "--break-lock");
+        int pool = cluster.Topology.PgBouncer.Port;
+        await using MeasuringWriter session = await Start("shop_a", pool, "session_pooling"),
+            transaction = await Start("shop_b", pool, "transaction_pooling"),
+            straight = await Start("shop_a", cluster.Topology.HAProxy.PrimaryPort, "straight");
+        for (int kill = 0; kill < Kills; kill++)
+            await RunAndKill(variant, command, TimeSpan.FromSeconds(Random.Shared.Next(0, 25)));
+
+        for (int run = 0; run == 0 || (run < 3 && !ended()); run++)
+            (await cluster.Swarm.Run(variant, [.. command, "--yes", "--break-lock"])).Succeeded();
+
+        foreach (MeasuringWriter writer in new[] { session, transaction, straight })
+        {
+            await writer.WaitForRows(10, s_bound);
+            await writer.Stop();
+            Measured.Note(
+                FormattableString.Invariant(
+                    $"{string.Join(' ', command)} killed {Kills} times, {writer.Table}: longest gap {writer.LongestGap.TotalSeconds:0.0} s, "
+                ) + $"{writer.Failed} statements failed, {writer.AcknowledgedIds.Count} rows acknowledged"
+            );
+            Assert.Empty(await writer.LostRows(As("shop_a", pool)));
+        }
+        Assert.True(ended());
+        (await cluster.Swarm.Run(variant, "plan")).Succeeded();
+        (await cluster.Swarm.Run(variant, "verify")).Succeeded();
+    }
+
+    /// <param name="after">From when it says that it has begun, or goes on.</param>
+    private async Task RunAndKill(ArtifactsVariant variant, string[] command, TimeSpan after)
+    {
+        using Process process = cluster.Swarm.Start(variant, [.. command, "--yes", "--break-lock"]);
         string said = "";
         while (await process.StandardOutput.ReadLineAsync() is { } line && !line.Contains("members: ", StringComparison.Ordinal))
             said += line + "\n";

@@ -3,7 +3,7 @@ using Xunit;
 
 namespace HAPostgres.Cluster;
 
-/// <summary>Looks for passwords where none may be. Each look also finds something that is known to be there.</summary>
+/// <summary>Looks for passwords and keys where none may be. Each look also finds something that is known to be there.</summary>
 internal sealed class SecretScan(DeployedCluster cluster)
 {
     private Lab Lab => cluster.Swarm.Lab;
