@@ -37,6 +37,7 @@ internal static class StatusService
             {
                 ["DOCKER_HOST"] = $"unix://{Engine}",
                 ["HAPOSTGRES_SECRETS"] = "/tmp/secrets",
+                ["HAPOSTGRES_MONITOR_PASSWORD_FILE"] = "/run/secrets/monitor_password",
                 ["HAPROXY_STATS_PASSWORD_FILE"] = "/run/secrets/haproxy_stats_password",
                 ["TLS_CA_CRT_FILE"] = "/run/secrets/ca.crt",
             },

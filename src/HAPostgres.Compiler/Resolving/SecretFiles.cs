@@ -52,7 +52,7 @@ internal static class SecretFiles
             Secret("replication_password", SecretKind.Password, "POSTGRES_REPLICATION_PASSWORD", ServiceRole.Patroni),
             Secret("rewind_password", SecretKind.Password, "POSTGRES_REWIND_PASSWORD", ServiceRole.Patroni),
             Secret("restapi_password", SecretKind.Password, "PATRONI_ADMIN_PASSWORD", ServiceRole.Patroni),
-            Secret("monitor_password", SecretKind.Password, "HAPOSTGRES_MONITOR_PASSWORD", [ServiceRole.Patroni, .. collector]),
+            Secret("monitor_password", SecretKind.Password, "HAPOSTGRES_MONITOR_PASSWORD", [ServiceRole.Patroni, .. collector, .. status]),
             Secret("pgbouncer_password", SecretKind.Password, "PGBOUNCER_AUTH_PASSWORD", ServiceRole.Patroni, ServiceRole.PgBouncer),
             Secret("haproxy_stats_password", SecretKind.Password, "HAPROXY_STATS_PASSWORD", [ServiceRole.HAProxy, .. viewers]),
             Secret("ca.crt", SecretKind.Certificate, "", [.. s_everywhere, .. viewers]),

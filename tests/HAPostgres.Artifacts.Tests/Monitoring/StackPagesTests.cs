@@ -37,7 +37,7 @@ public class StackPagesTests
 
         Assert.Equal(["node.labels.orders.haproxy == true", "node.role == manager"], service.Scalars("deploy/placement/constraints"));
         Assert.Null(service.At("ports"));
-        Assert.Equal(["ca.crt", "haproxy_stats_password"], Targets(service, "secrets").Order(StringComparer.Ordinal));
+        Assert.Equal(["ca.crt", "haproxy_stats_password", "monitor_password"], Targets(service, "secrets").Order(StringComparer.Ordinal));
     }
 
     [Fact]
