@@ -22,6 +22,10 @@ for file in *.deb; do
     package == \"postgresql-\" major { next } # Every image has it.
     # They cannot be created as Debian has them: without a script, without a version, without the data of ClamAV.
     name ~ /^(decoderbufs|pg_proctab|pg_snakeoil)[.]control\$/ { next }
+    # They need several libraries loaded and settings of their own, and one of them Citus.
+    name ~ /^documentdb.*[.]control\$/ { next }
+    # PostgreSQL 15 refuses their operators.
+    major == 15 && name ~ /^(debversion|pg_sphere|rdkit)[.]control\$/ { next }
     # Debian links postgis.control to postgis-3.control; the scripts are of no use without the library.
     { sub(/-scripts\$/, \"\", package) }
     \$0 ~ \"/postgresql/\" major \"/extension/[^/]*[.]control\$\" && name !~ /--/ {

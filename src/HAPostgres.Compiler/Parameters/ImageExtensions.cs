@@ -9,8 +9,8 @@ internal static class ImageExtensions
     /// <summary>By their own manuals; the library of each has the extension's name.</summary>
     private static readonly string[] s_preloaded = Words(
         """
-        citus pg_cron pgautofailover pgnodemx pg_qualstats pg_search pg_squeeze pg_stat_kcache pg_stat_monitor pg_stat_statements pg_tle pg_wait_sampling pgaudit
-        pglogical pgsodium timescaledb
+        citus pg_cron pgautofailover pgnodemx pg_qualstats pg_search pg_squeeze pg_stat_kcache pg_stat_monitor pg_stat_statements pg_tle
+        pg_wait_sampling pgaudit pglogical pgsodium timescaledb pg_rewrite pg_stat_log pg_textsearch
         """
     );
 
@@ -81,6 +81,10 @@ internal static class ImageExtensions
 
     /// <summary>Whether it does nothing, or fails, unless shared_preload_libraries has its library.</summary>
     public static bool NeedsLibrary(string extension) => s_preloaded.Contains(extension) || IsIdleWithoutLibrary(extension);
+
+    /// <summary>What has to be loaded for them, and for the extensions that are created with them.</summary>
+    public static IEnumerable<string> LibrariesOf(IEnumerable<string> extensions) =>
+        extensions.Select(static e => e == "pglogical_ticker" ? "pglogical" : e).Where(NeedsLibrary).Distinct();
 
     private static string[] Words(string text) => text.Split([' ', '\n', '\r'], StringSplitOptions.RemoveEmptyEntries);
 }

@@ -150,7 +150,7 @@ internal static class ParameterDefaults
 
         // The database has them created, so they must work.
         IReadOnlyList<string> libraries = PreloadOrder.Of([
-            .. input.Extensions.Where(ImageExtensions.NeedsLibrary),
+            .. ImageExtensions.LibrariesOf(input.Extensions),
             .. LogLibraries(input.SlowQueries, input.Audit),
         ]);
         if (libraries.Count > 0)

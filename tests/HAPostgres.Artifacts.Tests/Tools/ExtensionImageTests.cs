@@ -57,7 +57,11 @@ public class ExtensionImageTests
         await Created(version, [.. DebianPackages.Of(version)!.Extensions]);
 
     public static TheoryData<int> Versions { get; } =
-    [.. ParameterCatalog.Versions.Select(static v => new TheoryDataRow<int>(v) { Skip = LongTests.Skip })];
+    [
+        .. ParameterCatalog
+            .Versions.Where(static v => DebianPackages.Of(v) is not null)
+            .Select(static v => new TheoryDataRow<int>(v) { Skip = LongTests.Skip }),
+    ];
 
     private static async Task Created(int version, string[] extensions)
     {
@@ -66,12 +70,12 @@ public class ExtensionImageTests
             '\n',
             extensions
                 .Select(e => (Name: e, Libraries: Compile(version, [e]).Postgres.Setting("shared_preload_libraries")))
-                // A server for each list.
+                // One server for all without a library.
                 .OrderBy(static e => e.Libraries, StringComparer.Ordinal)
                 .Select(static e => $"{e.Name}|{e.Libraries}")
         );
         string output = await InImageOf(topology, Script, ("/servers", servers + "\n"));
-        Assert.Equal($"{extensions.Length} created\n", output);
+        Assert.True(output == $"{extensions.Length} created\n", output);
     }
 
     /// <summary>Builds the image of the cluster's own members, and runs a script in it.</summary>
@@ -128,12 +132,14 @@ public class ExtensionImageTests
 
     private const string Script = """
         set -eu
-        initdb --pgdata=/tmp/data --username=postgres --auth=trust --encoding=UTF8 --locale=C --no-sync >/dev/null
+        initdb --pgdata=/tmp/empty --username=postgres --auth=trust --encoding=UTF8 --locale=C --no-sync >/dev/null
         running=none
         count=0
         while IFS='|' read -r extension libraries; do
-          if [[ $libraries != "$running" ]]; then
+          if [[ -n $libraries || $running == none ]]; then
             [[ $running == none ]] || pg_ctl --pgdata=/tmp/data --mode=immediate --wait stop >/dev/null
+            # Without a database to drop: the workers of pglogical and pgautofailover would hold that up for ever.
+            rm -rf /tmp/data && cp -a /tmp/empty /tmp/data
             options="-c shared_preload_libraries='$libraries' -c cron.database_name=app -c wal_level=logical -c max_worker_processes=64"
             options+=" -c fsync=off -c listen_addresses= -c unix_socket_directories=/tmp"
             pg_ctl --pgdata=/tmp/data --log=/tmp/log --wait start -o "$options" >/dev/null || { tail /tmp/log; exit 1; }
