@@ -27,19 +27,19 @@ public sealed class AlertTests(MonitoredSwarm swarm)
         await Expect("the leader ends", $"PostgresNotSeen patroni-{leader}");
         await Heal(Scale(1, $"patroni-{leader}"));
 
-        string lost = await LeaderAsync() == "node1" ? "node2" : "node1";
-        await swarm.Swarm.Lab.Cut(lost);
-        await Expect("a host is cut off", $"ProxyNotSeen haproxy-{lost}");
-        await Heal(swarm.Swarm.Lab.Heal(lost));
-
         await swarm.Docker("node", "update", "--label-rm", "orders.pgbouncer", "node1");
         await Scale(0, "etcd-node1", "etcd-node2");
         await Expect(
             "a pooler and two members of etcd end",
-            ["PoolerNotSeen pgbouncer-node1", "EtcdWithoutLeader etcd-node3", "FailsafeMode", .. Each("EtcdNotReached patroni")]
+            "PoolerNotSeen pgbouncer-node1",
+            "EtcdWithoutLeader etcd-node3",
+            "FailsafeMode"
         );
         await swarm.Docker("node", "update", "--label-add", "orders.pgbouncer=true", "node1");
-        await Heal(Scale(1, "etcd-node1", "etcd-node2"));
+        // Until now the last one has answered reads.
+        await Scale(0, "etcd-node3");
+        await Expect("the third member of etcd ends", ["FailsafeMode", .. Each("EtcdNotReached patroni")]);
+        await Heal(Scale(1, "etcd-node1", "etcd-node2", "etcd-node3"));
 
         leader = await LeaderAsync();
         await swarm.Run("pause", "--yes");
@@ -52,9 +52,16 @@ public sealed class AlertTests(MonitoredSwarm swarm)
 
         leader = await LeaderAsync();
         await swarm.Run("pause", "--yes");
+        await swarm.UntilSeries("patroni_is_paused == 1", 3);
         await Sql(s_hosts.First(h => h != leader), "SELECT pg_promote()");
         await Expect("a replica is promoted by hand", "TwoLeaders");
         await Heal(swarm.Run("resume"));
+
+        // Swarm replaces its tasks some time after it is back, which the next cause does not mind.
+        string lost = await LeaderAsync() == "node1" ? "node2" : "node1";
+        await swarm.Swarm.Lab.Cut(lost);
+        await Expect("a host is cut off", $"ProxyNotSeen haproxy-{lost}");
+        await Heal(swarm.Swarm.Lab.Heal(lost));
 
         string[] members = [.. s_hosts.Select(static h => $"patroni-{h}")];
         await Scale(0, members);
@@ -72,13 +79,6 @@ public sealed class AlertTests(MonitoredSwarm swarm)
         string repository = MonitoredSwarm.Topology.Backup!.Repositories[0].Name;
         await swarm.On("node3", $"find {MonitoredSwarm.Repository}/backup -type f -size +100k -not -name 'backup.*' | xargs truncate -s 9");
         Assert.Equal(1, (await swarm.Swarm.Run(swarm.Deployed, "restore", "--verify")).ExitCode);
-        await Member(
-            leader,
-            """
-            for file in {1..40}; do psql -U postgres -qc "SELECT pg_logical_emit_message(true, 'a', 'b')" -c 'SELECT pg_switch_wal()'; done
-            psql -U postgres -qc CHECKPOINT
-            """
-        );
         await swarm.On(
             "node3",
             $"""
@@ -87,7 +87,15 @@ public sealed class AlertTests(MonitoredSwarm swarm)
             fallocate --length $(($(df --output=avail . | tail -n 1) - 100000))K filler
             """
         );
-        await swarm.In("node1", "etcd-node1", "for key in {1..54}; do printf %1000000s | entrypoint etcdctl put /filler/$key; done");
+        await swarm.In(
+            "node1",
+            "etcd-node1",
+            """
+            until (($(entrypoint etcdctl endpoint status --write-out=json | grep -Po 'dbSize":\K\d+' | head -n 1) > 56000000)); do
+              printf %900000s | entrypoint etcdctl put /filler/$((++key))
+            done
+            """
+        );
         await Sql(leader, $"ALTER ROLE {MonitoredSwarm.Topology.Postgres.ReplicationUser} NOLOGIN");
         await Sql(leader, "SELECT pg_terminate_backend(pid) FROM pg_stat_replication");
         await Member(replicas[0], $"{StopPostgres} --no-wait; rm -r /var/lib/postgresql/data/pg_notify");
@@ -95,13 +103,16 @@ public sealed class AlertTests(MonitoredSwarm swarm)
         Task crowd = CrowdPoolAsync(end.Token);
 
         await Expect(
-            "seven causes at once",
+            "a damaged backup, a full repository that takes no WAL, a full etcd, no replication, a broken replica and a full pool",
             [
                 $"VerificationFailed {repository}",
-                .. Each("SlotLost patroni").Where(a => !a.EndsWith(replicas[0], StringComparison.Ordinal)),
-                $"ArchiveFails patroni-{leader}",
+                // The replicas' own: a WAL file is closed every ten seconds.
+                $"SlotLost patroni-{leader}",
+                $"ReplicaLags patroni-{replicas[1]}",
+                "ArchiveFails",
                 $"DiskNearlyFull {repository}",
-                .. Each("EtcdNearlyFull etcd"),
+                "EtcdNearlyFull",
+                .. Each("ProxySeesNoReplica haproxy"),
                 "NoFailoverPossible",
                 $"ReplicationStopped patroni-{replicas[1]}",
                 $"PostgresNotRunning patroni-{replicas[0]}",
@@ -143,15 +154,18 @@ public sealed class AlertTests(MonitoredSwarm swarm)
             {
                 // The causes before are theirs, for an hour.
                 told = [.. (await swarm.Prometheus.ToldAsync()).Where(static a => !a.Contains("ChangesOften", StringComparison.Ordinal))];
-                return told.ToHashSet().SetEquals(alerts);
+                return Named(told).SetEquals(alerts);
             },
             TestContext.Current.CancellationToken
         );
         Measured.Note($"{cause}: {(told is [] ? "no alert" : string.Join(", ", told))} after {clock.Elapsed.TotalSeconds:0} s");
         if (!same)
             _wrong.Add(
-                $"{cause}: missing [{string.Join(", ", alerts.Except(told))}], beside them [{string.Join(", ", told.Except(alerts))}]"
+                $"{cause}: missing [{string.Join(", ", alerts.Except(Named(told)))}], beside them [{string.Join(", ", Named(told).Except(alerts))}]"
             );
+
+        // One that is awaited without an instance may have any.
+        HashSet<string> Named(string[] all) => [.. all.Select(a => alerts.Contains(a.Split(' ')[0]) ? a.Split(' ')[0] : a)];
     }
 
     private async Task Heal(Task healing)

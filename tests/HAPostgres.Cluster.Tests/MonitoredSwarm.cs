@@ -19,10 +19,7 @@ public sealed class MonitoredSwarm : IAsyncLifetime
               "max_slot_wal_keep_size": "512MB"
             }
           },
-          "patroni": {
-            "slots": [{ "name": "unread" }],
-            "resources": { "limits": { "cpus": 2, "memory": "1GB" }, "reservations": { "cpus": 0.05, "memory": "64MB" } }
-          },
+          "patroni": { "resources": { "limits": { "cpus": 2, "memory": "1GB" }, "reservations": { "cpus": 0.05, "memory": "64MB" } } },
           "etcd": {
             "quotaBackend": "64MB",
             "resources": { "limits": { "cpus": 1, "memory": "256MB" }, "reservations": { "cpus": 0.05, "memory": "32MB" } }

@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Text.Json.Nodes;
 using Xunit;
 
@@ -88,18 +87,17 @@ public sealed class MonitoringServicesTests(MonitoredSwarm swarm)
         await swarm.Run("deploy", "--yes");
         await Task.Delay(TimeSpan.FromSeconds(30), Cancel);
 
-        Assert.Empty(await swarm.Prometheus.AskAsync("max_over_time(ALERTS{alertstate=\"firing\"}[1h])"));
+        Assert.Empty((await swarm.Prometheus.AskAsync("max_over_time(ALERTS{alertstate=\"firing\"}[1h])")).Select(static a => $"{a}"));
     }
 
     /// <summary>Of the container on the third host, with its health checks: processor time so far, and memory without files.</summary>
     private async Task<(double Seconds, double Megabytes)> UseAsync(string service)
     {
-        Dictionary<string, string> use = (await swarm.In("node3", service, "cat /sys/fs/cgroup/{cpu,memory}.stat"))
-            .Split('\n', StringSplitOptions.RemoveEmptyEntries)
-            .Select(static l => l.Split(' '))
-            .ToDictionary(static l => l[0], static l => l[1]);
-        return (Millions("usage_usec"), Millions("anon"));
-
-        double Millions(string key) => double.Parse(use[key], CultureInfo.InvariantCulture) / 1e6;
+        string container = await swarm.Swarm.Lab.Container("node3", $"orders_{service}");
+        string[] curl = ["curl", "-sS", "--unix-socket", "/run/docker.sock", $"http://docker/containers/{container}/stats?stream=false"];
+        JsonNode use = JsonNode.Parse((await swarm.Swarm.Lab.Exec("node3", curl)).Succeeded().Output)!;
+        // Control groups of version 2, or of version 1.
+        JsonNode memory = use["memory_stats"]!["stats"]!["anon"] ?? use["memory_stats"]!["stats"]!["total_rss"]!;
+        return ((double)use["cpu_stats"]!["cpu_usage"]!["total_usage"]! / 1e9, (double)memory / 1e6);
     }
 }

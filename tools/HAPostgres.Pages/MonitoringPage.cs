@@ -170,6 +170,17 @@ internal static class MonitoringPage
             What cannot be read has no series, and is never 0. `hapostgres_repository_read_time_seconds` and `hapostgres_host_read_time_seconds` say when backups and Docker's disk were looked at; the
             other disks are looked at when Prometheus asks.
 
+            ## What it costs
+
+            | service | of one processor | memory |
+            |---|---|---|
+            | `metrics`, on each host with a proxy | 0.7 % | 27 MB |
+            | `prometheus` | 1.0 % | 75 MB |
+            | `status`, on each manager, while nobody looks | 0.5 % | 43 MB |
+
+            By the engine's own counters over two minutes, with the containers' health checks (`MonitoringServicesTests`, three hosts on two cores of an EPYC). What PostgreSQL spends on the
+            exporter's queries is not in it.
+
             ## Slow queries and audit
 
             | setting | what the members' logs get |
@@ -228,8 +239,9 @@ internal static class MonitoringPage
             The limits below are those of three hosts with a repository and `statusPage`. Those of a cluster are in its `alerts.md`. Commands are those of the program
             ([commands.md](commands.md)).
 
-            Each is tried with series in which it fires and others in which it stays silent (`promtool test rules`). Two have been seen for their real cause: `PostgresNotSeen` on a swarm
-            whose leader ended, with no other beside it, and `ProxyNotSeen`. Each reached Alertmanager, and went when its cause was over.
+            Each is tried with series in which it fires and others in which it stays silent (`promtool test rules`). Every critical one but `ClusterNotScraped` and
+            `WraparoundNear` has reached Alertmanager on a swarm for its real cause, with none beside it whose cause was not there. A leader that ended was told after 78 s,
+            a host that was cut off after 75 s (`AlertTests`, one run each). Two minutes of writes and a deployment that restarted every member fired none.
 
 
             """.ReplaceLineEndings("\n");

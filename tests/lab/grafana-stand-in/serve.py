@@ -38,6 +38,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
             self.send_error(401)
             return
         self.send_response(200)
+        self.send_header('Content-Length', str(len(body)))
         self.end_headers()
         self.wfile.write(body)
 
