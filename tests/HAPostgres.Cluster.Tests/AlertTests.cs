@@ -161,7 +161,8 @@ public sealed class AlertTests(MonitoredSwarm swarm)
         Measured.Note($"{cause}: {(told is [] ? "no alert" : string.Join(", ", told))} after {clock.Elapsed.TotalSeconds:0} s");
         if (!same)
             _wrong.Add(
-                $"{cause}: missing [{string.Join(", ", alerts.Except(Named(told)))}], beside them [{string.Join(", ", Named(told).Except(alerts))}]"
+                $"{cause}: missing [{string.Join(", ", alerts.Except(Named(told)))}], "
+                    + $"beside them [{string.Join(", ", Named(told).Except(alerts))}]"
             );
 
         // One that is awaited without an instance may have any.

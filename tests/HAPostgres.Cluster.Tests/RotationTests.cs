@@ -110,7 +110,7 @@ public sealed class RotationTests(DeployedCluster cluster)
             await writer.Stop();
             Measured.Note(
                 FormattableString.Invariant(
-                    $"{string.Join(' ', command)} killed {Kills} times, {writer.Table}: longest gap {writer.LongestGap.TotalSeconds:0.0} s, "
+                    $"{command[1]} killed {Kills} times, {writer.Table}: longest gap {writer.LongestGap.TotalSeconds:0.0} s, "
                 ) + $"{writer.Failed} statements failed, {writer.AcknowledgedIds.Count} rows acknowledged"
             );
             Assert.Empty(await writer.LostRows(As("shop_a", pool)));

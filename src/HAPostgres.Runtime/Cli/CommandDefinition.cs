@@ -43,7 +43,7 @@ internal sealed record CommandDefinition(
     /// <summary>Whether the rendered stack must fit the program before the swarm is even asked.</summary>
     public bool NeedsStack { get; init; }
 
-    /// <summary>What is enough in the place of <see cref="Guard"/> where these arguments change nothing of the cluster; else null.</summary>
+    /// <summary>In the place of <see cref="Guard"/> where these arguments change nothing of the cluster; else null.</summary>
     public Func<ParseResult, CommandGuard?> LesserGuard { get; init; } = static _ => null;
 
     /// <summary>What has to hold before these arguments may change anything.</summary>

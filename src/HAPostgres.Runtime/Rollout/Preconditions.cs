@@ -36,7 +36,8 @@ internal static class Preconditions
         )
             throw new DeployException(
                 ExitCode.PreconditionMissing,
-                $"monitoring.statusPage runs on managers with a proxy, and none of {string.Join(", ", topology.HAProxy.Hosts)} is a manager.",
+                $"monitoring.statusPage runs on managers with a proxy, and none of {string.Join(", ", topology.HAProxy.Hosts)} is a "
+                    + "manager.",
                 "Give a manager a proxy (haproxy.hosts), promote one of these hosts (docker node promote), or leave statusPage out."
             );
         IReadOnlyList<SwarmService> all = await context.Swarm.AllServicesAsync(cancel);

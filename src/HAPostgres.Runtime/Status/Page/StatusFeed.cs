@@ -66,7 +66,7 @@ internal sealed class StatusFeed(CommandContext context, bool inSwarm = false)
         }
     }
 
-    /// <summary>Looks only while a browser shows the page, until it is cancelled. The next one is shown nothing of an earlier time.</summary>
+    /// <summary>Looks only while a browser shows the page, until it is cancelled. The next one is shown nothing old.</summary>
     public async Task WhileShownAsync(CancellationToken cancel)
     {
         while (true)
