@@ -28,6 +28,8 @@ public class RewindTests
             sql 1 -qc 'CREATE TABLE kept AS SELECT 1 AS g'
             lose_1
             within 60 leads /tmp/m2 || die "no failover"
+            # Before that Patroni would start the old data first, and with the leader's history file it never starts again.
+            within 60 grep -q 'no action.*the leader with the lock' /tmp/m2/log || die "the promotion does not end"
             touch /tmp/m1/data/witness
 
             rewind_with : '--source-server=host=/nowhere'
