@@ -44,6 +44,7 @@ internal static class PatroniContainer
             rewind: {username: rewind, password: rewind, sslmode: require, $client}
           parameters: {unix_socket_directories: $at}
         END
+          : >"$at/log" # Here: the job in the background may do it after the caller has read the log of an earlier start.
           patroni "$at/conf" >"$at/log" 2>&1 &
           printf -v "pid_$1" %s $!
         }
