@@ -98,8 +98,8 @@ internal static class MonitoringPage
             `https://HOST:7000/grafana/` shows the dashboards, with the login of the status page. It keeps nothing, and nothing can be saved in it. The image needs `curl`, as Grafana's own
             have from 10 on.
 
-            **This has not run with Grafana itself**, of which Debian has no package. Its settings are those of Grafana's manual; a stand-in has shown that it gets its files, that the
-            proxies reach it, and that its data source leads to Prometheus. For the same reason there is no picture of a dashboard here. If it does not start, `logs grafana` shows why; the
+            **This has not run with Grafana itself**, of which Debian has no package. A stand-in has shown that it gets its files, that the
+            proxies reach it, and that its data source leads to Prometheus. For the same reason there is no picture of a dashboard here. If it does not start, `deploy` fails and `logs grafana` shows why; the
             cluster runs without it.
 
             **A Grafana of your own**, from 10 on, takes the dashboards of `artifacts/orders/monitoring` and the Prometheus above by these two files:

@@ -15,7 +15,7 @@ internal static class GrafanaService
         new()
         {
             Image = grafana.Image,
-            // Whose the secrets are. Grafana's images take any user.
+            // The owner of the secrets. Grafana's images take any user.
             User = "999:999",
             Networks = ServiceParts.Named(topology, ServiceNames.Grafana, topology.Networks.Backend),
             Configs = [.. configs.Select(ServiceParts.Mount)],

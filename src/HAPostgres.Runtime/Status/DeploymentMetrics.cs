@@ -45,12 +45,14 @@ internal static class DeploymentMetrics
                 ("{in=\"settings\"}", secrets[false].Distinct().Count())
             );
         }
-        if ((await SecurityUpdates.KnownAsync(context, cancel)).IsSeen(out IReadOnlyList<ImageUpdates>? images, out _))
+        if ((await SecurityUpdates.KnownAsync(context, cancel)).IsSeen(out IReadOnlyList<ImageUpdates>? images, out string? reason))
             Gauge(
                 "image_security_updates",
                 "How many packages of a running image had security updates when doctor --updates last asked.",
                 [.. images.Select(static i => ($"{{image=\"{i.Image}\"}}", (long)i.Packages.Count))]
             );
+        else
+            context.Report.Warn("metrics", $"whether images lack security updates is not known: {reason}");
         return text.ToString();
 
         void Gauge(string name, string help, params (string Labels, long Value)[] series)
