@@ -30,6 +30,9 @@ internal sealed class InMemoryPatroni(TimeProvider clock, Func<string, string?> 
         set => Patch(new JsonObject { ["pause"] = value ? true : null });
     }
 
+    /// <summary>Members that have not read the last change of <see cref="Paused"/> yet.</summary>
+    public HashSet<string> Unaware { get; } = [];
+
     /// <summary>Members whose container runs and whose PostgreSQL does not come up.</summary>
     public HashSet<string> Broken { get; } = [];
 

@@ -38,7 +38,10 @@ internal sealed class InMemoryPatroniApi(InMemoryPatroni patroni)
         switch (method, path)
         {
             case ("GET", "/patroni"):
-                return (HttpStatusCode.OK, Status(name).ToJsonString());
+                JsonObject status = Status(name);
+                if (patroni.Paused != patroni.Unaware.Contains(name))
+                    status["pause"] = true;
+                return (HttpStatusCode.OK, status.ToJsonString());
             case ("GET", "/config"):
                 return (HttpStatusCode.OK, patroni.Dynamic.ToJsonString());
             case ("PATCH", "/config"):

@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using HAPostgres.Runtime.Cli;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Patroni;
@@ -50,11 +51,40 @@ internal static class PauseCommand
                 $"The members did not confirm it within {context.Options.Timeout.TotalSeconds:0} s.",
                 "'status' shows which of them answer."
             );
+        await WaitForEachAsync(context, paused, cancel);
         context.Report.Good(
             "maintenance",
             paused ? "begun: Patroni leaves the cluster alone until 'resume'" : "ended: Patroni manages the cluster again"
         );
         context.Report.Json(new { Paused = paused });
         return ExitCode.Success;
+    }
+
+    /// <summary>A member goes by the setting from its next loop on, and would undo what a person does until then.</summary>
+    private static async Task WaitForEachAsync(CommandContext context, bool paused, CancellationToken cancel)
+    {
+        List<string> left = [.. context.Topology.Patroni.Members.Select(static m => m.Name)];
+        await Wait.UntilAsync(
+            context.Clock,
+            context.Topology.Patroni.Ttl.TimeSpan,
+            async () =>
+            {
+                var asked = await Observation.OfAsync(() => PatroniApi.AskEachAsync(context, "GET", "/patroni", "", left, cancel), cancel);
+                // Those that do not answer are not waited for: maintenance mode is for clusters in trouble, too.
+                if (!asked.IsSeen(out IReadOnlyList<PatroniAnswer>? answers, out _))
+                    return true;
+                string[] confirmed =
+                [
+                    .. answers.Where(a => a.Status is 200 or 503 && SaysPaused(a) == paused).Select(static a => a.Member),
+                ];
+                left.RemoveAll(confirmed.Contains);
+                return confirmed.Length == answers.Count;
+            },
+            cancel
+        );
+        if (left.Count > 0)
+            context.Report.Warn("maintenance", $"not confirmed by {string.Join(", ", left)}: a member goes by it once it reads it in etcd");
+
+        static bool SaysPaused(PatroniAnswer answer) => (bool?)JsonNode.Parse(answer.Text)!["pause"] == true;
     }
 }

@@ -1,0 +1,38 @@
+using HAPostgres.Runtime.Commands;
+using HAPostgres.Testing;
+using Xunit;
+
+namespace HAPostgres.Runtime.Tests;
+
+public class PauseCommandTests
+{
+    [Theory, InlineData(true), InlineData(false)]
+    public void It_ends_once_every_member_goes_by_it(bool pause) =>
+        VirtualTime.Run(async clock =>
+        {
+            using InMemoryCluster cluster = await CommandRun.UpAsync(clock);
+            cluster.Patroni.Paused = !pause;
+            cluster.Patroni.Unaware.Add("patroni-c");
+
+            Task<CommandAnswer> command = cluster.RunAsync(pause ? PauseCommand.Definition : ResumeCommand.Definition, "--yes");
+            await clock.PassAsync(TimeSpan.FromSeconds(15));
+            Assert.Equal((pause, false), (cluster.Patroni.Paused, command.IsCompleted));
+            cluster.Patroni.Unaware.Clear();
+
+            Assert.DoesNotContain("not confirmed", (await command).Said, StringComparison.Ordinal);
+        });
+
+    [Fact]
+    public void Members_that_do_not_answer_or_do_not_learn_of_it_are_named() =>
+        VirtualTime.Run(static async clock =>
+        {
+            using InMemoryCluster cluster = await CommandRun.UpAsync(clock);
+            cluster.Patroni.Silent.Add("patroni-b");
+            cluster.Patroni.Unaware.Add("patroni-c");
+
+            CommandAnswer answer = await cluster.RunAsync(PauseCommand.Definition, "--yes");
+
+            Assert.Equal(ExitCode.Success, answer.ExitCode);
+            Assert.Contains("not confirmed by patroni-b, patroni-c", answer.Said, StringComparison.Ordinal);
+        });
+}
