@@ -12,7 +12,7 @@ internal static class DeploymentAlerts
                 "DeploymentNotSeen",
                 Warning,
                 Hour,
-                "absent(hapostgres_deployment_done{$})",
+                "group by (cluster) (up{$}) unless on (cluster) hapostgres_deployment_done{$}",
                 "No manager tells what is deployed",
                 "No alert about drift, deployments or images can fire.",
                 "`logs status` shows why. A stack of `docker stack deploy` has no record until `deploy` has run."

@@ -22,7 +22,7 @@ internal static class PatroniAlerts
                 "LeaderNotKnown",
                 Critical,
                 Minute,
-                "absent(patroni_primary{$})",
+                "group by (cluster) (up{$}) unless on (cluster) patroni_primary{$}",
                 "No member of Patroni is seen",
                 "Whether there is a leader is not known.",
                 "`status` asks the members from inside the cluster's network."

@@ -32,6 +32,9 @@ internal sealed record PlanBasis
     /// <summary>Whether the proxies showed nothing of the cluster, so that its members were asked from inside.</summary>
     public bool PortsFailed { get; init; }
 
+    /// <summary>Of the last deployment, finished or not.</summary>
+    public DeploymentRecord? LastRecord { get; init; }
+
     /// <summary>What was deployed last; null where nothing tells.</summary>
     public DesiredState? Deployed { get; init; }
 

@@ -26,13 +26,13 @@ internal static class DeploymentMetrics
     public static async Task<string> ReadAsync(CommandContext context, CancellationToken cancel)
     {
         StringBuilder text = new();
-        if (await new DeploymentHistory(context).ListAsync(cancel) is [.., var last])
+        PlanBasis basis = await new PlanBasisReader(context).ReadSwarmAsync(cancel);
+        if (basis.LastRecord is { } last)
         {
             long begun = new DateTimeOffset(last.Begun.Ticks, TimeSpan.Zero).ToUnixTimeSeconds();
             Gauge("deployment_start_time_seconds", "When the last deployment that changed the stack began.", ("", begun));
             Gauge("deployment_done", "Whether it has ended well.", ("", last.Done ? 1 : 0));
         }
-        PlanBasis basis = await new PlanBasisReader(context).ReadSwarmAsync(cancel);
         if (basis.Deployed is { } deployed)
         {
             ILookup<bool, string> secrets = Planner
@@ -45,14 +45,13 @@ internal static class DeploymentMetrics
                 ("{in=\"settings\"}", secrets[false].Distinct().Count())
             );
         }
-        if ((await SecurityUpdates.KnownAsync(context, cancel)).IsSeen(out IReadOnlyList<ImageUpdates>? images, out string? reason))
-            Gauge(
-                "image_security_updates",
-                "How many packages of a running image had security updates when doctor --updates last asked.",
-                [.. images.Select(static i => ($"{{image=\"{i.Image}\"}}", (long)i.Packages.Count))]
-            );
-        else
-            context.Report.Warn("metrics", $"whether images lack security updates is not known: {reason}");
+        // Without series of the deployment an alert says that nothing is known; a lack of these alone would look like no updates.
+        var images = (await SecurityUpdates.KnownAsync(context, cancel)).Need("The security updates", "'doctor --updates' asks anew.");
+        Gauge(
+            "image_security_updates",
+            "How many packages of a running image had security updates when doctor --updates last asked.",
+            [.. images.Select(static i => ($"{{image=\"{i.Image}\"}}", (long)i.Packages.Count))]
+        );
         return text.ToString();
 
         void Gauge(string name, string help, params (string Labels, long Value)[] series)

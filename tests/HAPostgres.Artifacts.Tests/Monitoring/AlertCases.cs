@@ -7,6 +7,7 @@ namespace HAPostgres.Artifacts.Tests.Monitoring;
 internal sealed record AlertCase(string Alert, string[] Fires, string[] Silent, int Minutes = 10)
 {
     private const string Proxy = """up{$,component="haproxy",host="a"} 1x999""";
+    private const string OtherCluster = """up{cluster="other"} 1x999""";
     private const string Repository = """up{$,component="backup"} 1x999""";
 
     private static readonly string[] s_roles =
@@ -20,7 +21,7 @@ internal sealed record AlertCase(string Alert, string[] Fires, string[] Silent, 
     /// <summary>For every alert of a cluster of three hosts, a to c.</summary>
     public static IReadOnlyList<AlertCase> All { get; } =
     [
-        new("ClusterNotScraped", ["""up{cluster="other"} 1x999"""], [Proxy]),
+        new("ClusterNotScraped", [OtherCluster], [Proxy]),
         new("ProxyNotSeen", ["""up{$,component="haproxy",host="a"} 0x999"""], [Proxy, """up{$,component="etcd",host="a"} 0x999"""]),
         new(
             "PoolerNotSeen",
@@ -33,13 +34,15 @@ internal sealed record AlertCase(string Alert, string[] Fires, string[] Silent, 
             [Proxy, """up{$,component="etcd",host="a"} 0x999"""],
             ["""up{$,component="haproxy",host="a"} 0x999""", """up{$,component="etcd",host="a"} 0x999"""]
         ),
-        new("DeploymentNotSeen", [Proxy], ["hapostgres_deployment_done{$} 0x999"]),
+        new("DeploymentNotSeen", [Proxy], [Proxy, "hapostgres_deployment_done{$} 0x999"]),
+        new("DeploymentNotSeen", [Proxy], [OtherCluster]),
         new("DeploymentUnfinished", ["hapostgres_deployment_done{$} 0x999"], ["hapostgres_deployment_done{$} 0x50 1x5 0x50"]),
         new("ServiceDrift", Drift(settings: 1, secrets: 0), Drift(settings: 0, secrets: 1)),
         new("SecretDrift", Drift(settings: 0, secrets: 1), Drift(settings: 1, secrets: 0)),
         new("ImageBehind", ["""hapostgres_image_security_updates{$,image="a"} 1x999"""], [Proxy]),
         new("PostgresNotSeen", ["pg_up{$} 0x999"], ["pg_up{$} 1x999"]),
-        new("LeaderNotKnown", [Proxy], ["""patroni_primary{$,instance="b"} 0x999"""]),
+        new("LeaderNotKnown", [Proxy], [Proxy, """patroni_primary{$,instance="b"} 0x999"""]),
+        new("LeaderNotKnown", [Proxy], [OtherCluster]),
         new("NoLeader", Members("patroni_primary", 0, 0), [.. Members("patroni_primary", 0, 1)]),
         new("NoLeader", Members("patroni_primary", 0, 1, runsOnB: 0), Members("patroni_standby_leader", 1, 0, runsOnB: 0)),
         new("TwoLeaders", Members("patroni_primary", 1, 1), Members("patroni_primary", 1, 1, runsOnB: 0)),
