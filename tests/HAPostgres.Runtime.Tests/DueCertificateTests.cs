@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Commands;
 using HAPostgres.Runtime.Commands.Setup;
@@ -31,6 +32,22 @@ public class DueCertificateTests
             Assert.All(
                 (await cluster.RunAsync(CertsCommand.Definition)).Json.EnumerateArray(),
                 static c => Assert.False(c.GetProperty("due").GetBoolean())
+            );
+        });
+
+    [Fact]
+    public void Progress_counts_it_as_the_plan_does_and_its_restarts_below_it() =>
+        VirtualTime.Run(static async clock =>
+        {
+            using InMemoryCluster cluster = new(clock, "a", "b", "c");
+            await UpAsync(cluster, "pgbouncer", days: 29);
+            await cluster.SetupAsync(InMemoryRun.Reloads);
+
+            CommandAnswer answer = await cluster.RunAsync(DeployCommand.Definition, "--yes");
+
+            Assert.Equal(
+                ["step 1 of 2: settings", "step 2 of 2: certificates", "step 2.1 of 2.1: pgbouncer"],
+                Regex.Matches(answer.Said, @"step [\d.]+ of [\d.]+: \w+").Select(static m => m.Value)
             );
         });
 

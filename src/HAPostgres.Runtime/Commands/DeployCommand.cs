@@ -157,17 +157,9 @@ internal static class DeployCommand
         PlanBasisReader reader = new(context);
         Leadership? leadership = await LeadershipAsync(context, cancel);
         PlanBasis before = await context.Report.StepAsync("plan", () => reader.ReadAsync(cancel));
+        before = options.Rollback ? before with { KeepsObjects = true } : await DueCertificates.AddToAsync(context, before, cancel);
         desired = desired.WithHostNames(context.Topology, before.State.Nodes);
         Plan plan = Planner.Make(context.Topology, desired, before);
-        // What a rollback returns to had the roles and databases that it needs.
-        if (options.Rollback)
-            plan = plan with
-            {
-                Changes = [.. plan.Changes.Where(static c => c.Subject is not (Subject.Role or Subject.Database))],
-                Steps = [.. plan.Steps.Where(static s => s.Kind != RolloutStepKind.Objects)],
-            };
-        else if (before.Services.Count > 0)
-            plan = await DueCertificates.AddToAsync(context, plan, cancel);
         PlanText.Write(context.Report, plan);
         Refuse(plan, options);
         if (plan.Blockers.Any(static b => b.Flag == Blocker.Unchecked))
@@ -223,10 +215,10 @@ internal static class DeployCommand
         await records.CompleteAsync(record, cancel);
         await applier.RemoveUnusedAsync(Planner.Unused(context.Topology, desired, await reader.ReadSwarmAsync(cancel)), cancel);
         await EarlierSecrets.RemoveAsync(context, cancel);
-        if (plan.Steps is [.., { Kind: RolloutStepKind.Renew } renewal])
+        if (update.Next is { Kind: RolloutStepKind.Renew } renewal)
         {
             update.Begin(renewal);
-            await DueCertificates.RenewAsync(context, renewal, cancel);
+            await DueCertificates.RenewAsync(context, renewal, update.Taken.Count, cancel);
         }
         await WarnOfCertificatesAsync(context, cancel);
         return update.Taken;

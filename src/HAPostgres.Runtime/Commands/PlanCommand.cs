@@ -41,11 +41,9 @@ internal static class PlanCommand
 
     public static async Task<Plan> MakeAsync(CommandContext context, CancellationToken cancel)
     {
-        PlanBasis basis = await new PlanBasisReader(context).ReadAsync(cancel);
+        PlanBasis basis = await DueCertificates.AddToAsync(context, await new PlanBasisReader(context).ReadAsync(cancel), cancel);
         DesiredState desired = DesiredState.Of(context.Topology, context.Swarm.SwarmId);
         Plan plan = Planner.Make(context.Topology, desired.WithHostNames(context.Topology, basis.State.Nodes), basis);
-        if (basis.Services.Count > 0)
-            plan = await DueCertificates.AddToAsync(context, plan, cancel);
         plan = plan with { Notes = [.. plan.Notes, .. await SecurityUpdates.NotesAsync(context, cancel)] };
         if (!NewImages.IsNeeded(plan))
             return plan;

@@ -17,7 +17,9 @@ internal static class ObjectChanges
             : [];
 
     public static IEnumerable<Change> Of(ClusterTopology topology, PlanBasis basis) =>
-        basis.Cluster is { } cluster && cluster.Objects.IsSeen(out DeclaredObjects? there, out _) && !there.Follows
+        basis is { KeepsObjects: false, Cluster: { } cluster }
+        && cluster.Objects.IsSeen(out DeclaredObjects? there, out _)
+        && !there.Follows
             ? ObjectStep
                 .Grouped(there.Steps(topology, basis.DeployedTopologies))
                 .Select(static s => new Change(

@@ -50,8 +50,15 @@ internal sealed record PlanBasis
     public Observation<IReadOnlyList<PackageUse>> PackageUse { get; init; } =
         Observation.NotSeen<IReadOnlyList<PackageUse>>("no member runs");
 
+    /// <summary>Certificates that end soon and that this machine can replace.</summary>
+    public Observation<IReadOnlyList<Change>> Renewals { get; init; } = Observation.Seen<IReadOnlyList<Change>>([]);
+
+    /// <summary>Whether roles and databases stay as they are: what a rollback returns to had those that it needs.</summary>
+    public bool KeepsObjects { get; init; }
+
     /// <summary>What could not be read, with the reason.</summary>
-    public IReadOnlyList<string> Unseen => [.. UnseenTopologies, .. Cluster?.Unseen ?? []];
+    public IReadOnlyList<string> Unseen =>
+        [.. UnseenTopologies, .. Cluster?.Unseen ?? [], .. Renewals.Unseen("whether a certificate ends soon")];
 
     public ServiceSpec? Service(string name) => Services.FirstOrDefault(s => s.Name == name);
 }

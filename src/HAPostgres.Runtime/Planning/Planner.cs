@@ -35,7 +35,7 @@ internal static class Planner
             .. basis.DeployedTopologies.SelectMany(deployed => TopologyChanges.Check(deployed, topology)).Distinct(),
         ];
         return new Plan(
-            marked,
+            [.. marked, .. state.Renewals],
             [
                 .. findings
                     .Where(static f => f.Rule.Severity == RuleSeverity.Error)

@@ -62,6 +62,9 @@ internal sealed record RolloutState
     /// <summary>What differs of roles and databases, in words; empty where nothing does.</summary>
     public string Objects { get; init; } = "";
 
+    /// <summary>Of certificates.</summary>
+    public IReadOnlyList<Change> Renewals { get; init; } = [];
+
     public static RolloutState Of(ClusterTopology topology, DesiredState desired, PlanBasis basis)
     {
         RunningCluster cluster = basis.Cluster ?? new RunningCluster();
@@ -89,11 +92,13 @@ internal sealed record RolloutState
                     .ToDictionary(static m => m.Key, static m => (IReadOnlyList<string>)m.Names)
                 : new Dictionary<string, IReadOnlyList<string>>(),
             Objects =
-                cluster.Objects.IsSeen(out DeclaredObjects? objects, out _)
+                !basis.KeepsObjects
+                && cluster.Objects.IsSeen(out DeclaredObjects? objects, out _)
                 && !objects.Follows
                 && objects.Steps(topology, basis.DeployedTopologies) is { Count: > 0 } differing
                     ? ObjectStep.Summary(differing)
                     : "",
+            Renewals = basis.Renewals.IsSeen(out IReadOnlyList<Change>? renewals, out _) ? renewals : [],
         };
         if (cluster.Dynamic.IsSeen(out JsonObject? dynamic, out _))
             state = state with
@@ -147,6 +152,7 @@ internal sealed record RolloutState
                 Members = Members is { } view ? view with { Members = [.. view.Members.Where(m => m.Name != step.Subject)] } : null,
             },
             RolloutStepKind.Remove => this with { Extra = Without(Extra, step.Subject) },
+            RolloutStepKind.Renew => this with { Renewals = [] },
             _ => this with { Objects = "" },
         };
 

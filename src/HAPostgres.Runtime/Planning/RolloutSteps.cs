@@ -189,6 +189,7 @@ internal static class RolloutSteps
                     ? new RolloutStep(RolloutStepKind.Objects, DeclaredObjects.Name, state.Objects, Effect.Nothing)
                     : null
             )
+            ?? Renewal(state.Renewals)
         )
             is { } step
             ? step with
@@ -196,6 +197,19 @@ internal static class RolloutSteps
                 Phase = RolloutPhase.Serving,
             }
             : null;
+
+    private static RolloutStep? Renewal(IReadOnlyList<Change> due) =>
+        due.Count == 0
+            ? null
+            : new(
+                RolloutStepKind.Renew,
+                "certificates",
+                string.Join("; ", due.Select(static c => $"{c.Name} {c.From}")),
+                due.Max(static c => c.Effect)
+            )
+            {
+                Certificates = [.. due.Select(static c => c.Name)],
+            };
 
     private static RolloutStep? Update(ClusterTopology topology, RolloutState state, ServiceKind kind) =>
         DueOf(topology, state, kind).Select(static d => Updated(d, Effect.Restart)).FirstOrDefault();

@@ -45,7 +45,7 @@ internal sealed class RollingUpdate(
 
     private ClusterTopology Topology => context.Topology;
 
-    private RolloutStep? Next => RolloutSteps.Next(Topology, desired, _state);
+    public RolloutStep? Next => RolloutSteps.Next(Topology, desired, _state);
 
     private EtcdMembership Etcd =>
         new(context) { Taking = step => Begin(new RolloutStep(RolloutStepKind.Etcd, step.Member, "", Effect.Nothing) { OfEtcd = step }) };
@@ -97,7 +97,7 @@ internal sealed class RollingUpdate(
         // Where nobody led, nobody could take it over, or tell what it is.
         if (_state.HasMembers && (_state.Dynamic is null || Next is { Kind: RolloutStepKind.Configure }))
             await context.Report.StepAsync("dynamic configuration", () => ConfigureAsync(cancel));
-        if (!options.Rollback)
+        if (!before.KeepsObjects)
             await context.Report.StepAsync(
                 DeclaredObjects.Name,
                 () =>
@@ -108,13 +108,18 @@ internal sealed class RollingUpdate(
                         cancel
                     )
             );
+        _state = _state with { Objects = "" };
     }
 
     /// <summary>Counts a step, and says that it begins.</summary>
     public void Begin(RolloutStep step)
     {
         _taken.Add(step);
-        string number = string.Create(CultureInfo.InvariantCulture, $"step {_taken.Count} of {Math.Max(_planned, _taken.Count)}");
+        string within = context.Options.WithinStep is { } outer ? string.Create(CultureInfo.InvariantCulture, $"{outer}.") : "";
+        string number = string.Create(
+            CultureInfo.InvariantCulture,
+            $"step {within}{_taken.Count} of {within}{Math.Max(_planned, _taken.Count)}"
+        );
         context
             .Report.BeginNumbered(number, $"{step}", step.Words)
             ?.SetTag("hapostgres.member", step.Subject)
@@ -163,7 +168,15 @@ internal sealed class RollingUpdate(
         else if (before.Cluster is { UnseenForOrder.Count: 0 })
             _state = _state with { Members = await ClusterObserver.SeeAsync(context, cancel) };
         else
-            _state = RolloutState.Of(Topology, desired, await ReadAgainAsync(cancel));
+            _state = RolloutState.Of(
+                Topology,
+                desired,
+                await ReadAgainAsync(cancel) with
+                {
+                    Renewals = before.Renewals,
+                    KeepsObjects = before.KeepsObjects,
+                }
+            );
         _state = _state with { PortsFailed = context.Observer.PortsFailed };
         // The proxies come first where they may be what hides the members, and then this is asked again.
         if (Next is { } next && KindOf(next) == ServiceKind.Proxy)
@@ -275,6 +288,7 @@ internal sealed class RollingUpdate(
         IReadOnlyList<string> changed = await DynamicConfiguration.ApplyAsync(context, desired.Dynamic, cancel);
         if (changed.Count > 0)
             Begin(RolloutSteps.Configuration(desired.Dynamic, changed));
+        _state = _state with { Dynamic = null };
     }
 
     /// <summary>Gives the service of a member of etcd what the stack says.</summary>

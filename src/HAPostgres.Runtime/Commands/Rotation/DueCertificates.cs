@@ -10,19 +10,20 @@ namespace HAPostgres.Runtime.Commands.Rotation;
 /// </summary>
 internal static class DueCertificates
 {
-    /// <returns>The plan with their changes, and the step.</returns>
-    public static async Task<Plan> AddToAsync(CommandContext context, Plan plan, CancellationToken cancel)
+    public static async Task<PlanBasis> AddToAsync(CommandContext context, PlanBasis basis, CancellationToken cancel)
     {
+        if (basis.Services.Count == 0)
+            return basis;
         List<SecretFile> own = [.. CertificateChoice.Own(context.Topology)];
         List<SecretFile> begun = [.. new NewSecrets(context).Unfinished];
         if (begun.Count > 0)
-            return begun.TrueForAll(own.Contains) ? With(begun.Where(IsCertificate).Select(static s => (s, "is half replaced"))) : plan;
+            return begun.TrueForAll(own.Contains) ? With(begun.Where(IsCertificate).Select(static s => (s, "is half replaced"))) : basis;
         DateTimeOffset now = DateTimeOffset.UtcNow;
         if (!CanSign(context, own) || !own.Where(IsCertificate).Any(s => MayBeDue(context.Secrets.TlsFile(s.Key), now)))
-            return plan;
+            return basis;
         var look = await Observation.OfAsync(() => CertificateProbe.ReadAsync(context, cancel), cancel);
         if (!look.IsSeen(out IReadOnlyList<ClusterCertificate>? deployed, out string? reason))
-            return plan with { Unseen = [.. plan.Unseen, $"whether a certificate ends soon: {reason}"] };
+            return basis with { Renewals = Observation.NotSeen<IReadOnlyList<Change>>(reason) };
         List<(SecretFile, string)> due =
         [
             .. own.Join(deployed.Where(c => c.IsDue(now)), static s => s.Key, static c => c.File, (s, c) => (s, c.End(now)))
@@ -32,21 +33,15 @@ internal static class DueCertificates
             deployed.Where(static c => c.File == ClusterCertificate.Authority).ToList() is [var authority]
             && !authority.IsDue(now)
             && Authorities.ReadLocal(context).Keys.SequenceEqual([authority.Key]);
-        return due.Count > 0 && signs ? With(due) : plan;
+        return due.Count > 0 && signs ? With(due) : basis;
 
-        Plan With(IEnumerable<(SecretFile File, string Why)> renewed)
-        {
-            List<Change> changes =
-            [
-                .. renewed.Select(r => new Change(Subject.Secret, r.File.Key, "", r.Why, "a new one", EffectOf(r.File))),
-            ];
-            string why = string.Join("; ", changes.Select(static c => $"{c.Name} {c.From}"));
-            RolloutStep step = new(RolloutStepKind.Renew, "certificates", why, changes.Max(static c => c.Effect))
+        PlanBasis With(IEnumerable<(SecretFile File, string Why)> renewed) =>
+            basis with
             {
-                Certificates = [.. changes.Select(static c => c.Name)],
+                Renewals = Observation.Seen<IReadOnlyList<Change>>([
+                    .. renewed.Select(r => new Change(Subject.Secret, r.File.Key, "", r.Why, "a new one", EffectOf(r.File))),
+                ]),
             };
-            return plan with { Changes = [.. plan.Changes, .. changes], Steps = [.. plan.Steps, step] };
-        }
 
         Effect EffectOf(SecretFile certificate) =>
             !certificate.MountedBy.Contains(ServiceRole.Patroni) ? Effect.Restart
@@ -55,9 +50,13 @@ internal static class DueCertificates
     }
 
     /// <summary>Takes that step, which was confirmed with its plan.</summary>
-    public static async Task RenewAsync(CommandContext context, RolloutStep step, CancellationToken cancel)
+    /// <param name="number">Its number in that plan.</param>
+    public static async Task RenewAsync(CommandContext context, RolloutStep step, int number, CancellationToken cancel)
     {
-        using CommandContext confirmed = context.With(context.Topology) with { Options = context.Options with { Yes = true } };
+        using CommandContext confirmed = context.With(context.Topology) with
+        {
+            Options = context.Options with { Yes = true, WithinStep = number },
+        };
         SecretRotation rotation = new(confirmed);
         if (await rotation.EndBegunAsync(authority: false, cancel) is [])
             await RenewCommand.ChangeAsync(confirmed, rotation, CertificateChoice.Of(context, step.Certificates), cancel);
