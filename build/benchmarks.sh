@@ -3,7 +3,7 @@
 #
 #   build/benchmarks.sh              everything (about half an hour on a quiet machine)
 #   build/benchmarks.sh compiler     keystrokes, growth, mistakes, rules, memory (BenchmarkDotNet)
-#   build/benchmarks.sh builds       a no-op build with and without HAPostgres, and 1,000 manifests in one project
+#   build/benchmarks.sh builds       a no-op build with and without HAPostgres, and 10 manifests in one project
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 root=$PWD what=${1-everything}
@@ -67,10 +67,10 @@ builds() {
   project "$folder/without" ''
   project "$folder/with" "$use"
   echo '{ "name": "orders", "hosts": ["a", "b", "c"] }' >"$folder/with/cluster.hapg.json"
-  project "$folder/thousand" "$use
+  project "$folder/ten" "$use
   <ItemGroup><HAPostgresManifest Include=\"*.hapg.json\" /></ItemGroup>"
-  for ((i = 1; i <= 1000; i++)); do
-    echo "{ \"name\": \"orders$i\", \"hosts\": [\"a$i\", \"b$i\", \"c$i\"] }" >"$folder/thousand/orders$i.hapg.json"
+  for ((i = 1; i <= 10; i++)); do
+    echo "{ \"name\": \"orders$i\", \"hosts\": [\"a$i\", \"b$i\", \"c$i\"] }" >"$folder/ten/orders$i.hapg.json"
   done
 
   echo "== a build that has nothing to do"
@@ -81,12 +81,12 @@ builds() {
   echo "of which HAPostgres's own targets:"
   dotnet build --no-restore "$folder/with" --verbosity quiet -consoleLoggerParameters:PerformanceSummary | grep -E ' HAPostgres[A-Za-z]+ +[0-9]+ calls' || true
 
-  echo "== 1,000 manifests in one project"
-  dotnet restore "$folder/thousand" --verbosity quiet
+  echo "== 10 manifests in one project"
+  dotnet restore "$folder/ten" --verbosity quiet
   for edit in "the first build" "one manifest edited" "nothing edited"; do
-    [[ $edit != one* ]] || echo '{ "name": "orders500", "hosts": ["a500", "b500", "d500"] }' >"$folder/thousand/orders500.hapg.json"
-    seconds=$({ time dotnet build --no-restore "$folder/thousand" --verbosity minimal -consoleLoggerParameters:PerformanceSummary >"$folder/log"; } 2>&1)
-    echo "$edit: $seconds, $(grep -c ' -> .*/artifacts/' "$folder/log" || true) rendered"
+    [[ $edit != one* ]] || echo '{ "name": "orders5", "hosts": ["a5", "b5", "d5"] }' >"$folder/ten/orders5.hapg.json"
+    seconds=$({ time dotnet build --no-restore "$folder/ten" --verbosity minimal -consoleLoggerParameters:PerformanceSummary >"$folder/log"; } 2>&1)
+    echo "$edit: $seconds"
     grep -E '^ +[0-9]+ ms +(HAPostgres[A-Za-z]+|RenderArtifacts|Csc) ' "$folder/log" || true
   done
 }

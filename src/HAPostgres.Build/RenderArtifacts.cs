@@ -17,10 +17,6 @@ public sealed class RenderArtifacts : Microsoft.Build.Utilities.Task
     /// <summary>Where the folders of the clusters go; by default to "artifacts" beside each manifest.</summary>
     public string OutputRoot { get; set; } = "";
 
-    /// <summary>From what each folder was rendered; read back by the next build.</summary>
-    [Required]
-    public string StateFile { get; set; } = "";
-
     /// <summary>The folder of the rules' pages, which every reported mistake links to.</summary>
     [Required]
     public string RulePages { get; set; } = "";
@@ -34,16 +30,9 @@ public sealed class RenderArtifacts : Microsoft.Build.Utilities.Task
 
     public override bool Execute()
     {
-        List<RenderedCluster> clusters = Together(
-            [.. Manifests.Select(static m => (m.GetMetadata("FullPath"), m.GetMetadata("Overlay")))],
-            Compile
-        );
-        SqlFiles =
+        List<RenderedCluster> clusters =
         [
-            .. clusters.SelectMany(static c =>
-                c.Topology.Postgres.Databases.SelectMany(static d => d.SqlFiles)
-                    .Select(f => new Microsoft.Build.Utilities.TaskItem(Path.Combine(Path.GetDirectoryName(c.ManifestPath)!, f)))
-            ),
+            .. Manifests.Select(m => Render(m.GetMetadata("FullPath"), m.GetMetadata("Overlay"))).OfType<RenderedCluster>(),
         ];
         CheckNames(clusters);
         if (!Log.HasLoggedErrors)
@@ -54,22 +43,14 @@ public sealed class RenderArtifacts : Microsoft.Build.Utilities.Task
             return false;
         try
         {
-            RenderedState state = new(StateFile);
-            clusters = Together(clusters, cluster => state.Holds(cluster) ? (cluster, []) : Render(cluster));
-            if (Log.HasLoggedErrors)
-                return false;
-
             string[] edited =
             [
-                .. clusters
-                    .Where(static c => c.Artifacts is not null)
-                    .SelectMany(static c => ArtifactSums.Edited(c.Directory).Select(file => Path.Combine(c.Directory, file))),
+                .. clusters.SelectMany(static c => ArtifactSums.Edited(c.Directory).Select(file => Path.Combine(c.Directory, file))),
             ];
 
             // Nothing is written before every manifest was found valid.
             foreach (string change in new RenderedFiles(ListFile).Write(clusters))
                 Log.LogMessage(MessageImportance.Low, "HAPostgres: {0}", change);
-            state.Save(clusters);
             foreach (string file in edited)
                 Log.LogWarning("HAPostgres: {0} was edited since it was rendered, and is written again as the manifest has it.", file);
         }
@@ -78,65 +59,54 @@ public sealed class RenderArtifacts : Microsoft.Build.Utilities.Task
             Log.LogError($"HAPostgres could not write the rendered files: {exception.Message}");
             return false;
         }
-        foreach (RenderedCluster cluster in clusters.Where(static c => c.Artifacts is not null))
+        foreach (RenderedCluster cluster in clusters)
             Log.LogMessage(MessageImportance.High, "HAPostgres: {0} -> {1}", cluster.Name, cluster.Directory);
         return true;
     }
 
-    /// <summary>On all processors; what was found is reported afterwards, in the order of the manifests.</summary>
-    private List<RenderedCluster> Together<T>(
-        IReadOnlyCollection<T> all,
-        Func<T, (RenderedCluster? Cluster, IReadOnlyList<ManifestDiagnostic> Errors)> work
-    )
+    /// <returns>Null where an error was reported.</returns>
+    private RenderedCluster? Render(string path, string overlayPath)
     {
-        List<RenderedCluster> clusters = [];
-        foreach ((RenderedCluster? cluster, IReadOnlyList<ManifestDiagnostic> errors) in all.AsParallel().AsOrdered().Select(work).ToList())
-        {
-            foreach (ManifestDiagnostic error in errors)
-                Report(error);
-            if (cluster is not null)
-                clusters.Add(cluster);
-        }
-        return clusters;
-    }
-
-    private (RenderedCluster? Cluster, IReadOnlyList<ManifestDiagnostic> Errors) Compile((string Path, string Overlay) files)
-    {
-        (string path, string overlayPath) = files;
         try
         {
             if (ReadFile(path) is not { } manifest)
-                return (null, [BuildRules.UnreadableManifest(path)]);
+                return Refuse([BuildRules.UnreadableManifest(path)]);
             ManifestFile? overlay = overlayPath.Length == 0 ? null : ReadFile(overlayPath);
             if (overlayPath.Length > 0 && overlay is null)
-                return (null, [BuildRules.MissingOverlay(path, overlayPath)]);
+                return Refuse([BuildRules.MissingOverlay(path, overlayPath)]);
 
             CompilationResult result = ManifestCompiler.Compile(manifest, overlay);
             // The generator has reported the errors, unless it was disabled. Warnings are reported by the generator only.
             if (result.HasErrors || result.Topology is null)
-                return (null, [.. result.Diagnostics.Where(static d => d.Rule.Severity == RuleSeverity.Error)]);
+                return Refuse(result.Diagnostics.Where(static d => d.Rule.Severity == RuleSeverity.Error));
+            IEnumerable<string> named = result.Topology.Postgres.Databases.SelectMany(static d => d.SqlFiles);
+            SqlFiles =
+            [
+                .. SqlFiles,
+                .. named.Select(f => new Microsoft.Build.Utilities.TaskItem(Path.Combine(Path.GetDirectoryName(path)!, f))),
+            ];
             HAPostgres.SqlFiles sql = HAPostgres.SqlFiles.Read(result.Topology, manifest, overlay);
-            string root = OutputRoot.Length > 0 ? OutputRoot : Path.Combine(Path.GetDirectoryName(path)!, "artifacts");
-            return (
-                new(new(path, result.Topology, result.Suppressed), manifest, overlay, Path.GetFullPath(root)) { SqlFiles = sql.Texts },
-                sql.Errors
+            if (sql.Errors.Count > 0)
+                return Refuse(sql.Errors);
+            string root = Path.GetFullPath(OutputRoot.Length > 0 ? OutputRoot : Path.Combine(Path.GetDirectoryName(path)!, "artifacts"));
+            return new(
+                new(path, result.Topology, result.Suppressed),
+                manifest,
+                overlay,
+                root,
+                ArtifactRenderer.Render(result.Topology, sql.Texts)
             );
         }
         catch (Exception exception) when (exception is not OperationCanceledException)
         {
-            return (null, [BuildRules.Bug(path, exception)]);
+            return Refuse([BuildRules.Bug(path, exception)]);
         }
-    }
 
-    private static (RenderedCluster? Cluster, IReadOnlyList<ManifestDiagnostic> Errors) Render(RenderedCluster cluster)
-    {
-        try
+        RenderedCluster? Refuse(IEnumerable<ManifestDiagnostic> errors)
         {
-            return (cluster with { Artifacts = ArtifactRenderer.Render(cluster.Topology, cluster.SqlFiles) }, []);
-        }
-        catch (Exception exception) when (exception is not OperationCanceledException)
-        {
-            return (null, [BuildRules.Bug(cluster.ManifestPath, exception)]);
+            foreach (ManifestDiagnostic error in errors)
+                Report(error);
+            return null;
         }
     }
 
@@ -162,7 +132,7 @@ public sealed class RenderArtifacts : Microsoft.Build.Utilities.Task
     private void CheckClasses(List<RenderedCluster> clusters)
     {
         HashSet<string> compiled = GeneratedClasses.DigestsIn(Assembly);
-        foreach (RenderedCluster cluster in clusters.Where(c => !compiled.Contains(c.Digest)))
+        foreach (RenderedCluster cluster in clusters.Where(c => !compiled.Contains(TopologyDigest.Of(c.Topology))))
             Report(BuildRules.NoClass(cluster.ManifestPath, cluster.Name, Assembly));
     }
 

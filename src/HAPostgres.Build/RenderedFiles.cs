@@ -1,4 +1,3 @@
-using System.Runtime.ExceptionServices;
 using HAPostgres.Artifacts;
 using HAPostgres.Artifacts.Writing;
 
@@ -18,39 +17,24 @@ internal sealed class RenderedFiles(string listFile)
         List<string> changes = [];
         foreach (string directory in Remembered().Except(clusters.Select(static c => c.Directory), StringComparer.Ordinal))
             Forget(directory, changes);
-        changes.AddRange(Together(clusters));
         foreach (RenderedCluster cluster in clusters)
+        {
+            changes.AddRange(Write(cluster.Directory, cluster.Artifacts));
             _claims.Add(cluster.Directory);
+        }
 
         // The list comes last: it is what tells MSBuild that everything else is done.
         Directory.CreateDirectory(Path.GetDirectoryName(Path.GetFullPath(listFile))!);
         File.WriteAllLines(
             listFile,
             clusters.SelectMany(static cluster =>
-                cluster.Files.Append(ArtifactWriter.ListFile).Select(file => $"{cluster.Root}{Bar}{cluster.Name}/{file}")
+                cluster
+                    .Artifacts.Select(static a => a.RelativePath)
+                    .Append(ArtifactWriter.ListFile)
+                    .Select(file => $"{cluster.Root}{Bar}{cluster.Name}/{file}")
             )
         );
         return changes;
-    }
-
-    /// <summary>On all processors: every cluster has a folder of its own.</summary>
-    private static List<string> Together(IReadOnlyList<RenderedCluster> clusters)
-    {
-        try
-        {
-            return
-            [
-                .. clusters
-                    .AsParallel()
-                    .AsOrdered()
-                    .SelectMany(static cluster => cluster.Artifacts is null ? [] : Write(cluster.Directory, cluster.Artifacts)),
-            ];
-        }
-        catch (AggregateException failures)
-        {
-            ExceptionDispatchInfo.Throw(failures.InnerExceptions[0]);
-            throw;
-        }
     }
 
     private static IEnumerable<string> Write(string directory, IReadOnlyList<Artifact> artifacts)

@@ -50,7 +50,6 @@ public class NodeReuseTests
             {
                 public ITaskItem[] Manifests { get; set; } = [];
                 public string? ListFile { get; set; }
-                public string? StateFile { get; set; }
                 public string? OutputRoot { get; set; }
                 public string? RulePages { get; set; }
                 public string? Assembly { get; set; }

@@ -244,7 +244,7 @@ public sealed class RenderArtifactsTests : IDisposable
     }
 
     [Fact]
-    public void Editing_one_of_several_manifests_renders_only_that_one()
+    public void Editing_one_of_several_manifests_writes_only_its_files()
     {
         TaskItem orders = Manifest("orders.hapg.json", Orders),
             stock = Manifest("stock.hapg.json", """{ "name": "stock", "hosts": ["x", "y", "z"] }""");
@@ -297,7 +297,6 @@ public sealed class RenderArtifactsTests : IDisposable
         Assert.Equal(["orders"], Rendered());
 
         File.WriteAllText(stack, "by hand");
-        File.SetLastWriteTimeUtc(stack, DateTime.UtcNow.AddSeconds(2)); // Some file systems count in whole seconds.
         Assert.True(Render(orders));
         Assert.Equal(["orders"], Rendered());
         Assert.Equal(text, File.ReadAllText(stack));
@@ -320,15 +319,16 @@ public sealed class RenderArtifactsTests : IDisposable
         Assert.Equal("HAPG0091", Assert.Single(_log.Errors).Code);
     }
 
-    /// <summary>The clusters that were rendered since the last question.</summary>
+    /// <summary>The clusters of which a file was written since the last question.</summary>
     private string[] Rendered()
     {
         string[] names =
         [
             .. _log
                 .Messages.Select(static m => m.Message ?? "")
-                .Where(static m => m.Contains(" -> ", StringComparison.Ordinal))
-                .Select(static m => m.Split(' ')[1]),
+                .Where(static m => m.StartsWith("HAPostgres: wrote ", StringComparison.Ordinal))
+                .Select(static m => m.Split("/artifacts/")[1].Split('/')[0])
+                .Distinct(),
         ];
         _log.Messages.Clear();
         return names;
@@ -350,7 +350,6 @@ public sealed class RenderArtifactsTests : IDisposable
             BuildEngine = _log,
             Manifests = manifests,
             ListFile = Path.Combine(_root, folder, "files.txt"),
-            StateFile = Path.Combine(_root, folder, "state.txt"),
             RulePages = "/packages/hapostgres.build/docs/rules/",
         }.Execute();
 }
