@@ -5,6 +5,7 @@
 #   build/load.sh ways       what other ways through a pooler would gain
 #   build/load.sh commits    what it costs that a commit waits for a replica
 #   build/load.sh archiving  what it costs that WAL is archived
+#   build/load.sh monitoring what it costs that Prometheus scrapes the cluster
 #   build/load.sh backups    how long 1 and 10 GB take to back up and to restore; needs 50 GB of disk
 #   build/load.sh crowd      10,000 clients on one pooler while the leader's host is lost
 #   build/load.sh logins     how long 10,000 clients take to log in at one pooler
@@ -16,10 +17,10 @@ set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
 case $#,${1-} in
-  1,hops | 1,ways | 1,commits | 1,archiving | 1,backups | 1,crowd | 1,logins) ;;
+  1,hops | 1,ways | 1,commits | 1,archiving | 1,monitoring | 1,backups | 1,crowd | 1,logins) ;;
   1,units | 1,lost-host) exec dotnet run --configuration Release --project tests/HAPostgres.Load -- "$1" ;;
   *)
-    echo "load.sh: say what to measure: hops, ways, commits, archiving, backups, crowd, logins, lost-host or units" >&2
+    echo "load.sh: say what to measure: hops, ways, commits, archiving, monitoring, backups, crowd, logins, lost-host or units" >&2
     exit 1
     ;;
 esac

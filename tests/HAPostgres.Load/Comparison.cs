@@ -12,13 +12,17 @@ internal static class Comparison
         for (int run = 0; run < runs; run++)
         for (int way = 0; way < ways.Length; way++)
             rates[way][run] = await ways[way].Measure();
+        Write(load, "transactions a second", [.. ways.Select(static w => w.Name)], rates);
+    }
 
-        Console.WriteLine($"\n| {load} | of the first | transactions a second, all runs |\n|---|---|---|");
+    public static void Write(string load, string unit, string[] ways, double[][] rates)
+    {
+        Console.WriteLine($"\n| {load} | of the first | {unit}, all runs |\n|---|---|---|");
         for (int way = 0; way < ways.Length; way++)
         {
-            string share = (Median(rates[way]) / Median(rates[0])).ToString("0.00", CultureInfo.InvariantCulture);
+            string share = (Median(rates[way]) / Median(rates[0])).ToString("0.000", CultureInfo.InvariantCulture);
             string all = string.Join(", ", rates[way].Select(static r => r.ToString("0", CultureInfo.InvariantCulture)));
-            Console.WriteLine($"| {ways[way].Name} | {share} | {all} |");
+            Console.WriteLine($"| {ways[way]} | {share} | {all} |");
         }
     }
 

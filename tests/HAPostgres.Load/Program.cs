@@ -14,10 +14,11 @@ if (args is ["units" or "lost-host"])
     ["hops"] => [("session pooling", []), ("transaction pooling", [transactions])],
     ["commits"] => [("quorum", []), ("on", [certain])],
     ["archiving"] or ["ways"] => [("session pooling", [])],
+    ["monitoring"] => [("session pooling", [("\"haproxy\": {", "\"monitoring\": { \"prometheus\": \"node3\" }, \"haproxy\": {")])],
     ["backups"] => [("1 GB", []), ("10 GB", [])],
     // A crowd that shares some server connections needs a pool that gives them back after each transaction.
     ["crowd" or "logins"] => [("transaction pooling", [transactions])],
-    _ => throw new ArgumentException("hops, ways, commits, archiving, backups, crowd, logins, lost-host or units"),
+    _ => throw new ArgumentException("hops, ways, commits, archiving, monitoring, backups, crowd, logins, lost-host or units"),
 };
 
 ExampleSwarm swarm = new();
@@ -36,6 +37,8 @@ foreach ((string name, (string Text, string Instead)[] edits) in clusters)
             "\"superuser\": \"postgres\", \"hba\": [\"hostnossl all odoo,pgbouncer samenet scram-sha-256\"],"
         ),
     ]);
+    if (variant.Topology.Monitoring is { Prometheus: { } prometheus } monitoring)
+        await swarm.Lab.Load(monitoring.Image, prometheus.Image);
     (await swarm.Run(variant, "up", "--yes")).Succeeded();
     LabCluster cluster = new(swarm.Lab, variant.Topology);
     string leader = await cluster.LeaderHost();
@@ -50,6 +53,7 @@ foreach ((string name, (string Text, string Instead)[] edits) in clusters)
             ["ways"] => new Ways(swarm.Lab, variant, bench).RunAsync(),
             ["commits"] => Commits.RunAsync(bench),
             ["archiving"] => Archiving.RunAsync(bench, swarm.Lab, variant.Topology),
+            ["monitoring"] => Exporters.RunAsync(bench, swarm.Lab, variant.Topology),
             ["backups"] => new Backups(swarm, variant, bench).RunAsync(scale: name == "1 GB" ? 68 : 680),
             ["logins"] => Logins.RunAsync(bench, swarm.Lab),
             _ => Crowd.RunAsync(bench, swarm.Lab, leader),
