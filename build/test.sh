@@ -98,6 +98,7 @@ else
   cat "$images"
   build/images.sh cli
 
+  rm -f TestResults/measured.txt
   echo "== everything that needs no swarm"
   run --solution HAPostgres.sln --filter-not-trait Category=Cluster
 
@@ -112,11 +113,10 @@ else
     echo "== the status page in a browser"
     build/packages.sh --why "the tests look at the status page with it" chromium
     dotnet build tests/HAPostgres.Browser.Tests
-    run --project tests/HAPostgres.Browser.Tests
+    HAPOSTGRES_CLUSTER_TESTS=1 run --project tests/HAPostgres.Browser.Tests
   fi
 
   echo "== a real swarm of three hosts"
-  rm -f TestResults/measured.txt
   HAPOSTGRES_CLUSTER_TESTS=1 run --project tests/HAPostgres.Cluster.Tests
   if [[ -e TestResults/measured.txt ]]; then
     echo "== measured (figures of this machine, no verdict)"

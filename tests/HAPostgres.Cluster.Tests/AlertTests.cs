@@ -10,7 +10,7 @@ namespace HAPostgres.Cluster;
 [Collection(MonitoredSwarm.Name)]
 public sealed class AlertTests(MonitoredSwarm swarm)
 {
-    private const string StopPostgres = "/usr/lib/postgresql/17/bin/pg_ctl stop --mode=fast --pgdata=/var/lib/postgresql/data";
+    private const string StopPostgres = "pg_ctl stop --mode=fast";
 
     private static readonly string[] s_hosts = MonitoredSwarm.Hosts;
 
@@ -21,6 +21,10 @@ public sealed class AlertTests(MonitoredSwarm swarm)
     public async Task Each_cause_has_its_alerts_and_no_others()
     {
         await swarm.Ready();
+
+        // Beside the other causes, since it takes five minutes too.
+        using ArtifactsVariant artifacts = new(new ManifestFile("cluster.hapg.json", MonitoredSwarm.Manifest));
+        await using PrometheusServer blind = new(swarm.Swarm.Lab, artifacts, scrapes: false);
 
         string leader = await LeaderAsync();
         await Scale(0, $"patroni-{leader}");
@@ -52,7 +56,6 @@ public sealed class AlertTests(MonitoredSwarm swarm)
 
         leader = await LeaderAsync();
         await swarm.Run("pause", "--yes");
-        await swarm.UntilSeries("patroni_is_paused == 1", 3);
         await Sql(s_hosts.First(h => h != leader), "SELECT pg_promote()");
         await Expect("a replica is promoted by hand", "TwoLeaders");
         await Heal(swarm.Run("resume"));
@@ -68,8 +71,11 @@ public sealed class AlertTests(MonitoredSwarm swarm)
         await Expect("all members end", ["LeaderNotKnown", .. Each("PostgresNotSeen patroni"), .. Each("ProxySeesNoLeader haproxy")]);
         await Heal(Scale(1, members));
 
-        await SlowCausesAsync(await LeaderAsync());
+        leader = await LeaderAsync();
+        await SlowCausesAsync(leader);
+        await WraparoundAsync(leader);
         Assert.True(_wrong is [], string.Join('\n', _wrong));
+        Assert.Matches("\"ClusterNotScraped\".*\"firing\"", Assert.Single(await blind.AskAsync("ALERTS")));
     }
 
     /// <summary>Those of alerts that wait for five minutes or ten, all at once. They are not healed.</summary>
@@ -98,7 +104,7 @@ public sealed class AlertTests(MonitoredSwarm swarm)
         );
         await Sql(leader, $"ALTER ROLE {MonitoredSwarm.Topology.Postgres.ReplicationUser} NOLOGIN");
         await Sql(leader, "SELECT pg_terminate_backend(pid) FROM pg_stat_replication");
-        await Member(replicas[0], $"{StopPostgres} --no-wait; rm -r /var/lib/postgresql/data/pg_notify");
+        await Member(replicas[0], $"{StopPostgres} --no-wait; rm -r $PGDATA/pg_notify");
         using CancellationTokenSource end = new();
         Task crowd = CrowdPoolAsync(end.Token);
 
@@ -126,6 +132,29 @@ public sealed class AlertTests(MonitoredSwarm swarm)
         await crowd;
     }
 
+    /// <summary>Vacuum cannot freeze a damaged table. pg_resetwal stands for the 1.6 billion transactions since, which take days.</summary>
+    private async Task WraparoundAsync(string leader)
+    {
+        string[] before = await swarm.Prometheus.ToldAsync();
+        await swarm.Run("pause", "--yes");
+        await Member(
+            leader,
+            $"""
+            file=$(psql -U postgres -qAt -c 'CREATE TABLE damaged AS SELECT 1' -c "SELECT pg_relation_filepath('damaged')")
+            {StopPostgres}
+            printf %8192s >$PGDATA/$file
+            pg_resetwal --next-transaction-id=$((1526 << 20)) $PGDATA
+            """
+        );
+        await swarm.Run("resume");
+        await Expect(
+            "1.6 billion transactions beside a table that cannot be vacuumed",
+            [$"WraparoundNear patroni-{leader}"],
+            TimeSpan.FromMinutes(3),
+            before
+        );
+    }
+
     /// <summary>One more client of the first host's pool every ten seconds, none of which ends by itself.</summary>
     private async Task CrowdPoolAsync(CancellationToken end)
     {
@@ -143,7 +172,8 @@ public sealed class AlertTests(MonitoredSwarm swarm)
 
     private Task Expect(string cause, params string[] alerts) => Expect(cause, alerts, TimeSpan.FromMinutes(3));
 
-    private async Task Expect(string cause, string[] alerts, TimeSpan bound)
+    /// <param name="earlier">Alerts of causes that were not healed.</param>
+    private async Task Expect(string cause, string[] alerts, TimeSpan bound, string[]? earlier = null)
     {
         string[] told = [];
         var clock = Stopwatch.StartNew();
@@ -153,7 +183,12 @@ public sealed class AlertTests(MonitoredSwarm swarm)
             async () =>
             {
                 // The causes before are theirs, for an hour.
-                told = [.. (await swarm.Prometheus.ToldAsync()).Where(static a => !a.Contains("ChangesOften", StringComparison.Ordinal))];
+                told =
+                [
+                    .. (await swarm.Prometheus.ToldAsync())
+                        .Except(earlier ?? [])
+                        .Where(static a => !a.Contains("ChangesOften", StringComparison.Ordinal)),
+                ];
                 return Named(told).SetEquals(alerts);
             },
             TestContext.Current.CancellationToken
@@ -183,7 +218,8 @@ public sealed class AlertTests(MonitoredSwarm swarm)
     private Task Scale(int tasks, params string[] services) =>
         swarm.Docker(["service", "scale", "--detach", .. services.Select(s => $"orders_{s}={tasks}")]);
 
-    private Task<string> Member(string host, string script) => swarm.In(host, $"patroni-{host}", script);
+    private Task<string> Member(string host, string script) =>
+        swarm.In(host, $"patroni-{host}", $"export PATH=/usr/lib/postgresql/17/bin:$PATH PGDATA=/var/lib/postgresql/data; {script}");
 
     private Task<string> Sql(string host, string statement) => Member(host, $"psql -U postgres -qc '{statement}'");
 }

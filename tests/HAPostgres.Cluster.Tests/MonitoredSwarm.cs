@@ -90,6 +90,10 @@ public sealed class MonitoredSwarm : IAsyncLifetime
     internal Task UntilSeries(string expression, int count) =>
         LabCluster.Until(async () => (await Prometheus.AskAsync(expression)).Count == count, $"{expression} has not {count} series");
 
+    /// <summary>The alerts that have fired within an hour.</summary>
+    internal async Task<IEnumerable<string>> FiredAsync() =>
+        (await Prometheus.AskAsync("max_over_time(ALERTS{alertstate=\"firing\"}[1h])")).Select(static a => a.ToJsonString());
+
     internal Task UntilHealthy() => new LabCluster(Swarm.Lab, Topology).WaitUntilHealthy(TimeSpan.FromMinutes(4));
 
     public async ValueTask DisposeAsync()

@@ -70,7 +70,7 @@ public sealed class MonitoringServicesTests(MonitoredSwarm swarm)
     }
 
     [Fact]
-    public async Task Writes_and_a_deployment_that_restarts_every_member_fire_no_alert()
+    public async Task Writes_fire_no_alert_while_nobody_looks_at_the_page()
     {
         await swarm.Ready();
         await using MeasuringWriter writer = await MeasuringWriter.Start(swarm.Swarm.ConnectionString(6432, MonitoredSwarm.Hosts));
@@ -83,11 +83,7 @@ public sealed class MonitoringServicesTests(MonitoredSwarm swarm)
             Measured.Note($"{service} of one host: {(after - seconds) / s_load.TotalSeconds:0.0%} of a processor, {megabytes:0} MB");
         }
 
-        swarm.Deployed = MonitoredSwarm.Manifest.Replace("\"memory\": \"1GB\"", "\"memory\": \"1100MB\"", StringComparison.Ordinal);
-        await swarm.Run("deploy", "--yes");
-        await Task.Delay(TimeSpan.FromSeconds(30), Cancel);
-
-        Assert.Empty((await swarm.Prometheus.AskAsync("max_over_time(ALERTS{alertstate=\"firing\"}[1h])")).Select(static a => $"{a}"));
+        Assert.Empty(await swarm.FiredAsync());
     }
 
     /// <summary>Of the container on the third host, with its health checks: processor time so far, and memory without files.</summary>

@@ -14,7 +14,8 @@ internal sealed class PrometheusServer : IAsyncDisposable
     private readonly Process _process;
 
     /// <param name="discovers">Whether it knows no names, and asks a manager for the hosts.</param>
-    public PrometheusServer(Lab lab, ArtifactsVariant artifacts, bool discovers = false)
+    /// <param name="scrapes">Otherwise it got the rules, and not the entry of scrape_configs.</param>
+    public PrometheusServer(Lab lab, ArtifactsVariant artifacts, bool discovers = false, bool scrapes = true)
     {
         string File(string name, string text)
         {
@@ -26,8 +27,10 @@ internal sealed class PrometheusServer : IAsyncDisposable
         File("rules.yml", Rendered("rules.yml"));
         File(
             "prometheus.yml",
-            discovers
-                ? Rendered("prometheus.swarm.yml").Replace("unix:///var/run/docker.sock", lab.EngineOf("node1"), StringComparison.Ordinal)
+            !scrapes ? "rule_files: [rules.yml]"
+                : discovers
+                    ? Rendered("prometheus.swarm.yml")
+                        .Replace("unix:///var/run/docker.sock", lab.EngineOf("node1"), StringComparison.Ordinal)
                 : Rendered("prometheus.yml")
         );
         File("ca.crt", System.IO.File.ReadAllText(Path.Combine(ExampleSwarm.Secrets, "tls", "ca.crt")));
