@@ -201,6 +201,31 @@ public class StatusFeedTests
             await Assert.ThrowsAnyAsync<OperationCanceledException>(() => service);
         });
 
+    [Theory, InlineData(false), InlineData(true)]
+    public void What_takes_containers_is_looked_at_after_an_event_and_otherwise_every_five_minutes(bool fails) =>
+        VirtualTime.Run(async clock =>
+        {
+            using InMemoryCluster cluster = await CommandRun.UpAsync(clock);
+            await WatchAsync(
+                cluster,
+                async feed =>
+                {
+                    await ShownAsync(clock, () => feed.State is { Certificates.Seen: not null, Members.Seen: not null });
+                    DateTimeOffset seen = feed.State.Certificates.Seen!.Value;
+                    DateTimeOffset? again = null;
+                    cluster.Once(before: true, "orders-certificates-", () => again = clock.GetUtcNow());
+                    if (fails)
+                        cluster.Swarm.SetState("c", "down");
+
+                    await ShownAsync(clock, () => again is not null);
+
+                    // A busy machine shows the event late.
+                    TimeSpan due = feed.State.Events.Select(e => e.At - seen).Append(TimeSpan.FromMinutes(5)).Min();
+                    Assert.InRange((again!.Value - seen).TotalSeconds - Math.Max(60, due.TotalSeconds), 0, 30);
+                }
+            );
+        });
+
     /// <returns>How many states came within the time of some looks.</returns>
     private static async Task<int> CountAsync(StatusFeed feed, VirtualTime clock)
     {

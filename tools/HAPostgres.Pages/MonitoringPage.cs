@@ -200,7 +200,7 @@ internal static class MonitoringPage
             ![The page after the loss of a host: patroni-b leads, with findings, their remedies and the events](status.png)
 
             - Swarm and Patroni are looked at every second. Where this machine reaches port 7000 of no host, Patroni is asked from inside the cluster, which takes some seconds each time. All else takes
-              one-shot services, and is looked at every minute. Each part says when it was seen, in UTC.
+              one-shot services, 14 for three hosts, and is looked at every five minutes; after an event within a minute. Each part says when it was seen, in UTC.
             - What cannot be seen is marked "Not seen since" with the reason, above what was seen then. It may run or not.
             - The page changes nothing, holds no password, and is served on the loopback interface alone, without a login: every user of this machine can open it. From another one:
               `ssh -L 7080:localhost:7080 manager`.

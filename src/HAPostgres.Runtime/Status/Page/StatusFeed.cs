@@ -7,8 +7,8 @@ namespace HAPostgres.Runtime.Status.Page;
 
 /// <summary>Looks at the cluster, for all browsers together, and hands each of them what was seen last.</summary>
 /// <remarks>
-/// What managers and Patroni say at once is looked at every second; what takes one-shot services, every minute. Findings are worked out
-/// again from both after each look.
+/// What managers and Patroni say at once is looked at every second; what takes one-shot services, after an event and every five
+/// minutes. Findings are worked out again from both after each look.
 /// </remarks>
 /// <param name="inSwarm">As of <see cref="Examination"/>.</param>
 internal sealed class StatusFeed(CommandContext context, bool inSwarm = false)
@@ -21,6 +21,9 @@ internal sealed class StatusFeed(CommandContext context, bool inSwarm = false)
     private static readonly TimeSpan s_pauseInside = TimeSpan.FromSeconds(5);
 
     private static readonly TimeSpan s_pauseOfExamination = TimeSpan.FromMinutes(1);
+
+    /// <summary>Added to it without an event: an examination starts more than a dozen containers beside etcd and PostgreSQL.</summary>
+    private static readonly TimeSpan s_quiet = TimeSpan.FromMinutes(4);
 
     /// <summary>A manager answers in milliseconds, or is gone.</summary>
     private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(5);
@@ -175,6 +178,7 @@ internal sealed class StatusFeed(CommandContext context, bool inSwarm = false)
     {
         while (true)
         {
+            DateTimeOffset began = context.Clock.GetUtcNow();
             StatusCollector collector = new(context);
             Observation<Snapshot> examined = await Observation.OfAsync(
                 () => new Examination(context, resumes: false, inSwarm).TakeAsync(cancel),
@@ -194,6 +198,8 @@ internal sealed class StatusFeed(CommandContext context, bool inSwarm = false)
                 }
             );
             await Task.Delay(s_pauseOfExamination, context.Clock, cancel);
+            if (measured.IsSeen(out _, out _))
+                await Wait.UntilAsync(context.Clock, s_quiet, () => Task.FromResult(State.Events.Any(e => e.At >= began)), cancel);
         }
     }
 
