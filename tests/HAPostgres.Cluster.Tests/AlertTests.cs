@@ -144,9 +144,10 @@ public sealed class AlertTests(MonitoredSwarm swarm)
             {StopPostgres}
             printf %8192s >$PGDATA/$file
             pg_resetwal --next-transaction-id=$((1526 << 20)) $PGDATA
+            # Patroni would start it as a standby, which cannot begin with the WAL of pg_resetwal.
+            pg_ctl start --log=/dev/null
             """
         );
-        await swarm.Run("resume");
         await Expect(
             "1.6 billion transactions beside a table that cannot be vacuumed",
             [$"WraparoundNear patroni-{leader}"],

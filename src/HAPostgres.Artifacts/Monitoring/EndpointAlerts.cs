@@ -30,7 +30,9 @@ internal static class EndpointAlerts
                 "PoolerNotSeen",
                 Critical,
                 Minute,
-                "(up{$,component=\"pgbouncer\"} == 0 or pgbouncer_up{$} == 0) and on (host) up{$,component=\"haproxy\"} == 1",
+                // The exporter cannot log in anew while nobody leads: the pooler looks passwords up in PostgreSQL.
+                "(up{$,component=\"pgbouncer\"} == 0 or pgbouncer_up{$} == 0) and on (host) up{$,component=\"haproxy\"} == 1 "
+                    + "unless on (host) haproxy_backend_active_servers{$,proxy=\"primary\"} == 0",
                 $"The pooler of {Host} does not answer",
                 "Its clients have to connect to the pooler of another host.",
                 "`logs pgbouncer` shows why; `logs metrics` where it is only not seen."

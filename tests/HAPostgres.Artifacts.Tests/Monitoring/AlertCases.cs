@@ -30,6 +30,11 @@ internal sealed record AlertCase(string Alert, string[] Fires, string[] Silent, 
             ["""up{$,component="haproxy",host="a"} 0x999""", """up{$,component="pgbouncer",host="a"} 0x999"""]
         ),
         new(
+            "PoolerNotSeen",
+            [Proxy, """pgbouncer_up{$,host="a"} 0x999""", """haproxy_backend_active_servers{$,host="a",proxy="primary"} 1x999"""],
+            [Proxy, """pgbouncer_up{$,host="a"} 0x999""", """haproxy_backend_active_servers{$,host="a",proxy="primary"} 0x999"""]
+        ),
+        new(
             "MetricsNotSeen",
             [Proxy, """up{$,component="etcd",host="a"} 0x999"""],
             ["""up{$,component="haproxy",host="a"} 0x999""", """up{$,component="etcd",host="a"} 0x999"""]
