@@ -51,7 +51,7 @@ public sealed class StackPageTests(MonitoredSwarm swarm)
         });
     }
 
-    /// <summary>Pages of the other hosts show the next leader; those of the lost one say that they know nothing, until it is back.</summary>
+    /// <summary>Pages of the other hosts show the next leader; those of the lost one say so, until it is back.</summary>
     private async Task LoseLeadersHostAsync(List<(string Host, IPage Page)> visits)
     {
         string lost = await Cluster.LeaderHost();
