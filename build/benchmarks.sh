@@ -85,7 +85,8 @@ builds() {
   dotnet restore "$folder/ten" --verbosity quiet
   for edit in "the first build" "one manifest edited" "nothing edited"; do
     [[ $edit != one* ]] || echo '{ "name": "orders5", "hosts": ["a5", "b5", "d5"] }' >"$folder/ten/orders5.hapg.json"
-    seconds=$({ time dotnet build --no-restore "$folder/ten" --verbosity minimal -consoleLoggerParameters:PerformanceSummary >"$folder/log"; } 2>&1)
+    seconds=$({ time dotnet build --no-restore "$folder/ten" --verbosity minimal \
+      -consoleLoggerParameters:PerformanceSummary >"$folder/log"; } 2>&1)
     echo "$edit: $seconds"
     grep -E '^ +[0-9]+ ms +(HAPostgres[A-Za-z]+|RenderArtifacts|Csc) ' "$folder/log" || true
   done

@@ -99,8 +99,8 @@ internal static class MonitoringPage
             have from 10 on.
 
             **This has not run with Grafana itself**, of which Debian has no package. A stand-in has shown that it gets its files, that the
-            proxies reach it, and that its data source leads to Prometheus. For the same reason there is no picture of a dashboard here. If it does not start, `deploy` fails and `logs grafana` shows why; the
-            cluster runs without it.
+            proxies reach it, and that its data source leads to Prometheus. For the same reason there is no picture of a dashboard here. If
+            it does not start, `deploy` fails and `logs grafana` shows why; the cluster runs without it.
 
             **A Grafana of your own**, from 10 on, takes the dashboards of `artifacts/orders/monitoring` and the Prometheus above by these two files:
 
@@ -178,11 +178,12 @@ internal static class MonitoringPage
             | `prometheus` | 1.0 % | 75 MB |
             | `status`, on each manager, while nobody looks | 0.5 % | 43 MB |
 
-            By the engine's own counters over two minutes, with the containers' health checks (`MonitoringServicesTests`, three hosts on two cores of an EPYC). What PostgreSQL spends on the
-            exporter's queries is not in it.
+            By the engine's own counters over two minutes, with the containers' health checks (`MonitoringServicesTests`, three hosts on two
+            cores of an EPYC). What PostgreSQL spends on the exporter's queries is not in it.
 
-            With Prometheus and all three hosts on these two cores, `pgbench -S` gets 0.97 of the processor time that it gets without monitoring, and
-            0.93 of the transactions; single runs differ by a tenth (`build/load.sh monitoring`, the medians of nine runs of 15 s each, in turn).
+            With Prometheus and all three hosts on these two cores, `pgbench -S` gets 0.97 of the processor time that it gets without
+            monitoring, and 0.93 of the transactions; single runs differ by a tenth (`build/load.sh monitoring`, the medians of nine runs of
+            15 s each, in turn).
 
             ## Slow queries and audit
 
@@ -203,8 +204,8 @@ internal static class MonitoringPage
             ![The page after the loss of a host: patroni-b leads, with findings, their remedies and the events](status.png)
 
             - Swarm and Patroni are looked at every second. Where this machine reaches port 7000 of no host, Patroni is asked from inside the cluster, which takes some seconds each time. All else takes
-              one-shot services, 14 for three hosts, and is looked at every five minutes; after an event within a minute.
-              Each part says when it was seen, in UTC.
+              one-shot services, 14 for three hosts, and is looked at every five minutes; after an event sooner, with a minute between two
+              looks. Each part says when it was seen, in UTC.
             - What cannot be seen is marked "Not seen since" with the reason, above what was seen then. It may run or not.
             - The page changes nothing, holds no password, and is served on the loopback interface alone, without a login: every user of this machine can open it. From another one:
               `ssh -L 7080:localhost:7080 manager`.
@@ -216,8 +217,8 @@ internal static class MonitoringPage
 
             - **The service has the Docker socket of its manager**, and so could do anything to the swarm: [security.md](security.md#metrics). The page itself changes nothing.
             - It looks only while a browser shows the page, so its events begin when it is opened.
-            - After the loss of the leader's host the others show the next leader 1.0 to 1.5 s after it takes clients, and the pages of that host say
-              within 11 s that they know nothing (`StackPageTests`: ten browsers, one run).
+            - After the loss of the leader's host the others show the next leader 1.0 to 1.5 s after it takes clients, and the pages of that
+              host say within 11 s that their connection is lost (`StackPageTests`: ten browsers, one run).
             - It restarts with every change of the manifest, last of all services. Clients of PostgreSQL do not notice.
 
             ## Traces of commands
@@ -245,9 +246,10 @@ internal static class MonitoringPage
             The limits below are those of three hosts with a repository and `statusPage`. Those of a cluster are in its `alerts.md`. Commands are those of the program
             ([commands.md](commands.md)).
 
-            Each is tried with series in which it fires and others in which it stays silent (`promtool test rules`). Every critical one but `WraparoundNear`
-            has fired in a real Prometheus for its real cause. A leader that ended was told after 78 s, a host that was cut off after 90 s (`AlertTests`, one
-            run each). Thirty minutes of writes and a deployment that restarted every member fired none (`StackPageTests`, one run).
+            Each is tried with series in which it fires and others in which it stays silent (`promtool test rules`). Every critical one but
+            `WraparoundNear` has fired in a real Prometheus for its real cause. A leader that ended was told after 78 s, a host that was cut
+            off after 90 s (`AlertTests`, one run each). Thirty minutes of writes and a deployment that restarted every member fired none
+            (`StackPageTests`, one run).
 
 
             """.ReplaceLineEndings("\n");
