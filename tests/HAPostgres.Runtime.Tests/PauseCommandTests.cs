@@ -6,12 +6,12 @@ namespace HAPostgres.Runtime.Tests;
 
 public class PauseCommandTests
 {
-    [Theory, InlineData(true), InlineData(false)]
-    public void It_ends_once_every_member_goes_by_it(bool pause) =>
+    [Theory, InlineData(true, false), InlineData(false, true), InlineData(true, true)]
+    public void It_ends_once_every_member_goes_by_it(bool pause, bool wasPaused) =>
         VirtualTime.Run(async clock =>
         {
             using InMemoryCluster cluster = await CommandRun.UpAsync(clock);
-            cluster.Patroni.Paused = !pause;
+            cluster.Patroni.Paused = wasPaused;
             cluster.Patroni.Unaware.Add("patroni-c");
 
             Task<CommandAnswer> command = cluster.RunAsync(pause ? PauseCommand.Definition : ResumeCommand.Definition, "--yes");
@@ -33,6 +33,7 @@ public class PauseCommandTests
             CommandAnswer answer = await cluster.RunAsync(PauseCommand.Definition, "--yes");
 
             Assert.Equal(ExitCode.Success, answer.ExitCode);
-            Assert.Contains("not confirmed by patroni-b, patroni-c", answer.Said, StringComparison.Ordinal);
+            Assert.Contains("not confirmed by patroni-b: no answer", answer.Said, StringComparison.Ordinal);
+            Assert.Contains("not confirmed by patroni-c: it has not read it in etcd yet", answer.Said, StringComparison.Ordinal);
         });
 }

@@ -21,15 +21,26 @@ internal static class PauseCommand
 
     public static async Task<ExitCode> SetAsync(CommandContext context, bool paused, CancellationToken cancel)
     {
-        if ((await ClusterObserver.SeeAsync(context, cancel)).Paused == paused)
-        {
-            context.Report.Good(
-                "maintenance",
-                paused ? "the cluster is in maintenance mode already" : "the cluster is not in maintenance mode"
-            );
-            context.Report.Json(new { Paused = paused });
-            return ExitCode.Success;
-        }
+        bool isSet = (await ClusterObserver.SeeAsync(context, cancel)).Paused == paused;
+        if (!isSet)
+            await ChangeAsync(context, paused, cancel);
+        await WaitForEachAsync(context, paused, cancel);
+        context.Report.Good(
+            "maintenance",
+            (paused, isSet) switch
+            {
+                (true, true) => "the cluster is in maintenance mode already",
+                (true, false) => "begun: Patroni leaves the cluster alone until 'resume'",
+                (false, true) => "the cluster is not in maintenance mode",
+                (false, false) => "ended: Patroni manages the cluster again",
+            }
+        );
+        context.Report.Json(new { Paused = paused });
+        return ExitCode.Success;
+    }
+
+    private static async Task ChangeAsync(CommandContext context, bool paused, CancellationToken cancel)
+    {
         if (paused)
             context.Report.Confirm(
                 "Begin maintenance mode? Until 'resume', no failover happens: a leader that fails stays failed.",
@@ -51,40 +62,41 @@ internal static class PauseCommand
                 $"The members did not confirm it within {context.Options.Timeout.TotalSeconds:0} s.",
                 "'status' shows which of them answer."
             );
-        await WaitForEachAsync(context, paused, cancel);
-        context.Report.Good(
-            "maintenance",
-            paused ? "begun: Patroni leaves the cluster alone until 'resume'" : "ended: Patroni manages the cluster again"
-        );
-        context.Report.Json(new { Paused = paused });
-        return ExitCode.Success;
     }
 
     /// <summary>A member goes by the setting from its next loop on, and would undo what a person does until then.</summary>
     private static async Task WaitForEachAsync(CommandContext context, bool paused, CancellationToken cancel)
     {
-        List<string> left = [.. context.Topology.Patroni.Members.Select(static m => m.Name)];
+        Dictionary<string, string> left = context.Topology.Patroni.Members.ToDictionary(static m => m.Name, static _ => "no answer");
         await Wait.UntilAsync(
             context.Clock,
             context.Topology.Patroni.Ttl.TimeSpan,
             async () =>
             {
-                var asked = await Observation.OfAsync(() => PatroniApi.AskEachAsync(context, "GET", "/patroni", "", left, cancel), cancel);
+                Observation<IReadOnlyList<PatroniAnswer>> asked = await Observation.OfAsync(
+                    () => PatroniApi.AskEachAsync(context, "GET", "/patroni", "", [.. left.Keys], cancel),
+                    cancel
+                );
                 // Those that do not answer are not waited for: maintenance mode is for clusters in trouble, too.
-                if (!asked.IsSeen(out IReadOnlyList<PatroniAnswer>? answers, out _))
+                if (!asked.IsSeen(out IReadOnlyList<PatroniAnswer>? answers, out string? reason))
+                {
+                    left = left.ToDictionary(static m => m.Key, _ => reason);
                     return true;
-                string[] confirmed =
-                [
-                    .. answers.Where(a => a.Status is 200 or 503 && SaysPaused(a) == paused).Select(static a => a.Member),
-                ];
-                left.RemoveAll(confirmed.Contains);
-                return confirmed.Length == answers.Count;
+                }
+                foreach (PatroniAnswer answer in answers)
+                {
+                    if (answer.Status is not (200 or 503))
+                        left[answer.Member] = $"it answers with status {answer.Status}";
+                    else if (((bool?)JsonNode.Parse(answer.Text)!["pause"] == true) != paused)
+                        left[answer.Member] = "it has not read it in etcd yet";
+                    else
+                        left.Remove(answer.Member);
+                }
+                return !answers.Any(a => left.ContainsKey(a.Member));
             },
             cancel
         );
-        if (left.Count > 0)
-            context.Report.Warn("maintenance", $"not confirmed by {string.Join(", ", left)}: a member goes by it once it reads it in etcd");
-
-        static bool SaysPaused(PatroniAnswer answer) => (bool?)JsonNode.Parse(answer.Text)!["pause"] == true;
+        foreach ((string member, string why) in left)
+            context.Report.Warn("maintenance", $"not confirmed by {member}: {why}");
     }
 }
