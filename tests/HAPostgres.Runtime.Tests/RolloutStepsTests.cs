@@ -1,4 +1,6 @@
 using System.Globalization;
+using System.Text.RegularExpressions;
+using HAPostgres.Runtime.Commands;
 using HAPostgres.Runtime.Rollout;
 using HAPostgres.Testing;
 using Xunit;
@@ -40,6 +42,24 @@ public class RolloutStepsTests
 
             Assert.True(planned == done, $"{from}\n{to}\nplanned:\n{planned}\n\ndone:\n{done}");
             Assert.Equal(("", ""), await cluster.PlanAndDeployAsync(to, options));
+        });
+
+    [Fact]
+    public void A_rollback_takes_the_steps_that_it_shows_by_their_numbers() =>
+        VirtualTime.Run(static async clock =>
+        {
+            using InMemoryCluster cluster = await CommandRun.UpAsync(clock);
+            await cluster.DeployAsync(InMemoryRun.Restarts);
+
+            string said = (await cluster.RunAsync(DeployCommand.Definition, "--rollback", "--yes")).Said;
+
+            MatchCollection shown = Regex.Matches(said, @"(step \d+): (.+) \(");
+            // The settings, and a restart of each member.
+            Assert.Equal(4, shown.Count);
+            Assert.Equal(
+                shown.Select(static m => $"{m.Groups[1]} of 4: {m.Groups[2]}"),
+                Regex.Matches(said, @"step \d+ of \d+: .+").Select(static m => m.Value)
+            );
         });
 
     private static (string Manifest, int Members) Manifest(Random random, string mode)

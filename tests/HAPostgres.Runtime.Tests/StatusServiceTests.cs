@@ -111,6 +111,19 @@ public class StatusServiceTests
             File.Delete(file);
         });
 
+    [Fact]
+    public void Security_updates_that_cannot_be_read_do_not_look_like_none() =>
+        VirtualTime.Run(static async clock =>
+        {
+            using InMemoryCluster cluster = await InMemoryRun.UpAsync(clock, InMemoryRun.WithPages, "a", "b", "c");
+            using CommandContext context = cluster.Open(cluster.Manifest);
+            await new StoredList<int>(context, "updates").ChangeAsync(static _ => [1], CancellationToken.None);
+
+            DeployException unread = await Assert.ThrowsAsync<DeployException>(() => ReadAsync(cluster));
+
+            Assert.StartsWith("The security updates could not be read", unread.Message, StringComparison.Ordinal);
+        });
+
     private static async Task<Dictionary<string, long>> ReadAsync(InMemoryCluster cluster)
     {
         using CommandContext context = cluster.Open(cluster.Manifest);
