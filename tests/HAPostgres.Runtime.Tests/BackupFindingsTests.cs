@@ -72,7 +72,7 @@ public class BackupFindingsTests
             { "Problem", "not everything could be read, so the cluster's health is uncertain: backup-c: no route" },
         };
 
-    private static IReadOnlyList<RunningCluster> Faulty { get; } =
+    private static IReadOnlyList<ClusterState> Faulty { get; } =
     [
         Running() with
         {
@@ -232,11 +232,11 @@ public class BackupFindingsTests
         );
     }
 
-    private static IReadOnlyList<RepositoryStatus> Backups(RunningCluster cluster) => Report(cluster).Backups.Need("backups", "");
+    private static IReadOnlyList<RepositoryStatus> Backups(ClusterState cluster) => Report(cluster).Backups.Need("backups", "");
 
-    private static StatusReport Report(RunningCluster cluster) => StatusReport.Of(s_topology, new ClusterState { Cluster = cluster });
+    private static StatusReport Report(ClusterState cluster) => StatusReport.Of(s_topology, cluster);
 
-    private static IReadOnlyList<Finding> Findings(RunningCluster cluster) =>
+    private static IReadOnlyList<Finding> Findings(ClusterState cluster) =>
         [
             .. Diagnosis
                 .Of(
@@ -244,14 +244,14 @@ public class BackupFindingsTests
                     new Snapshot
                     {
                         At = s_now,
-                        State = new ClusterState { Cluster = cluster },
+                        State = cluster,
                         SecretNames = [.. s_topology.Secrets.Select(static s => s.Name)],
                     }
                 )
                 .Where(static f => f.Where is not "patroni"),
         ];
 
-    private static RunningCluster Running(BackupSet? set = null, RepositoryFacts? facts = null) =>
+    private static ClusterState Running(BackupSet? set = null, RepositoryFacts? facts = null) =>
         new()
         {
             Members = Observation.Seen(new Cluster.ClusterView([], false)),

@@ -29,14 +29,11 @@ public class DoctorTests
             At = s_now,
             State = new ClusterState
             {
-                Cluster = new RunningCluster
-                {
-                    Members = Observation.Seen(s_healthy),
-                    Etcd = Observation.Seen<IReadOnlyList<EtcdView>>([]),
-                    StoredAsLearners = Observation.Seen<IReadOnlyList<string>>([]),
-                    Poolers = Observation.Seen<IReadOnlyList<PoolerState>>([new PoolerState("10.0.0.3", "active")]),
-                    Database = Observation.Seen(Facts([new SlotState("patroni_b", true, 0)], [])),
-                },
+                Members = Observation.Seen(s_healthy),
+                Etcd = Observation.Seen<IReadOnlyList<EtcdView>>([]),
+                StoredAsLearners = Observation.Seen<IReadOnlyList<string>>([]),
+                Poolers = Observation.Seen<IReadOnlyList<PoolerState>>([new PoolerState("10.0.0.3", "active")]),
+                Database = Observation.Seen(Facts([new SlotState("patroni_b", true, 0)], [])),
             },
             SecretNames = [.. Example.Topology.Secrets.Select(static s => s.Name)],
         };
@@ -61,11 +58,7 @@ public class DoctorTests
         );
     }
 
-    private static Snapshot Seeing(Func<RunningCluster, RunningCluster> change) =>
-        Healthy with
-        {
-            State = Healthy.State with { Cluster = change(Healthy.State.Cluster!) },
-        };
+    private static Snapshot Seeing(Func<ClusterState, ClusterState> change) => Healthy with { State = change(Healthy.State) };
 
     private static DatabaseFacts Facts(IReadOnlyList<SlotState> slots, IReadOnlyList<string> collations) =>
         new(slots, collations, new ArchiveQueue(0, TimeSpan.Zero), "1");

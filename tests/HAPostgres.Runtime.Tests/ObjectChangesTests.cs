@@ -77,7 +77,7 @@ public class ObjectChangesTests
     private static PlanBasis With(Observation<DeclaredObjects> objects)
     {
         PlanBasis basis = Snapshot();
-        return basis with { State = basis.State with { Cluster = new RunningCluster { Objects = objects } } };
+        return basis with { State = basis.State with { Objects = objects } };
     }
 
     private static ClusterTopology Topology(string postgres) =>

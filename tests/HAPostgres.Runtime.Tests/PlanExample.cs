@@ -96,10 +96,13 @@ internal static class PlanExample
             State = Seeing(Running()),
         };
 
-    public static ClusterState Seeing(RunningCluster? cluster) =>
-        new() { Nodes = [.. Example.Topology.Hosts.Select(static h => Node(h.Name))], Cluster = cluster };
+    public static ClusterState Seeing(ClusterState cluster) =>
+        cluster with
+        {
+            Nodes = [.. Example.Topology.Hosts.Select(static h => Node(h.Name))],
+        };
 
-    public static RunningCluster Running(
+    public static ClusterState Running(
         string members = Members,
         JsonObject? configuration = null,
         (string Member, Dictionary<string, ServerSetting> Settings)? settings = null

@@ -23,7 +23,7 @@ public class PlannerTests
                 Networks = new Dictionary<string, NetworkResponse>(),
                 StackConfigs = new HashSet<string>(),
                 Configs = new HashSet<string>(),
-                State = Seeing(null),
+                State = Seeing(new()),
             }
         );
         Assert.All(plan.Changes, static c => Assert.True(c.Creates));

@@ -150,12 +150,9 @@ public class ReadinessTests
                     Status = new() { State = TaskState.Preparing },
                 }),
             ],
-            Cluster = new RunningCluster
-            {
-                Etcd = Etcd(etcd),
-                Members = Look<ClusterView>(members, static text => new ClusterView([.. text.Split(' ').Select(Member)], false)),
-                Ports = Look<IReadOnlyList<PortResult>>(ports, static text => [.. text.Split(' ').Select(Port)]),
-            },
+            Etcd = Etcd(etcd),
+            Members = Look<ClusterView>(members, static text => new ClusterView([.. text.Split(' ').Select(Member)], false)),
+            Ports = Look<IReadOnlyList<PortResult>>(ports, static text => [.. text.Split(' ').Select(Port)]),
         };
         DesiredState desired = new()
         {

@@ -84,7 +84,11 @@ public class RunningClusterPlanTests
         Edit(there[3], "environment A");
         JsonObject configuration = Desired().Dynamic;
         configuration["ttl"] = 60;
-        PlanBasis snapshot = Snapshot(there) with { Deployed = Desired(All), State = Seeing(Running(configuration: configuration)) };
+        PlanBasis snapshot = Snapshot(there) with
+        {
+            LastRecord = new(1, Desired(All), Done: true, Rollback: false),
+            State = Seeing(Running(configuration: configuration)),
+        };
         Assert.Equal(
             [("orders_haproxy", true), ("orders_patroni-b", false), ("patroni ttl", true)],
             Make(Desired(wanted), snapshot).Changes.Select(static c => (c.Name, c.ByHand))
@@ -142,7 +146,7 @@ public class RunningClusterPlanTests
     [Fact]
     public void What_of_the_running_cluster_was_not_seen_is_named_and_its_restart_costs_the_most_that_it_can()
     {
-        RunningCluster hidden = new()
+        ClusterState hidden = new()
         {
             Dynamic = Observation.NotSeen<JsonObject>("x"),
             Members = Observation.NotSeen<ClusterView>("y"),
@@ -172,7 +176,7 @@ public class RunningClusterPlanTests
     public void The_order_of_members_needs_the_leaders_settings_and_no_replicas()
     {
         Dictionary<string, ServerSetting> some = new() { ["max_connections"] = new("integer", null, "500", true, false, false) };
-        RunningCluster Silent(string answers, string silent) =>
+        ClusterState Silent(string answers, string silent) =>
             Running(settings: (answers, some)) is var cluster && cluster.Settings.IsSeen(out ServerSettings? settings, out _)
                 ? cluster with
                 {

@@ -67,7 +67,6 @@ public class StatusReportTests
                     Run("1", TaskState.Shutdown, TaskState.Shutdown),
                     Run("other", TaskState.Running, TaskState.Running),
                 ],
-                Cluster = new RunningCluster(),
             }
         );
 
@@ -87,19 +86,19 @@ public class StatusReportTests
     [Fact]
     public void A_cluster_that_nobody_asked_is_not_seen()
     {
-        StatusReport report = Of((RunningCluster?)null);
+        StatusReport report = Of(new ClusterState());
 
         Assert.False(report.Members.IsSeen(out _, out _));
         Assert.False(report.Etcd.IsSeen(out _, out _));
         Assert.Equal(["etcd: not read yet", "Patroni's members: The cluster could not be read: not read yet"], report.Gaps);
     }
 
-    private static StatusReport Of(Observation<ClusterView> members) => Of(new RunningCluster { Members = members });
+    private static StatusReport Of(Observation<ClusterView> members) => Of(new ClusterState { Members = members });
 
-    private static StatusReport Of(RunningCluster? cluster) =>
+    private static StatusReport Of(ClusterState cluster) =>
         StatusReport.Of(
             Example.Topology,
-            new ClusterState
+            cluster with
             {
                 Services =
                 [
@@ -109,7 +108,6 @@ public class StatusReportTests
                         Spec = new ServiceSpec { Name = "orders_patroni-a" },
                     },
                 ],
-                Cluster = cluster,
             }
         );
 }

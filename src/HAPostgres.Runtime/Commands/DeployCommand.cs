@@ -168,7 +168,7 @@ internal static class DeployCommand
                 context.Topology.Name,
                 options.Data.Typed.FirstOrDefault(t => t.Trim() == context.Topology.Name)
             );
-        if (leadership is Leadership.Led && before.Cluster?.UnseenForOrder is { Count: > 0 } unseen)
+        if (leadership is Leadership.Led && before.State is { IsAsked: true, UnseenForOrder: { Count: > 0 } unseen })
             throw new DeployException(
                 ExitCode.Failed,
                 $"Nothing was changed, because not all of the running cluster could be read: {string.Join("; ", unseen)}.",

@@ -1,12 +1,19 @@
+using System.Text.Json.Nodes;
 using Docker.DotNet.Models;
+using HAPostgres.Runtime.Backups;
+using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Etcd;
 using HAPostgres.Runtime.Hosts;
+using HAPostgres.Runtime.Postgres;
+using HAPostgres.Runtime.Proxies;
 using HAPostgres.Runtime.Swarm;
 
 namespace HAPostgres.Runtime.Planning;
 
 /// <summary>
 /// One picture of the swarm and of the cluster that runs on it. It never changes: what follows from it is decided by pure functions, and
-/// whoever has to know what became of it looks again. Without a manager that answers there is no picture.
+/// whoever has to know what became of it looks again. Without a manager that answers there is no picture; a part that nobody
+/// asked for is not seen.
 /// </summary>
 internal sealed record ClusterState
 {
@@ -18,8 +25,102 @@ internal sealed record ClusterState
     /// <summary>Of the stack, the newest first.</summary>
     public IReadOnlyList<TaskResponse> Tasks { get; init; } = [];
 
-    /// <summary>What the cluster itself says; null where nobody is there who could be asked, as the managers know.</summary>
-    public RunningCluster? Cluster { get; init; }
+    /// <summary>Patroni's view.</summary>
+    public Observation<ClusterView> Members { get; init; } = Observation.NotYet<ClusterView>();
+
+    /// <summary>Of a standby cluster, beside that of the cluster which it follows; not asked of others.</summary>
+    public Observation<FollowedHistory> History { get; init; } = Observation.NotYet<FollowedHistory>();
+
+    /// <summary>How each member of etcd is.</summary>
+    public Observation<IReadOnlyList<EtcdView>> Etcd { get; init; } = Observation.NotYet<IReadOnlyList<EtcdView>>();
+
+    /// <summary>What is left to do until etcd has the members that the manifest wants.</summary>
+    public Observation<IReadOnlyList<EtcdStep>> EtcdSteps { get; init; } = Observation.NotYet<IReadOnlyList<EtcdStep>>();
+
+    /// <summary>Members of etcd that vote and that its database has as learners.</summary>
+    public Observation<IReadOnlyList<string>> StoredAsLearners { get; init; } = Observation.NotYet<IReadOnlyList<string>>();
+
+    /// <summary>Patroni's dynamic configuration.</summary>
+    public Observation<JsonObject> Dynamic { get; init; } = Observation.NotYet<JsonObject>();
+
+    /// <summary>What each member's PostgreSQL runs with.</summary>
+    public Observation<ServerSettings> Settings { get; init; } = Observation.NotYet<ServerSettings>();
+
+    /// <summary>Slots and collations, as the leader has them.</summary>
+    public Observation<DatabaseFacts> Database { get; init; } = Observation.NotYet<DatabaseFacts>();
+
+    public Observation<IReadOnlyList<PoolerState>> Poolers { get; init; } = Observation.NotYet<IReadOnlyList<PoolerState>>();
+
+    /// <summary>Whether the ports that clients use answer.</summary>
+    public Observation<IReadOnlyList<PortResult>> Ports { get; init; } = Observation.NotYet<IReadOnlyList<PortResult>>();
+
+    /// <summary>What the repositories hold; not asked where the cluster has none.</summary>
+    public Observation<BackupReport> Backups { get; init; } = Observation.NotYet<BackupReport>();
+
+    /// <summary>What the server has of the roles and databases of the manifest.</summary>
+    public Observation<DeclaredObjects> Objects { get; init; } = Observation.NotYet<DeclaredObjects>();
+
+    /// <summary>What its containers show to others, and whom they trust.</summary>
+    public Observation<IReadOnlyList<ClusterCertificate>> Certificates { get; init; } =
+        Observation.NotYet<IReadOnlyList<ClusterCertificate>>();
+
+    /// <summary>Whether the cluster itself was asked: it is not where nobody is there, as the managers know.</summary>
+    public bool IsAsked => Members.IsAsked;
+
+    /// <summary>Of what a plan rests on, what could not be read, with the reason.</summary>
+    public IReadOnlyList<string> Unseen =>
+        !IsAsked
+            ? []
+            :
+            [
+                .. Dynamic.Unseen("Patroni's dynamic configuration"),
+                .. Members.Unseen("the members of Patroni"),
+                .. Settings.Unseen("the settings of the members"),
+                .. Settings.IsSeen(out ServerSettings? settings, out _)
+                    ? settings
+                        .Unseen.OrderBy(static s => s.Key, StringComparer.Ordinal)
+                        .Select(static s => $"the settings of {s.Key}: {s.Value}")
+                    : [],
+                .. EtcdSteps.Unseen("etcd's members"),
+                .. Objects.Unseen(DeclaredObjects.Name),
+            ];
+
+    /// <summary>
+    /// What the order of members cannot do without, and could not be read. A replica that does not answer is no hindrance.
+    /// </summary>
+    public IReadOnlyList<string> UnseenForOrder =>
+        !IsAsked
+            ? ["no member runs"]
+            :
+            [
+                .. Dynamic.Unseen("Patroni's dynamic configuration"),
+                .. Members.Unseen("the members of Patroni"),
+                .. Settings.Unseen("the settings of the members"),
+                .. Leader is { } leader && Settings.IsSeen(out ServerSettings? settings, out _) && !settings.Members.ContainsKey(leader)
+                    ? [$"the settings of {leader}, which leads: {settings.Unseen.GetValueOrDefault(leader, "it does not answer")}"]
+                    : Array.Empty<string>(),
+            ];
+
+    /// <summary>Null where nobody leads, or where that was not seen.</summary>
+    private string? Leader => Members.IsSeen(out ClusterView? view, out _) ? view.Leader?.Name : null;
+
+    /// <summary>What the leader's PostgreSQL runs with; null where it is not known.</summary>
+    public string? OfLeader(string setting) =>
+        Leader is { } leader
+        && Settings.IsSeen(out ServerSettings? settings, out _)
+        && settings.Members.TryGetValue(leader, out var all)
+        && all.TryGetValue(setting, out var value)
+            ? value.Value
+            : null;
+
+    /// <summary>What the cluster said, with what the managers know in a newer picture.</summary>
+    public ClusterState WithSwarmOf(ClusterState newer) =>
+        this with
+        {
+            Nodes = newer.Nodes,
+            Services = newer.Services,
+            Tasks = newer.Tasks,
+        };
 
     /// <summary>Whether 'stop' has stopped any of them: a cluster that serves has all.</summary>
     public bool IsStopped => Services.Any(StoppedService.Is);

@@ -12,10 +12,7 @@ internal static class DriftDetection
         PlanBasis then = basis with
         {
             Services = deployed.Services,
-            State = basis.State with
-            {
-                Cluster = basis.Cluster is { } now ? now with { Dynamic = Observation.Seen(deployed.Dynamic) } : null,
-            },
+            State = basis.State with { Dynamic = Observation.Seen(deployed.Dynamic) },
         };
         HashSet<(Subject, string, string)> edited =
         [

@@ -24,21 +24,21 @@ internal static class HotStandbyParameters
     /// Whether the leader goes first. Where others grow at the same time the standbys do, and what shrinks waits for a second round.
     /// </summary>
     /// <param name="current">Patroni's dynamic configuration.</param>
-    public static bool LeaderFirst(JsonObject wanted, JsonObject current, RunningCluster cluster, int version)
+    public static bool LeaderFirst(JsonObject wanted, JsonObject current, ClusterState cluster, int version)
     {
         List<(string Name, long From, long To)> compared = [.. Compare(wanted, current, cluster, version)];
         return compared.Any(static c => c.To < c.From) && !compared.Any(static c => c.To > c.From);
     }
 
     /// <returns>Those that become lower than the leader runs with.</returns>
-    public static IReadOnlyList<string> Shrinking(JsonObject wanted, JsonObject current, RunningCluster cluster, int version) =>
+    public static IReadOnlyList<string> Shrinking(JsonObject wanted, JsonObject current, ClusterState cluster, int version) =>
         [.. Compare(wanted, current, cluster, version).Where(static c => c.To < c.From).Select(static c => c.Name)];
 
     // What runs, not what is configured: a run that was cut short has configured the new value already.
     private static IEnumerable<(string Name, long From, long To)> Compare(
         JsonObject wanted,
         JsonObject current,
-        RunningCluster cluster,
+        ClusterState cluster,
         int version
     )
     {

@@ -8,7 +8,7 @@ internal static class ObjectChanges
 {
     /// <summary>What it has otherwise or besides, and no deployment changes.</summary>
     public static IEnumerable<string> Fixed(ClusterTopology topology, PlanBasis basis) =>
-        basis.Cluster is { } cluster && cluster.Objects.IsSeen(out DeclaredObjects? there, out _)
+        basis.State.Objects.IsSeen(out DeclaredObjects? there, out _)
             ? there
                 .Fixed(topology)
                 .Select(static f => $"{f.What}; {f.Remedy}")
@@ -17,9 +17,7 @@ internal static class ObjectChanges
             : [];
 
     public static IEnumerable<Change> Of(ClusterTopology topology, PlanBasis basis) =>
-        basis is { KeepsObjects: false, Cluster: { } cluster }
-        && cluster.Objects.IsSeen(out DeclaredObjects? there, out _)
-        && !there.Follows
+        !basis.KeepsObjects && basis.State.Objects.IsSeen(out DeclaredObjects? there, out _) && !there.Follows
             ? ObjectStep
                 .Grouped(there.Steps(topology, basis.DeployedTopologies))
                 .Select(static s => new Change(

@@ -26,17 +26,14 @@ internal sealed record PlanBasis
     /// <summary>Names of all secrets.</summary>
     public required IReadOnlySet<string> Secrets { get; init; }
 
-    /// <summary>What the cluster says; null where none of its members runs, as the managers know.</summary>
-    public RunningCluster? Cluster => State.Cluster;
-
     /// <summary>Whether the proxies showed nothing of the cluster, so that its members were asked from inside.</summary>
     public bool PortsFailed { get; init; }
 
     /// <summary>Of the last deployment, finished or not.</summary>
     public DeploymentRecord? LastRecord { get; init; }
 
-    /// <summary>What was deployed last; null where nothing tells.</summary>
-    public DesiredState? Deployed { get; init; }
+    /// <summary>What was deployed last; null while that is unfinished: what differs from it then is not somebody's hand.</summary>
+    public DesiredState? Deployed => LastRecord is { Done: true } last ? last.State : null;
 
     /// <summary>
     /// The topologies that the running services come from: one, or two where a deployment was interrupted; none where nothing tells.
@@ -57,8 +54,7 @@ internal sealed record PlanBasis
     public bool KeepsObjects { get; init; }
 
     /// <summary>What could not be read, with the reason.</summary>
-    public IReadOnlyList<string> Unseen =>
-        [.. UnseenTopologies, .. Cluster?.Unseen ?? [], .. Renewals.Unseen("whether a certificate ends soon")];
+    public IReadOnlyList<string> Unseen => [.. UnseenTopologies, .. State.Unseen, .. Renewals.Unseen("whether a certificate ends soon")];
 
     public ServiceSpec? Service(string name) => Services.FirstOrDefault(s => s.Name == name);
 }

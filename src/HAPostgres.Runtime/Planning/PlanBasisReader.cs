@@ -52,8 +52,6 @@ internal sealed class PlanBasisReader(CommandContext context)
             Configs = configs.Select(static c => c.Spec?.Name ?? "").ToHashSet(),
             Secrets = secrets.Names,
             LastRecord = records is [.., var newest] ? newest : null,
-            // While a deployment is unfinished, what differs from it is not somebody's hand.
-            Deployed = records is [.., { Done: true } last] ? last.State : null,
             DeployedTopologies = topologies,
             UnseenTopologies = unseen,
         };

@@ -74,7 +74,7 @@ internal static class Planner
     // Members with the earlier passwords would be kept out.
     private static IEnumerable<Blocker> Rotating(ClusterTopology topology, PlanBasis basis)
     {
-        if (basis.Cluster?.Dynamic.IsSeen(out JsonObject? dynamic, out _) == true && CertificateLogins.AreOpen(dynamic, topology))
+        if (basis.State.Dynamic.IsSeen(out JsonObject? dynamic, out _) && CertificateLogins.AreOpen(dynamic, topology))
             yield return new Blocker("The cluster's own passwords are being changed: 'secrets rotate' ends that, and comes first.", null);
     }
 
@@ -221,14 +221,14 @@ internal static class Planner
     }
 
     private static IEnumerable<Change> PendingRestarts(PlanBasis basis, Func<string?, Effect> restart) =>
-        basis.Cluster is { } cluster && cluster.Members.IsSeen(out ClusterView? view, out _)
+        basis.State.Members.IsSeen(out ClusterView? view, out _)
             ? view
                 .Members.Where(static m => m.PendingRestart)
                 .Select(m => new Change(Subject.Setting, m.Name, "restart", "waits", "done", restart(m.Name)))
             : [];
 
     private static IReadOnlyList<EtcdStep> EtcdSteps(PlanBasis basis) =>
-        basis.Cluster is { } cluster && cluster.EtcdSteps.IsSeen(out IReadOnlyList<EtcdStep>? steps, out _) ? steps : [];
+        basis.State.EtcdSteps.IsSeen(out IReadOnlyList<EtcdStep>? steps, out _) ? steps : [];
 
     // What an edit of the manifest would lose the rules between two manifests say; here is what they cannot see.
     private static IEnumerable<Blocker> Blockers(DesiredState desired, PlanBasis basis, IReadOnlyList<Change> changes)

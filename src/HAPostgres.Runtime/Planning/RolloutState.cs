@@ -67,13 +67,13 @@ internal sealed record RolloutState
 
     public static RolloutState Of(ClusterTopology topology, DesiredState desired, PlanBasis basis)
     {
-        RunningCluster cluster = basis.Cluster ?? new RunningCluster();
+        ClusterState cluster = basis.State;
         bool hasEtcd = basis.Services.Any(s => ServiceKinds.Of(topology, s.Name!) == ServiceKind.Etcd);
         RolloutState state = new()
         {
             // Where none of them runs, as the managers know, nobody leads.
             Members =
-                basis.Cluster is null ? new ClusterView([], false)
+                !cluster.IsAsked ? new ClusterView([], false)
                 : cluster.Members.IsSeen(out ClusterView? view, out _) ? view
                 : null,
             PortsFailed = basis.PortsFailed,

@@ -11,16 +11,11 @@ internal static class SettingChanges
     public const string Parameters = "postgresql.parameters.";
 
     /// <param name="restart">What the restart of a member causes, or of all of them.</param>
-    public static IReadOnlyList<Change> Of(ClusterTopology topology, PlanBasis basis, JsonObject wanted, Func<string?, Effect> restart)
-    {
-        if (basis.Cluster is not { } cluster)
-            return [];
-        return
+    public static IReadOnlyList<Change> Of(ClusterTopology topology, PlanBasis basis, JsonObject wanted, Func<string?, Effect> restart) =>
         [
-            .. cluster.Dynamic.IsSeen(out JsonObject? current, out _) ? Edited(topology, current, wanted, restart) : [],
-            .. Altered(topology, cluster, restart),
+            .. basis.State.Dynamic.IsSeen(out JsonObject? current, out _) ? Edited(topology, current, wanted, restart) : [],
+            .. Altered(topology, basis.State, restart),
         ];
-    }
 
     private static IEnumerable<Change> Edited(
         ClusterTopology topology,
@@ -43,7 +38,7 @@ internal static class SettingChanges
     }
 
     // It outranks what all members share, on one member alone: always somebody's hand.
-    private static IEnumerable<Change> Altered(ClusterTopology topology, RunningCluster cluster, Func<string?, Effect> restart) =>
+    private static IEnumerable<Change> Altered(ClusterTopology topology, ClusterState cluster, Func<string?, Effect> restart) =>
         !cluster.Settings.IsSeen(out ServerSettings? seen, out _)
             ? []
             : from member in seen.Members.OrderBy(static m => m.Key, StringComparer.Ordinal)

@@ -73,21 +73,18 @@ internal sealed class StateReader(CommandContext context)
         );
         return swarm with
         {
-            Cluster = new RunningCluster
-            {
-                Members = await members,
-                History = await history,
-                Etcd = await etcd,
-                EtcdSteps = await steps,
-                StoredAsLearners = await learners,
-                Dynamic = await dynamic,
-                Settings = await settings,
-                Database = await database,
-                Poolers = await poolers,
-                Backups = await backups,
-                Objects = await objects,
-                Certificates = await certificates,
-            },
+            Members = await members,
+            History = await history,
+            Etcd = await etcd,
+            EtcdSteps = await steps,
+            StoredAsLearners = await learners,
+            Dynamic = await dynamic,
+            Settings = await settings,
+            Database = await database,
+            Poolers = await poolers,
+            Backups = await backups,
+            Objects = await objects,
+            Certificates = await certificates,
         };
 
         Task<Observation<T>> AskAsync<T>(StateParts part, Func<Task<T>> ask, Func<T, bool>? enough = null) =>

@@ -29,17 +29,13 @@ internal sealed record Readiness(
     /// <summary>
     /// All parts: every service as it should be, etcd with quorum, one leader and every replica streaming, every published port answering.
     /// </summary>
-    public static IReadOnlyList<Readiness> Of(ClusterTopology topology, DesiredState desired, ClusterState state)
-    {
-        RunningCluster cluster = state.Cluster ?? new RunningCluster();
-        return
+    public static IReadOnlyList<Readiness> Of(ClusterTopology topology, DesiredState desired, ClusterState state) =>
         [
             OfServices([.. desired.Services.Select(s => state.Service(s.Name!))]),
-            OfEtcd(topology, cluster.Etcd),
-            OfMembers(topology, cluster.Members),
-            OfPorts(cluster.Ports),
+            OfEtcd(topology, state.Etcd),
+            OfMembers(topology, state.Members),
+            OfPorts(state.Ports),
         ];
-    }
 
     /// <summary>The service whose log may tell why.</summary>
     public string Suspect(ClusterTopology topology) =>

@@ -26,26 +26,26 @@ internal sealed class ReadinessWatch(CommandContext context, DesiredState desire
     {
         long begin = context.Clock.GetTimestamp();
         PublishedPorts ports = new(context);
-        RunningCluster cluster = new();
+        ClusterState state = new();
         Task<Observation<IReadOnlyList<EtcdView>>>? etcd = null;
         while (true)
         {
-            ClusterState state = await SwarmAsync(cancel);
+            state = state.WithSwarmOf(await SwarmAsync(cancel));
             bool converged = Awaited()?.Part != ReadinessPart.Services;
 
             // Its look waits for members that are starting, and the others need not wait for it. A quorum is not asked for again.
             etcd ??=
-                Readiness.OfEtcd(Topology, cluster.Etcd).Missing is not null && Readiness.EtcdRuns(Topology, state)
+                Readiness.OfEtcd(Topology, state.Etcd).Missing is not null && Readiness.EtcdRuns(Topology, state)
                     ? EtcdAsync(Topology.Etcd.Members, cancel)
                     : null;
             if (etcd is { IsCompleted: true })
             {
-                cluster = cluster with { Etcd = await etcd };
+                state = state with { Etcd = await etcd };
                 etcd = null;
             }
 
             // While proxies are on their way, nobody has to be asked why they do not answer.
-            cluster = cluster with
+            state = state with
             {
                 Members = converged ? await context.Observer.LookAsync(cancel) : await context.Observer.LookAtPortsAsync(cancel),
                 Ports = Observation.NotYet<IReadOnlyList<PortResult>>(),
@@ -53,7 +53,7 @@ internal sealed class ReadinessWatch(CommandContext context, DesiredState desire
             Readiness? awaited = Awaited();
             if (awaited is { Part: ReadinessPart.Ports })
             {
-                cluster = cluster with { Ports = Observation.Seen(await ports.CheckAsync(cancel)) };
+                state = state with { Ports = Observation.Seen(await ports.CheckAsync(cancel)) };
                 awaited = Awaited();
             }
             if (awaited is null)
@@ -69,7 +69,7 @@ internal sealed class ReadinessWatch(CommandContext context, DesiredState desire
 
             Readiness? Awaited()
             {
-                IReadOnlyList<Readiness> parts = Readiness.Of(Topology, desired, state with { Cluster = cluster });
+                IReadOnlyList<Readiness> parts = Readiness.Of(Topology, desired, state);
                 Say(parts.SelectMany(static p => p.Lines));
                 return parts.FirstOrDefault(static p => p.Missing is not null);
             }

@@ -62,7 +62,7 @@ internal sealed class RollingUpdate(
         // The plan may have been confirmed minutes after it was made.
         if (options.RemoveMembers && _state.Members?.Leader is not null)
             _state = _state with { Members = await ClusterObserver.SeeAsync(context, cancel) };
-        if (before.Cluster?.EtcdSteps.IsSeen(out _, out _) != true)
+        if (!before.State.EtcdSteps.IsSeen(out _, out _))
         {
             await Etcd.GrowAsync(PlaceAsync, options.RemoveMembers, cancel);
             // A member's service goes only after etcd's list has let it go.
@@ -165,7 +165,7 @@ internal sealed class RollingUpdate(
         Leadership now = await Leadership.WaitAsync(context, cancel);
         if (now is not Leadership.Led)
             _state = _state with { Members = now is Leadership.Leaderless ? new ClusterView([], false) : null };
-        else if (before.Cluster is { UnseenForOrder.Count: 0 })
+        else if (before.State.UnseenForOrder.Count == 0)
             _state = _state with { Members = await ClusterObserver.SeeAsync(context, cancel) };
         else
             _state = RolloutState.Of(
@@ -191,12 +191,12 @@ internal sealed class RollingUpdate(
     private async Task<PlanBasis> ReadAgainAsync(CancellationToken cancel)
     {
         PlanBasis now = await new PlanBasisReader(context).ReadAsync(cancel);
-        return now.Cluster is { UnseenForOrder.Count: 0 }
+        return now.State.UnseenForOrder.Count == 0
             ? now
             : throw new DeployException(
                 ExitCode.Failed,
                 "The members were left as they were, because the order in which to restart them could not be read: "
-                    + $"{string.Join("; ", now.Cluster?.UnseenForOrder ?? ["no member runs any more"])}.",
+                    + $"{string.Join("; ", now.State.UnseenForOrder)}.",
                 "Run deploy again when the cause is gone; it continues here."
             );
     }

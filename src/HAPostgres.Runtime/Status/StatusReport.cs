@@ -13,7 +13,7 @@ public sealed record StatusReport
     private const int FailuresShown = 10;
 
     /// <summary>Where nothing is deployed nobody leads, and that is seen.</summary>
-    private static readonly RunningCluster s_none = new()
+    private static readonly ClusterState s_none = new()
     {
         Members = Observation.Seen(new ClusterView([], false)),
         Etcd = Observation.Seen<IReadOnlyList<EtcdView>>([]),
@@ -91,7 +91,7 @@ public sealed record StatusReport
                 .Tasks.Where(t => names.ContainsKey(t.ServiceID ?? ""))
                 .Select(t => (names[t.ServiceID!], hosts.GetValueOrDefault(t.NodeID ?? "", ""), t)),
         ];
-        RunningCluster cluster = state.Cluster ?? (state.Services.All(StoppedService.Is) ? s_none : new RunningCluster());
+        ClusterState cluster = !state.IsAsked && state.Services.All(StoppedService.Is) ? s_none : state;
         Observation<IReadOnlyList<MemberStatus>> members = cluster.Members.IsSeen(out ClusterView? view, out string? reason)
             ? Observation.Seen<IReadOnlyList<MemberStatus>>([.. view.Members.Select(m => Member(topology, m))])
             : Observation.NotSeen<IReadOnlyList<MemberStatus>>($"The cluster could not be read: {reason}");

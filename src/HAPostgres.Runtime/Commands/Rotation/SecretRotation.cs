@@ -104,11 +104,11 @@ internal sealed class SecretRotation(CommandContext command, bool back = false)
         ClusterTopology topology = context.Topology;
         PlanBasis before = await context.Report.StepAsync("plan", () => new PlanBasisReader(context).ReadAsync(cancel));
         DesiredState desired = DesiredState.Of(topology, context.Swarm.SwarmId).WithHostNames(topology, before.State.Nodes);
-        if (before.Cluster is not { } cluster || cluster.UnseenForOrder is { Count: > 0 })
+        ClusterState cluster = before.State;
+        if (cluster.UnseenForOrder is { Count: > 0 } unseen)
             throw new DeployException(
                 ExitCode.Failed,
-                "Not all of the running cluster could be read: "
-                    + $"{string.Join("; ", before.Cluster?.UnseenForOrder ?? ["no member runs"])}. Nothing was changed.",
+                $"Not all of the running cluster could be read: {string.Join("; ", unseen)}. Nothing was changed.",
                 "'status' and 'doctor' show more."
             );
         if (!goesOn && cluster.Dynamic.IsSeen(out JsonObject? dynamic, out _) && CertificateLogins.AreOpen(dynamic, topology))

@@ -56,10 +56,7 @@ internal sealed class ServiceRotation(
     {
         MemberSettings settings = new(context);
         await settings.ApplyAsync(_meanwhile.Dynamic, cancel);
-        PlanBasis now = before with
-        {
-            State = before.State with { Cluster = before.Cluster! with { Dynamic = Observation.Seen(_meanwhile.Dynamic) } },
-        };
+        PlanBasis now = before with { State = before.State with { Dynamic = Observation.Seen(_meanwhile.Dynamic) } };
         await publish();
         // Services are due from now on, and take along the configs that were no reason for a restart.
         PlanBasisReader reader = new(context);

@@ -20,14 +20,14 @@ internal static class BackupFindings
     private static readonly TimeSpan s_archiveLate = TimeSpan.FromMinutes(2);
 
     public static IEnumerable<Finding> Of(ClusterTopology topology, Snapshot snapshot) =>
-        topology.Backup is { } backup && snapshot.State.Cluster is { } cluster
-            ? [.. Repositories(topology, backup, cluster, snapshot.At), .. Archive(topology, cluster)]
+        topology.Backup is { } backup
+            ? [.. Repositories(topology, backup, snapshot.State, snapshot.At), .. Archive(topology, snapshot.State)]
             : [];
 
     private static IEnumerable<Finding> Repositories(
         ClusterTopology topology,
         BackupTopology backup,
-        RunningCluster cluster,
+        ClusterState cluster,
         DateTimeOffset now
     )
     {
@@ -136,7 +136,7 @@ internal static class BackupFindings
         bool Holds(string repository) => report.Set.Backups.Any(b => b.Repository == repository);
     }
 
-    private static IEnumerable<Finding> Archive(ClusterTopology topology, RunningCluster cluster)
+    private static IEnumerable<Finding> Archive(ClusterTopology topology, ClusterState cluster)
     {
         TimeSpan point = topology.Objectives.RecoveryPoint.TimeSpan;
         if (

@@ -15,24 +15,19 @@ internal static class ClusterFindings
     /// <summary>Of the quota, at which etcd takes no more writes.</summary>
     private const double QuotaLimit = 0.8;
 
-    public static IEnumerable<Finding> Of(ClusterTopology topology, Snapshot snapshot) =>
-        snapshot.State.Cluster is { } cluster
-            ?
-            [
-                .. Members(topology, cluster),
-                .. History(topology, cluster),
-                .. Etcd(topology, cluster),
-                .. Pools(cluster),
-                .. Databases(topology, cluster),
-                .. cluster.Objects.IsSeen(out DeclaredObjects? objects, out _)
-                    ? objects
-                        .Drift(topology)
-                        .Select(static d => new Finding(Severity.Warning, DeclaredObjects.Name, d.What, $"{d.Remedy}."))
-                    : [],
-            ]
-            : [];
+    public static IEnumerable<Finding> Of(ClusterTopology topology, ClusterState cluster) =>
+        [
+            .. Members(topology, cluster),
+            .. History(topology, cluster),
+            .. Etcd(topology, cluster),
+            .. Pools(cluster),
+            .. Databases(topology, cluster),
+            .. cluster.Objects.IsSeen(out DeclaredObjects? objects, out _)
+                ? objects.Drift(topology).Select(static d => new Finding(Severity.Warning, DeclaredObjects.Name, d.What, $"{d.Remedy}."))
+                : [],
+        ];
 
-    private static IEnumerable<Finding> Members(ClusterTopology topology, RunningCluster cluster)
+    private static IEnumerable<Finding> Members(ClusterTopology topology, ClusterState cluster)
     {
         if (!cluster.Members.IsSeen(out ClusterView? view, out _))
             yield break;
@@ -111,13 +106,13 @@ internal static class ClusterFindings
             );
     }
 
-    private static IEnumerable<Finding> History(ClusterTopology topology, RunningCluster cluster)
+    private static IEnumerable<Finding> History(ClusterTopology topology, ClusterState cluster)
     {
         if (cluster.History.IsSeen(out FollowedHistory? history, out _) && !history.Follows)
             yield return new(Severity.Problem, topology.Name, $"{history}", FollowedHistory.Remedy(topology));
     }
 
-    private static IEnumerable<Finding> Etcd(ClusterTopology topology, RunningCluster cluster)
+    private static IEnumerable<Finding> Etcd(ClusterTopology topology, ClusterState cluster)
     {
         if (!cluster.Etcd.IsSeen(out IReadOnlyList<EtcdView>? members, out _))
             yield break;
@@ -157,7 +152,7 @@ internal static class ClusterFindings
             );
     }
 
-    private static IEnumerable<Finding> Pools(RunningCluster cluster)
+    private static IEnumerable<Finding> Pools(ClusterState cluster)
     {
         foreach (PoolerState pooler in cluster.Poolers.IsSeen(out IReadOnlyList<PoolerState>? poolers, out _) ? poolers : [])
         {
@@ -180,7 +175,7 @@ internal static class ClusterFindings
         }
     }
 
-    private static IEnumerable<Finding> Databases(ClusterTopology topology, RunningCluster cluster)
+    private static IEnumerable<Finding> Databases(ClusterTopology topology, ClusterState cluster)
     {
         if (!cluster.Database.IsSeen(out DatabaseFacts? database, out _))
             yield break;

@@ -9,7 +9,7 @@ internal static class Diagnosis
             {
                 SwarmFindings.Of(topology, snapshot),
                 HostFindings.Of(snapshot),
-                ClusterFindings.Of(topology, snapshot),
+                ClusterFindings.Of(topology, snapshot.State),
                 BackupFindings.Of(topology, snapshot),
                 snapshot.Unseen.Select(static u => new Finding(
                     Severity.Problem,

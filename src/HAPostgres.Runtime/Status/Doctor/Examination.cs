@@ -60,13 +60,13 @@ internal sealed class Examination(CommandContext context, bool resumes = true, b
         // Without a leader they are paused so that clients wait for the next one.
         return
             resumes
-            && state.Cluster!.Members.IsSeen(out ClusterView? members, out _)
+            && state.Members.IsSeen(out ClusterView? members, out _)
             && members.Leader is not null
-            && state.Cluster.Poolers.IsSeen(out IReadOnlyList<PoolerState>? poolers, out _)
+            && state.Poolers.IsSeen(out IReadOnlyList<PoolerState>? poolers, out _)
             && poolers.Any(static p => p.State == "paused")
             ? state with
             {
-                Cluster = state.Cluster with { Poolers = await Observation.OfAsync(() => ResumeAsync(poolers, cancel), cancel) },
+                Poolers = await Observation.OfAsync(() => ResumeAsync(poolers, cancel), cancel),
             }
             : state;
     }

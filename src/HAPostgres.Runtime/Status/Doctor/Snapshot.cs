@@ -40,7 +40,7 @@ internal sealed record Snapshot
     /// <summary>What could not be read, and why.</summary>
     public IEnumerable<string> Unseen =>
         [
-            .. State.Cluster is { } cluster
+            .. State is { IsAsked: true } cluster
                 ?
                 [
                     .. cluster.Members.Unseen("Patroni's members"),

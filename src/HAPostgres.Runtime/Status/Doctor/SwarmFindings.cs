@@ -173,7 +173,7 @@ internal static class SwarmFindings
                 "'setup' makes it private. If others may have read it, the passwords and keys in it are no longer secret."
             );
         foreach (
-            ClusterCertificate due in snapshot.State.Cluster?.Certificates.IsSeen(out IReadOnlyList<ClusterCertificate>? all, out _) == true
+            ClusterCertificate due in snapshot.State.Certificates.IsSeen(out IReadOnlyList<ClusterCertificate>? all, out _)
                 ? all.Where(c => c.IsDue(snapshot.At))
                 : []
         )

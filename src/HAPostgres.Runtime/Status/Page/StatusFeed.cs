@@ -118,7 +118,7 @@ internal sealed class StatusFeed(CommandContext context, bool inSwarm = false)
         Observation<ClusterView> members = await Observation.TryAsync(() => context.Observer.LookAtPortsAsync(cancel), cancel);
         if (!members.IsSeen(out _, out _))
             members = await Observation.TryAsync(() => WithinAsync(s_limitInside, context.Observer.LookAsync, cancel), cancel);
-        return swarm with { Cluster = new RunningCluster { Members = members } };
+        return swarm with { Members = members };
     }
 
     private static async Task<T> WithinAsync<T>(TimeSpan limit, Func<CancellationToken, Task<T>> look, CancellationToken cancel)
@@ -163,12 +163,7 @@ internal sealed class StatusFeed(CommandContext context, bool inSwarm = false)
                 Topology,
                 examined with
                 {
-                    State = state.Cluster is { } cluster
-                        ? state with
-                        {
-                            Cluster = (examined.State.Cluster ?? new RunningCluster()) with { Members = cluster.Members },
-                        }
-                        : state,
+                    State = state.IsAsked ? examined.State.WithSwarmOf(state) with { Members = state.Members } : state,
                 }
             )
             .Select(static f => new PageFinding($"{f.Severity}".ToLowerInvariant(), f.Where, f.What, f.Remedy));
@@ -221,11 +216,7 @@ internal sealed class StatusFeed(CommandContext context, bool inSwarm = false)
             Backups = last.Backups.Next(Part(static r => r.Backups), at),
             Gaps = last.Gaps.Next(Part(_ => Observation.Seen(gaps)), at),
             Objectives = last.Objectives.Next(
-                Part(r =>
-                    Observation.Seen<IReadOnlyList<ObjectiveStatus>>([
-                        .. ObjectiveStatus.Of(Topology, r, (snapshot!.State.Cluster ?? new RunningCluster()).Database),
-                    ])
-                ),
+                Part(r => Observation.Seen<IReadOnlyList<ObjectiveStatus>>([.. ObjectiveStatus.Of(Topology, r, snapshot!.State.Database)])),
                 at
             ),
             Certificates = last.Certificates.Next(Part(static r => r.Certificates), at),
