@@ -10,17 +10,21 @@ internal static class Exporters
     /// <summary>Each run lasts from one scrape to the next. Without monitoring its containers are frozen.</summary>
     public static async Task RunAsync(PgBench bench, Lab lab, ClusterTopology topology)
     {
-        List<(string Host, string Id)> containers = [];
+        List<(string Host, string Id, int FromWay)> containers =
+        [
+            ("node3", await lab.Container("node3", $"{topology.Name}_prometheus"), 1),
+        ];
         foreach (string host in topology.Hosts.Select(static h => h.Name))
-            containers.Add((host, await lab.Container(host, $"{topology.Name}_metrics")));
-        containers.Add(("node3", await lab.Container("node3", $"{topology.Name}_prometheus")));
+            containers.Add((host, await lab.Container(host, $"{topology.Name}_metrics"), host == bench.Host ? 1 : 2));
+        // The second is what a host with processors of its own bears at most.
+        string[] names = ["without monitoring", "Prometheus and the leader's host", "Prometheus and all three hosts"];
         const int Runs = 9;
-        double[][] rates = [new double[Runs], new double[Runs]];
-        double[][] seconds = [new double[Runs], new double[Runs]];
+        double[][] rates = [.. names.Select(static _ => new double[Runs])];
+        double[][] seconds = [.. names.Select(static _ => new double[Runs])];
         for (int run = 0; run < Runs; run++)
-        for (int way = 0; way < 2; way++)
+        for (int way = 0; way < names.Length; way++)
         {
-            foreach ((string host, string id) in containers)
+            foreach ((string host, string id, _) in containers.Where(c => way == 0 || way == c.FromWay))
                 (await lab.Docker(host, way == 0 ? "pause" : "unpause", id)).Succeeded();
             // Prometheus makes up for the scrape that it has missed.
             await Task.Delay(TimeSpan.FromSeconds(2));
@@ -29,7 +33,6 @@ internal static class Exporters
             rates[way][run] = Number(Regex.Match(said, @"tps = ([\d.]+)"));
             seconds[way][run] = Regex.Matches(said, @"0m([\d.]+)s").Sum(Number) * 1000;
         }
-        string[] names = ["without monitoring", "with it"];
         Comparison.Write("reads", "transactions a second", names, rates);
         // Where all processors are busy, this is what the others leave, however fast the machine is at the moment.
         Comparison.Write("processor time that pgbench got", "ms", names, seconds);
