@@ -135,7 +135,8 @@ public sealed class AlertTests(MonitoredSwarm swarm)
     /// <summary>Vacuum cannot freeze a damaged table. pg_resetwal stands for the 1.6 billion transactions since, which take days.</summary>
     private async Task WraparoundAsync(string leader)
     {
-        string[] before = await swarm.Prometheus.ToldAsync();
+        // Replicas archive too, and begin to fail later than the leader.
+        string[] before = [.. await swarm.Prometheus.ToldAsync(), .. Each("ArchiveFails patroni")];
         await swarm.Run("pause", "--yes");
         await Member(
             leader,
