@@ -17,7 +17,7 @@ public class OperationsTests(DeployedCluster cluster)
     private static readonly TimeSpan s_bound = TimeSpan.FromMinutes(3);
 
     [Fact]
-    public async Task A_switchover_loses_no_row_with_session_pooling()
+    public async Task A_switchover_with_session_pooling_loses_no_row_and_refuses_no_client()
     {
         await Ready();
         int timeline = (await cluster.WaitUntilHealthy(s_bound))[0].GetProperty("timeline").GetInt32();
@@ -33,6 +33,8 @@ public class OperationsTests(DeployedCluster cluster)
                 + $"{writer.AcknowledgedIds.Count} rows acknowledged"
         );
         Assert.Empty(await writer.LostRows(cluster.ConnectionString(cluster.Topology.HAProxy.PrimaryPort)));
+        // Its session ends; the next one waits for the new leader.
+        Assert.True(writer.Failed == 1, string.Join(", ", writer.Ledger.Failures));
         await cluster.WaitUntilHealthy(s_bound, after: timeline);
     }
 

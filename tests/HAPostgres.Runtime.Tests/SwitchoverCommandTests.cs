@@ -45,11 +45,11 @@ public class SwitchoverCommandTests
             Assert.Equal(counted, clock.GetUtcNow() >= from);
         });
 
-    [Fact]
-    public void Without_a_pause_no_pooler_is_touched() =>
-        VirtualTime.Run(static async clock =>
+    [Theory, InlineData(Pooling), InlineData(InMemoryRun.Manifest)]
+    public void Without_a_pause_no_pooler_is_touched(string manifest) =>
+        VirtualTime.Run(async clock =>
         {
-            using InMemoryCluster cluster = await CommandRun.UpAsync(clock, Pooling);
+            using InMemoryCluster cluster = await CommandRun.UpAsync(clock, manifest);
             CommandAnswer answer = await cluster.RunAsync(SwitchoverCommand.Definition, "--to", "patroni-b", "--no-pause", "--yes");
             Assert.False(answer.Json.GetProperty("paused").GetBoolean());
             Assert.Equal("patroni-b", cluster.Patroni.Leader);
@@ -57,14 +57,15 @@ public class SwitchoverCommandTests
         });
 
     [Fact]
-    public void With_a_server_connection_for_each_session_clients_reconnect_and_no_pooler_is_touched() =>
+    public void With_a_server_connection_for_each_session_new_ones_are_held_and_open_ones_not_waited_for() =>
         VirtualTime.Run(static async clock =>
         {
             using InMemoryCluster cluster = await CommandRun.UpAsync(clock);
+            cluster.Poolers.Busy.UnionWith(cluster.Poolers.Addresses);
             CommandAnswer answer = await cluster.RunAsync(SwitchoverCommand.Definition, "--yes");
             Assert.False(answer.Json.GetProperty("paused").GetBoolean());
             Assert.Equal("patroni-b", cluster.Patroni.Leader);
-            Assert.Empty(cluster.Poolers.Pauses);
+            Assert.Equal(3, cluster.Poolers.Pauses.Count);
         });
 
     [Theory]

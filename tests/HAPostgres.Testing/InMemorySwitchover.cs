@@ -31,7 +31,11 @@ internal sealed class InMemorySwitchover(
         if (!patroni.Runs(from))
             return script.End(Refused, $"the leader {from} could not complete a checkpoint: psql: error: Connection refused");
         script.At("pausing");
-        return job["HAPG_POOLERS"].Length == 0 ? Move(job, script) : MovePaused(job, script);
+        if (job["HAPG_POOLERS"].Length > 0)
+            return MovePaused(job, script);
+        if (job["HAPG_SESSION_POOLERS"].Length > 0)
+            poolers.Pauses.AddRange(poolers.Addresses.Except(poolers.Silent));
+        return Move(job, script);
     }
 
     private JobAnswer MovePaused(JobRequest job, Script script)

@@ -25,8 +25,8 @@ internal static class SwitchoverCommand
     public static CommandDefinition Definition { get; } =
         new(
             "switchover",
-            "Hand the leader's role to a replica as planned; no acknowledged row is lost. With transaction pooling the poolers are "
-                + "paused meanwhile, so that queries wait.",
+            "Hand the leader's role to a replica as planned; no acknowledged row is lost. The poolers are paused meanwhile: queries wait, "
+                + "and in session pooling new sessions do.",
             static (context, parsed, cancel) =>
                 RunAsync(context, new SwitchoverRequest { To = parsed.GetValue(s_to), Pause = !parsed.GetValue(s_noPause) }, cancel)
         )

@@ -7,8 +7,8 @@ namespace HAPostgres.Runtime.Patroni;
 
 /// <summary>
 /// Hands the leader's role to a replica as planned. With transaction pooling the poolers hold their clients' queries back meanwhile:
-/// they are paused, the role moves, and they are resumed once the new leader takes writes through every proxy. A pause in session
-/// pooling would wait until every client has left, so there clients reconnect instead.
+/// they are paused, the role moves, and they are resumed once the new leader takes writes through every proxy. In session pooling
+/// nobody can wait until every client has left: sessions end with the old leader, and new ones wait.
 /// </summary>
 internal static class Switchover
 {
@@ -36,23 +36,25 @@ internal static class Switchover
         MemberView candidate = CandidateChoice.ForSwitchover(context.Topology, view, request.To);
         MemberView leader = view.Leader!;
         // Nobody writes to a standby cluster, nor uses its pool.
-        bool pause = request.Pause && !view.IsStandby && context.Topology is { PoolsSessions: false, PgBouncer.Hosts.Count: > 0 };
+        bool hold = request.Pause && !view.IsStandby && context.Topology.PgBouncer.Hosts.Count > 0;
+        bool pause = hold && !context.Topology.PoolsSessions;
         context.Report.Line("switchover", $"{leader.Name} -> {candidate.Name}{(pause ? ", with paused poolers" : "")}");
         SwarmJobResult result = await InternalJob.RunAsync(
             context,
-            Job(context, view, candidate, pause),
+            Job(context, view, candidate, hold),
             [.. PatroniApi.Secrets, "superuser_password", "monitor_password", "pgbouncer_password"],
             cancel
         );
         return SwitchoverOutcome.Read(result, leader.Name, candidate.Name, pause);
     }
 
-    private static SwarmJob Job(CommandContext context, ClusterView view, MemberView candidate, bool pause)
+    private static SwarmJob Job(CommandContext context, ClusterView view, MemberView candidate, bool hold)
     {
         string leader = view.Leader!.Name;
         ClusterTopology topology = context.Topology;
+        string poolers = hold ? $"tasks.{topology.Name}_{ServiceNames.PgBouncer}" : "";
         TimeSpan move =
-            pause && topology.PgBouncer.QueryWaitTimeout.TimeSpan < s_moveLimit
+            hold && !topology.PoolsSessions && topology.PgBouncer.QueryWaitTimeout.TimeSpan < s_moveLimit
                 ? topology.PgBouncer.QueryWaitTimeout.TimeSpan
                 : s_moveLimit;
         return new SwarmJob
@@ -85,7 +87,8 @@ internal static class Switchover
                 ["HAPG_PROXY_NAME"] = $"{ServiceNames.HAProxy}.{topology.Domain}",
                 ["HAPG_PROXIES"] = $"tasks.{topology.Name}_{ServiceNames.HAProxy}",
                 ["HAPG_PRIMARY_PORT"] = $"{ContainerPorts.Primary}",
-                ["HAPG_POOLERS"] = pause ? $"tasks.{topology.Name}_{ServiceNames.PgBouncer}" : "",
+                ["HAPG_POOLERS"] = topology.PoolsSessions ? "" : poolers,
+                ["HAPG_SESSION_POOLERS"] = topology.PoolsSessions ? poolers : "",
                 ["HAPG_POOL_NAME"] = $"{ServiceNames.PgBouncer}.{topology.Domain}",
                 ["HAPG_POOL_PORT"] = $"{ContainerPorts.Pool}",
                 ["HAPG_POOL_ADMIN"] = topology.PgBouncer.AuthUser,

@@ -12,6 +12,8 @@ authority=/run/secrets/ca.crt
 poolers=()
 proxies=()
 children=()
+consoles=()
+declare -A input_of
 
 tell() {
   local IFS='|'
@@ -67,6 +69,8 @@ resume() { # POOLER
 
 resume_all() {
   local pooler resuming=()
+  ((${#consoles[@]} == 0)) || kill "${consoles[@]}" 2>/dev/null
+  consoles=()
   for pooler in "${poolers[@]}"; do
     resume "$pooler" &
     resuming+=($!)
@@ -92,6 +96,26 @@ on_leader() { # SECONDS STATEMENT
 pause() { # POOLER
   timeout "$HAPG_PAUSE_LIMIT" psql -X -q -c PAUSE "$(pooler_at "$1")" >"$work/pause-$1" 2>&1
   echo $? >"$work/paused-$1"
+}
+
+# In session pooling PAUSE answers only once the old leader has ended all sessions. It is sent all the same, on a connection that was made
+# beforehand: whoever connects from then on waits for the new leader, and is not refused by the old one.
+open_console() { # POOLER
+  local input
+  exec {input}> >(exec psql -X -q -A -t -c 'SHOW VERSION' -f - "$(pooler_at "$1")" >"$work/console-$1" 2>/dev/null)
+  consoles+=($!)
+  input_of[$1]=$input
+}
+
+hold_new_sessions() {
+  local pooler
+  for pooler in "${!input_of[@]}"; do
+    # One that has not answered by now is not waited for, here or when the others are resumed.
+    [[ -s $work/console-$pooler ]] || continue
+    poolers+=("$pooler")
+    # Where psql has ended, SIGPIPE ends this subshell alone.
+    (echo 'PAUSE;' >&"${input_of[$pooler]}")
+  done
 }
 
 switch() {
@@ -156,6 +180,11 @@ export PGPASSFILE=$work/passwords PGCONNECT_TIMEOUT=3 PGSSLROOTCERT=$authority
 export PGSSLCERT=/run/secrets/internal-client.crt PGSSLKEY=/run/secrets/internal-client.key
 
 at begin
+if [[ -n $HAPG_SESSION_POOLERS ]]; then
+  for pooler in $(addresses_of "$HAPG_SESSION_POOLERS"); do
+    open_console "$pooler"
+  done
+fi
 declare -A former
 for proxy in $(addresses_of "$HAPG_PROXIES"); do
   former[$proxy]=$(leader_behind "$proxy")
@@ -212,6 +241,7 @@ if [[ -n $HAPG_POOLERS ]]; then
   done
 fi
 
+hold_new_sessions
 at asked
 switch &
 children+=($!)
