@@ -1,4 +1,5 @@
 using HAPostgres.Runtime.Swarm;
+using HAPostgres.Testing;
 using Npgsql;
 using Xunit;
 
@@ -27,7 +28,7 @@ public sealed class RolloutTests(DeployedCluster cluster) : RolloutOnDeployedClu
         await writer.WaitForRows(10, Bound);
         Note("an edit that restarts every member, session pooling", writer);
 
-        Assert.True(deploy.ExitCode == 0, deploy.Output);
+        DeployOutput.TookWhatItShowed(deploy.Succeeded().Output);
         Assert.True(second.ExitCode == 1, second.Output);
         Assert.Contains("Another command is running", second.Output, StringComparison.Ordinal);
         Assert.Contains("'deploy'", second.Output, StringComparison.Ordinal);
@@ -37,7 +38,7 @@ public sealed class RolloutTests(DeployedCluster cluster) : RolloutOnDeployedClu
         await NoChangeAsync(edited);
 
         ShellResult back = await Cluster.Swarm.Deploy("deploy", "--rollback", "--yes");
-        Assert.True(back.ExitCode == 0, back.Output);
+        DeployOutput.TookWhatItShowed(back.Succeeded().Output);
         await writer.Stop();
         Assert.Empty(await writer.LostRows(Primary));
         Assert.Equal("128MB", await ScalarAsync("SHOW shared_buffers"));
@@ -99,7 +100,7 @@ public sealed class RolloutTests(DeployedCluster cluster) : RolloutOnDeployedClu
         await writer.Stop();
         Note("an edit that restarts every member, transaction pooling", writer);
 
-        Assert.True(deploy.ExitCode == 0, deploy.Output);
+        DeployOutput.TookWhatItShowed(deploy.Succeeded().Output);
         Assert.Empty(writer.Ledger.Failures);
         Assert.Empty(await writer.LostRows(Primary));
     }
@@ -131,7 +132,7 @@ public sealed class RolloutTests(DeployedCluster cluster) : RolloutOnDeployedClu
         await writer.Stop();
         Note("an edit that needs only a reload", writer);
 
-        Assert.True(deploy.ExitCode == 0, deploy.Output);
+        DeployOutput.TookWhatItShowed(deploy.Succeeded().Output);
         Assert.Equal(before, await TasksAsync());
         Assert.Equal("2MB", await ScalarAsync("SHOW work_mem"));
         Assert.Empty(writer.Ledger.Failures);
@@ -158,7 +159,7 @@ public sealed class RolloutTests(DeployedCluster cluster) : RolloutOnDeployedClu
 
         ShellResult deploy = await DeployAsync(edited);
 
-        Assert.True(deploy.ExitCode == 0, deploy.Output);
+        DeployOutput.TookWhatItShowed(deploy.Succeeded().Output);
         Assert.Equal("480", await ScalarAsync("SHOW max_connections"));
         Assert.Equal("80", await ScalarAsync("SHOW max_locks_per_transaction"));
         Assert.All(

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.RegularExpressions;
 using Docker.DotNet.Models;
 using HAPostgres.Runtime.Rollout;
 using HAPostgres.Testing;
@@ -92,7 +93,10 @@ public class InterruptionTests
             else
             {
                 await interruption.RunAsync(cluster, cancel => cluster.DeployUntilAsync(edit.After, edit.Options, cancel));
-                await cluster.DeployAsync(edit.After, edit.Options);
+                (string planned, string done) = await cluster.PlanAndDeployAsync(edit.After, edit.Options);
+                // A member of etcd that is starting may have joined between the two. 'plan' shows no rollback.
+                bool same = done == planned || done == Regex.Replace(planned, @"^\S+ starts, joins.*\n", "");
+                Assert.True(same || edit.Options.Rollback, $"{interruption}\nplanned:\n{planned}\n\ndone:\n{done}");
             }
             cluster.Settle();
             if (edit.Before is not null)

@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Text.RegularExpressions;
 using HAPostgres.Runtime.Commands;
 using HAPostgres.Runtime.Rollout;
 using HAPostgres.Testing;
@@ -53,13 +52,8 @@ public class RolloutStepsTests
 
             string said = (await cluster.RunAsync(DeployCommand.Definition, "--rollback", "--yes")).Said;
 
-            MatchCollection shown = Regex.Matches(said, @"(step \d+): (.+) \(");
             // The settings, and a restart of each member.
-            Assert.Equal(4, shown.Count);
-            Assert.Equal(
-                shown.Select(static m => $"{m.Groups[1]} of 4: {m.Groups[2]}"),
-                Regex.Matches(said, @"step \d+ of \d+: .+").Select(static m => m.Value)
-            );
+            Assert.Equal(4, DeployOutput.TookWhatItShowed(said));
         });
 
     private static (string Manifest, int Members) Manifest(Random random, string mode)

@@ -89,6 +89,12 @@ internal sealed class EtcdMembership(CommandContext context)
                 Taking(step);
                 live = await TakeAsync(place, step, live, deployed, cancel);
                 deployed = await DeployedAsync(cancel);
+                // A container that runs already joins by itself; the plan has a number for that all the same.
+                if (
+                    step.Kind is EtcdStepKind.Add or EtcdStepKind.AddVoter
+                    && live.Members.FirstOrDefault(m => m.Name == step.Member) is { Healthy: true } joined
+                )
+                    Taking(new EtcdStep(EtcdStepKind.Start, step.Member, joined.Id));
             }
             else if (
                 !live.DatabaseRead

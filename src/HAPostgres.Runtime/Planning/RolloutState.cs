@@ -188,7 +188,8 @@ internal sealed record RolloutState
     private RolloutState AfterEtcd(EtcdStep step) =>
         this with
         {
-            EtcdSteps = [.. EtcdSteps.Where(s => s != step)],
+            // A member that joins twice has two steps that are alike.
+            EtcdSteps = [.. EtcdSteps.Where(s => !ReferenceEquals(s, step))],
             Missing = step.Kind is EtcdStepKind.Start or EtcdStepKind.Place ? Without(Missing, step.Member) : Missing,
             Due = step.Kind is EtcdStepKind.Start or EtcdStepKind.Place ? Without(Due, step.Member) : Due,
         };
