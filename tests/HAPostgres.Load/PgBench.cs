@@ -43,18 +43,19 @@ internal sealed class PgBench : IAsyncDisposable
     /// <param name="port">In its container.</param>
     /// <param name="load">Arguments of pgbench, parted by spaces.</param>
     /// <param name="connection">Parameters of the connection.</param>
-    public async Task<double> RateAsync(string service, int port, string load, string connection = "sslmode=require")
+    /// <param name="script">A load of its own, for which "SCRIPT" stands in the arguments.</param>
+    public async Task<double> RateAsync(string service, int port, string load, string connection = "sslmode=require", string script = "")
     {
-        ShellResult run = await RunAsync(service, port, $"-c 8 -j 2 -T 5 {load}", connection);
+        ShellResult run = await RunAsync(service, port, $"-c 8 -j 2 -T 5 {load}", connection, script);
         return double.Parse(Regex.Match(run.Succeeded().Output, @"tps = ([\d.]+)").Groups[1].Value, CultureInfo.InvariantCulture);
     }
 
     /// <summary>Runs pgbench to its end.</summary>
     /// <param name="service">As above.</param>
     /// <param name="port">As above.</param>
-    /// <param name="arguments">As above; "SCRIPT" stands for the script's file.</param>
+    /// <param name="arguments">As above.</param>
     /// <param name="connection">As above.</param>
-    /// <param name="script">A load of its own.</param>
+    /// <param name="script">As above.</param>
     public Task<ShellResult> RunAsync(
         string service,
         int port,

@@ -10,21 +10,31 @@ internal sealed class Ways(Lab lab, ArtifactsVariant cluster, PgBench bench)
     /// <summary>Writes a table for each kind of load.</summary>
     public async Task RunAsync()
     {
-        await StartPoolerAsync(6440, ("client_tls_sslmode = require", "client_tls_sslmode = allow"));
+        await StartPoolerAsync(
+            6440,
+            ("client_tls_sslmode = require", "client_tls_sslmode = allow"),
+            ("auth_type = hba", "auth_type = scram-sha-256")
+        );
         for (int process = 0; process < 2; process++)
             await StartPoolerAsync(6441, ("listen_addr", "so_reuseport = 1\nlisten_addr"));
         await StartPoolerAsync(6442, ("server_tls_sslmode = verify-full", "server_tls_sslmode = disable"));
-        foreach ((string load, string arguments) in Hops.Loads)
+        await StartPoolerAsync(6443, ("pkt_buf = 8192", "pkt_buf = 4096"));
+        foreach ((string load, string arguments) in Hops.Loads.Take(2).Append(("results of 100 kB", "-f SCRIPT")))
+        {
+            Task<double> Rate(string service, int port, string tls = "require") =>
+                bench.RateAsync(service, port, arguments, $"sslmode={tls}", "SELECT repeat('x', 1000) FROM generate_series(1, 100);");
             await Comparison.RunAsync(
                 load,
                 [
-                    ("PostgreSQL", () => bench.RateAsync($"patroni-{bench.Host}", 5432, arguments)),
-                    ("PgBouncer, 6432", () => bench.RateAsync("pgbouncer", 6432, arguments)),
-                    ("the same without the client's TLS", () => bench.RateAsync("pgbouncer", 6440, arguments, "sslmode=disable")),
-                    ("the same with two processes of PgBouncer", () => bench.RateAsync("pgbouncer", 6441, arguments)),
-                    ("the same without TLS to PostgreSQL", () => bench.RateAsync("pgbouncer", 6442, arguments)),
+                    ("PostgreSQL", () => Rate($"patroni-{bench.Host}", 5432)),
+                    ("PgBouncer, 6432", () => Rate("pgbouncer", 6432)),
+                    ("the same without the client's TLS", () => Rate("pgbouncer", 6440, "disable")),
+                    ("the same with two processes of PgBouncer", () => Rate("pgbouncer", 6441)),
+                    ("the same without TLS to PostgreSQL", () => Rate("pgbouncer", 6442)),
+                    ("the same with PgBouncer's own buffers of 4 kB", () => Rate("pgbouncer", 6443)),
                 ]
             );
+        }
     }
 
     /// <summary>A further PgBouncer in the pooler's container.</summary>
