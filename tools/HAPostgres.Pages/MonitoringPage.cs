@@ -178,12 +178,13 @@ internal static class MonitoringPage
             | `prometheus` | 1.0 % | 75 MB |
             | `status`, on each manager, while nobody looks | 0.5 % | 43 MB |
 
-            By the engine's own counters over two minutes, with the containers' health checks (`MonitoringServicesTests`, three hosts on two
-            cores of an EPYC). What PostgreSQL spends on the exporter's queries is not in it.
+            By the engine's own counters over two minutes (`MonitoringServicesTests`, three hosts on two cores of an EPYC). Not in it are
+            what PostgreSQL spends on the exporter's queries, and the tenth of a second that the engine takes to start a health check:
+            every 30 s for each of these services.
 
-            With Prometheus and all three hosts on these two cores, `pgbench -S` gets 0.97 of the processor time that it gets without
-            monitoring, and 0.93 of the transactions; single runs differ by a tenth (`build/load.sh monitoring`, the medians of nine runs of
-            15 s each, in turn).
+            `build/load.sh monitoring` runs `pgbench -S` with and without, nine times 15 s each, in turn. By the medians it has 0.94 of
+            the transactions with Prometheus and the leader's host, and 0.98 with all three hosts. That is within the noise of these two
+            cores: the runs without monitoring had 5,700 to 10,600 a second.
 
             ## Slow queries and audit
 
@@ -246,10 +247,10 @@ internal static class MonitoringPage
             The limits below are those of three hosts with a repository and `statusPage`. Those of a cluster are in its `alerts.md`. Commands are those of the program
             ([commands.md](commands.md)).
 
-            Each is tried with series in which it fires and others in which it stays silent (`promtool test rules`). Every critical one but
-            `WraparoundNear` has fired in a real Prometheus for its real cause. A leader that ended was told after 78 s, a host that was cut
-            off after 90 s (`AlertTests`, one run each). Thirty minutes of writes and a deployment that restarted every member fired none
-            (`StackPageTests`, one run).
+            Each is tried with series in which it fires and others in which it stays silent (`promtool test rules`). Every critical one
+            has fired in a real Prometheus for its real cause; for `WraparoundNear` `pg_resetwal` stands for the transactions. A leader that
+            ended was told after 84 s, a host that was cut off after 75 s (`AlertTests`, one run each). Thirty minutes of writes and a
+            deployment that restarted every member fired none (`StackPageTests`, one run).
 
 
             """.ReplaceLineEndings("\n");

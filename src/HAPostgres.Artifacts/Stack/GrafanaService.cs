@@ -24,7 +24,7 @@ internal static class GrafanaService
             CapDrop = ServiceParts.AllCapabilities,
             ReadOnly = true,
             StopGracePeriod = ServiceParts.StopGracePeriod,
-            Healthcheck = ServiceParts.Healthcheck(patience: Duration.FromSeconds(60), start: Duration.FromSeconds(120)) with
+            Healthcheck = ServiceParts.RareHealthcheck(start: Duration.FromSeconds(120)) with
             {
                 Test =
                 [

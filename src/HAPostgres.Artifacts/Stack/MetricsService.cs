@@ -30,7 +30,7 @@ internal static class MetricsService
             CapDrop = ServiceParts.AllCapabilities,
             ReadOnly = true,
             StopGracePeriod = ServiceParts.StopGracePeriod,
-            Healthcheck = ServiceParts.Healthcheck(patience: Duration.FromSeconds(30), start: Duration.FromSeconds(30)),
+            Healthcheck = ServiceParts.RareHealthcheck(start: Duration.FromSeconds(30)),
             Logging = ServiceParts.Logging(topology),
             Deploy = ServiceParts.OnEvery($"{topology.LabelPrefix}haproxy", monitoring.Resources, ServiceParts.ProxyPids),
         };

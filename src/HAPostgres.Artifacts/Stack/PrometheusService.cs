@@ -31,7 +31,7 @@ internal static class PrometheusService
             CapDrop = ServiceParts.AllCapabilities,
             ReadOnly = true,
             StopGracePeriod = ServiceParts.StopGracePeriod,
-            Healthcheck = ServiceParts.Healthcheck(patience: Duration.FromSeconds(60), start: Duration.FromSeconds(60)),
+            Healthcheck = ServiceParts.RareHealthcheck(start: Duration.FromSeconds(60)),
             Logging = ServiceParts.Logging(topology),
             Deploy = ServiceParts.Pinned(
                 $"{topology.LabelPrefix}prometheus",

@@ -95,21 +95,24 @@ internal static class ServiceParts
     /// Asks whether the process is alive, never for a quorum: a cluster without quorum is not healed by killing its members.
     /// </summary>
     /// <param name="patience">Time without an answer until Swarm replaces the task.</param>
-    public static ComposeHealthcheck Healthcheck(Duration patience, Duration start)
-    {
-        // Every check starts processes in the container, so no more of them than needed. But Swarm counts a task as running, and gives it
-        // its DNS name, only after the first that passes: an update waits for that.
-        Duration interval = Duration.FromSeconds(10);
-        return new()
+    public static ComposeHealthcheck Healthcheck(Duration patience, Duration start) =>
+        Healthcheck(patience, start, interval: Duration.FromSeconds(10));
+
+    /// <summary>Of what only watches the cluster: the engine spends more on a check every 10 s than the exporters on their work.</summary>
+    public static ComposeHealthcheck RareHealthcheck(Duration start) =>
+        Healthcheck(patience: Duration.FromSeconds(60), start, interval: Duration.FromSeconds(30));
+
+    private static ComposeHealthcheck Healthcheck(Duration patience, Duration start, Duration interval) =>
+        new()
         {
             Test = ["CMD", "/usr/local/bin/healthcheck"],
             Interval = interval.TimeSpan,
             Timeout = TimeSpan.FromSeconds(5),
             Retries = (patience.Seconds + interval.Seconds - 1) / interval.Seconds,
             StartPeriod = start.TimeSpan,
+            // Swarm counts a task as running, and gives it its DNS name, only after the first that passes: an update waits for that.
             StartInterval = TimeSpan.FromSeconds(2),
         };
-    }
 
     /// <summary>
     /// Enough for the threads of etcd, HAProxy and PgBouncer, which have about one for each processor of their host, and for a shell beside

@@ -55,7 +55,7 @@ internal static class StatusService
             CapDrop = ServiceParts.AllCapabilities,
             ReadOnly = true,
             StopGracePeriod = ServiceParts.StopGracePeriod,
-            Healthcheck = ServiceParts.Healthcheck(patience: Duration.FromSeconds(30), start: Duration.FromSeconds(60)) with
+            Healthcheck = ServiceParts.RareHealthcheck(start: Duration.FromSeconds(60)) with
             {
                 Test = ["CMD", "bash", "-c", FormattableString.Invariant($": </dev/tcp/127.0.0.1/{Port}")],
             },

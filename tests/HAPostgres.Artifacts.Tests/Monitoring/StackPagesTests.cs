@@ -31,6 +31,17 @@ public class StackPagesTests
     }
 
     [Fact]
+    public void Only_what_watches_the_cluster_has_its_health_checked_less_often() =>
+        Assert.Equal(
+            ["grafana", "metrics", "prometheus", "status"],
+            Example
+                .Services(s_topology)
+                .Where(static s => $"{s.Service.At("healthcheck/interval")}" != "10s")
+                .Select(static s => s.Name)
+                .Order(StringComparer.Ordinal)
+        );
+
+    [Fact]
     public void The_status_page_runs_on_managers_with_a_proxy_and_publishes_nothing()
     {
         YamlNode service = Example.Stack(s_topology).At("services/status")!;
