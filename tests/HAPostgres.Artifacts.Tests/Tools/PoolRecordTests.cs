@@ -28,14 +28,14 @@ public class PoolRecordTests
             threading.Thread(target=forward, daemon=True).start()
             answers, longest = pooler.makefile('rb'), 0
             client.sendall(answers.read(1))
-            while head := answers.read(5):
-                record = answers.read(int.from_bytes(head[3:]))
-                longest = max(longest, len(record))
-                # psql does not wait for the pooler's last one.
-                with contextlib.suppress(OSError):
+            # Either side may reset the connection at its end. Whether the whole result came, psql says.
+            with contextlib.suppress(ConnectionError):
+                while head := answers.read(5):
+                    record = answers.read(int.from_bytes(head[3:]))
+                    longest = max(longest, len(record))
                     client.sendall(head + record)
             # TLS 1.3 adds 17 bytes.
-            print(psql.wait(), longest - 17)
+            print(psql.wait(60), longest - 17)
             END
             """
         );
