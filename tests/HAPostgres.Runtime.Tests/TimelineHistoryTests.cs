@@ -108,7 +108,8 @@ public class TimelineHistoryTests
         return new(true, "1", TimelineHistory.Parse(words[0], words.ElementAtOrDefault(2) ?? ""), TimelineHistory.Bytes(words[1]), "");
     }
 
-    private static ClusterState State(Observation<FollowedHistory> look) => new() { History = look };
+    private static ClusterState State(Observation<FollowedHistory> look) =>
+        new() { Members = Observation.NotSeen<Cluster.ClusterView>("no answer"), History = look };
 
     private static IReadOnlyList<Finding> Findings(Observation<FollowedHistory> look) =>
         Diagnosis.Of(s_standby, new Snapshot { At = DateTimeOffset.UnixEpoch, State = State(look) });
