@@ -34,7 +34,7 @@ internal static class Exporters
             seconds[way][run] = Regex.Matches(said, @"0m([\d.]+)s").Sum(Number) * 1000;
         }
         Comparison.Write("reads", "transactions a second", names, rates);
-        // Where all processors are busy, this is what the others leave, however fast the machine is at the moment.
+        // Where all processors are busy, this is what the others leave. It varies less than the transactions do.
         Comparison.Write("processor time that pgbench got", "ms", names, seconds);
 
         static double Number(Match match) => double.Parse(match.Groups[1].Value, CultureInfo.InvariantCulture);

@@ -184,7 +184,7 @@ internal static class MonitoringPage
 
             `build/load.sh monitoring` runs `pgbench -S` with and without, nine times 15 s each, in turn. By the medians it has 0.94 of
             the transactions with Prometheus and the leader's host, and 0.98 with all three hosts. That is within the noise of these two
-            cores: the runs without monitoring had 5,700 to 10,600 a second.
+            cores: the runs without monitoring had 5,700 to 10,600 a second. Both measurements had a health check every 10 s.
 
             ## Slow queries and audit
 
