@@ -67,8 +67,9 @@ builds() {
   project "$folder/without" ''
   project "$folder/with" "$use"
   echo '{ "name": "orders", "hosts": ["a", "b", "c"] }' >"$folder/with/cluster.hapg.json"
-  project "$folder/ten" "$use
-  <ItemGroup><HAPostgresManifest Include=\"*.hapg.json\" /></ItemGroup>"
+  # Before the targets, as with the package: they hand the items to the generator.
+  project "$folder/ten" "<ItemGroup><HAPostgresManifest Include=\"*.hapg.json\" /></ItemGroup>
+  $use"
   for ((i = 1; i <= 10; i++)); do
     echo "{ \"name\": \"orders$i\", \"hosts\": [\"a$i\", \"b$i\", \"c$i\"] }" >"$folder/ten/orders$i.hapg.json"
   done
@@ -86,7 +87,10 @@ builds() {
   for edit in "the first build" "one manifest edited" "nothing edited"; do
     [[ $edit != one* ]] || echo '{ "name": "orders5", "hosts": ["a5", "b5", "d5"] }' >"$folder/ten/orders5.hapg.json"
     seconds=$({ time dotnet build --no-restore "$folder/ten" --verbosity minimal \
-      -consoleLoggerParameters:PerformanceSummary >"$folder/log"; } 2>&1)
+      -consoleLoggerParameters:PerformanceSummary >"$folder/log"; } 2>&1) || {
+      cat "$folder/log" >&2
+      exit 1
+    }
     echo "$edit: $seconds"
     grep -E '^ +[0-9]+ ms +(HAPostgres[A-Za-z]+|RenderArtifacts|Csc) ' "$folder/log" || true
   done
