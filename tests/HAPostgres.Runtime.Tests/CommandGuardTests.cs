@@ -136,7 +136,7 @@ public class CommandGuardTests
             foreach (string pooler in cluster.Poolers.Addresses)
                 cluster.Poolers.Pause(pooler);
             CommandAnswer answer = await cluster.RunAsync(RestartCommand.Definition, "patroni-c", "--yes");
-            Assert.Contains("whose program no longer runs", answer.Said, StringComparison.Ordinal);
+            Assert.Matches(@"(?s)since [^,]+Z; checking whether .* since [^,]+Z, whose program no longer runs", answer.Said);
             Assert.Contains("3 were still paused, and are resumed", answer.Said, StringComparison.Ordinal);
             Assert.Empty(cluster.Poolers.Paused);
             Assert.Equal(before, cluster.Swarm.Names);

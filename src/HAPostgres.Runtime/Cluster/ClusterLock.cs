@@ -131,7 +131,7 @@ internal sealed class ClusterLock : IAsyncDisposable
             if (now is not null && Beat(now) != Beat(first))
                 throw new DeployException(
                     ExitCode.Failed,
-                    $"Another command is running on {cluster}: {Holder(now)} holds the lock. Nothing was changed.",
+                    $"Another command is running on {cluster}: {Holder(now)}, holds the lock. Nothing was changed.",
                     "Wait until it has ended, then look at 'status' and 'plan'. A lock whose holder died is taken over by itself; "
                         + "--break-lock takes one at once, and ends the other command."
                 );
@@ -220,7 +220,7 @@ internal sealed class ClusterLock : IAsyncDisposable
     private static string? Beat(SwarmService? service) => Label(service, BeatLabel);
 
     private static string Holder(SwarmService? service) =>
-        $"'{Label(service, CommandLabel) ?? "deploy"}' of {Label(service, HolderLabel) ?? "somebody"}, since {Label(service, SinceLabel)},";
+        $"'{Label(service, CommandLabel) ?? "deploy"}' of {Label(service, HolderLabel) ?? "somebody"}, since {Label(service, SinceLabel)}";
 
     private static string? Label(SwarmService? service, string name) =>
         service?.Spec?.Labels?.TryGetValue(name, out string? value) == true ? value : null;
