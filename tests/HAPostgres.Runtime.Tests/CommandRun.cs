@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Text.Json;
+using System.Text.RegularExpressions;
 using HAPostgres.Runtime.Cli;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Commands;
@@ -144,6 +145,9 @@ internal static class CommandRun
 /// <param name="Said">What went to standard error.</param>
 internal sealed record CommandAnswer(ExitCode ExitCode, JsonElement Json, string Said)
 {
+    /// <summary>Such as "step 1 of 5", for each step that began.</summary>
+    public IEnumerable<string> StepNumbers => Regex.Matches(Said, @"step \d+ of \d+").Select(static m => m.Value);
+
     /// <summary>A property that is a list of strings.</summary>
     public IEnumerable<string?> Strings(string property) => Json.GetProperty(property).EnumerateArray().Select(static e => e.GetString());
 

@@ -55,6 +55,7 @@ public class RotationTests
             Assert.All(RolePassword.Own(Topology(cluster)), r => Assert.NotEqual(before[r.Role], cluster.Roles.Passwords[r.Role]));
             Assert.Equal(before["shop"], cluster.Roles.Passwords["shop"]);
             Assert.Equal(2, cluster.Patroni.Timeline);
+            Assert.Equal(Enumerable.Range(1, 5).Select(static n => $"step {n} of 5"), answer.StepNumbers);
             AssertSettled(cluster, s_own.Length);
             // The next deployment finds nothing to do.
             List<string> changes = cluster.Record();

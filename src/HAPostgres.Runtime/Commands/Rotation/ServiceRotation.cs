@@ -56,7 +56,6 @@ internal sealed class ServiceRotation(
     {
         MemberSettings settings = new(context);
         await settings.ApplyAsync(_meanwhile.Dynamic, cancel);
-        PlanBasis now = before with { State = before.State with { Dynamic = Observation.Seen(_meanwhile.Dynamic) } };
         await publish();
         // Services are due from now on, and take along the configs that were no reason for a restart.
         PlanBasisReader reader = new(context);
@@ -70,6 +69,11 @@ internal sealed class ServiceRotation(
             await UpdateAsync(ServiceKind.Metrics, static s => s, readiness, cancel);
             if (ChangesLookup)
                 await context.Report.StepAsync("poolers", () => ChangePoolersAsync(readiness, cancel));
+            PlanBasis now = before with
+            {
+                State = before.State with { Dynamic = Observation.Seen(_meanwhile.Dynamic) },
+                Services = await PlanBasisReader.ServicesAsync(context, cancel),
+            };
             DeployOptions options = new();
             await context.Report.StepAsync(
                 "services",
