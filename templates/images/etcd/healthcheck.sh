@@ -9,3 +9,7 @@ exec 3<>/dev/tcp/127.0.0.1/2381
 printf 'GET /livez HTTP/1.0\r\nHost: localhost\r\n\r\n' >&3
 read -r -t 3 _ status _ <&3
 [[ $status == 200 ]]
+
+# shellcheck source=/dev/null
+source /usr/local/bin/own-name
+require_own_name

@@ -15,9 +15,11 @@ RUN apt-get update \
 
 COPY haproxy/entrypoint.sh /usr/local/bin/entrypoint
 COPY haproxy/healthcheck.sh /usr/local/bin/healthcheck
+COPY shared/own-name.sh /usr/local/bin/own-name
 
 # /run/hapg is the volume with the sockets for pgbouncer: the first image that mounts a new volume gives it owner and mode, so both images have it alike.
 RUN chmod 0755 /usr/local/bin/entrypoint /usr/local/bin/healthcheck \
+ && chmod 0644 /usr/local/bin/own-name \
  && install --directory --owner=999 --group=999 --mode=0770 /run/hapg
 
 # No program here runs with another's rights: nothing in the container needs them, and its user has none to gain.

@@ -8,3 +8,7 @@ exec 3<>/dev/tcp/127.0.0.1/7001
 printf 'GET /health HTTP/1.0\r\n\r\n' >&3
 read -r -t 3 _ status _ <&3
 [[ $status == 200 ]]
+
+# shellcheck source=/dev/null
+source /usr/local/bin/own-name
+require_own_name

@@ -17,12 +17,13 @@ RUN apt-get update \
 
 COPY metrics/entrypoint.sh /usr/local/bin/entrypoint
 COPY metrics/healthcheck.sh /usr/local/bin/healthcheck
+COPY shared/own-name.sh /usr/local/bin/own-name
 COPY metrics/host-metrics.sh /usr/local/bin/host-metrics
 COPY metrics/host-metrics.lua /usr/local/share/hapostgres/host-metrics.lua
 
 # /run/hapg is the volume with haproxy's sockets: the first image that mounts a new volume gives it owner and mode, so all images have it alike.
 RUN chmod 0755 /usr/local/bin/entrypoint /usr/local/bin/healthcheck /usr/local/bin/host-metrics \
- && chmod 0644 /usr/local/share/hapostgres/host-metrics.lua \
+ && chmod 0644 /usr/local/bin/own-name /usr/local/share/hapostgres/host-metrics.lua \
  && install --directory --owner=999 --group=999 --mode=0770 /run/hapg
 
 # No program here runs with another's rights: nothing in the container needs them, and its user has none to gain.

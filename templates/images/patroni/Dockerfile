@@ -33,6 +33,7 @@ COPY shared/hold-directory.sh /usr/local/bin/hold-directory
 COPY patroni/backups/hapostgres_*.py /usr/lib/python3/dist-packages/
 COPY patroni/entrypoint.sh /usr/local/bin/entrypoint
 COPY patroni/healthcheck.sh /usr/local/bin/healthcheck
+COPY shared/own-name.sh /usr/local/bin/own-name
 COPY patroni/post-bootstrap.sh /usr/local/bin/post-bootstrap
 COPY patroni/watch-postmaster.py /usr/local/bin/watch-postmaster
 COPY patroni/backups/pgbackrest-push.sh /usr/local/bin/pgbackrest-push
@@ -58,7 +59,7 @@ RUN chmod 0755 /usr/local/bin/entrypoint /usr/local/bin/healthcheck /usr/local/b
       /usr/local/bin/backup-verify /usr/local/bin/heartbeat /usr/local/bin/replica-from-repository \
       /usr/local/bin/replica-from-upstream /usr/local/bin/upstream-repository /usr/local/bin/upstream-wal \
  && chmod 0644 /usr/local/bin/watch-postmaster /usr/local/bin/backup-schedule /usr/local/bin/recovery-path /usr/local/bin/hold-directory \
-      /usr/local/bin/repository-secrets /usr/local/bin/isolated-postgres /usr/local/bin/archive-owner \
+      /usr/local/bin/repository-secrets /usr/local/bin/isolated-postgres /usr/local/bin/archive-owner /usr/local/bin/own-name \
       /usr/lib/python3/dist-packages/hapostgres_*.py \
       /usr/local/share/hapostgres/rewind.conf \
  && install --directory --owner=postgres --group=postgres --mode=0700 /var/lib/postgresql \

@@ -4,7 +4,13 @@
 # Swarm gives a task a DNS name only once it is healthy, and ends it when it is not: neither may follow from another member's trouble.
 set -euo pipefail
 
-# Not by the name localhost, whose first address may be ::1: pgBackRest 2.45, which comes with PostgreSQL 15, tries no second one.
-[[ ! -e /run/secrets/backup.crt ]] || exec pgbackrest --no-config --tls-server-port=8432 --io-timeout=3 server-ping 127.0.0.1
+if [[ -e /run/secrets/backup.crt ]]; then
+  # Not by the name localhost, whose first address may be ::1: pgBackRest 2.45, which comes with PostgreSQL 15, tries no second one.
+  pgbackrest --no-config --tls-server-port=8432 --io-timeout=3 server-ping 127.0.0.1
+else
+  curl --silent --fail --output /dev/null --max-time 3 --cacert /run/secrets/ca.crt https://localhost:8008/liveness
+fi
 
-exec curl --silent --fail --output /dev/null --max-time 3 --cacert /run/secrets/ca.crt https://localhost:8008/liveness
+# shellcheck source=/dev/null
+source /usr/local/bin/own-name
+require_own_name

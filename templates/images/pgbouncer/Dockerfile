@@ -20,11 +20,13 @@ RUN apt-get update \
 COPY --from=preloaded /preloaded.so /usr/local/lib/hapostgres/preloaded.so
 COPY pgbouncer/entrypoint.sh /usr/local/bin/entrypoint
 COPY pgbouncer/healthcheck.sh /usr/local/bin/healthcheck
+COPY shared/own-name.sh /usr/local/bin/own-name
 COPY pgbouncer/follow-leader.py /usr/local/bin/follow-leader
 
 # /run/hapg is the volume with haproxy's sockets: the first image that mounts a new volume gives it owner and mode, so both images have it alike.
 # A tmpfs that is mounted over /run/pgbouncer belongs to root but takes over its mode: 1777 lets the root file system be read-only.
 RUN chmod 0755 /usr/local/bin/entrypoint /usr/local/bin/healthcheck \
+ && chmod 0644 /usr/local/bin/own-name \
  && install --directory --owner=999 --group=999 --mode=0770 /run/hapg \
  && install --directory --owner=999 --group=999 --mode=1777 /run/pgbouncer
 

@@ -9,3 +9,7 @@ exec 3<>/dev/tcp/127.0.0.1/6432
 printf '\0\0\0\x08\x04\xd2\x16\x30' >&3
 read -r -N 1 -t 3 answer <&3
 [[ $answer == N ]]
+
+# shellcheck source=/dev/null
+source /usr/local/bin/own-name
+require_own_name

@@ -16,9 +16,11 @@ RUN apt-get update \
 
 COPY prometheus/entrypoint.sh /usr/local/bin/entrypoint
 COPY prometheus/healthcheck.sh /usr/local/bin/healthcheck
+COPY shared/own-name.sh /usr/local/bin/own-name
 
 # prometheus.yml names the two files beside it, as it does for a Prometheus elsewhere.
 RUN chmod 0755 /usr/local/bin/entrypoint /usr/local/bin/healthcheck \
+ && chmod 0644 /usr/local/bin/own-name \
  && ln -s /run/secrets/ca.crt /etc/prometheus/ca.crt \
  && ln -s /run/secrets/haproxy_stats_password /etc/prometheus/password \
  && printf 'alertmanager.url: https://localhost:9093/alertmanager\nhttp.config.file: /tmp/login.yml\n' >/etc/prometheus/amtool.yml \

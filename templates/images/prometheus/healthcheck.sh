@@ -4,3 +4,7 @@ set -euo pipefail
 
 curl --config /tmp/curl --silent --fail --fail-early --max-time 4 --output /dev/null --output /dev/null \
   https://localhost:9090/prometheus/-/healthy https://localhost:9093/alertmanager/-/healthy
+
+# shellcheck source=/dev/null
+source /usr/local/bin/own-name
+require_own_name
