@@ -39,6 +39,27 @@ public class OperationsTests(DeployedCluster cluster)
     }
 
     [LongFact]
+    public async Task A_switchover_with_session_pooling_names_a_pooler_that_it_could_not_pause()
+    {
+        await Ready();
+        int timeline = (await cluster.WaitUntilHealthy(s_bound))[0].GetProperty("timeline").GetInt32();
+        Lab lab = cluster.Swarm.Lab;
+        string pooler = await lab.Container("node3", $"{cluster.Topology.Name}_{ServiceNames.PgBouncer}");
+        (await lab.Docker("node3", "pause", pooler)).Succeeded();
+        try
+        {
+            ShellResult switchover = await cluster.Swarm.Deploy("switchover", "--yes");
+
+            Assert.Single(switchover.Succeeded().Output.Split('\n'), static l => l.Contains("was not paused", StringComparison.Ordinal));
+        }
+        finally
+        {
+            (await lab.Docker("node3", "unpause", pooler)).Succeeded();
+        }
+        await cluster.WaitUntilHealthy(s_bound, after: timeline);
+    }
+
+    [LongFact]
     public async Task The_library_plans_verifies_switches_over_and_shows_the_status()
     {
         await Ready();

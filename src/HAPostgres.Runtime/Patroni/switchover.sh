@@ -111,7 +111,10 @@ hold_new_sessions() {
   local pooler
   for pooler in "${!input_of[@]}"; do
     # One that has not answered by now is not waited for, here or when the others are resumed.
-    [[ -s $work/console-$pooler ]] || continue
+    if [[ ! -s $work/console-$pooler ]]; then
+      tell warning "the pooler at $pooler has not answered, and was not paused: it may refuse new sessions for some seconds"
+      continue
+    fi
     poolers+=("$pooler")
     # Where psql has ended, SIGPIPE ends this subshell alone.
     (echo 'PAUSE;' >&"${input_of[$pooler]}")
