@@ -32,9 +32,13 @@ internal sealed class Ledger
 
     /// <summary>The longest time without an acknowledgement between these moments, the time before the first and after the last one
     /// included.</summary>
-    public TimeSpan LongestGap(TimeSpan from, TimeSpan to)
+    public TimeSpan LongestGap(TimeSpan from, TimeSpan to) => LongestGap(Attempts, from, to);
+
+    /// <summary>The same for several clients together.</summary>
+    public static TimeSpan LongestGap(IEnumerable<Attempt> attempts, TimeSpan from, TimeSpan to)
     {
-        TimeSpan[] moments = [from, .. Acknowledged.Select(static a => a.Ended).Where(t => t > from && t < to), to];
+        IEnumerable<TimeSpan> acknowledged = attempts.Where(static a => a.Outcome == Outcome.Acknowledged).Select(static a => a.Ended);
+        TimeSpan[] moments = [from, .. acknowledged.Where(t => t > from && t < to).Order(), to];
         return moments.Zip(moments.Skip(1), static (a, b) => b - a).Max();
     }
 

@@ -53,6 +53,16 @@ public class SeriesTests
         Assert.StartsWith("| `--random 7 --minutes 10`, PostgreSQL 17 | 2 | 33.0 | 25.0 |", row, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void A_client_that_waits_for_its_own_host_is_told_from_a_cluster_that_takes_no_writes()
+    {
+        SeriesGap gap = Gap(next: 60, Other(30, Outcome.Acknowledged), Other(20, Outcome.Unknown));
+
+        Assert.EndsWith("longest gap 33.0 s, once healed 25.0 s, of all writers at once 18.0 s", $"{gap}", StringComparison.Ordinal);
+
+        static Attempt Other(int at, Outcome outcome) => new(at, TimeSpan.FromSeconds(at), TimeSpan.FromSeconds(at), outcome);
+    }
+
     /// <summary>What the next event costs is its own.</summary>
     [Fact]
     public void A_gap_ends_with_the_next_event() => Assert.Equal(10, Gap(next: 30).AfterHealing);
@@ -63,12 +73,12 @@ public class SeriesTests
         return Sample.Result(Sample.Run(33)) with { Fault = series.Name(), WorstCase = null, Series = series };
     }
 
-    private static SeriesGap Gap(int next)
+    private static SeriesGap Gap(int next, params Attempt[] ofOthers)
     {
         Ledger ledger = new();
         foreach (double at in (double[])[.. Enumerable.Range(0, 13), .. Enumerable.Range(45, 30)])
             ledger.Add(new((long)at, TimeSpan.FromSeconds(at), TimeSpan.FromSeconds(at), Outcome.Acknowledged));
         SeriesEvent cut = new("host cut off (node1)", TimeSpan.FromSeconds(10), TimeSpan.FromSeconds(20));
-        return cut.Until(TimeSpan.FromSeconds(next), ledger.LongestGap);
+        return cut.Until(TimeSpan.FromSeconds(next), ledger.LongestGap, [.. ledger.Attempts, .. ofOthers]);
     }
 }

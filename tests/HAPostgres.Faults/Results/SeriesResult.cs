@@ -22,8 +22,11 @@ internal sealed record SeriesResult(int Seed, int Minutes, bool EtcdHostPort, do
 /// <param name="Lasted">Until its healing began.</param>
 /// <param name="Longest">The longest time without a write until the next fault, or the end of the series.</param>
 /// <param name="AfterHealing">The same from the moment in which it was healed.</param>
-internal sealed record SeriesGap(string What, double Lasted, double Longest, double AfterHealing)
+/// <param name="OfAll">The longest time in which no writer on any host or port had a row acknowledged; null where not recorded.</param>
+internal sealed record SeriesGap(string What, double Lasted, double Longest, double AfterHealing, double? OfAll = null)
 {
     public override string ToString() =>
-        FormattableString.Invariant($"{What}, {Lasted:0.0} s: longest gap {Longest:0.0} s, once healed {AfterHealing:0.0} s");
+        FormattableString.Invariant(
+            $"{What}, {Lasted:0.0} s: longest gap {Longest:0.0} s, once healed {AfterHealing:0.0} s, of all writers at once {OfAll:0.0} s"
+        );
 }

@@ -78,7 +78,7 @@ internal sealed class FaultSeries(FaultCluster cluster, SeriesResult series)
     {
         if (last is null)
             return;
-        SeriesGap gap = last.Until(Ledger.Now, (from, to) => clients.Gaps(from, to)[Port.Pool]);
+        SeriesGap gap = last.Until(Ledger.Now, (from, to) => clients.Gaps(from, to)[Port.Pool], clients.Writes());
         await Console.Out.WriteLineAsync(gap.ToString());
         _events.Add(gap);
     }

@@ -1,3 +1,4 @@
+using HAPostgres.Cluster;
 using HAPostgres.Faults.Results;
 
 namespace HAPostgres.Faults.Series;
@@ -9,8 +10,15 @@ internal sealed record SeriesEvent(string What, TimeSpan Injected, TimeSpan Heal
 {
     /// <param name="next">When the next event began, or the series was over.</param>
     /// <param name="longestGap">The longest time without a write between two moments.</param>
-    public SeriesGap Until(TimeSpan next, Func<TimeSpan, TimeSpan, TimeSpan> longestGap) =>
-        new(What, Seconds(Healed - Injected), Seconds(longestGap(Injected, next)), Seconds(longestGap(Healed, next)));
+    /// <param name="ofAll">What all writers tried.</param>
+    public SeriesGap Until(TimeSpan next, Func<TimeSpan, TimeSpan, TimeSpan> longestGap, IEnumerable<Attempt> ofAll) =>
+        new(
+            What,
+            Seconds(Healed - Injected),
+            Seconds(longestGap(Injected, next)),
+            Seconds(longestGap(Healed, next)),
+            Seconds(Ledger.LongestGap(ofAll, Injected, next))
+        );
 
     private static double Seconds(TimeSpan time) => Math.Round(time.TotalSeconds, 2);
 }
