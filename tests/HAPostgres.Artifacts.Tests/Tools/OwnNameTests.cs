@@ -21,11 +21,19 @@ public class OwnNameTests
     // Silence says nothing, neither way.
     [InlineData("0 0 0 1", "exec sleep 10", None)]
     public async Task A_task_is_unhealthy_while_Swarm_has_never_known_its_name(string expected, string third, string fourth) =>
-        Assert.Equal(expected, await Checks("127.0.0.11", None, None, third, fourth));
+        Assert.Equal(expected, await Checks([None, None, third, fourth]));
 
     [Fact]
     public async Task A_container_without_the_engines_name_server_needs_no_name() =>
-        Assert.Equal("0 0 0 0", await Checks("127.0.0.1", None, None, None, None));
+        Assert.Equal("0 0 0 0", await Checks([None, None, None, None], nameServer: "127.0.0.1"));
+
+    [Fact]
+    public async Task A_container_that_cannot_tell_its_addresses_is_not_judged() =>
+        Assert.Equal("0 0 0 0", await Checks([None, None, None, None], hostname: "exit 1"));
+
+    [Fact]
+    public async Task A_container_without_shared_memory_cannot_count_its_checks_and_is_not_judged() =>
+        Assert.Equal("0 0 0 0", await Checks([None, None, None, None], ipc: "none"));
 
     [Theory]
     [InlineData("etcd")]
@@ -49,18 +57,26 @@ public class OwnNameTests
         Assert.EndsWith("\nhapostgres-name-1\n", output, StringComparison.Ordinal);
     }
 
-    /// <param name="nameServer">In /etc/resolv.conf.</param>
     /// <param name="answers">What getent does, for one check after the other.</param>
+    /// <param name="nameServer">In /etc/resolv.conf.</param>
+    /// <param name="hostname">What that program does.</param>
+    /// <param name="ipc">Docker's IPC mode; with "none" there is no /dev/shm.</param>
     /// <returns>Their exit codes.</returns>
-    private static async Task<string> Checks(string nameServer, params string[] answers)
+    private static async Task<string> Checks(
+        string[] answers,
+        string nameServer = "127.0.0.11",
+        string hostname = "echo 10.0.2.11 10.0.3.6",
+        string ipc = "private"
+    )
     {
         Dictionary<string, string> files = answers.Index().ToDictionary(static a => $"/answers/{a.Index}", static a => a.Item);
         files["/etc/resolv.conf"] = $"nameserver {nameServer}\n";
+        files["/hostname"] = hostname;
         (int code, string output) = await ToolImage.Run(
             $"hapostgres/haproxy:{ProductVersion.Text}",
             """
             PATH=/tmp:$PATH
-            echo 'echo 10.0.2.11 10.0.3.6' >/tmp/hostname
+            cat /hostname >/tmp/hostname
             for answer in /answers/*; do
               cat "$answer" >/tmp/getent
               chmod +x /tmp/getent /tmp/hostname
@@ -68,7 +84,9 @@ public class OwnNameTests
               echo "ended $?"
             done
             """,
-            files
+            files,
+            "--ipc",
+            ipc
         );
         Assert.True(code == 0, output);
         return string.Join(
