@@ -10,11 +10,11 @@ internal sealed class Host : IAsyncDisposable, IDisposable
     private static readonly TimeSpan s_second = TimeSpan.FromSeconds(1);
 
     private readonly object _gate = new();
-    private readonly CancellationTokenSource _disposed = new();
     private readonly NpgsqlDataSource _source;
     private readonly string _name;
     private readonly int _port;
     private readonly StateChangeEventHandler _changed;
+    private volatile bool _isDisposed;
 
     public Host(NpgsqlDataSource source, string name, int port, Log log)
     {
@@ -30,7 +30,7 @@ internal sealed class Host : IAsyncDisposable, IDisposable
     /// <summary>Without a password.</summary>
     public string ConnectionString => _source.ConnectionString;
 
-    /// <summary>Whether no connection could be made or one has become silent, and nothing has listened there since.</summary>
+    /// <summary>Whether no connection could be made or one has become silent, and no query has been answered there since.</summary>
     public bool IsAway { get; private set; }
 
     public bool Is(string? name, int port) => (_name, _port) == (name, port);
@@ -43,7 +43,7 @@ internal sealed class Host : IAsyncDisposable, IDisposable
         return connection;
     }
 
-    /// <summary>Leaves the host to others until something listens there again: nobody has to wait for it meanwhile.</summary>
+    /// <summary>Leaves the host to others until it answers a query again: nobody has to wait for it meanwhile.</summary>
     public void Leave()
     {
         lock (_gate)
@@ -52,33 +52,42 @@ internal sealed class Host : IAsyncDisposable, IDisposable
                 return;
             IsAway = true;
         }
-        _ = ReturnAsync();
+        // Without the caller's execution context: its TransactionScope would take in the connection that asks.
+        ThreadPool.UnsafeQueueUserWorkItem(static host => _ = host.ReturnAsync(), this, preferLocal: false);
     }
 
     private async Task ReturnAsync()
     {
-        do await Task.Delay(s_second).ConfigureAwait(false);
-        while (!_disposed.IsCancellationRequested && await ListensAsync().ConfigureAwait(false) != true);
-        lock (_gate)
-            IsAway = false;
-    }
-
-    /// <returns>Null where the name could not be looked up, which says nothing about the host.</returns>
-    private async Task<bool?> ListensAsync()
-    {
-        using CancellationTokenSource limit = new(s_second);
-        using TcpClient client = new();
         try
         {
-            await client.ConnectAsync(_name, _port, limit.Token).ConfigureAwait(false);
+            do await Task.Delay(s_second).ConfigureAwait(false);
+            while (!_isDisposed && !await AnswersAsync().ConfigureAwait(false));
+        }
+        finally
+        {
+            // Also after an error that is not the host's, such as a missing password: the application has to meet it.
+            lock (_gate)
+                IsAway = false;
+        }
+    }
+
+    /// <summary>Listening is not enough: a pooler does that also while it is frozen, or waits for a leader that only others find.</summary>
+    private async Task<bool> AnswersAsync()
+    {
+        try
+        {
+            await using NpgsqlConnection connection = Connect();
+            await connection.OpenAsync().ConfigureAwait(false);
+            // One from Npgsql's pool opens without a packet.
+            await using NpgsqlCommand command = new("SELECT 1", connection) { CommandTimeout = 3 };
+            await command.ExecuteNonQueryAsync().ConfigureAwait(false);
             return true;
         }
-        catch (SocketException e)
-            when (e.SocketErrorCode is SocketError.HostNotFound or SocketError.TryAgain or SocketError.NoData or SocketError.NoRecovery)
+        catch (NpgsqlException e)
         {
-            return null;
+            return !Failures.MayPass(e);
         }
-        catch (Exception e) when (e is SocketException or OperationCanceledException)
+        catch (Exception e) when (e is SocketException or ObjectDisposedException)
         {
             return false;
         }
@@ -86,13 +95,13 @@ internal sealed class Host : IAsyncDisposable, IDisposable
 
     public void Dispose()
     {
-        _disposed.Cancel();
+        _isDisposed = true;
         _source.Dispose();
     }
 
-    public async ValueTask DisposeAsync()
+    public ValueTask DisposeAsync()
     {
-        await _disposed.CancelAsync().ConfigureAwait(false);
-        await _source.DisposeAsync().ConfigureAwait(false);
+        _isDisposed = true;
+        return _source.DisposeAsync();
     }
 }

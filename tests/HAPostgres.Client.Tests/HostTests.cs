@@ -1,4 +1,9 @@
+using System.Data.Common;
+using System.Net;
+using System.Net.Sockets;
+using System.Transactions;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Npgsql;
 
 namespace HAPostgres.Client;
 
@@ -27,19 +32,64 @@ public sealed class HostTests(Servers servers) : IClassFixture<Servers>
 
         Assert.Equal(42, answer);
         for (int i = 0; i < 20; i++)
+            Assert.NotEqual(cut!.Port, await PortAsync(shop));
+        cut!.Return();
+        await UntilUsedAsync(shop, cut);
+    }
+
+    /// <summary>As a pooler that is frozen, or waits for a leader that it alone does not find.</summary>
+    [Fact]
+    public async Task A_host_that_listens_and_lets_nobody_in_is_left_out_until_it_does()
+    {
+        await using HAPostgresDataSource shop = servers.Connect();
+        Relay stuck = servers.Hosts[0];
+        using TcpListener mute = new(IPAddress.Loopback, 0);
+        mute.Start();
+        stuck.Leader = ((IPEndPoint)mute.LocalEndpoint).Port;
+        try
         {
-            int port = await shop.ReadAsync(
-                static (connection, _) => Task.FromResult(connection.Port),
+            foreach (Relay _ in servers.Hosts)
+                Assert.NotEqual(stuck.Port, await PortAsync(shop));
+
+            // The login of one of those, and two by which the client looks whether the host is back.
+            Task looked = HoldAsync(mute, connections: 3);
+            while (!looked.IsCompleted)
+            {
+                Assert.DoesNotContain(stuck.Port, NextPorts(shop));
+                await Task.Delay(50, TestContext.Current.CancellationToken);
+            }
+            await looked;
+        }
+        finally
+        {
+            stuck.Leader = servers.LeadingServer.Port;
+        }
+        await UntilUsedAsync(shop, stuck);
+    }
+
+    /// <summary>With a second connection in it the transaction would need a two-phase commit, which these servers refuse.</summary>
+    [Fact]
+    public async Task The_look_at_a_host_is_no_part_of_the_transaction_that_missed_it()
+    {
+        await using HAPostgresDataSource shop = servers.Connect();
+        Relay lost = servers.Hosts[0];
+        lost.Leader = 0;
+
+        using (TransactionScope scope = new(TransactionScopeOption.Required, TimeSpan.Zero, TransactionScopeAsyncFlowOption.Enabled))
+        {
+            foreach (Relay _ in servers.Hosts)
+                await PortAsync(shop);
+            await shop.ReadAsync(
+                static (connection, cancel) => connection.AskAsync("CREATE TABLE scoped ()", cancel),
                 TestContext.Current.CancellationToken
             );
-            Assert.NotEqual(cut!.Port, port);
+            lost.Leader = servers.LeadingServer.Port;
+            while (!NextPorts(shop).Contains(lost.Port))
+                await Task.Delay(50, TestContext.Current.CancellationToken);
+            scope.Complete();
         }
-        cut!.Return();
-        while (
-            await shop.ReadAsync(static (connection, _) => Task.FromResult(connection.Port), TestContext.Current.CancellationToken)
-            != cut.Port
-        )
-            await Task.Delay(50, TestContext.Current.CancellationToken);
+
+        Assert.Equal("0", servers.LeadingServer.Sql("SELECT count(*) FROM scoped", "shop"));
     }
 
     [Fact]
@@ -59,5 +109,32 @@ public sealed class HostTests(Servers servers) : IClassFixture<Servers>
         Assert.Equal(HealthStatus.Unhealthy, await Status());
         servers.Lead(leader);
         Assert.Equal(HealthStatus.Healthy, await Status());
+    }
+
+    private static Task<int> PortAsync(HAPostgresDataSource shop) =>
+        shop.ReadAsync(static (connection, _) => Task.FromResult(connection.Port), TestContext.Current.CancellationToken);
+
+    /// <summary>Where the next connections would lead, one for each host; none is opened.</summary>
+    private IEnumerable<int> NextPorts(HAPostgresDataSource shop) =>
+        servers.Hosts.Select(_ =>
+        {
+            using DbConnection next = shop.Pool.CreateConnection();
+            return new NpgsqlConnectionStringBuilder(next.ConnectionString).Port;
+        });
+
+    private static async Task UntilUsedAsync(HAPostgresDataSource shop, Relay host)
+    {
+        while (await PortAsync(shop) != host.Port)
+            await Task.Delay(50, TestContext.Current.CancellationToken);
+    }
+
+    /// <summary>Answers nothing, until so many clients have given up.</summary>
+    private static async Task HoldAsync(TcpListener listener, int connections)
+    {
+        for (int i = 0; i < connections; i++)
+        {
+            using TcpClient client = await listener.AcceptTcpClientAsync(TestContext.Current.CancellationToken);
+            await client.GetStream().CopyToAsync(Stream.Null, TestContext.Current.CancellationToken);
+        }
     }
 }
