@@ -45,12 +45,12 @@ public class SeriesTests
     [Fact]
     public void A_series_is_published_in_a_table_of_its_own()
     {
-        FaultResult series = Series(worstCase: 50, Gap(next: 30), Gap(next: 60));
+        FaultResult series = Series(worstCase: 50, Gap(next: 30), Gap(next: 60) with { SlowestPooler = new("node2", 41) });
 
         string page = ReliabilityPage.Of(ResultsFile.Read(ResultsFile.Text([Sample.Result(Sample.Run()), series])));
 
         string row = Assert.Single(page.Split('\n'), static l => l.StartsWith("| `--random", StringComparison.Ordinal));
-        Assert.StartsWith("| `--random 7 --minutes 10`, PostgreSQL 17 | 2 | 33.0 | 25.0 |", row, StringComparison.Ordinal);
+        Assert.StartsWith("| `--random 7 --minutes 10`, PostgreSQL 17 | 2 | 33.0 | 25.0 | 41.0 |", row, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -66,6 +66,26 @@ public class SeriesTests
     /// <summary>What the next event costs is its own.</summary>
     [Fact]
     public void A_gap_ends_with_the_next_event() => Assert.Equal(10, Gap(next: 30).AfterHealing);
+
+    /// <summary>Faults last from 10 to 20 s and from 30 to 35 s; the next comes at 60 s.</summary>
+    [Theory]
+    [InlineData(5, 50, 30)] // Over both faults.
+    [InlineData(15, 33, 10)] // From within the first into the second.
+    [InlineData(40, 99, 20)] // It has not answered yet.
+    [InlineData(2, 29, 2)] // Over before this fault.
+    public void The_wait_for_one_pooler_counts_while_everything_is_healed(int from, int to, double expected)
+    {
+        SeriesEvent[] faults = [Lasting(10, 20), Lasting(30, 35)];
+        IEnumerable<int> ofSlow = Enumerable.Range(0, 60).Where(at => (at <= from || at >= to) && at != 55);
+        (string Host, int At)[] answers = [.. Enumerable.Range(0, 60).Select(at => ("node1", at)), .. ofSlow.Select(at => ("node2", at))];
+
+        PoolerGap slowest = faults[1]
+            .SlowestPooler(TimeSpan.FromSeconds(60), answers.ToLookup(a => a.Host, a => TimeSpan.FromSeconds(a.At)), faults);
+
+        Assert.Equal(new("node2", expected), slowest);
+
+        static SeriesEvent Lasting(int from, int to) => new("", TimeSpan.FromSeconds(from), TimeSpan.FromSeconds(to));
+    }
 
     private static FaultResult Series(double worstCase, params SeriesGap[] events)
     {

@@ -25,7 +25,17 @@ internal static class MatrixTable
     /// <summary>One row for each series of faults at random.</summary>
     public static string OfSeries(IEnumerable<FaultResult> results) =>
         Table(
-            ["series", "faults", "longest gap", "longest once healed", "rows acknowledged", "lost", "exceptions of `RunAsync`", "load"],
+            [
+                "series",
+                "faults",
+                "longest gap",
+                "longest once healed",
+                "slowest pooler",
+                "rows acknowledged",
+                "lost",
+                "exceptions of `RunAsync`",
+                "load",
+            ],
             results.Select(static result =>
                 (result.Series!.Events, result.Runs[0]) is ([_, ..] events, { NotJudged: null } run)
                     ?
@@ -34,6 +44,7 @@ internal static class MatrixTable
                         $"{events.Count}",
                         Seconds(run.Gaps[Port.Pool]),
                         Seconds(events.Max(static e => e.AfterHealing)),
+                        result.Series.SlowestPooler() is double pooler ? Seconds(pooler) : "",
                         $"{run.Acknowledged}",
                         $"{run.Lost}",
                         $"{run.Units?.Exceptions.Count}",

@@ -7,6 +7,9 @@ internal sealed record SeriesResult(int Seed, int Minutes, bool EtcdHostPort, do
     /// <summary>As it is asked for.</summary>
     public string Name() => $"--random {Seed} --minutes {Minutes}{(EtcdHostPort ? " --etcd-host-port" : "")}";
 
+    /// <summary>In seconds; null where not recorded.</summary>
+    public double? SlowestPooler() => Events.Max(static e => e.SlowestPooler?.Seconds);
+
     /// <summary>The longest gap of all has no limit of its own: it may reach over several faults.</summary>
     public IEnumerable<string> Problems() =>
         Events
@@ -25,8 +28,14 @@ internal sealed record SeriesResult(int Seed, int Minutes, bool EtcdHostPort, do
 /// <param name="OfAll">The longest time in which no writer on any host or port had a row acknowledged; null where not recorded.</param>
 internal sealed record SeriesGap(string What, double Lasted, double Longest, double AfterHealing, double? OfAll = null)
 {
+    /// <summary>Null where not recorded.</summary>
+    public PoolerGap? SlowestPooler { get; init; }
+
     public override string ToString() =>
         FormattableString.Invariant(
             $"{What}, {Lasted:0.0} s: longest gap {Longest:0.0} s, once healed {AfterHealing:0.0} s, of all writers at once {OfAll:0.0} s"
-        );
+        ) + (SlowestPooler is { } pooler ? $"; slowest pooler {MatrixTable.Seconds(pooler.Seconds)} s, on {pooler.Host}" : "");
 }
+
+/// <summary>For how long the pooler of one host answered no query although everything was healed.</summary>
+internal sealed record PoolerGap(string Host, double Seconds);

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Net.Sockets;
 using HAPostgres.Cluster;
 using Npgsql;
 
@@ -81,17 +82,20 @@ internal sealed class FaultCluster : IDisposable
         ]);
 
     /// <summary>Why a port does not answer; null where it does.</summary>
-    private static async Task<string?> WhyNotAsync(string connectionString)
+    public static async Task<string?> WhyNotAsync(string connectionString)
     {
         try
         {
             await using NpgsqlConnection connection = new(connectionString);
-            await connection.OpenAsync();
+            // Its own time-out does not cover the answer to its request for TLS.
+            using CancellationTokenSource limit = new(TimeSpan.FromSeconds(connection.ConnectionTimeout + 1));
+            await connection.OpenAsync(limit.Token);
             await using NpgsqlCommand command = new("SELECT 1", connection);
             await command.ExecuteScalarAsync();
             return null;
         }
-        catch (Exception exception) when (exception is NpgsqlException or TimeoutException or IOException)
+        catch (Exception exception)
+            when (exception is NpgsqlException or TimeoutException or IOException or SocketException or OperationCanceledException)
         {
             return exception.Message;
         }

@@ -26,7 +26,7 @@ internal static class Matrix
                 FaultResult result = await new FaultSeries(running.Cluster, series).RunAsync(conditions, cancel);
                 results.Add(result with { TransactionPooling = arguments.TransactionPooling, DuringRotation = arguments.DuringRotation });
                 file.Write(results[^1]);
-                if (Verdict.Of(result).Any())
+                if (Verdict.Of(result).Any() || result.Series!.SlowestPooler() > series.WorstCase)
                     await KeepLogsAsync(running.Cluster, $"random-{seed}");
             }
             await Console.Out.WriteLineAsync($"\n{MatrixTable.OfSeries(results)}");

@@ -14,6 +14,7 @@ internal sealed class FaultSeries(FaultCluster cluster, SeriesResult series)
     private static readonly TimeSpan s_whole = TimeSpan.FromMinutes(6);
 
     private readonly List<SeriesGap> _events = [];
+    private readonly List<SeriesEvent> _faults = [];
 
     public async Task<FaultResult> RunAsync(Conditions conditions, CancellationToken cancel)
     {
@@ -39,19 +40,19 @@ internal sealed class FaultSeries(FaultCluster cluster, SeriesResult series)
     {
         TimeSpan begin = Ledger.Now;
         string leader = scene.Leader;
-        SeriesEvent? last = null;
+        await using PoolerWatch poolers = new(cluster);
         foreach (SeriesStep step in SeriesPlan.Of(series.Seed).TakeWhile(_ => (Ledger.Now - begin).TotalMinutes < series.Minutes))
         {
             leader = await LeaderAsync() ?? leader;
             string[] hosts = [leader, .. scene.Hosts.Where(h => h != leader).Order(StringComparer.Ordinal)];
-            await TellAsync(last, scene.Clients!);
+            await TellAsync(scene.Clients!, poolers);
             string who = step.Host == 0 ? $"{leader}, the leader" : hosts[step.Host];
             string what = string.Create(CultureInfo.InvariantCulture, $@"{Ledger.Now - begin:m\:ss} {step.Fault.Name} ({who})");
-            last = await BreakAsync(step, what, new(scene.Lab, cluster.Topology, hosts[step.Host]), cancel);
+            _faults.Add(await BreakAsync(step, what, new(scene.Lab, cluster.Topology, hosts[step.Host]), cancel));
             await Task.Delay(step.Pause, cancel);
         }
         await cluster.UntilWholeAsync(s_whole, cancel);
-        await TellAsync(last, scene.Clients!);
+        await TellAsync(scene.Clients!, poolers);
     }
 
     private static async Task<SeriesEvent> BreakAsync(SeriesStep step, string what, SeriesHost host, CancellationToken cancel)
@@ -74,11 +75,14 @@ internal sealed class FaultSeries(FaultCluster cluster, SeriesResult series)
         return new(what, injected, healed);
     }
 
-    private async Task TellAsync(SeriesEvent? last, RunClients clients)
+    private async Task TellAsync(RunClients clients, PoolerWatch poolers)
     {
-        if (last is null)
+        if (_faults is not [.., SeriesEvent last])
             return;
-        SeriesGap gap = last.Until(Ledger.Now, (from, to) => clients.Gaps(from, to)[Port.Pool], clients.Writes());
+        SeriesGap gap = last.Until(Ledger.Now, (from, to) => clients.Gaps(from, to)[Port.Pool], clients.Writes()) with
+        {
+            SlowestPooler = last.SlowestPooler(Ledger.Now, poolers.Answers, _faults),
+        };
         await Console.Out.WriteLineAsync(gap.ToString());
         _events.Add(gap);
     }

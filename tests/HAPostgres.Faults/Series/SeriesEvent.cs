@@ -20,5 +20,21 @@ internal sealed record SeriesEvent(string What, TimeSpan Injected, TimeSpan Heal
             Seconds(Ledger.LongestGap(ofAll, Injected, next))
         );
 
+    /// <summary>The longest wait for one pooler that reaches into this event, less the time in which faults lasted.</summary>
+    /// <param name="answers">When the pooler of each host answered.</param>
+    /// <param name="faults">All so far: a wait may have begun with an earlier one.</param>
+    public PoolerGap SlowestPooler(TimeSpan next, ILookup<string, TimeSpan> answers, IReadOnlyList<SeriesEvent> faults) =>
+        answers
+            .SelectMany(host =>
+                host.Zip(host.Skip(1).Append(next), static (from, to) => (From: from, To: to))
+                    .Where(wait => wait.To > Injected)
+                    .Select(wait => faults.Aggregate(wait.To - wait.From, (left, fault) => left - fault.Within(wait.From, wait.To)))
+                    .Select(healed => new PoolerGap(host.Key, Seconds(healed)))
+            )
+            .MaxBy(static gap => gap.Seconds)!;
+
+    private TimeSpan Within(TimeSpan from, TimeSpan to) =>
+        new(Math.Max(0, Math.Min(to.Ticks, Healed.Ticks) - Math.Max(from.Ticks, Injected.Ticks)));
+
     private static double Seconds(TimeSpan time) => Math.Round(time.TotalSeconds, 2);
 }
