@@ -87,6 +87,16 @@ public class SeriesTests
         static SeriesEvent Lasting(int from, int to) => new("", TimeSpan.FromSeconds(from), TimeSpan.FromSeconds(to));
     }
 
+    [Fact]
+    public void A_fault_waits_for_an_election_of_the_managers_and_for_no_other_failure()
+    {
+        const string Electing = "Error response from daemon: rpc error: code = Unknown desc = The swarm does not have a leader.";
+
+        Assert.True(SeriesHost.IsAccepted(new("docker", 0, "orders_etcd2")));
+        Assert.False(SeriesHost.IsAccepted(new("docker", 1, Electing)));
+        Assert.Throws<InvalidOperationException>(static () => SeriesHost.IsAccepted(new("docker", 1, "service orders_etcd2 not found")));
+    }
+
     private static FaultResult Series(double worstCase, params SeriesGap[] events)
     {
         SeriesResult series = new(7, 10, EtcdHostPort: false, worstCase, events);

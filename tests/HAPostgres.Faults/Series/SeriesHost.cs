@@ -32,8 +32,22 @@ internal sealed record SeriesHost(Lab Lab, ClusterTopology Topology, string Name
     }
 
     /// <summary>Lets Swarm start another task of a service, at another address.</summary>
-    public async Task Replace(string service) =>
-        (await Lab.Docker(Name, "service", "update", "--force", "--detach", $"{Topology.Name}_{service}")).Succeeded();
+    /// <remarks>As soon as the managers have a leader: one that returns makes them elect anew, up to half a minute later.</remarks>
+    public Task Replace(string service) =>
+        LabCluster.Until(
+            async () => IsAccepted(await Lab.Docker(Name, "service", "update", "--force", "--detach", $"{Topology.Name}_{service}")),
+            $"{service} cannot be replaced: the swarm's managers have no leader"
+        );
+
+    /// <returns>False where the managers have no leader.</returns>
+    /// <exception cref="InvalidOperationException">The command failed for another reason.</exception>
+    internal static bool IsAccepted(ShellResult result)
+    {
+        if (result.ExitCode != 0 && result.Output.Contains("The swarm does not have a leader", StringComparison.Ordinal))
+            return false;
+        result.Succeeded();
+        return true;
+    }
 
     /// <summary>Ends every pause; Swarm may have replaced what was frozen.</summary>
     public async Task Thaw()
