@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
 
@@ -9,12 +8,13 @@ internal static partial class NetworkNamespace
 {
     private const int NetworkOnly = 0x40000000; // CLONE_NEWNET
 
-    /// <summary>Puts the calling thread into it for the rest of its life: sockets that it opens belong to the namespace.</summary>
+    /// <summary>Puts the calling thread into it: sockets that it opens from now on belong to the namespace.</summary>
+    /// <exception cref="IOException">There is none at this path.</exception>
     public static void Enter(string path)
     {
         using SafeFileHandle file = File.OpenHandle(path);
         if (SetNamespace(file, NetworkOnly) != 0)
-            throw new Win32Exception(Marshal.GetLastPInvokeError(), $"cannot enter the network namespace {path}");
+            throw new IOException($"cannot enter the network namespace {path}: {Marshal.GetLastPInvokeErrorMessage()}");
     }
 
     [LibraryImport("libc", EntryPoint = "setns", SetLastError = true)]

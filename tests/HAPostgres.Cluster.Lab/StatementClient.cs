@@ -92,8 +92,6 @@ internal sealed class StatementClient : IAsyncDisposable
     {
         try
         {
-            if (_options.Namespace is { } path)
-                NetworkNamespace.Enter(path);
             // A row whose acknowledgement was lost may be there all the same: its number is never used again.
             for (long id = 1; !_stop.IsSet; id++)
             {
@@ -120,6 +118,9 @@ internal sealed class StatementClient : IAsyncDisposable
         {
             if (_connection is null)
             {
+                // Each time: a host has another namespace after a loss of power, and none meanwhile.
+                if (_options.Namespace is { } path)
+                    NetworkNamespace.Enter(path);
                 _connection = new NpgsqlConnection(_connectionString);
                 _connection.Notice += OnNotice;
                 _connection.Open();

@@ -28,8 +28,8 @@ internal sealed record Fault
     /// <summary>Whether <see cref="Heal"/> ends the fault; otherwise it is over as soon as it has happened.</summary>
     public bool Lasts { get; init; }
 
-    /// <summary>The host in whose network the inner writers live.</summary>
-    public Func<Scene, string> Suffers { get; init; } = static scene => scene.Leader;
+    /// <summary>The hosts in whose networks the inner writers live.</summary>
+    public Func<Scene, string[]> Suffers { get; init; } = static scene => [scene.Leader];
 
     /// <summary>The fault of <see cref="RecoveryEstimate"/> whose computed time is its upper limit; null where none is computed.</summary>
     public string? Estimate { get; init; }

@@ -38,7 +38,7 @@ internal static class CombinedFaults
             Heal = static scene => scene.Thaw(scene.Other, scene.Patroni(scene.Other)),
             Hold = TimeSpan.FromSeconds(20),
             Lasts = true,
-            Suffers = static scene => scene.Other,
+            Suffers = static scene => [scene.Other],
             Estimate = PlannedFaults.Estimate,
         },
         new()
@@ -93,7 +93,7 @@ internal static class CombinedFaults
             Heal = static scene => scene.Lab.Heal(scene.Other),
             Hold = 2 * s_between,
             Lasts = true,
-            Suffers = static scene => scene.Other,
+            Suffers = static scene => [scene.Other],
             Estimate = ContainerFaults.ReplicaLost,
         },
         new()
@@ -120,7 +120,7 @@ internal static class CombinedFaults
             },
             Hold = TimeSpan.Zero,
             Lasts = true,
-            Suffers = static scene => scene.Synchronous,
+            Suffers = static scene => [scene.Synchronous],
         },
     ];
 }

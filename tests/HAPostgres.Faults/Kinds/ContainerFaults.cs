@@ -58,7 +58,7 @@ internal static class ContainerFaults
                 "The connection ends, so the leader notices at once. With `synchronousMode` on, commits wait until Patroni's next loop "
                 + "(`loopWait`) names another synchronous replica; with quorum any other replica answers.",
             Inject = static scene => scene.DockerOn(scene.Synchronous, "kill", "--signal", "KILL", scene.Patroni(scene.Synchronous)),
-            Suffers = static scene => scene.Synchronous,
+            Suffers = static scene => [scene.Synchronous],
             Estimate = ReplicaLost,
         },
         new()

@@ -49,7 +49,7 @@ internal static class HostFaults
             Heal = static scene => scene.Lab.Heal(scene.Synchronous),
             Hold = TimeSpan.FromSeconds(40),
             Lasts = true,
-            Suffers = static scene => scene.Synchronous,
+            Suffers = static scene => [scene.Synchronous],
             Estimate = "a synchronous replica's host is lost",
         },
         new()

@@ -5,9 +5,12 @@ using Npgsql;
 
 namespace HAPostgres.Faults.Running;
 
-/// <summary>All clients of a run: on this machine, by way of the host that suffers first, and inside that host's own network.</summary>
+/// <summary>All clients of a run: on this machine, by way of the leader's host first, and inside the hosts that suffer.</summary>
 internal sealed class RunClients : IAsyncDisposable
 {
+    /// <summary>Npgsql would wait for ever for the answer to its request for TLS, in a host that loses power just then.</summary>
+    private const string Keepalive = ";Tcp Keepalive=true;Tcp Keepalive Time=10;Tcp Keepalive Interval=1";
+
     private static readonly TimeSpan s_open = TimeSpan.FromMilliseconds(100);
 
     /// <summary>A new connection costs a PostgreSQL of the lab some 30 ms of its processor.</summary>
@@ -26,7 +29,7 @@ internal sealed class RunClients : IAsyncDisposable
 
     private IEnumerable<MeasuringWriter> AllWriters => [.. _writers.Select(static w => w.Writer), .. _inside];
 
-    public static async Task<RunClients> StartAsync(LabCluster cluster, Lab lab, string via, string suffers)
+    public static async Task<RunClients> StartAsync(LabCluster cluster, Lab lab, string via, string[] suffers)
     {
         int pool = cluster.Topology.PgBouncer.Port,
             primary = cluster.Topology.HAProxy.PrimaryPort;
@@ -43,11 +46,14 @@ internal sealed class RunClients : IAsyncDisposable
             ];
             foreach ((Port port, int number, ClientOptions options) in writers)
                 clients._writers.Add((port, await MeasuringWriter.Start(cluster.ConnectionString(number, hosts), TableOf(port), options)));
-            string network = lab.NetworkOf(suffers);
-            foreach (int number in (int[])[pool, primary])
+            foreach (string host in suffers)
             {
-                ClientOptions inside = new(s_open, Namespace: network);
-                clients._inside.Add(await MeasuringWriter.Start(cluster.ConnectionString(number, suffers), $"inside_{number}", inside));
+                ClientOptions inside = new(s_open, Namespace: lab.NetworkOf(host));
+                foreach (int number in (int[])[pool, primary])
+                {
+                    string own = cluster.ConnectionString(number, host) + Keepalive;
+                    clients._inside.Add(await MeasuringWriter.Start(own, $"inside_{host}_{number}", inside));
+                }
             }
             string replicas = cluster.ConnectionString(cluster.Topology.HAProxy.ReplicasPort, hosts);
             clients._reader = StatementClient.Start(replicas, new(s_open), Read);
@@ -66,10 +72,10 @@ internal sealed class RunClients : IAsyncDisposable
         }
     }
 
-    /// <summary>Waits until every client of this machine gets answers again.</summary>
+    /// <summary>Waits until every writer and the reader get answers again: a writer that stays silent shows no second primary.</summary>
     public async Task WaitForAll(TimeSpan bound)
     {
-        foreach ((_, MeasuringWriter writer) in _writers)
+        foreach (MeasuringWriter writer in AllWriters)
             await writer.WaitForRows(5, bound);
         await _reader!.WaitFor(5, bound);
     }

@@ -26,6 +26,7 @@ internal sealed class FaultSeries(FaultCluster cluster, SeriesResult series)
             Inject = scene => BreakAsync(scene, cancel),
             Hold = TimeSpan.Zero,
             Lasts = true,
+            Suffers = static scene => [.. scene.Hosts],
         };
         RunResult run = await new FaultRun(cluster, fault).RunAsync(cancel);
         await Console.Out.WriteLineAsync(RunLine.Of(fault, 1, run));
