@@ -39,6 +39,15 @@ public class KnownFaultTests
         );
     }
 
+    /// <summary>With the kernel's 15 they wait on the old connection after a cut, about as long again as it lasted.</summary>
+    [Fact]
+    public void Members_of_etcd_give_up_a_silent_peer_within_seconds() =>
+        Assert.All(s_etcd, static name => Assert.Equal("4", Example.Stack().Scalar($"services/{name}/sysctls/net.ipv4.tcp_retries2")));
+
+    /// <summary>Requests for /cluster hold all five of Patroni 4.1 while etcd is away, and a healthy leader demotes itself.</summary>
+    [Fact]
+    public void The_rest_api_has_more_workers_than_patronis_five() => Assert.Equal("50", s_member.Scalar("restapi/thread_pool_size"));
+
     [Fact]
     public void Client_certificates_and_log_level_are_what_patroni_knows()
     {

@@ -24,6 +24,19 @@ public class ClonesTests
         Assert.Contains("the third clone calls", Build(folder, "third", server), StringComparison.Ordinal);
     }
 
+    /// <summary>Git's default on Windows. The scripts are packed as they are checked out, and run in Linux containers.</summary>
+    [Fact]
+    public void A_clone_with_autocrlf_has_no_carriage_returns_in_its_scripts()
+    {
+        using ThrowAwayFolder folder = new();
+
+        folder.Git("-C", Repository.Root, "-c", "core.autocrlf=true", "checkout-index", "--all", $"--prefix={folder.PathOf("clone")}/");
+
+        string[] scripts = [.. folder.FilesBelow("clone").Where(static f => Path.GetExtension(f) is ".sh" or ".py" or ".sbn")];
+        Assert.NotEmpty(scripts);
+        Assert.DoesNotContain(scripts, script => folder.Read(script).Contains('\r', StringComparison.Ordinal));
+    }
+
     /// <summary>What the compiler says of a mistake in the manifest.</summary>
     private static string Build(ThrowAwayFolder folder, string clone, string server) =>
         folder.Run("build", $"{clone}/src/Mistake", server).Failed().Output;
