@@ -66,7 +66,8 @@ internal sealed class Server(string folder, int port) : IDisposable
     public void Kill()
     {
         int postmaster = Postmaster;
-        Run("bash", "-c", $"kill -KILL {postmaster} $(pgrep -P {postmaster})");
+        // Stopped first: a backend that it starts after the list was made would live on.
+        Run("bash", "-c", $"kill -STOP {postmaster} && kill -KILL {postmaster} $(pgrep -P {postmaster})");
         while (Directory.Exists($"/proc/{postmaster}"))
             Thread.Sleep(10);
     }
