@@ -89,7 +89,7 @@ class Plan(unittest.TestCase):
 
     good, bad = backup('20261130-100000F', 1, 90, 1000), backup('20261201-100000F', 1, 190, 2000, damaged=True)
 
-    def plan(self, *answers, kind='', target='', label='', free=10 << 30):
+    def plan(self, *answers, kind='', target='', label='', free=10 << 30, excluded=()):
         names = {number + 1: f'backup-{number + 1}' for number in range(len(answers))}
         patches = {
             'known': mock.Mock(return_value=names),
@@ -102,7 +102,7 @@ class Plan(unittest.TestCase):
         space = mock.Mock(f_bavail=free, f_frsize=1)
         with mock.patch.multiple(path, **patches), mock.patch.object(path.repository, 'read', side_effect=answers), \
                 mock.patch.object(path.os, 'statvfs', return_value=space):
-            return path.plan(kind, target, label)
+            return path.plan(kind, target, label, excluded)
 
     def refuses(self, words, *answers, mistaken=False, **arguments):
         with self.assertRaises(path.NoWay) as refused:
@@ -116,6 +116,35 @@ class Plan(unittest.TestCase):
         asked = self.plan(held, kind='immediate', label=self.bad.label)
         self.assertEqual((self.bad.label, True), (asked['backup'], asked['damaged']))
         self.refuses('no backup without damaged pages', holdings(self.bad))
+
+    def chain(self, **annotations):
+        """A good full backup, then a full backup with these annotations and a differential backup that depends on it."""
+        full = backup('F2', 1, 190, 2000, annotations={key.replace('_', '-'): reason for key, reason in annotations.items()})
+        return holdings(self.good, full, backup('F2_D', 1, 290, 3000)._replace(references=('F2',))).annotated({})
+
+    def test_a_bad_backup_and_its_dependents_are_skipped_and_reported(self):
+        plan = self.plan(self.chain(bad_files='a file is corrupt'))
+        self.assertEqual((self.good.label, ''), (plan['backup'], plan['bad']))
+        self.assertEqual(
+            [('F2_D', 'it depends on the bad backup F2'), ('F2', 'a file is corrupt')], [(s['backup'], s['reason']) for s in plan['skipped']]
+        )
+        before = self.plan(self.chain(bad_files='a file is corrupt'), kind='time', target='1970-01-01 00:20:00+00')
+        self.assertEqual([], before['skipped'])
+        self.assertEqual('a file is corrupt', self.plan(self.chain(bad_files='a file is corrupt'), kind='immediate', label='F2')['bad'])
+
+    def test_a_dependent_backup_does_not_need_the_wal_of_its_reference(self):
+        self.assertEqual('F2_D', self.plan(self.chain(bad_wal='WAL is missing'))['backup'])
+
+    def test_excluded_backups_are_skipped_until_none_is_left(self):
+        self.assertEqual('F2', self.plan(self.chain(), excluded=('F2_D',))['backup'])
+        self.assertEqual(self.good.label, self.plan(self.chain(), excluded=('F2',))['backup'])
+        self.refuses('F2: its restore failed', self.chain(), excluded=('F2', self.good.label))
+
+    def test_a_backup_whose_data_failed_a_check_is_the_last_resort(self):
+        held = self.chain(bad_data='an index is corrupt')
+        self.assertEqual(self.good.label, self.plan(held)['backup'])
+        plan = self.plan(held, excluded=(self.good.label, 'F2_D'))
+        self.assertEqual(('F2', 'an index is corrupt'), (plan['backup'], plan['bad']))
 
     def test_the_archive_that_reaches_furthest_is_followed_and_the_first_of_equals(self):
         ahead = holdings(self.good, newest='000000010000000000000007')

@@ -17,6 +17,10 @@ WITHOUT_STANZA = (MISSING, NO_DATA)
 # Seconds. pgBackRest itself waits for minutes where a repository is connected and says nothing.
 PATIENCE = 300
 
+# Annotations with which a verification marks a backup as bad; the value is the reason. A file of the backup is corrupt or missing; WAL that
+# makes it consistent is; it could not be restored; it was restored, but the data failed a check.
+BAD_FILES, BAD_WAL, BAD_RESTORE, BAD_DATA = FAULTS = ('bad-files', 'bad-wal', 'bad-restore', 'bad-data')
+
 
 class Unreadable(Exception):
     """What a repository holds is not known. The text says why."""
@@ -45,6 +49,22 @@ class Backup(NamedTuple):
     stored: int
     """Bytes that it takes in the repository, without what it shares with earlier ones."""
     annotations: dict
+    references: tuple = ()
+    """The labels of the backups whose files it needs."""
+    wal: tuple = ()
+    """The names of the first and the last WAL file that make it consistent."""
+    faults: tuple = ()
+    """Pairs of a key of FAULTS and a reason: its own, then those that it inherits from its references."""
+
+    @property
+    def bad(self) -> str:
+        """Why the backup is known to be bad; empty if it is not."""
+        return self.faults[0][1] if self.faults else ''
+
+    @property
+    def broken(self) -> bool:
+        """Whether the fault is in the repository. A new backup corrects that, but would copy a fault of the data."""
+        return any(key != BAD_DATA for key, _ in self.faults)
 
     @property
     def full(self) -> str:
@@ -103,9 +123,14 @@ class Holdings(NamedTuple):
 
     @property
     def restorable(self) -> list:
-        """The backups of the newest database cluster without damaged pages."""
+        """The backups of the newest database cluster that have no damaged pages and are not known to be bad."""
         current = self.current
-        return [b for b in self.backups if b.database == current and not b.damaged]
+        return [b for b in self.backups if b.database == current and not b.damaged and not b.faults]
+
+    def annotated(self, changes: dict) -> 'Holdings':
+        """A copy with further annotations, by label. An empty value removes an annotation."""
+        changed = [b._replace(annotations={**b.annotations, **changes.get(b.label, {})}) for b in self.backups]
+        return self._replace(backups=with_faults(changed))
 
     @property
     def archive(self) -> Optional[Archive]:
@@ -161,7 +186,7 @@ def holdings(stanza: dict) -> Holdings:
     return Holdings(
         {key: status['code'] for key, status in states.items()},
         [Database(d['repo-key'], d['id'], d['system-id'], d['version']) for d in stanza['db']],
-        sorted((backup(b) for b in stanza['backup']), key=lambda b: b.stop),
+        with_faults(sorted((backup(b) for b in stanza['backup']), key=lambda b: b.stop)),
         [
             Archive(a['database']['repo-key'], a['id'], a['database']['id'], a['min'], a['max'])
             for a in stanza['archive']
@@ -192,7 +217,24 @@ def backup(item: dict) -> Backup:
         size=item['info']['size'],
         stored=item['info']['repository']['delta'],
         annotations=item.get('annotation') or {},
+        references=tuple(item['reference'] or ()),
+        wal=(item['archive']['start'], item['archive']['stop']),
     )
+
+
+def with_faults(backups: list) -> list:
+    """Derives the faults of backups from their annotations. A backup needs the files of its references, but not their WAL."""
+    own = {(b.repository, b.label): [(key, b.annotations[key]) for key in FAULTS if b.annotations.get(key)] for b in backups}
+
+    def inherited(backup: Backup) -> list:
+        return [
+            (key, f'it depends on the bad backup {label}')
+            for label in backup.references
+            for key, _ in own.get((backup.repository, label), [])
+            if key != BAD_WAL
+        ]
+
+    return [b._replace(faults=(*own[b.repository, b.label], *inherited(b))) for b in backups]
 
 
 def switches(text: str) -> list:

@@ -15,7 +15,9 @@ error: whoever restores to the end compares with the newest.
 
 Use: recovery-path --plan TYPE TARGET LABEL
 The same for the program, before it stops anything: from the best of all repositories that this member knows, as JSON, with the room on
-this host; or why there is no way.
+this host; or why there is no way. If no other backup leads to the target, it takes one that was restored but failed a check of its data.
+
+Both forms skip backups that are known to be bad. Each --exclude=LABEL skips another backup, and the backups that depend on it.
 """
 import ctypes
 import datetime
@@ -29,7 +31,7 @@ import tempfile
 from typing import NamedTuple, Optional
 
 import hapostgres_repository as repository
-from hapostgres_repository import Backup, Holdings, Unreadable, leads_to, position
+from hapostgres_repository import BAD_RESTORE, Backup, Holdings, Unreadable, leads_to, position
 
 # Seconds. The clocks of hosts differ a little, and PostgreSQL reaches a time with the first commit after it.
 AFTER_BACKUP = 5
@@ -45,6 +47,7 @@ SEGMENT = 16 << 20
 KEPT_WAL = 1 << 30
 DATA = '/var/lib/postgresql'
 CONFIGURATION = '/etc/pgbackrest/pgbackrest.conf'
+EXCLUDE = '--exclude='
 
 
 class NoWay(Exception):
@@ -66,6 +69,8 @@ class Path(NamedTuple):
     backup: Backup
     timeline: int
     archive: Archive
+    skipped: tuple = ()
+    """Newer backups that lead to the target but are bad, newest first."""
 
 
 def restored(histories: dict) -> list:
@@ -167,9 +172,17 @@ def archive_of(holdings: Holdings) -> Archive:
     return Archive(f"archive/{os.environ['PGBACKREST_STANZA']}/{archive.id}", archive.last, repository.histories(archive))
 
 
-def find(holdings: Holdings, archive: Archive, kind: str, target: str) -> Path:
+def fault_of(backup: Backup) -> str:
+    return backup.bad or 'it has damaged pages'
+
+
+def without(holdings: Holdings, excluded: tuple) -> Holdings:
+    return holdings.annotated({label: {BAD_RESTORE: 'its restore failed'} for label in excluded})
+
+
+def find(holdings: Holdings, archive: Archive, kind: str, target: str, last_resort: bool = False) -> Path:
     """The way to a target by what one repository holds."""
-    backups = holdings.restorable
+    backups = [b for b in holdings.backups if b.database == holdings.current]
     time = datetime.datetime.fromisoformat(f'{target}:00').timestamp() if kind == 'time' else None
     if time is None:
         timeline = max([int(archive.newest[:8], 16), *archive.histories])
@@ -180,13 +193,24 @@ def find(holdings: Holdings, archive: Archive, kind: str, target: str) -> Path:
         }
         timeline = live_at(time, began, archive.histories)
     lsn = position(target) if kind == 'lsn' else position_of(target, holdings.backups) if kind == 'name' else None
-    backup = choose(backups, timeline, archive.histories.get(timeline, []), time, lsn)
+    history = archive.histories.get(timeline, [])
+    backup = choose(holdings.restorable, timeline, history, time, lsn)
+    if backup is None and last_resort:
+        backup = choose([b for b in backups if not b.damaged and not b.broken], timeline, history, time, lsn)
+    newer = backups[backups.index(backup) + 1:] if backup else backups
+    skipped = tuple(b for b in reversed(newer) if (b.damaged or b.bad) and choose([b], timeline, history, time, lsn))
+    if backup is None and any(b.bad for b in skipped):
+        reasons = '; '.join(f'{b.label}: {fault_of(b)}' for b in skipped)
+        raise NoWay(
+            f'every backup that leads to this target on timeline {timeline} is bad ({reasons})',
+            "Choose a target after the end of a good backup; 'backups' lists them.",
+        )
     if backup is None:
         raise NoWay(
             f'no backup without damaged pages leads to this target on timeline {timeline}',
             "Choose a later target, or 'restore --backup' with a label; 'backups' shows them.",
         )
-    return Path(backup, timeline, archive)
+    return Path(backup, timeline, archive, skipped)
 
 
 def other_version(holdings: Holdings, server: str) -> None:
@@ -268,7 +292,7 @@ def room(path: Path, free: int) -> None:
         )
 
 
-def plan(kind: str, target: str, label: str) -> dict:
+def plan(kind: str, target: str, label: str, excluded: tuple = ()) -> dict:
     """The way that reaches furthest, of all repositories."""
     names = known()
     if not names:
@@ -284,7 +308,7 @@ def plan(kind: str, target: str, label: str) -> dict:
             archives.append(archive_of(holdings))
             labelled = [b for b in holdings.backups if b.label == label and b.database == holdings.current]
             if not label:
-                paths[number] = find(holdings, archives[-1], kind, target)
+                paths[number] = find(without(holdings, excluded), archives[-1], kind, target, last_resort=True)
             elif labelled:
                 paths[number] = Path(labelled[0], labelled[0].timeline, archives[-1])
         except Unreadable as fault:
@@ -296,7 +320,7 @@ def plan(kind: str, target: str, label: str) -> dict:
     if not paths:
         raise dead_ends[0]
     # A timeline's number comes first in the name of a file, and says nothing of its place in the WAL. Of equals the first is taken.
-    number, path = max(paths.items(), key=lambda item: item[1].archive.newest[8:])
+    number, path = max(paths.items(), key=lambda item: (item[1].archive.newest[8:], not item[1].backup.bad))
     space = os.statvfs(DATA)
     room(path, space.f_bavail * space.f_frsize)
     return {
@@ -304,6 +328,8 @@ def plan(kind: str, target: str, label: str) -> dict:
         'number': number,
         'backup': path.backup.label,
         'damaged': path.backup.damaged,
+        'bad': path.backup.bad,
+        'skipped': [{'repository': names[number], 'backup': b.label, 'reason': fault_of(b)} for b in path.skipped],
         'timeline': path.timeline,
         'newest': path.archive.newest,
         'lastTimeline': max(t for a in archives for t in [int(a.newest[:8], 16), *a.histories]),
@@ -314,8 +340,8 @@ def server_version() -> str:
     return subprocess.run(['postgres', '--version'], check=True, stdout=subprocess.PIPE, encoding='utf-8').stdout.split()[2]
 
 
-def main(kind: str, target: str) -> None:
-    holdings = repository.read()
+def main(kind: str, target: str, excluded: tuple) -> None:
+    holdings = without(repository.read(), excluded)
     other_version(holdings, server_version())
     path = find(holdings, archive_of(holdings), kind, target)
     words = [path.archive.newest, path.backup.label, path.timeline]
@@ -325,14 +351,16 @@ def main(kind: str, target: str) -> None:
 
 
 if __name__ == '__main__':
+    labels = tuple(a.removeprefix(EXCLUDE) for a in sys.argv[1:] if a.startswith(EXCLUDE))
+    arguments = [a for a in sys.argv[1:] if not a.startswith(EXCLUDE)]
     try:
-        if sys.argv[1:2] == ['--plan']:
-            print(json.dumps(plan(*sys.argv[2:])))
+        if arguments[:1] == ['--plan']:
+            print(json.dumps(plan(*arguments[1:], labels)))
         else:
-            main(*(sys.argv[1:] + ['', ''])[:2])
+            main(*(arguments + ['', ''])[:2], labels)
     except NoWay as fault:
         reason, remedy = fault.args
-        if sys.argv[1:2] != ['--plan']:
+        if arguments[:1] != ['--plan']:
             sys.exit(reason)
         print(json.dumps({'refused': reason, 'remedy': remedy, 'mistaken': isinstance(fault, Mistaken)}))
     except Unreadable as fault:
