@@ -26,12 +26,13 @@ suite_of() { # MAJOR
 
 # Tests of single images find those that were made last under one tag.
 build() { # ARGUMENT of templates/images/build.sh...
-  local built name version
+  local built name repository version
   built=$("$here/../templates/images/build.sh" "$@" | tee >(cat >&2))
   while read -r name _; do
     version=
     [[ $name != *-pg* ]] || version=-pg${name##*-pg}
-    docker tag "$name" "${name%:*}:$latest$version"
+    repository=${name%:*}
+    docker tag "$name" "${repository#127.0.0.1:1/}:$latest$version"
   done <<<"$built"
 }
 
@@ -51,8 +52,8 @@ for what in "${@:-17}"; do
     docker build --quiet --network host --tag hapostgres/test-backup-servers "$servers"
   elif [[ $what == hand-written ]]; then
     for part in patroni etcd; do
-      docker build --quiet --network host --build-arg "TAG=$latest" --target "$part" --tag "hapostgres/test-hand-written-$part:1" \
-        "$here/../tests/lab/hand-written"
+      docker build --quiet --network host --build-arg "TAG=$latest" --target "$part" \
+        --tag "127.0.0.1:1/hapostgres/test-hand-written-$part:1" "$here/../tests/lab/hand-written"
     done
   elif [[ $what == postgres-16 ]]; then
     server=/var/tmp/hapostgres-postgres-16 # Its programs know where they were installed.

@@ -6,13 +6,16 @@
 #   --pg MAJOR          15, 17 or 18                                          (HAPG_PG_MAJOR, 17)
 #   --tag TAG           tag of all images, as images.tag in the manifest; Patroni's gets -pgMAJOR added
 #                                                                             (HAPG_TAG, what each image is made of)
-#   --registry PREFIX   put before the names, as in registry.example.org:5000 (HAPG_REGISTRY, none)
+#   --registry PREFIX   put before the names, as in registry.example.org:5000 (HAPG_REGISTRY, 127.0.0.1:1)
 #   --network NETWORK   network of the build's steps                          (HAPG_BUILD_NETWORK, host)
 #   --program DIR       a published hapg for the image cli; without it the package HAPostgres.Cli is fetched as dotnet is
 #                       configured here                                       (HAPG_PROGRAM, none)
 #   --no-cache          take Debian's packages of today; needs a --tag that is new, since hosts keep what they have under a name
 #   --updates           build nothing, and name the packages of each image that have security updates; ends with 1 where there are some
 #   --push              push what was built: on a swarm of several hosts, each of them must be able to pull it
+#
+# No registry listens at 127.0.0.1:1, so a host can only use its local copy of such an image. Without --registry each image is also
+# tagged hapostgres/NAME:TAG, for Dockerfiles and scripts that use that name.
 #
 # The image cli is what scripts/*.sh run. It holds the program and the .NET runtime of this machine: it is built where the dotnet
 # command is, and left out, with a message, where it is not and nobody asks for it.
@@ -25,6 +28,7 @@ pg=${HAPG_PG_MAJOR:-17}
 version=${HAPG_VERSION:-@VERSION@}
 tag=${HAPG_TAG:-}
 registry=${HAPG_REGISTRY:-}
+no_registry=127.0.0.1:1
 # The steps only fetch packages. On the host's network they resolve and route as the host does: an engine without a bridge,
 # with a resolver on loopback or behind a VPN builds too.
 network=${HAPG_BUILD_NETWORK:-host}
@@ -74,7 +78,8 @@ content_of() { # NAME
 }
 
 image_of() { # NAME
-  local image=${registry:+${registry%/}/}hapostgres/$1:
+  local image=${registry:-$no_registry}
+  image=${image%/}/hapostgres/$1:
   if [[ -n $tag ]]; then
     image+=$tag
   elif [[ $1 == cli ]]; then
@@ -136,23 +141,26 @@ build() { # NAME
   docker build "${fresh[@]}" --network "$network" --build-arg "DEBIAN=$suite" "${arguments[@]}" --tag "$image" --file "$here/$1/Dockerfile" "$context" >"$log" 2>&1 ||
     fail "$image could not be built; the end of docker's output:
 $(tail -n 20 "$log")"
+  [[ -n $registry ]] || docker tag "$image" "${image#"$no_registry/"}"
   if [[ $push == yes ]]; then
     docker push "$image" >"$log" 2>&1 || fail "$image could not be pushed:
 $(tail -n 3 "$log")"
   fi
   docker image inspect --format '{{.Id}} {{.Size}}' "$image" | {
     read -r id size
-    printf '%-48s %s %4d MB\n' "$image" "${id:7:12}" $((size / 1000000))
+    printf '%-60s %s %4d MB\n' "$image" "${id:7:12}" $((size / 1000000))
   }
 }
 
 updates() { # NAME
-  local image found
+  local image found pull=missing
   image=$(image_of "$1")
-  found=$(docker run --rm --network "$network" --entrypoint bash "$image" -c "$(<"$here/security-updates.sh")" 2>"$log") ||
+  docker image inspect "$image" >/dev/null 2>&1 || image=${image#"$no_registry/"}
+  [[ -n $registry ]] || pull=never
+  found=$(docker run --rm --pull "$pull" --network "$network" --entrypoint bash "$image" -c "$(<"$here/security-updates.sh")" 2>"$log") ||
     fail "whether $image has updates is not known:
 $(tail -n 3 "$log")"
-  printf '%-48s %s\n' "$image" "${found:+security updates: ${found//$'\n'/, }}"
+  printf '%-60s %s\n' "$image" "${found:+security updates: ${found//$'\n'/, }}"
   [[ -z $found ]] || status=1
 }
 
@@ -194,6 +202,7 @@ while (($#)); do
 done
 
 suite_of "$pg" >/dev/null
+[[ $push == no || -n $registry ]] || fail "--push needs --registry, as in --registry registry.example.org:5000, and the same images.registry in the manifest"
 ((${#fresh[@]} == 0)) || [[ -n $tag ]] ||
   fail "--no-cache needs --tag, as in --tag $(date +%F), and the same images.tag in the manifest: hosts keep the image that they have under a name"
 if ((${#names[@]} == 0)); then

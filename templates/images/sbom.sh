@@ -11,14 +11,14 @@ fail() {
   exit 1
 }
 
-[[ $# == 1 && $1 != -* ]] || fail "one image is wanted, as in: bash sbom.sh hapostgres/etcd:1.2 >etcd.cdx.json"
+[[ $# == 1 && $1 != -* ]] || fail "one image is wanted, as in: bash sbom.sh 127.0.0.1:1/hapostgres/etcd:1.2 >etcd.cdx.json"
 image=$1
 created=$(docker image inspect --format '{{.Created}} {{.Id}}' "$image") ||
   fail "the image $image is not here: build.sh builds it, docker pull gets it"
 read -r created id <<<"$created"
 
 # The program's list of packages names them as in: "Spectre.Console/0.49.1": { "type": "package", …
-found=$(docker run --rm --network none --user 0:0 --entrypoint bash "$image" -c '
+found=$(docker run --rm --pull never --network none --user 0:0 --entrypoint bash "$image" -c '
   set -euo pipefail
   . /etc/os-release
   echo "system $ID ${VERSION_ID:-$VERSION_CODENAME}"

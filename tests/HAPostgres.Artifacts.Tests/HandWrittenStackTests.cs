@@ -233,6 +233,6 @@ public partial class HandWrittenStackTests
     [GeneratedRegex(@"\scheck-http\b")]
     private static partial Regex CheckHttp();
 
-    [GeneratedRegex("^hapostgres/(etcd|patroni|pgbouncer|haproxy):[0-9a-f]{12}(-pg17)?$")]
+    [GeneratedRegex(@"^127\.0\.0\.1:1/hapostgres/(etcd|patroni|pgbouncer|haproxy):[0-9a-f]{12}(-pg17)?$")]
     private static partial Regex VersionedImage();
 }

@@ -30,7 +30,7 @@ public sealed class MonitoredSwarm : IAsyncLifetime
             "repositories": [{ "host": "node3" }],
             "resources": { "limits": { "cpus": 1, "memory": "256MB" }, "reservations": { "cpus": 0.05, "memory": "32MB" } }
           },
-          "monitoring": { "statusPage": true, "prometheus": { "host": "node3", "grafana": "hapostgres/test-grafana-stand-in:1" } },
+          "monitoring": { "statusPage": true, "prometheus": { "host": "node3", "grafana": "127.0.0.1:1/hapostgres/test-grafana-stand-in:1" } },
           "objectives": { "recoveryPoint": "10s" }
         }
         """;

@@ -31,7 +31,18 @@ public sealed class RegistryCredentialsTests : IDisposable
 
         Assert.Equal(("robot", "pass:word", "registry.example.org"), (found!.Username, found.Password, found.ServerAddress));
         Assert.Null(await Of("other.example.org/hapostgres/etcd:1"));
-        Assert.Null(await Of("hapostgres/etcd:1"));
+        Assert.Null(await Of("example/etcd:1"));
+    }
+
+    [Theory]
+    [InlineData("127.0.0.1:1/hapostgres/etcd:1", """{ "credsStore": "hapg-missing" }""")]
+    [InlineData("hapostgres/etcd:1", """{ "credsStore": "hapg-missing" }""")]
+    [InlineData("hapostgres/etcd:1", """{ "auths": { "https://index.docker.io/v1/": { "auth": "YTpi" } } }""")]
+    public async Task An_unpublished_image_gets_empty_credentials(string image, string config)
+    {
+        Config(config);
+
+        Assert.Equivalent(new AuthConfig(), await Of(image), strict: true);
     }
 
     [Theory]

@@ -38,7 +38,7 @@ public class SecurityUpdateTests
 
             cluster.Updates = new("", 100, "E: Failed to fetch");
             string failed = await FindingsAsync(cluster, "--updates");
-            Assert.Matches(@"not everything could be read.*security updates of hapostgres/etcd:\S+: E: Failed to fetch", failed);
+            Assert.Matches(@"not everything could be read.*security updates of \S+/hapostgres/etcd:\S+: E: Failed to fetch", failed);
             Assert.Matches(Lacks, failed);
 
             cluster.Updates = new("");

@@ -141,6 +141,7 @@ internal sealed class InMemoryCluster : IDisposable
             "probe" => Hosts.Probe(job),
             "updates" => Updates,
             "image" => Contents(job.Image),
+            "tag" => Hosts.Tag(job),
             "pull" => new JobAnswer(""),
             "prepare" => Hosts.Prepare(job),
             "remove" => Hosts.Remove(job),

@@ -1,3 +1,4 @@
+using System.Net;
 using System.Reflection;
 using Docker.DotNet;
 using Docker.DotNet.Models;
@@ -32,6 +33,7 @@ internal class InMemoryEngine : DispatchProxy
             (_, "get_Configs") => Of<IConfigOperations>(_swarm),
             (_, "get_Secrets") => Of<ISecretsOperations>(_swarm),
             (_, "get_Distribution") => Of<IDistributionOperations>(_swarm),
+            (_, "get_Images") => Of<IImageOperations>(_swarm),
             (_, "get_Networks") => Of<INetworkOperations>(_swarm),
             (nameof(ISwarmOperations), "CreateServiceAsync") => _swarm.CreateAsync(
                 ((ServiceCreateParameters)a[0]!).Service!,
@@ -46,6 +48,11 @@ internal class InMemoryEngine : DispatchProxy
             ),
             (nameof(ISwarmOperations), "InspectSwarmAsync") => Answer(static () => new SwarmInspectResponse()),
             (nameof(IDistributionOperations), "InspectAsync") => Answer(() => _swarm.Objects.InspectDistribution((string)a[0]!)),
+            (nameof(IImageOperations), "InspectImageAsync") => Answer(() =>
+                _swarm.ImagesOfManager.TryGetValue((string)a[0]!, out string? id)
+                    ? new ImageInspectResponse { ID = id }
+                    : throw new DockerImageNotFoundException(HttpStatusCode.NotFound, "No such image")
+            ),
             (nameof(ISwarmOperations), "ListNodesAsync") => Answer(_swarm.ListNodes),
             (nameof(ISwarmOperations), "InspectNodeAsync") => Answer(() => _swarm.InspectNode((string)a[0]!)),
             (nameof(ISwarmOperations), "UpdateNodeAsync") => Answer(() =>

@@ -17,6 +17,12 @@ internal sealed class InMemoryHosts(InMemorySwarm swarm, Func<ClusterTopology> t
     /// <summary>An image that no host has until it pulls it.</summary>
     public string? MissingImage { get; set; }
 
+    /// <summary>An image that every host has under a name without a registry.</summary>
+    public string? UnqualifiedImage { get; set; }
+
+    public JobAnswer Tag(JobRequest job) =>
+        Lines(job.Words("HAPG_IMAGES").Where(i => i == UnqualifiedImage).Select(static i => $"tagged|{i}"));
+
     public JobAnswer Probe(JobRequest job) =>
         Lines([
             "socket=/run/docker.sock",

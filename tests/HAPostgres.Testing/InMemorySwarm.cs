@@ -48,6 +48,9 @@ internal sealed class InMemorySwarm
     /// <summary>Why a container of a service does not start on a node; null where it does.</summary>
     public Func<ServiceSpec, NodeListResponse, string?> FailureOf { get; set; } = static (_, _) => null;
 
+    /// <summary>Image IDs by name, as the manager's own engine reports them.</summary>
+    public Dictionary<string, string> ImagesOfManager { get; } = [];
+
     /// <summary>From the placement of a task to the first health check that passes; one-shot services take no time.</summary>
     public TimeSpan StartTime { get; set; }
 

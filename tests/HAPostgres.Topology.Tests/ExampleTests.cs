@@ -44,7 +44,7 @@ public class ExampleTests
         Assert.Equal(["a", "b", "c"], topology.HAProxy.Hosts);
         Assert.Equal(SynchronousMode.Quorum, topology.Patroni.SynchronousMode);
         Assert.Equal("orders.", topology.LabelPrefix);
-        Assert.Matches("^hapostgres/patroni:[0-9a-f]{12}-pg17$", topology.Patroni.Image);
+        Assert.Matches(@"^127\.0\.0\.1:1/hapostgres/patroni:[0-9a-f]{12}-pg17$", topology.Patroni.Image);
     }
 
     [Fact]

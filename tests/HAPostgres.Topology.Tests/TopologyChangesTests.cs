@@ -15,6 +15,19 @@ public class TopologyChangesTests
         );
 
     [Theory]
+    [InlineData("hapostgres/patroni:1-pg17", false)]
+    [InlineData("hapostgres/patroni:0-pg17", true)]
+    public void The_local_name_of_a_deployed_image_is_not_a_new_image(string deployed, bool reported) =>
+        Assert.Equal(
+            reported,
+            Check(
+                    $$""" "patroni": { "image": "{{deployed}}" } """,
+                    """ "images": { "tag": "1" }, "postgres": { "parameters": { "work_mem": "7MB" } } """
+                )
+                .Any(static f => f.Rule.Id == "HAPG7201")
+        );
+
+    [Theory]
     [InlineData("""["a", "b", "c", "d", "e"]""")] // two more
     [InlineData("""["b", "c", "d"]""")] // one for another
     public void Etcd_may_change_while_its_quorum_stays(string members) =>

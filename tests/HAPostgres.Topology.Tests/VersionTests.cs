@@ -53,7 +53,7 @@ public partial class VersionTests
         ClusterTopology topology = Samples.Compile("""{ "name": "orders", "hosts": ["a", "b", "c"] }""").Topology!;
 
         Assert.Contains(
-            $"hapostgres/{kind}:{Sha256(System.Text.Encoding.UTF8.GetBytes(list))[..12]}{suffix}",
+            $"127.0.0.1:1/hapostgres/{kind}:{Sha256(System.Text.Encoding.UTF8.GetBytes(list))[..12]}{suffix}",
             new[] { topology.Etcd.Image, topology.Patroni.Image, topology.PgBouncer.Image, topology.HAProxy.Image }
         );
     }

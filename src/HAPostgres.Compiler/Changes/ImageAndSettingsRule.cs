@@ -1,3 +1,5 @@
+using HAPostgres.Resolving;
+
 namespace HAPostgres.Changes;
 
 internal sealed class ImageAndSettingsRule : ChangeRule
@@ -6,7 +8,8 @@ internal sealed class ImageAndSettingsRule : ChangeRule
 
     public override IEnumerable<string> Check(TopologyChange change)
     {
-        if (change.Deployed.Patroni.Image == change.Wanted.Patroni.Image || change.OldPostgres.Version != change.NewPostgres.Version)
+        bool sameImage = OwnImages.Local(change.Deployed.Patroni.Image) == OwnImages.Local(change.Wanted.Patroni.Image);
+        if (sameImage || change.OldPostgres.Version != change.NewPostgres.Version)
             yield break;
         string[] parameters =
         [

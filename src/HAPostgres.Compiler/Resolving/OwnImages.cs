@@ -12,6 +12,14 @@ namespace HAPostgres.Resolving;
 /// </summary>
 internal static class OwnImages
 {
+    /// <summary>
+    /// The registry in the names of unpublished images. Swarm pulls a tag before every task start and uses the local image only if the pull
+    /// fails. A pull from this loopback port fails immediately, and only root on the host itself could listen there.
+    /// </summary>
+    public const string NoRegistry = "127.0.0.1:1";
+
+    private const string Namespace = "hapostgres/";
+
     private const string Root = "images/";
 
     /// <summary>The file that Patroni's image gets the packages of a cluster's extensions from.</summary>
@@ -21,7 +29,6 @@ internal static class OwnImages
 
     /// <param name="kind">"etcd", "patroni", "pgbouncer", "haproxy" or "cli".</param>
     /// <param name="packages">Debian packages that it gets for this cluster.</param>
-    /// <returns>Name and tag, without the registry.</returns>
     public static string NameOf(Manifest manifest, string kind, EquatableArray<string> packages = default)
     {
         // The program's image is made of the program, which no hash of scripts tells.
@@ -32,8 +39,24 @@ internal static class OwnImages
                     ? ProductVersion.Full
                     : s_contents.GetOrAdd((kind, ListOf(packages)), static k => ContentOf(k.Kind, k.Packages))
             );
-        return $"hapostgres/{kind}:{tag}{(kind == "patroni" ? $"-pg{manifest.Postgres.Version}" : "")}";
+        string major = kind == "patroni" ? $"-pg{manifest.Postgres.Version}" : "";
+        return $"{manifest.Images.Registry ?? NoRegistry}/{Namespace}{kind}:{tag}{major}";
     }
+
+    /// <summary>Whether the name is under <see cref="NoRegistry"/>, so that an engine can only use its local image.</summary>
+    public static bool IsLocal(string image) => image.StartsWith(NoRegistry + "/", StringComparison.Ordinal);
+
+    /// <summary>Whether the name is "hapostgres/…" without a registry, which an engine resolves to Docker Hub.</summary>
+    public static bool IsUnqualified(string image) => image.StartsWith(Namespace, StringComparison.Ordinal);
+
+    /// <summary>Whether the image has to be built or loaded on each host, because no registry has it.</summary>
+    public static bool IsUnpublished(string image) => IsLocal(image) || IsUnqualified(image);
+
+    /// <summary>The local name of an unqualified image. Other names are returned unchanged.</summary>
+    public static string Local(string image) => IsUnqualified(image) ? $"{NoRegistry}/{image}" : image;
+
+    /// <summary>The unqualified name of a local image. Other names are returned unchanged.</summary>
+    public static string Unqualified(string image) => IsLocal(image) ? image.Substring(NoRegistry.Length + 1) : image;
 
     private static string ListOf(EquatableArray<string> packages) => string.Concat(packages.Select(static p => $"{p}\n"));
 

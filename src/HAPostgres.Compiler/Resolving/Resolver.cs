@@ -84,7 +84,7 @@ internal static class Resolver
             PgBouncer = pool,
             HAProxy = HAProxy(manifest, hostNames, sizes, budget),
             Networks = Networks.Resolve(manifest.Networks, name),
-            CliImage = Image(manifest, "cli"),
+            CliImage = OwnImages.NameOf(manifest, "cli"),
             Logging = new LoggingTopology
             {
                 MaxSize = manifest.Logging.MaxSize,
@@ -114,13 +114,13 @@ internal static class Resolver
         ByteSize? share = manifest.Hosts.Find(h => h.Name == prometheus.Host)?.Disk / 10;
         return new MonitoringTopology
         {
-            Image = Image(manifest, "metrics"),
+            Image = OwnImages.NameOf(manifest, "metrics"),
             Resources = HostSizes.Metrics,
             AlertPage = manifest.Monitoring.AlertPage,
             Prometheus = prometheus.Host is { } host
                 ? new PrometheusTopology
                 {
-                    Image = Image(manifest, "prometheus"),
+                    Image = OwnImages.NameOf(manifest, "prometheus"),
                     Host = host,
                     Directory = $"/var/lib/prometheus/{manifest.Name}",
                     Retention = prometheus.Retention,
@@ -129,7 +129,9 @@ internal static class Resolver
                     Grafana = prometheus.Grafana is { } image ? new() { Image = image, Resources = HostSizes.Prometheus } : null,
                 }
                 : null,
-            StatusPage = manifest.Monitoring.StatusPage ? new() { Image = Image(manifest, "cli"), Resources = HostSizes.StatusPage } : null,
+            StatusPage = manifest.Monitoring.StatusPage
+                ? new() { Image = OwnImages.NameOf(manifest, "cli"), Resources = HostSizes.StatusPage }
+                : null,
         };
     }
 
@@ -173,7 +175,7 @@ internal static class Resolver
         SynchronousMode synchronous = patroni.SynchronousMode ?? DefaultSynchronousMode(manifest, members);
         return new PatroniTopology
         {
-            Image = patroni.Image ?? Image(manifest, "patroni", packages),
+            Image = patroni.Image ?? OwnImages.NameOf(manifest, "patroni", packages),
             Packages = packages,
             Members = members,
             Scope = patroni.Scope ?? manifest.Name!,
@@ -212,7 +214,7 @@ internal static class Resolver
             etcd.Members ?? hosts.Take(hosts.Count >= 5 ? 5 : 3).Select(static h => new EtcdMemberSettings { Host = h });
         return new EtcdTopology
         {
-            Image = etcd.Image ?? Image(manifest, "etcd"),
+            Image = etcd.Image ?? OwnImages.NameOf(manifest, "etcd"),
             Members = members
                 .Select(static m =>
                 {
@@ -249,7 +251,7 @@ internal static class Resolver
         (int size, int reserve) = PoolSizes.Of(manifest, (pool.Hosts ?? hosts).Count, pools, ofRoles);
         return new PgBouncerTopology
         {
-            Image = pool.Image ?? Image(manifest, "pgbouncer"),
+            Image = pool.Image ?? OwnImages.NameOf(manifest, "pgbouncer"),
             Hosts = (pool.Hosts ?? hosts).ToEquatableArray(),
             Port = pool.Port,
             Unpublished = !pool.Published,
@@ -284,7 +286,7 @@ internal static class Resolver
         int direct = proxy.MaxDirectConnections ?? Math.Min(budget.UnpooledPerProxy, Math.Max(1, proxy.MaxConnections / 4));
         return new HAProxyTopology
         {
-            Image = proxy.Image ?? Image(manifest, "haproxy"),
+            Image = proxy.Image ?? OwnImages.NameOf(manifest, "haproxy"),
             Hosts = (proxy.Hosts ?? hosts).ToEquatableArray(),
             PrimaryPort = proxy.PrimaryPort,
             ReplicasPort = proxy.ReplicasPort,
@@ -357,7 +359,4 @@ internal static class Resolver
                 Repository = repository,
             };
     }
-
-    private static string Image(Manifest manifest, string kind, EquatableArray<string> packages = default) =>
-        (manifest.Images.Registry is string registry ? $"{registry}/" : "") + OwnImages.NameOf(manifest, kind, packages);
 }

@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using Docker.DotNet;
 using Docker.DotNet.Models;
+using HAPostgres.Runtime.Swarm;
 
 namespace HAPostgres.Runtime.Cluster;
 
@@ -150,8 +151,15 @@ internal sealed class PortForward(CommandContext context) : IDisposable
         {
             IDockerClient engine = context.Swarm.Api;
             ClusterTopology topology = context.Topology;
+            string?[] images =
+            [
+                topology.PgBouncer.Image,
+                topology.HAProxy.Image,
+                topology.Patroni.Image,
+                await RunningImage.OfAsync(context, ServiceKind.Pooler, cancel),
+            ];
             string image =
-                await ImageAsync(engine, [topology.PgBouncer.Image, topology.HAProxy.Image, topology.Patroni.Image], cancel)
+                await ImageAsync(engine, [.. images.OfType<string>()], cancel)
                 ?? throw new DeployException(
                     ExitCode.PreconditionMissing,
                     $"No host publishes this port of {topology.Name}, and the manager {context.Swarm.Endpoint} has no image of the cluster "

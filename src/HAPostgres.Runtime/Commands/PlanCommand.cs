@@ -54,9 +54,7 @@ internal static class PlanCommand
                 Notes =
                 [
                     .. plan.Notes,
-                    .. hosts.Select(static h =>
-                        $"{h.Node.Hostname} has an older image: it lacks {string.Join(", ", h.Images)}, which deploy pulls first"
-                    ),
+                    .. hosts.SelectMany(static h => h.Images.Select(image => ImagePull.Describe(image, h.Node.Hostname))),
                     .. await NewImages.UpdatesAsync(context, plan, hosts, cancel),
                 ],
             }

@@ -1,3 +1,5 @@
+using HAPostgres.Resolving;
+
 namespace HAPostgres.Runtime.Hosts;
 
 /// <summary>Says which image is missing where.</summary>
@@ -11,8 +13,13 @@ internal static class ImageCheck
         return new(
             ExitCode.PreconditionMissing,
             $"Images are missing and cannot be pulled: {string.Join("; ", images)}.",
-            "Build them (artifacts/<cluster>/images holds the Dockerfiles), then push them to a registry that the hosts reach, or copy "
-                + "them to each host: docker save IMAGE | ssh HOST docker load."
+            "Build them with artifacts/<cluster>/images/build.sh. Then push them to the registry in images.registry, or copy them to each "
+                + "host: docker save IMAGE | ssh HOST docker load."
+                + (missing.Select(static m => m.Image).FirstOrDefault(OwnImages.IsLocal) is { } local ? LocalNames(local) : "")
         );
     }
+
+    private static string LocalNames(string image) =>
+        $" Images under {OwnImages.NoRegistry}/ are never pulled. If a host has an image without that prefix, tag it: "
+        + $"docker tag {OwnImages.Unqualified(image)} {image}";
 }

@@ -1,10 +1,12 @@
+using HAPostgres.Resolving;
+using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Swarm;
 
 namespace HAPostgres.Runtime.Hosts;
 
 /// <summary>
 /// Brings images to hosts, by a one-shot service in each: the swarm pulls it there, with the operator's login at its registry, which no
-/// host has and no script learns.
+/// host has and no script learns. An unpublished image is never pulled.
 /// </summary>
 internal static class ImagePull
 {
@@ -14,27 +16,28 @@ internal static class ImagePull
     /// <summary>All hosts at once.</summary>
     /// <exception cref="DeployException">A host has an image neither before nor afterwards.</exception>
     public static async Task RunAsync(
-        SwarmJobRunner jobs,
+        CommandContext context,
         IEnumerable<(SwarmNode Node, IReadOnlyList<string> Images)> wanted,
         CancellationToken cancel
     )
     {
-        (string, string)[][] missing = await Task.WhenAll(wanted.Select(w => PullAsync(jobs, w.Node, w.Images, cancel)));
+        (string, string)[][] missing = await Task.WhenAll(wanted.Select(w => PullAsync(context, w.Node, w.Images, cancel)));
         if (missing.SelectMany(static m => m).ToList() is { Count: > 0 } all)
             throw ImageCheck.Missing(all);
     }
 
     private static async Task<(string Image, string Node)[]> PullAsync(
-        SwarmJobRunner jobs,
+        CommandContext context,
         SwarmNode node,
         IReadOnlyList<string> images,
         CancellationToken cancel
     )
     {
-        List<(string, string)> missing = [];
-        foreach (string image in images)
+        IReadOnlyList<string> tagged = await TagAsync(context, node, [.. images.Where(OwnImages.IsLocal)], cancel);
+        List<(string, string)> missing = [.. images.Where(OwnImages.IsUnpublished).Except(tagged).Select(i => (i, node.Hostname))];
+        foreach (string image in images.Where(static i => !OwnImages.IsUnpublished(i)))
         {
-            SwarmJobResult result = await jobs.RunAsync(
+            SwarmJobResult result = await context.Jobs.RunAsync(
                 new SwarmJob
                 {
                     Purpose = "pull",
@@ -49,13 +52,56 @@ internal static class ImagePull
             if (result.Started)
                 continue;
             if (!TaskFailure.IsImageMissing(result.Error))
-                throw new DeployException(
-                    ExitCode.Failed,
-                    $"{node.Hostname} could not get {image}: {result.Error}.",
-                    "Run the same command again when the cause is gone; what is done already is kept."
-                );
+                throw Failure(node, image, result);
             missing.Add((image, node.Hostname));
         }
         return [.. missing];
     }
+
+    /// <summary>Adds the local name to images that the node has only under their unqualified name.</summary>
+    /// <returns>The local names that were added.</returns>
+    private static async Task<IReadOnlyList<string>> TagAsync(
+        CommandContext context,
+        SwarmNode node,
+        IReadOnlyList<string> images,
+        CancellationToken cancel
+    )
+    {
+        if (images.Count == 0)
+            return [];
+        SwarmJobResult result = await context.Jobs.RunAsync(
+            new SwarmJob
+            {
+                Purpose = "tag",
+                Image = context.Topology.Patroni.Image,
+                Script = SwarmJobScripts.ReadForHost("tag-images.sh"),
+                NodeId = node.Id,
+                User = "0:0",
+                Mounts = [HostProbe.Root(readOnly: true)],
+                Environment = new Dictionary<string, string>
+                {
+                    ["HAPG_IMAGES"] = string.Join(' ', images.Select(OwnImages.Unqualified)),
+                    ["HAPG_REGISTRY"] = OwnImages.NoRegistry,
+                },
+            },
+            cancel
+        );
+        return result.Succeeded
+            ? [.. images.Where(i => result.Lines.Contains($"tagged|{OwnImages.Unqualified(i)}"))]
+            : throw Failure(node, string.Join(", ", images), result);
+    }
+
+    /// <summary>What <see cref="RunAsync"/> will do about a missing image, for a plan.</summary>
+    public static string Describe(string image, string host) =>
+        OwnImages.IsLocal(image)
+            ? $"{host} is missing {image}: build or load it there, unless the host has {OwnImages.Unqualified(image)}, which will be tagged"
+        : OwnImages.IsUnqualified(image) ? $"{host} is missing {image}: build or load it there"
+        : $"pull {image} on {host}";
+
+    private static DeployException Failure(SwarmNode node, string image, SwarmJobResult result) =>
+        new(
+            ExitCode.Failed,
+            $"{node.Hostname} could not get {image}: {result.Error}.",
+            "Run the same command again when the cause is gone; what is done already is kept."
+        );
 }

@@ -77,7 +77,7 @@ internal static class NewImages
     {
         var missing = await Observation.OfAsync(() => MissingAsync(context, cancel), cancel);
         if (missing.IsSeen(out var hosts, out string? reason))
-            await ImagePull.RunAsync(context.Jobs, hosts, cancel);
+            await ImagePull.RunAsync(context, hosts, cancel);
         else
             context.Report.Warn("images", $"which hosts lack one could not be read, so each pulls its own when it needs it: {reason}");
     }

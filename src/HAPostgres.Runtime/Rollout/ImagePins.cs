@@ -1,4 +1,5 @@
 using Docker.DotNet.Models;
+using HAPostgres.Resolving;
 using HAPostgres.Runtime.Cluster;
 
 namespace HAPostgres.Runtime.Rollout;
@@ -10,25 +11,34 @@ internal sealed class ImagePins(CommandContext context)
 {
     private readonly Dictionary<string, string> _pinned = [];
 
-    /// <summary>The product's own images where no registry is named: each host has them, and no registry could say more of them.</summary>
-    private const string Unpublished = "hapostgres/";
-
     public async Task PinAsync(ServiceSpec wanted, CancellationToken cancel)
     {
         ContainerSpec container = wanted.TaskTemplate!.ContainerSpec!;
         string image = container.Image!;
-        if (image.Contains('@', StringComparison.Ordinal) || image.StartsWith(Unpublished, StringComparison.Ordinal))
+        if (image.Contains('@', StringComparison.Ordinal) || OwnImages.IsLocal(image))
             return;
         if (!_pinned.TryGetValue(image, out string? pinned))
-        {
-            bool seen = (await context.Swarm.DigestOfAsync(image, cancel)).IsSeen(out string? digest, out string? reason);
-            if (!seen)
-                context.Report.Warn(
-                    "image",
-                    $"{image} is not pinned to its content, so each host takes what the tag stands for when its task starts: {reason}"
-                );
-            _pinned[image] = pinned = seen ? $"{image}@{digest}" : image;
-        }
+            _pinned[image] = pinned = await PinnedAsync(image, cancel);
         container.Image = pinned;
+    }
+
+    private async Task<string> PinnedAsync(string image, CancellationToken cancel)
+    {
+        if (OwnImages.IsUnqualified(image))
+        {
+            context.Report.Warn(
+                "image",
+                $"{image} has no registry in its name, so hosts try to pull it from Docker Hub before every start. To prevent that, use "
+                    + $"the name {OwnImages.Local(image)} in the manifest, or remove the image setting, and deploy"
+            );
+            return image;
+        }
+        if ((await context.Swarm.DigestOfAsync(image, cancel)).IsSeen(out string? digest, out string? reason))
+            return $"{image}@{digest}";
+        context.Report.Warn(
+            "image",
+            $"{image} is not pinned to its content, so each host takes what the tag stands for when its task starts: {reason}"
+        );
+        return image;
     }
 }

@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Docker.DotNet.Models;
+using HAPostgres.Resolving;
 
 namespace HAPostgres.Runtime.Swarm;
 
@@ -17,13 +18,18 @@ internal static class RegistryCredentials
 
     private static readonly TimeSpan s_helperLimit = TimeSpan.FromSeconds(30);
 
-    /// <returns>Null where nobody has logged in to the image's registry.</returns>
+    /// <returns>
+    /// Null if the user has not logged in to the image's registry. Empty credentials for an unpublished image: unlike null, they replace
+    /// the credentials that a service already has.
+    /// </returns>
     /// <exception cref="DeployException">The file or the helper is broken.</exception>
     public static Task<AuthConfig?> OfAsync(string image, CancellationToken cancel) =>
         OfAsync(image, EngineContext.ConfigDirectory, cancel);
 
     internal static async Task<AuthConfig?> OfAsync(string image, string directory, CancellationToken cancel)
     {
+        if (OwnImages.IsUnpublished(image))
+            return new AuthConfig();
         string file = Path.Combine(directory, "config.json");
         if (!File.Exists(file) || Parse(file) is not { } config)
             return null;

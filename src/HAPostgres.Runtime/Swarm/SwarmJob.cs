@@ -100,8 +100,20 @@ internal sealed class SwarmJobRunner(SwarmClient swarm, string cluster)
                 $"{node.Hostname} takes no containers: its availability is \"{node.Availability}\" (docker node update --availability "
                     + "active)"
             );
+        SwarmJobResult? missing = null;
+        await foreach (string image in new JobImages(swarm, cluster).CandidatesAsync(job, cancel).Distinct())
+        {
+            SwarmJobResult result = await RunServiceAsync(job with { Image = image }, cancel);
+            if (result.Started || !TaskFailure.IsImageMissing(result.Error))
+                return result;
+            missing ??= result;
+        }
+        return missing!;
+    }
+
+    private async Task<SwarmJobResult> RunServiceAsync(SwarmJob job, CancellationToken cancel)
+    {
         string name = $"{Shortened(cluster)}-{job.Purpose}-{Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(4))}";
-        job = job with { Image = await ImageAsync(job, cancel) };
         try
         {
             await swarm.CreateServiceAsync(Specify(name, job), cancel);
@@ -114,20 +126,6 @@ internal sealed class SwarmJobRunner(SwarmClient swarm, string cluster)
             await RemoveAsync(name);
         }
     }
-
-    private async Task<string> ImageAsync(SwarmJob job, CancellationToken cancel)
-    {
-        if (job.IsExactImage || job.NodeId is null)
-            return job.Image;
-        return (await swarm.StackTasksAsync(cluster, cancel))
-                .Where(t => t.NodeID == job.NodeId && t.Status?.State == TaskState.Running)
-                .Select(static t => t.Spec?.ContainerSpec?.Image ?? "")
-                .FirstOrDefault(i => Repository(i) == Repository(job.Image))
-            ?? job.Image;
-    }
-
-    // "registry:5000/hapostgres/patroni:1-pg17@sha256:..." without its registry, tag and digest.
-    private static string Repository(string image) => string.Join('/', image.Split('@')[0].Split('/').TakeLast(2)).Split(':')[0];
 
     /// <returns>The name of a one-shot service of this purpose that has not ended; null where there is none.</returns>
     public async Task<string?> RunningAsync(string purpose, CancellationToken cancel)

@@ -1,4 +1,5 @@
 using Docker.DotNet.Models;
+using HAPostgres.Resolving;
 
 namespace HAPostgres.Runtime.Swarm;
 
@@ -19,6 +20,8 @@ internal static class TaskFailure
 
     public static bool IsImageMissing(string text) =>
         text.Contains("No such image", StringComparison.OrdinalIgnoreCase)
+        // Newer engines report the failed pull instead of the missing image.
+        || text.Contains($"dial tcp {OwnImages.NoRegistry}:", StringComparison.Ordinal)
         || text.Contains("pull access denied", StringComparison.OrdinalIgnoreCase)
         || text.Contains("manifest unknown", StringComparison.OrdinalIgnoreCase)
         || text.Contains("not found: manifest", StringComparison.OrdinalIgnoreCase);

@@ -19,7 +19,7 @@ internal static class HandWritten
             "\"scope\": \"saasodoo-cluster\",",
             """
             "scope": "saasodoo-cluster",
-            "image": "hapostgres/test-hand-written-patroni:1",
+            "image": "127.0.0.1:1/hapostgres/test-hand-written-patroni:1",
             "ttl": "30s",
             "loopWait": "10s",
             "retryTimeout": "10s",
@@ -30,7 +30,10 @@ internal static class HandWritten
             """
         ),
         ("\"max_connections\": 500,", "\"max_connections\": 500, \"wal_sender_timeout\": \"60s\", \"wal_receiver_timeout\": \"60s\","),
-        ("\"etcd\": {\n    \"members\"", "\"etcd\": {\n    \"image\": \"hapostgres/test-hand-written-etcd:1\",\n    \"members\""),
+        (
+            "\"etcd\": {\n    \"members\"",
+            "\"etcd\": {\n    \"image\": \"127.0.0.1:1/hapostgres/test-hand-written-etcd:1\",\n    \"members\""
+        ),
         ("\"poolMode\": \"session\",", "\"poolMode\": \"session\", \"serverConnectTimeout\": \"15s\", \"serverLoginRetry\": \"15s\","),
         ("\"statsUser\": \"admin\",", "\"statsUser\": \"admin\", \"checkInterval\": \"1s\", \"fall\": 2, \"rise\": 2,"),
         ("\"recoveryTime\": \"60s\"", "\"recoveryTime\": \"10min\""),

@@ -83,7 +83,7 @@ internal sealed record SetupPlan
             foreach (MemberDirectory directory in host.Recognized)
                 yield return $"mark {directory.Path} on {host.Host}, which holds data of this cluster already, as {directory.Member}'s";
             foreach (string image in host.Images)
-                yield return $"pull {image} on {host.Host}";
+                yield return ImagePull.Describe(image, host.Host);
         }
         if (MissingSecrets.Count > 0)
             yield return $"make {MissingSecrets.Count} secrets in the swarm "
@@ -97,7 +97,7 @@ internal sealed record SetupPlan
     {
         Upkeep.Apply(context.Report);
         Inherited?.Apply(context.Secrets, new SecretsOwner(context.Topology.Name, context.Swarm.SwarmId), context.Report);
-        await ImagePull.RunAsync(context.Jobs, Hosts.Select(static h => (h.Node, h.Images)), cancel);
+        await ImagePull.RunAsync(context, Hosts.Select(static h => (h.Node, h.Images)), cancel);
         await Task.WhenAll(Hosts.Where(static h => h.Directories.Count > 0).Select(h => PrepareAsync(context, h, cancel)));
         // First: two nodes with one host's label could not be told apart.
         foreach (HostWork host in Hosts)

@@ -1,0 +1,63 @@
+using System.Runtime.CompilerServices;
+using Docker.DotNet;
+using Docker.DotNet.Models;
+using HAPostgres.Resolving;
+
+namespace HAPostgres.Runtime.Swarm;
+
+/// <summary>Chooses the image references that a job tries, in order, until its node has one of them.</summary>
+/// <remarks>
+/// Services of earlier releases run images named "hapostgres/…", which an engine would pull from Docker Hub. A job uses such an image by
+/// its ID or its local name, and neither is pulled from anywhere. The unqualified name is the last resort, so that a cluster whose hosts
+/// each built their own images can still be operated before it is updated.
+/// </remarks>
+internal sealed class JobImages(SwarmClient swarm, string cluster)
+{
+    public async IAsyncEnumerable<string> CandidatesAsync(SwarmJob job, [EnumeratorCancellation] CancellationToken cancel)
+    {
+        List<string> unqualified = [];
+        await foreach (string name in NamesAsync(job, cancel).Distinct())
+        {
+            if (OwnImages.IsUnqualified(name))
+                unqualified.Add(name);
+            else
+                yield return name;
+            if (OwnImages.IsUnpublished(name) && await IdOnManagerAsync(OwnImages.Unqualified(name), cancel) is { } id)
+                yield return id;
+        }
+        // The local name may refer to a newer build with the same tag.
+        foreach (string name in job.IsExactImage ? unqualified : unqualified.Select(OwnImages.Local).Concat(unqualified))
+            yield return name;
+    }
+
+    /// <summary>A job for one node prefers the image that runs there, because the manifest's image may not have arrived yet.</summary>
+    private async IAsyncEnumerable<string> NamesAsync(SwarmJob job, [EnumeratorCancellation] CancellationToken cancel)
+    {
+        if (job.IsExactImage || job.NodeId is null)
+            yield return job.Image;
+        if (job.IsExactImage)
+            yield break;
+        yield return (await swarm.StackTasksAsync(cluster, cancel))
+            .Where(t => (job.NodeId is null || t.NodeID == job.NodeId) && t.Status?.State == TaskState.Running)
+            .Select(static t => t.Spec?.ContainerSpec?.Image ?? "")
+            .FirstOrDefault(i => Repository(i) == Repository(job.Image))
+            ?? job.Image;
+        yield return job.Image;
+    }
+
+    /// <returns>Null if the manager does not have the image. A copy that <c>docker load</c> made on another host has the same ID.</returns>
+    private async Task<string?> IdOnManagerAsync(string image, CancellationToken cancel)
+    {
+        try
+        {
+            return (await swarm.Api.Images.InspectImageAsync(image, cancel)).ID;
+        }
+        catch (DockerImageNotFoundException)
+        {
+            return null;
+        }
+    }
+
+    // "registry:5000/hapostgres/patroni:1-pg17@sha256:..." without its registry, tag and digest.
+    private static string Repository(string image) => string.Join('/', image.Split('@')[0].Split('/').TakeLast(2)).Split(':')[0];
+}
