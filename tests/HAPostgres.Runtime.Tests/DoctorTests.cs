@@ -143,6 +143,7 @@ public class DoctorTests
                 Severity.Warning,
                 "database template1 open to every role: no"
             ),
+            (Seeing(Facts([], []) with { LacksCommitModule = true }), Severity.Warning, "does not load the module hapostgres_commit"),
             (Seeing(Facts([], ["shop"])), Severity.Problem, "REFRESH COLLATION VERSION"),
             (Healthy with { SecretNames = [.. Healthy.SecretNames.Where(n => n != first)] }, Severity.Problem, "does not have"),
             (Healthy with { SecretNames = [.. Healthy.SecretNames, "orders_superuser_password_v0"] }, Severity.Advice, "docker secret rm"),

@@ -65,12 +65,14 @@ public class ImageContentsTests
             Assert.Equal(before, cluster.Picture());
         });
 
-    [Fact]
-    public void An_image_that_gives_no_answer_is_not_taken_for_a_good_one_in_silence() =>
-        VirtualTime.Run(static async clock =>
+    [Theory]
+    [InlineData("", 127, "has all that the stack needs is not known: pg_config: not found")]
+    [InlineData("no-commit-module\n", 0, "does not contain the module hapostgres_commit")]
+    public void An_image_that_cannot_be_inspected_or_has_no_commit_module_gets_a_warning(string answer, int exitCode, string warning) =>
+        VirtualTime.Run(async clock =>
         {
             using InMemoryCluster cluster = await CommandRun.UpAsync(clock);
-            cluster.Contents = static _ => new("", 127, "pg_config: not found");
+            cluster.Contents = _ => new(answer, exitCode, "pg_config: not found");
             using StringWriter said = new();
             using CommandContext context = cluster.Open(cluster.Manifest) with
             {
@@ -79,7 +81,7 @@ public class ImageContentsTests
 
             await SetupCommand.RunAsync(context, [], CancellationToken.None);
 
-            Assert.Contains("has all that the stack needs is not known: pg_config: not found", $"{said}", StringComparison.Ordinal);
+            Assert.Contains(warning, $"{said}", StringComparison.Ordinal);
         });
 
     private static async Task<string> NotesAsync(InMemoryCluster cluster)

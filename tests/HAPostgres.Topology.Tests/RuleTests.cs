@@ -121,6 +121,7 @@ public class RuleTests
     [InlineData("HAPG8002", "\"postgres\": { \"roles\": [\"pg_admin\"] }")]
     [InlineData("HAPG8004", "\"secrets\": { \"names\": { \"superuser_password\": \"correct horse\" } }")]
     [InlineData("HAPG9002", "\"postgres\": { \"parameters\": { \"synchronous_commit\": 0 } }")]
+    [InlineData("HAPG9002", "\"patroni\": { \"allowCommitCancellation\": true }")]
     [InlineData("HAPG9002", "\"postgres\": { \"parameters\": { \"synchronous_commit\": false } }")]
     [InlineData("HAPG9001", "\"objectives\": { \"recoveryTime\": \"48s\" }")]
     [InlineData("HAPG7004", "\"patroni\": { \"stopGracePeriod\": \"44s\" }")]

@@ -1,5 +1,6 @@
 using HAPostgres.Artifacts.Shared;
 using HAPostgres.Compose.Yaml;
+using HAPostgres.Parameters;
 
 namespace HAPostgres.Artifacts.Patroni;
 
@@ -107,7 +108,7 @@ internal static class MemberConfiguration
             },
             // A copy begins with a checkpoint; the leader's own pace would let a new replica wait for minutes.
             ["basebackup"] = new List<object> { new YamlMap { ["checkpoint"] = "fast" } },
-            ["parameters"] = new YamlMap { ["unix_socket_directories"] = "/run/postgresql" },
+            ["parameters"] = LocalParameters(topology),
         };
         if (topology.Backup is not null)
         {
@@ -126,6 +127,17 @@ internal static class MemberConfiguration
             };
         }
         return map;
+    }
+
+    /// <summary>Local parameters override both the dynamic configuration and the file with which the image loads the commit module.</summary>
+    private static YamlMap LocalParameters(ClusterTopology topology)
+    {
+        YamlMap parameters = new() { ["unix_socket_directories"] = "/run/postgresql" };
+        if (topology.Postgres.FindParameter(CommitModule.Parameter) is { } configured)
+            parameters[CommitModule.Parameter] = configured.Value;
+        else if (topology.Patroni.AllowCommitCancellation)
+            parameters[CommitModule.Parameter] = "";
+        return parameters;
     }
 
     private static YamlMap Remote(string user) =>

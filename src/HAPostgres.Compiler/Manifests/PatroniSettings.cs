@@ -62,6 +62,13 @@ internal sealed class PatroniSettings
     [Setting("Whether the leader refuses writes while no synchronous replica exists.", Default = "false")]
     public bool SynchronousModeStrict { get; set; }
 
+    [Setting(
+        "Whether a cancel request ends a commit's wait for synchronous replicas, as in unmodified PostgreSQL. If true, such a commit "
+            + "is reported as successful, and a failover can lose it.",
+        Default = "false"
+    )]
+    public bool AllowCommitCancellation { get; set; }
+
     [Setting("How many replicas a commit waits for.", Default = "1", Min = "1", Max = "100")]
     public int SynchronousNodeCount { get; set; }
 

@@ -188,6 +188,7 @@ internal static class Resolver
             MaximumLagOnFailover = synchronous == SynchronousMode.Off ? patroni.MaximumLagOnFailover ?? ByteSize.FromMegabytes(1) : null,
             SynchronousMode = synchronous,
             SynchronousModeStrict = patroni.SynchronousModeStrict,
+            AllowCommitCancellation = patroni.AllowCommitCancellation,
             SynchronousNodeCount = patroni.SynchronousNodeCount,
             MaximumLagOnSyncnode = patroni.MaximumLagOnSyncnode,
             Slots = (patroni.Slots ?? [])

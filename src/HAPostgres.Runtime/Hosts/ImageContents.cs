@@ -9,6 +9,9 @@ namespace HAPostgres.Runtime.Hosts;
 /// <param name="Versions">Of its programs, by their names.</param>
 internal sealed record ImageContents(IReadOnlyList<string> Lacks, IReadOnlyList<(string Program, string Version)> Versions)
 {
+    /// <summary>Whether it has PostgreSQL without the commit module. The cluster runs with such an image, but with a weaker guarantee.</summary>
+    public bool LacksCommitModule { get; init; }
+
     /// <summary>The kinds of services whose image a manifest can name, each with that image.</summary>
     public static IReadOnlyList<(ServiceKind Kind, string Image)> Named(ClusterTopology topology) =>
         [
@@ -43,7 +46,15 @@ internal sealed record ImageContents(IReadOnlyList<string> Lacks, IReadOnlyList<
                     out string? why
                 )
             )
+            {
+                if (seen.LacksCommitModule && CommitModule.IsNeeded(context.Topology))
+                    context.Report.Warn(
+                        "images",
+                        $"{image} does not contain the module {CommitModule.Library}: {CommitModule.Risk}. Rebuild the image from this "
+                            + "release's Patroni image."
+                    );
                 return seen.Lacks.Count == 0 ? null : $"The image {image} lacks {string.Join(", ", seen.Lacks)}";
+            }
             context.Report.Warn("images", $"whether {image} has all that the stack needs is not known: {why}");
             return null;
         }
@@ -88,6 +99,9 @@ internal sealed record ImageContents(IReadOnlyList<string> Lacks, IReadOnlyList<
                     [.. rows.Where(static r => r is ["lacks", _]).Select(static r => r[1])],
                     [.. rows.Where(static r => r is ["version", _, _]).Select(static r => (r[1], r[2]))]
                 )
+                {
+                    LacksCommitModule = rows.Any(static r => r is ["no-commit-module"]),
+                }
             )
             : Observation.NotSeen<ImageContents>(result.Error.Trim().Split('\n')[0]);
     }

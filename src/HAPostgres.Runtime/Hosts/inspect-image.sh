@@ -2,6 +2,7 @@
 # Says what the image in which it runs lacks ("lacks|what"), and the versions of its programs ("version|program|number").
 #
 # HAPG_PROGRAMS are paths, or names on the PATH. Of PostgreSQL in HAPG_BIN it wants HAPG_EXTENSIONS, HAPG_LIBRARIES and HAPG_LOCALES.
+# It prints "no-commit-module" if that PostgreSQL does not have the commit module.
 set -euo pipefail
 
 for program in $HAPG_PROGRAMS; do
@@ -30,3 +31,4 @@ libraries=$("$HAPG_BIN/pg_config" --pkglibdir)
 for library in $HAPG_LIBRARIES; do
   [[ -e $libraries/$library.so ]] || echo "lacks|the library $library"
 done
+[[ -e $libraries/plugins/hapostgres_commit.so ]] || echo no-commit-module

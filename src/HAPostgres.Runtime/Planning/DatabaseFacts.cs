@@ -1,3 +1,4 @@
+using HAPostgres.Parameters;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Postgres;
 using HAPostgres.Runtime.Swarm;
@@ -16,6 +17,9 @@ internal sealed record DatabaseFacts(
     string SystemId
 )
 {
+    /// <summary>Whether the leader's sessions start without the commit module.</summary>
+    public bool LacksCommitModule { get; init; }
+
     /// <exception cref="DeployException">No leader could be asked.</exception>
     public static async Task<DatabaseFacts> ReadAsync(CommandContext context, IReadOnlyList<SwarmNode> nodes, CancellationToken cancel)
     {
@@ -46,7 +50,13 @@ internal sealed record DatabaseFacts(
                     )
                 )[0],
                 (await RowsAsync("SELECT system_identifier::text FROM pg_control_system()", static r => r.GetString(0)))[0]
-            );
+            )
+            {
+                LacksCommitModule = !CommitModule.IsIn(
+                    (await RowsAsync($"SHOW {CommitModule.Parameter}", static r => r.GetString(0)))[0],
+                    topology.Postgres.Version
+                ),
+            };
 
             async Task<IReadOnlyList<T>> RowsAsync<T>(string sql, Func<NpgsqlDataReader, T> read)
             {

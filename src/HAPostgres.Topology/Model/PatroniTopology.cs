@@ -43,6 +43,10 @@ public sealed record PatroniTopology
     /// <summary>Whether the leader refuses writes while no synchronous replica exists.</summary>
     public required bool SynchronousModeStrict { get; init; }
 
+    /// <summary>Whether a cancel request ends a commit's wait for synchronous replicas.</summary>
+    [AddedLater]
+    public bool AllowCommitCancellation { get; init; }
+
     public required int SynchronousNodeCount { get; init; }
 
     /// <summary>A synchronous replica that lags more is replaced; null where none is while it is connected.</summary>

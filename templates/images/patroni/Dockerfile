@@ -1,5 +1,18 @@
 # PostgreSQL comes from the Debian release that has it: 15 bookworm, 17 trixie, 18 forky.
 ARG DEBIAN=trixie
+FROM debian:${DEBIAN}-slim AS commit-module
+ARG PG_MAJOR=17
+
+# The package with the server's headers is only unpacked: installing it would also install LLVM.
+WORKDIR /build
+RUN apt-get update \
+ && DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends gcc libc6-dev \
+ && apt-get download "postgresql-server-dev-${PG_MAJOR}" \
+ && dpkg --extract ./*.deb .
+COPY patroni/commit/hapostgres_commit.c .
+RUN gcc -O2 -Wall -Werror -D_GNU_SOURCE -fno-strict-aliasing -fwrapv -shared -fPIC \
+      -I "usr/include/postgresql/${PG_MAJOR}/server" -o hapostgres_commit.so hapostgres_commit.c
+
 FROM debian:${DEBIAN}-slim
 ARG PG_MAJOR=17
 
@@ -52,6 +65,8 @@ COPY patroni/replicas/upstream-wal.sh /usr/local/bin/upstream-wal
 COPY patroni/replicas/upstream-repository.sh /usr/local/bin/upstream-repository
 COPY patroni/heartbeat.sh /usr/local/bin/heartbeat
 COPY patroni/replicas/rewind.conf /usr/local/share/hapostgres/rewind.conf
+COPY patroni/commit/patroni.yml /etc/patroni/05-commit-module.yml
+COPY --from=commit-module /build/hapostgres_commit.so /usr/lib/postgresql/${PG_MAJOR}/lib/plugins/
 
 # A tmpfs that is mounted over a directory belongs to root but takes over its mode: 1777 lets the root file system be read-only.
 RUN chmod 0755 /usr/local/bin/entrypoint /usr/local/bin/healthcheck /usr/local/bin/post-bootstrap \
@@ -61,7 +76,7 @@ RUN chmod 0755 /usr/local/bin/entrypoint /usr/local/bin/healthcheck /usr/local/b
  && chmod 0644 /usr/local/bin/watch-postmaster /usr/local/bin/backup-schedule /usr/local/bin/recovery-path /usr/local/bin/hold-directory \
       /usr/local/bin/repository-secrets /usr/local/bin/isolated-postgres /usr/local/bin/archive-owner /usr/local/bin/own-name \
       /usr/lib/python3/dist-packages/hapostgres_*.py \
-      /usr/local/share/hapostgres/rewind.conf \
+      /usr/local/share/hapostgres/rewind.conf /etc/patroni/05-commit-module.yml \
  && install --directory --owner=postgres --group=postgres --mode=0700 /var/lib/postgresql \
  && install --directory --owner=postgres --group=postgres --mode=1777 /run/postgresql \
  && chmod 1777 /var/log/pgbackrest /var/spool/pgbackrest

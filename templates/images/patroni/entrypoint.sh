@@ -25,7 +25,7 @@ done
 
 (($# == 0)) || exec "$@"
 
-compgen -G '/etc/patroni/*.yml' >/dev/null || fail "no configuration: /etc/patroni has no *.yml"
+grep --quiet --no-messages '^scope:' /etc/patroni/*.yml || fail "no configuration: no readable /etc/patroni/*.yml sets the scope"
 # Which certificates there are is said by the configuration; all that is mounted must be readable.
 for file in /etc/patroni/*.yml /etc/hapostgres/post-bootstrap.sql "$secrets"/*; do
   need "$file"

@@ -24,6 +24,7 @@ public class ImageContentsTests
                 kind
             );
             Assert.Empty(found.Lacks);
+            Assert.False(found.LacksCommitModule);
             programs.AddRange(found.Versions.Select(static v => v.Program == "postgres" ? $"postgres {v.Version[..3]}" : v.Program));
         }
         Assert.Equal(["postgres 17.", "patroni", "pgbackrest", "etcd", "pgbouncer", "haproxy"], programs);
@@ -45,13 +46,27 @@ public class ImageContentsTests
     public async Task An_image_for_another_service_lacks_its_programs() =>
         Assert.Equal(["etcd", "etcdctl"], (await Look(s_patroni, Topology(""), ServiceKind.Etcd)).Lacks);
 
-    private static async Task<ImageContents> Look(string image, ClusterTopology topology, ServiceKind kind)
+    [Fact]
+    public async Task An_image_without_the_commit_module_is_recognized()
+    {
+        ImageContents found = await Look(s_patroni, Topology(""), ServiceKind.Patroni, "--tmpfs=/usr/lib/postgresql/17/lib/plugins");
+
+        Assert.True(found.LacksCommitModule);
+        Assert.Empty(found.Lacks);
+    }
+
+    private static async Task<ImageContents> Look(string image, ClusterTopology topology, ServiceKind kind, params string[] options)
     {
         (int code, string output) = await ToolImage.Run(
             image,
             SwarmJobScripts.Read("inspect-image.sh"),
             new Dictionary<string, string>(),
-            ["--entrypoint=", "--read-only", .. ImageContents.Needs(topology, kind).Select(static v => $"--env={v.Key}={v.Value}")]
+            [
+                "--entrypoint=",
+                "--read-only",
+                .. options,
+                .. ImageContents.Needs(topology, kind).Select(static v => $"--env={v.Key}={v.Value}"),
+            ]
         );
         return ImageContents.Read(new(true, code, output, output)).Need("The image", "");
     }

@@ -135,7 +135,7 @@ internal static class PatroniContainer
         Example.Compile(
             $$"""
             {
-              "name": "orders", "hosts": ["a", "b", "c"],
+              "name": "orders", "hosts": ["a", "b", "c"], "objectives": { "dataLoss": "some" },
               {{(patroni.Length > 0 ? $"\"patroni\": {patroni}," : "")}}
               "postgres": { "parameters": { "shared_buffers": "32MB", "min_wal_size": "80MB", "wal_level": "logical" } }
             }

@@ -18,6 +18,14 @@ internal sealed class LosingNothingRule : Rule
                 "patroni.synchronousMode",
                 "objectives.dataLoss"
             );
+        if (topology.Patroni.AllowCommitCancellation)
+            context.Report(
+                Descriptor,
+                $"{objective}, but with allowCommitCancellation a commit that the driver cancels is reported as successful before any "
+                    + "replica has it. Remove the setting, or set dataLoss to \"some\"",
+                "patroni.allowCommitCancellation",
+                "objectives.dataLoss"
+            );
         if (topology.Postgres.CommitsLocally)
             context.Report(
                 Descriptor,

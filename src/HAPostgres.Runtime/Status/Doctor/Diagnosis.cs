@@ -10,6 +10,7 @@ internal static class Diagnosis
                 SwarmFindings.Of(topology, snapshot),
                 HostFindings.Of(snapshot),
                 ClusterFindings.Of(topology, snapshot.State),
+                DurabilityFindings.Of(topology, snapshot.State),
                 BackupFindings.Of(topology, snapshot),
                 snapshot.Unseen.Select(static u => new Finding(
                     Severity.Problem,

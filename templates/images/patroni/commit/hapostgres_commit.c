@@ -1,0 +1,114 @@
+/*
+ * Prevents a cancel request from ending the wait for synchronous replication.
+ *
+ * If a commit is cancelled while it waits for a synchronous standby, PostgreSQL reports success with a warning and makes the rows
+ * visible, although a failover can still lose them. Every cancellation reaches a backend as SIGINT: a driver's timeout,
+ * pg_cancel_backend() and statement_timeout. This module holds that signal from just before the commit record is written until the
+ * transaction has ended.
+ *
+ * The wait still ends if synchronous_standby_names is cleared. It also ends if the backend is terminated; the client then gets a
+ * connection error.
+ */
+#include "postgres.h"
+
+#include <signal.h>
+
+#include "access/xact.h"
+#include "fmgr.h"
+#include "miscadmin.h"
+#include "tcop/pquery.h"
+#include "tcop/utility.h"
+
+PG_MODULE_MAGIC;
+
+void _PG_init(void);
+
+static ProcessUtility_hook_type next_process_utility;
+static struct sigaction server_handler;
+static bool holding;
+static volatile sig_atomic_t cancel_requested;
+
+static void note_cancel(int signal_number)
+{
+    cancel_requested = true;
+}
+
+static void hold_cancels(void)
+{
+    struct sigaction action = {.sa_handler = note_cancel, .sa_flags = SA_RESTART};
+
+    if (holding || synchronous_commit <= SYNCHRONOUS_COMMIT_LOCAL_FLUSH)
+        return;
+    cancel_requested = false;
+    sigemptyset(&action.sa_mask);
+    if (sigaction(SIGINT, &action, &server_handler) != 0)
+        elog(ERROR, "could not hold cancel requests during commit: %m");
+    holding = true;
+
+    /* A request that arrived just before would also end the wait. */
+    if (QueryCancelPending)
+    {
+        QueryCancelPending = false;
+        cancel_requested = true;
+    }
+}
+
+static void release_cancels(void)
+{
+    if (!holding)
+        return;
+    holding = false;
+    sigaction(SIGINT, &server_handler, NULL);
+
+    /*
+     * A statement that commits internally, such as CALL or CREATE INDEX CONCURRENTLY, continues and can be cancelled now. Otherwise the
+     * request is discarded: an error would tell the client that a committed transaction had failed.
+     */
+    if (cancel_requested && ActivePortal != NULL)
+        raise(SIGINT);
+}
+
+static void on_transaction_event(XactEvent event, void *argument)
+{
+    switch (event)
+    {
+        case XACT_EVENT_PRE_COMMIT:
+            /* A transaction without an ID writes no commit record and does not wait. */
+            if (TransactionIdIsValid(GetTopTransactionIdIfAny()))
+                hold_cancels();
+            break;
+        case XACT_EVENT_PRE_PREPARE:
+            hold_cancels();
+            break;
+        case XACT_EVENT_COMMIT:
+        case XACT_EVENT_PREPARE:
+        case XACT_EVENT_ABORT:
+            release_cancels();
+            break;
+        default:
+            break;
+    }
+}
+
+/* The second phase of a two-phase commit waits inside the statement, before any transaction callback. */
+static void process_utility(PlannedStmt *planned, const char *text, bool read_only_tree, ProcessUtilityContext context,
+                            ParamListInfo parameters, QueryEnvironment *environment, DestReceiver *receiver, QueryCompletion *completion)
+{
+    if (IsA(planned->utilityStmt, TransactionStmt))
+    {
+        TransactionStmtKind kind = castNode(TransactionStmt, planned->utilityStmt)->kind;
+
+        /* Inside a transaction block the statement fails, and its error may end only a subtransaction. */
+        if ((kind == TRANS_STMT_COMMIT_PREPARED || kind == TRANS_STMT_ROLLBACK_PREPARED) && !IsTransactionBlock())
+            hold_cancels();
+    }
+    (next_process_utility ? next_process_utility : standard_ProcessUtility)(planned, text, read_only_tree, context, parameters,
+                                                                            environment, receiver, completion);
+}
+
+void _PG_init(void)
+{
+    RegisterXactCallback(on_transaction_event, NULL);
+    next_process_utility = ProcessUtility_hook;
+    ProcessUtility_hook = process_utility;
+}
