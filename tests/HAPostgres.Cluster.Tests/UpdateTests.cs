@@ -8,6 +8,8 @@ public sealed class UpdateTests : IAsyncDisposable
 {
     private static readonly TimeSpan s_bound = TimeSpan.FromMinutes(20);
 
+    private static readonly string[] s_images = ["etcd", "patroni", "pgbouncer", "haproxy"];
+
     private readonly ExampleSwarm _swarm = new();
 
     private readonly DirectoryInfo _clone = Directory.CreateTempSubdirectory("hapostgres-clone-");
@@ -15,6 +17,7 @@ public sealed class UpdateTests : IAsyncDisposable
     [Theory]
     [InlineData("711f517")]
     [InlineData("699db6d")]
+    [InlineData("c8723b09")]
     public async Task A_cluster_of_an_earlier_release_is_updated_rolled_back_and_updated_again_under_writes(string release)
     {
         ClusterTests.SkipUnlessLongWanted("builds an earlier release and its images, and restarts every member three times");
@@ -25,13 +28,15 @@ public sealed class UpdateTests : IAsyncDisposable
         ExampleSwarm.ForgetSecrets();
         await _swarm.Lab.Up();
         (await Script($"git archive {release} | tar -x -C \"$clone\"")).Succeeded();
-        await LoadReleasedImages();
+        await (release == "c8723b09" ? LoadImagesNamedByContent() : LoadImagesNamedByVersion());
         await Build();
         (await Deploy("up", "--yes")).Succeeded();
 
         await Update();
         await _swarm.Lab.Load(_swarm.Images);
-        (await Deploy("setup", "--yes")).Succeeded();
+        // The older releases lack certificates and passwords, which only setup creates.
+        if (release != "c8723b09")
+            (await Deploy("setup", "--yes")).Succeeded();
         LabCluster cluster = new(_swarm.Lab, _swarm.Topology);
         await using MeasuringWriter writer = await MeasuringWriter.Start(cluster.ConnectionString(cluster.Topology.PgBouncer.Port));
         ShellResult plan = await Deploy("plan");
@@ -59,12 +64,17 @@ public sealed class UpdateTests : IAsyncDisposable
         _clone.Delete(recursive: true);
     }
 
-    /// <summary>Under a tag of their own where images are built; today's have the released one there.</summary>
-    private async Task LoadReleasedImages()
+    private async Task LoadImagesNamedByContent()
     {
-        string[] names = ["etcd", "patroni", "pgbouncer", "haproxy"];
-        (await Script($"\"$clone/templates/images/build.sh\" --tag released {string.Join(' ', names)}")).Succeeded();
-        string[] images = [.. names.Select(static n => $"hapostgres/{n}:released{(n == "patroni" ? "-pg17" : "")}")];
+        ShellResult built = (await Script($"\"$clone/templates/images/build.sh\" {string.Join(' ', s_images)}")).Succeeded();
+        await _swarm.Lab.Load([.. built.Output.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(static l => l.Split(' ')[0])]);
+    }
+
+    /// <summary>Under a tag of their own where images are built; today's have the released one there.</summary>
+    private async Task LoadImagesNamedByVersion()
+    {
+        (await Script($"\"$clone/templates/images/build.sh\" --tag released {string.Join(' ', s_images)}")).Succeeded();
+        string[] images = [.. s_images.Select(static n => $"hapostgres/{n}:released{(n == "patroni" ? "-pg17" : "")}")];
         await _swarm.Lab.Load(images);
         foreach (string host in _swarm.Topology.Hosts.Select(static h => h.Name))
         {
