@@ -86,6 +86,9 @@ public class PostgresSettingTests
         Assert.Contains(
             """
             CREATE EXTENSION IF NOT EXISTS "pg_trgm" CASCADE;
+            COMMIT;
+            BEGIN;
+            SET LOCAL search_path = public;
             CREATE EXTENSION IF NOT EXISTS "uuid-ossp" CASCADE;
 
             """.ReplaceLineEndings("\n"),

@@ -16,6 +16,7 @@ public sealed class ClassOrder : ITestClassOrderer
         typeof(AlertTests).FullName,
         typeof(CertificateTests).FullName,
         typeof(PasswordTests).FullName,
+        typeof(PrivilegeTests).FullName,
         typeof(RotationTests).FullName,
     ];
 

@@ -72,6 +72,9 @@ internal sealed class InMemoryCluster : IDisposable
     /// <summary>An SQL file whose COMMIT takes place and gets no answer.</summary>
     public string? UnansweredFile { get; set; }
 
+    /// <summary>Whether statements on roles and databases succeed without an effect.</summary>
+    public bool IgnoresObjectChanges { get; set; }
+
     /// <summary>Who uses what is to be dropped; empty for nobody.</summary>
     public string Use { get; set; } = "";
 
@@ -167,7 +170,7 @@ internal sealed class InMemoryCluster : IDisposable
             "fetch" => Fetch(job),
             "followers" => new JobAnswer(string.Join('\n', Followers)),
             "catalogue" => Objects(),
-            "objects" => Objects(_topology),
+            "objects" => Objects(IgnoresObjectChanges ? null : _topology),
             "package-use" => PackageUse,
             "sql-file" => RunFile(job),
             "drop" => Drop(job),

@@ -51,11 +51,11 @@ public class ObjectStepsTests
             role app validUntil: 2030-01-31 -> none | ALTER ROLE "app" VALID UNTIL 'infinity';
             role app setting search_path: Sales, public -> none | ALTER ROLE "app" RESET "search_path";
             role app setting work_mem: 8MB -> none | ALTER ROLE "app" RESET "work_mem";
-            role app memberOf: readers -> none | REVOKE "readers" FROM "app";
+            role app memberOf: readers -> none | SELECT format('REVOKE %s FROM %s GRANTED BY %I', roleid::regrole, member::regrole, pg_get_userbyid(grantor))
             database shop connectionLimit: 90 -> none | ALTER DATABASE "shop" CONNECTION LIMIT -1;
-            database shop rights of readers: CONNECT -> none | REVOKE CONNECT ON DATABASE "shop" FROM "readers";
-            database shop rights of readers in public: USAGE -> none | REVOKE USAGE ON SCHEMA "public" FROM "readers";
-            database shop rights of readers in public: SELECT -> none | SELECT format('REVOKE SELECT ON TABLE %s FROM %I', oid::regclass, 'readers') FROM pg_class
+            database shop rights of readers: CONNECT -> none | SELECT format('SET ROLE %s; REVOKE CONNECT ON DATABASE %s FROM %s; RESET ROLE',
+            database shop rights of readers in public: USAGE -> none | SELECT format('SET ROLE %s; REVOKE USAGE ON SCHEMA %s FROM %s; RESET ROLE',
+            database shop rights of readers in public: SELECT -> none | SELECT format('SET ROLE %s; REVOKE SELECT ON TABLE %s FROM %s; RESET ROLE',
             database shop rights of readers in public: SELECT -> none | ALTER DEFAULT PRIVILEGES FOR ROLE "app" IN SCHEMA "public" REVOKE SELECT ON TABLES FROM "readers";
             """,
             """ "roles": ["app", { "name": "readers", "login": false }], "databases": ["shop"] """,

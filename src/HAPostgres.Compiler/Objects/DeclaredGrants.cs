@@ -15,14 +15,28 @@ internal static class DeclaredGrants
     public static IEnumerable<DeclaredItem> Of(DatabaseTopology database, GrantTopology grant)
     {
         string role = Name(grant.Role),
-            schema = Name(grant.Schema);
+            schema = Name(grant.Schema),
+            roleId = RoleId(grant.Role),
+            schemaId = $"{Literal(schema)}::regnamespace";
         var all = new ItemKey(ItemKey.Database, database.Name, $"rights of {grant.Role}");
         ItemKey there = all with { What = $"rights of {grant.Role} in {grant.Schema}" };
         // An owner has these by itself.
         if (grant.Role != database.Owner)
-            yield return One(all, "CONNECT", $"DATABASE {Name(database.Name)}");
+            yield return One(
+                all,
+                "CONNECT",
+                "DATABASE",
+                Name(database.Name),
+                "SELECT quote_ident(datname), datdba, datacl FROM pg_database WHERE datname = current_database()"
+            );
         if (grant.Role != database.OwnerOf(grant.Schema))
-            yield return One(there, "USAGE", $"SCHEMA {schema}");
+            yield return One(
+                there,
+                "USAGE",
+                "SCHEMA",
+                schema,
+                $"SELECT oid::regnamespace, nspowner, nspacl FROM pg_namespace WHERE oid = {schemaId}"
+            );
         string[] makers = [.. new[] { database.OwnerOf(grant.Schema), database.Owner }.Distinct().Where(o => o != grant.Role)];
         foreach (string privilege in grant.Privileges)
         {
@@ -39,13 +53,18 @@ internal static class DeclaredGrants
                 Lines(r => $"GRANT {r.Right} ON ALL {r.On.All} IN SCHEMA {schema} TO {role};")
             )
             {
-                // Not on the role's own, which it would be locked out of.
+                // The role keeps its own tables. Default privileges of other roles would bring the right back with their next table.
                 Unset = Lines(r =>
-                    $"""
-                        SELECT format('REVOKE {r.Right} ON {r.On.Kind} %s FROM %I', oid::regclass, {Literal(grant.Role)}) FROM pg_class
-                        WHERE relnamespace = {Literal(schema)}::regnamespace AND {r.On.Relations} AND relowner <> {Literal(
-                            role
-                        )}::regrole \gexec
+                    Revoke(
+                        r.Right,
+                        r.On.Kind,
+                        $"SELECT oid::regclass, relowner, relacl FROM pg_class WHERE relnamespace = {schemaId} AND {r.On.Relations}"
+                    )
+                    + $"""
+
+                        SELECT DISTINCT format('ALTER DEFAULT PRIVILEGES FOR ROLE %s IN SCHEMA %s REVOKE {r.Right} ON {r.On.All} FROM %s',
+                          defaclrole::regrole, defaclnamespace::regnamespace, grantee::regrole)
+                        FROM pg_default_acl, aclexplode(defaclacl) WHERE defaclnamespace = {schemaId} AND grantee = {roleId} \gexec
                         """
                 ),
             };
@@ -69,10 +88,20 @@ internal static class DeclaredGrants
                 string.Join("\n", rights.Select(line));
         }
 
-        DeclaredItem One(ItemKey key, string privilege, string on) =>
-            new(key with { Detail = privilege }, privilege, $"GRANT {privilege} ON {on} TO {role};")
+        DeclaredItem One(ItemKey key, string privilege, string kind, string name, string objects) =>
+            new(key with { Detail = privilege }, privilege, $"GRANT {privilege} ON {kind} {name} TO {role};")
             {
-                Unset = $"REVOKE {privilege} ON {on} FROM {role};",
+                Unset = Revoke(privilege, kind, objects),
             };
+
+        // The superuser's REVOKE removes only what the object's owner granted. Every other grantor has to revoke its own grant.
+        // The query in "objects" returns the quoted name, the owner and the ACL of each object.
+        string Revoke(string privilege, string kind, string objects) =>
+            $"""
+                SELECT format('SET ROLE %s; REVOKE {privilege} ON {kind} %s FROM %s; RESET ROLE',
+                  coalesce(nullif(grantor, owner)::regrole::text, 'NONE'), name, grantee::regrole)
+                FROM ({objects}) AS objects (name, owner, acl), aclexplode(acl)
+                WHERE grantee = {roleId} AND grantee <> owner AND privilege_type = '{privilege}' ORDER BY is_grantable \gexec
+                """;
     }
 }

@@ -32,6 +32,9 @@ internal sealed record DeclaredItem(ItemKey Key, string Value, string Set)
 
     /// <summary>The database in which the statement runs; null for any.</summary>
     public string? Database { get; init; }
+
+    /// <summary>The extension whose script <see cref="Set"/> runs, if any.</summary>
+    public ExtensionOptions? Extension { get; init; }
 }
 
 /// <summary>One difference between the catalogue and the manifest.</summary>
@@ -40,6 +43,9 @@ internal sealed record DeclaredItem(ItemKey Key, string Value, string Set)
 /// <param name="Database">In which the statement runs; null for any.</param>
 internal sealed record ObjectStep(ItemKey Key, string? From, string? To, string? Database, string Sql)
 {
+    /// <summary>The extension whose script the statement runs, if any.</summary>
+    public ExtensionOptions? Extension { get; init; }
+
     public override string ToString() =>
         $"{Key.Kind} {Key.Name}{(Key.What.Length == 0 ? "" : $" {Key.What}")}"
         + (

@@ -83,7 +83,11 @@ internal static class DeclaredItems
     private static IEnumerable<DeclaredItem> Memberships(RoleTopology role) =>
         role.MemberOf.Select(g => new DeclaredItem(new(ItemKey.Role, role.Name, "memberOf", g), g, $"GRANT {Name(g)} TO {Name(role.Name)};")
         {
-            Unset = $"REVOKE {Name(g)} FROM {Name(role.Name)};",
+            // Since PostgreSQL 16, each grantor's grant is separate. Grants with the admin option go last: others may depend on them.
+            Unset = $"""
+                SELECT format('REVOKE %s FROM %s GRANTED BY %I', roleid::regrole, member::regrole, pg_get_userbyid(grantor))
+                FROM pg_auth_members WHERE roleid = {RoleId(g)} AND member = {RoleId(role.Name)} ORDER BY admin_option \gexec
+                """,
         });
 
     private static IEnumerable<DeclaredItem> OfDatabase(DatabaseTopology database)
@@ -126,27 +130,20 @@ internal static class DeclaredItems
 
     private static IEnumerable<DeclaredItem> OfExtension(DatabaseTopology database, string extension)
     {
-        (_, string? version, string? schema) =
-            database.ExtensionOptions.FirstOrDefault(o => o.Name == extension) ?? new(extension, null, null);
+        ExtensionOptions declared = database.ExtensionOptions.FirstOrDefault(o => o.Name == extension) ?? new(extension, null, null);
+        (_, string? version, string? schema) = declared;
         string name = Name(extension),
             options = (schema is null ? "" : $" SCHEMA {Name(schema)}") + (version is null ? "" : $" VERSION {Literal(version)}");
-        yield return new(Key(""), "", $"CREATE EXTENSION IF NOT EXISTS {name}{options} CASCADE;");
+        yield return new(Key(""), "", $"CREATE EXTENSION IF NOT EXISTS {name}{options} CASCADE;") { Extension = declared };
         if (version is not null)
-            yield return new(Key(" version"), version, $"ALTER EXTENSION {name} UPDATE TO {Literal(version)};");
+            yield return new(Key(" version"), version, $"ALTER EXTENSION {name} UPDATE TO {Literal(version)};") { Extension = declared };
         if (schema is not null)
             yield return new(Key(" schema"), schema, $"ALTER EXTENSION {name} SET SCHEMA {Name(schema)};");
 
         ItemKey Key(string part) => new(ItemKey.Database, database.Name, $"extension {extension}{part}");
     }
 
-    private static string OutcomesOf(string owner) => $"SET ROLE {Name(owner)};\nBEGIN;\n{s_outcomes.Value}COMMIT;\nRESET ROLE;";
-
-    /// <summary>The client makes the same table in other databases.</summary>
-    private static readonly Lazy<string> s_outcomes = new(static () =>
-    {
-        using var text = new StreamReader(typeof(DeclaredItems).Assembly.GetManifestResourceStream("outcomes.sql")!);
-        return text.ReadToEnd();
-    });
+    private static string OutcomesOf(string owner) => $"SET ROLE {Name(owner)};\nBEGIN;\n:{ObjectScript.Outcomes}\nCOMMIT;\nRESET ROLE;";
 
     private static string YesNo(bool value) => value ? "yes" : "no";
 }

@@ -6,9 +6,12 @@ namespace HAPostgres.Objects;
 /// <param name="isFirstStart">Whether there is no replica yet that could confirm a commit.</param>
 public sealed class ObjectScript(bool isFirstStart)
 {
+    /// <summary>The psql variable with the statements that create the table hapostgres.outcome. The client runs the same ones.</summary>
+    internal const string Outcomes = "create_outcomes";
+
     /// <summary>
-    /// No log may show a statement with a password, not even a failed one. Settings that a role or database has for its applications are
-    /// none of ours, and an extension goes into the first schema of the search path.
+    /// No log may show a statement with a password, not even a failed one. The other settings override those of the manifest at the first
+    /// start, where the connection has no options. In a deployment, log-in.sh also overrides those of a database's owner.
     /// </summary>
     private const string Settings = """
         SET log_statement = 'none';
@@ -18,7 +21,7 @@ public sealed class ObjectScript(bool isFirstStart)
         SET pg_stat_statements.track_utility = off;
         SET password_encryption = 'scram-sha-256';
         SET standard_conforming_strings = on;
-        SET search_path = public;
+        SET search_path = pg_catalog, pg_temp;
         SET client_min_messages = 'warning';
         SET default_transaction_read_only = off;
         SET statement_timeout = 0;
@@ -44,17 +47,43 @@ public sealed class ObjectScript(bool isFirstStart)
     internal string Of(IReadOnlyList<ObjectStep> steps)
     {
         var text = new StringBuilder();
+        // Repeated statements are psql variables: the script must fit into a Swarm config or an environment variable.
+        Define("session_settings", _session);
+        Define(Outcomes, SqlText.Embedded("outcomes.sql"));
+        if (!isFirstStart)
+            Define("prepare_extension", SqlText.Embedded("extension.sql") + OverloadCheck);
         string? database = null;
         foreach (ObjectStep step in steps)
         {
             if (step.Database is not null && step.Database != database)
             {
                 database = step.Database;
-                text.Append($"\\connect -reuse-previous=on {SqlText.Name(database)}\n{_session}");
+                text.Append($"\\connect -reuse-previous=on {SqlText.Name(database)}\n:session_settings\n");
             }
-            text.Append(step.Sql).Append('\n');
+            text.Append(step.Extension is { } extension ? WithExtension(extension, step.Sql) : step.Sql).Append('\n');
         }
         return Lines(text.ToString());
+
+        void Define(string name, string sql) => text.Append($"SELECT $sql$\n{sql}$sql$ AS {name} \\gset\n");
+    }
+
+    /// <summary>Rejects a script that could call code of another role. The file describes its parameters.</summary>
+    internal static string OverloadCheck => SqlText.Embedded("overloads.sql");
+
+    /// <summary>
+    /// The search path only selects the default schema: the statement resolves no function or operator, and PostgreSQL sets another path
+    /// for the extension's script. At the first start, no other role has created anything yet.
+    /// </summary>
+    private string WithExtension(ExtensionOptions extension, string statement)
+    {
+        string prepare = $"""
+            SET LOCAL new_extension.name = {SqlText.Literal(extension.Name)};
+            SET LOCAL new_extension.schema = {SqlText.Literal(extension.Schema ?? "public")};
+            SET LOCAL new_extension.version = {SqlText.Literal(extension.Version ?? "")};
+            :prepare_extension
+
+            """;
+        return $"BEGIN;\n{(isFirstStart ? "" : prepare)}SET LOCAL search_path = public;\n{statement}\nCOMMIT;";
     }
 
     private static string Lines(string text) => text.Replace("\r\n", "\n");

@@ -25,7 +25,7 @@ internal static class ObjectSteps
                 .Select(i => new ObjectStep(i.Key, found[i.Key], null, i.Database, i.Unset!)),
             .. items
                 .Where(i => !i.IsFixed && Differs(i, wanted.Postgres.Version, found))
-                .Select(i => new ObjectStep(i.Key, Value(i.Key, found), Text(i.Value), i.Database, i.Set)),
+                .Select(i => new ObjectStep(i.Key, Value(i.Key, found), Text(i.Value), i.Database, i.Set) { Extension = i.Extension }),
         ];
     }
 

@@ -11,4 +11,14 @@ public static class SqlText
 
     /// <summary>The environment variable in which a script of the image hands a password file's value to psql.</summary>
     public static string PasswordVariable(string target) => $"HAPG_{Regex.Replace(target, "[^a-zA-Z0-9_]", "_").ToUpperInvariant()}";
+
+    /// <summary>An expression for the OID of a role.</summary>
+    internal static string RoleId(string role) => $"{Literal(Name(role))}::regrole";
+
+    /// <summary>The text of an SQL file that is embedded in this assembly.</summary>
+    internal static string Embedded(string name)
+    {
+        using var text = new StreamReader(typeof(SqlText).Assembly.GetManifestResourceStream(name)!);
+        return text.ReadToEnd().Replace("\r\n", "\n");
+    }
 }

@@ -19,7 +19,7 @@ LEFT JOIN pg_index i ON i.indexrelid = c.oid AND c.relnamespace = 'pg_toast'::re
 -- What a table keeps elsewhere is named by the table.
 JOIN pg_class r ON r.oid = coalesce((SELECT oid FROM pg_class WHERE reltoastrelid = coalesce(i.indrelid, c.oid)), c.oid)
 JOIN pg_namespace n ON n.oid = r.relnamespace
-WHERE c.oid = pg_filenode_relation(:tablespace, :number);
+WHERE c.oid = pg_filenode_relation(:'tablespace', :'number');
 SQL
 }
 

@@ -81,6 +81,9 @@ internal static class PsqlCommand
         List<(string, int)> ways = [];
         foreach (string host in hosts)
             ways.Add(await context.Ports.ToAsync(host, port, cancel));
+        // On standard error, because standard output belongs to psql.
+        if (Caution(topology, user, database) is { } caution)
+            await Console.Error.WriteLineAsync(caution);
         ProcessStartInfo start = new("psql")
         {
             ArgumentList = { ConnectionString(Files(topology, context.Secrets, user), ways, user, database) },
@@ -107,6 +110,15 @@ internal static class PsqlCommand
             );
         }
     }
+
+    /// <summary>The session keeps the database's search path, on which the operator's statements rely.</summary>
+    /// <returns>A warning if a privileged role opens a database that another role may control; otherwise null.</returns>
+    internal static string? Caution(ClusterTopology topology, string user, string database) =>
+        (user == topology.Postgres.Superuser || user == topology.Postgres.MonitorUser)
+        && database != "postgres"
+        && database != topology.Postgres.MonitorUser
+            ? $"warning: your statements can run code of the database's owner as {user}. If you distrust the owner, log in as that role."
+            : null;
 
     internal static string ConnectionString(
         IReadOnlyList<(string Parameter, string Path)> files,

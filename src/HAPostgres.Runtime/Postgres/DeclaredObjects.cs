@@ -73,7 +73,9 @@ internal sealed record DeclaredObjects(IReadOnlyDictionary<ItemKey, string> Foun
     internal static IReadOnlyDictionary<ItemKey, string> Read(IEnumerable<string> lines) =>
         lines
             .Select(static l => JsonSerializer.Deserialize<string[]>(l)!)
-            .ToDictionary(static f => new ItemKey(f[0], f[1], f[2], f[3]), static f => f[4]);
+            // Names and rows that a database's owner chooses can repeat a key.
+            .GroupBy(static f => new ItemKey(f[0], f[1], f[2], f[3]), static f => f[4])
+            .ToDictionary(static g => g.Key, static g => g.First());
 
     /// <param name="deployed">What was deployed last.</param>
     public IReadOnlyList<ObjectStep> Steps(ClusterTopology wanted, IEnumerable<ClusterTopology> deployed) =>

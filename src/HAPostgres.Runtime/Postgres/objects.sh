@@ -18,7 +18,7 @@ if [[ -n ${HAPG_SQL-} ]]; then
 fi
 
 ask() { # DATABASE: SQL on standard input
-  PGOPTIONS='-c search_path=pg_catalog -c statement_timeout=0' psql --no-psqlrc --quiet --no-align --tuples-only --set=ON_ERROR_STOP=1 \
+  psql --no-psqlrc --quiet --no-align --tuples-only --set=ON_ERROR_STOP=1 \
     --set=roles="$HAPG_ROLES" --set=databases="$HAPG_DATABASES" --dbname="host=$host $server dbname=$1"
 }
 

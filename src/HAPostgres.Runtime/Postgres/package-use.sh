@@ -1,7 +1,6 @@
 #!/usr/bin/env bash
 # Says which extensions and locales of the C library each database uses, whoever made it: one line for each, [database, kind, name].
 set -euo pipefail
-export PGOPTIONS='-c search_path=pg_catalog -c statement_timeout=0'
 server="port=$HAPG_PORT user=$HAPG_SUPERUSER sslmode=verify-full"
 host=$(psql --no-psqlrc --command='\echo :HOST' "host=$HAPG_HOSTS $server dbname=postgres target_session_attrs=$HAPG_SESSION")
 

@@ -118,8 +118,10 @@ internal sealed class ObjectRemoval
                     ? $"The stack is deployed, but not all that left the manifest is dropped: {result.Error}"
                     : $"What the server has that left the manifest could not be read: {result.Error}",
                 drop
-                    ? "End the applications that use it, and wait for pgbouncer.serverIdleTimeout: poolers keep their connections for so "
-                        + "long. What a role owns elsewhere goes by REASSIGN OWNED and DROP OWNED. Then run 'deploy --drop' again."
+                    ? LockTimeout.Remedy(result.Error)
+                        ?? "End the applications that use it, and wait for pgbouncer.serverIdleTimeout: poolers keep their connections "
+                            + "for so long. What a role owns elsewhere goes by REASSIGN OWNED and DROP OWNED. Then run 'deploy --drop' "
+                            + "again."
                     : "'status' shows which members run."
             );
     }

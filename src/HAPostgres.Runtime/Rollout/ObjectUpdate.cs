@@ -9,7 +9,7 @@ internal static class ObjectUpdate
 {
     private const string Again = "Run deploy again when the cause is gone: it goes on where it ended.";
 
-    /// <summary>Steps of one service: its environment holds 128 KiB, and the longest step, with its way to its database, some 2.</summary>
+    /// <summary>Steps of one service: an environment variable holds 128 KiB, shared definitions take 10, and the longest step 2.</summary>
     private const int AtOnce = 50;
 
     /// <param name="deployed">What was deployed last.</param>
@@ -47,18 +47,19 @@ internal static class ObjectUpdate
                 throw new DeployException(
                     ExitCode.Failed,
                     $"The stack is deployed, but its roles and databases are not all as the manifest says. {reason}.",
-                    Again
+                    LockTimeout.Remedy(reason) ?? Again
                 );
         }
         foreach (ObjectStep file in kinds[true])
             await SqlFileRun.RunAsync(context, file, cancel);
         if (kinds[true].Any())
             there = await DeclaredObjects.ReadAsync(context, cancel);
-        if (there.Steps(topology, []) is { Count: > 0 } left)
+        // Removals are checked too: PostgreSQL only warns if a REVOKE has no effect.
+        if (there.Steps(topology, deployed) is { Count: > 0 } left)
             throw new DeployException(
                 ExitCode.Failed,
                 $"The stack is deployed, but the server still differs from the manifest: {ObjectStep.Summary(left)}.",
-                "Somebody else may change it at the same time: run deploy again."
+                "These changes had no effect, or another session reverted them. Run deploy again. If they remain, apply them with psql."
             );
         context.Report.Good(DeclaredObjects.Name, $"done: {ObjectStep.Summary(steps)}");
         if (stale is not null)

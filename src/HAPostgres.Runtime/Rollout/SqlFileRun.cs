@@ -38,6 +38,8 @@ internal static class SqlFileRun
                     ["HAPG_OWNER"] = database.Owner,
                     ["HAPG_FILE"] = file,
                     ["HAPG_SUM"] = sum,
+                    ["HAPG_BEGIN"] = "BEGIN;",
+                    ["HAPG_OVERLOAD_CHECK"] = ObjectScript.OverloadCheck,
                 },
                 Networks = [$"{topology.Name}_{topology.Networks.Internal}"],
                 Configs = [await ConfigAsync(context, file, text, sum, cancel)],
@@ -64,7 +66,7 @@ internal static class SqlFileRun
                 ExitCode.Failed,
                 $"The stack is deployed, but {file} failed in the database {database.Name}, and nothing of it is there: "
                     + result.Error.Trim(),
-                "Correct the file, build and run deploy again: it goes on with this file."
+                LockTimeout.Remedy(result.Error) ?? "Correct the file, build and run deploy again: it goes on with this file."
             );
     }
 

@@ -5,7 +5,7 @@ set -euo pipefail
 server="host=$HAPG_HOSTS port=$HAPG_PORT user=$HAPG_SUPERUSER dbname=postgres sslmode=verify-full target_session_attrs=read-write"
 
 ask() { # SQL on standard input
-  PGOPTIONS='-c search_path=pg_catalog -c statement_timeout=0' psql --no-psqlrc --quiet --no-align --tuples-only --set=ON_ERROR_STOP=1 \
+  psql --no-psqlrc --quiet --no-align --tuples-only --set=ON_ERROR_STOP=1 \
     --set=roles="$HAPG_ROLES" --set=databases="$HAPG_DATABASES" --dbname="$server"
 }
 

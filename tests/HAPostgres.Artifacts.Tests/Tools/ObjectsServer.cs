@@ -1,6 +1,7 @@
 using System.Text;
 using HAPostgres.Objects;
 using HAPostgres.Runtime.Postgres;
+using HAPostgres.Runtime.Swarm;
 
 namespace HAPostgres.Artifacts.Tests.Tools;
 
@@ -33,9 +34,9 @@ internal sealed class ObjectsServer : IAsyncDisposable
         return server;
     }
 
-    public async Task<DeclaredObjects> Look(ClusterTopology topology, string sql = "")
-    {
-        string output = await Ask(
+    /// <returns>The output of objects.sh, with its errors.</returns>
+    private Task<string> RunObjects(ClusterTopology topology, string sql) =>
+        Ask(
             topology,
             $"""
             export HAPG_HOSTS="$at" HAPG_PORT=5432 HAPG_SUPERUSER=postgres HAPG_SESSION=read-write
@@ -45,6 +46,10 @@ internal sealed class ObjectsServer : IAsyncDisposable
             """,
             sql
         );
+
+    public async Task<DeclaredObjects> Look(ClusterTopology topology, string sql = "")
+    {
+        string output = await RunObjects(topology, sql);
         Assert.All(output.Split('\n', StringSplitOptions.RemoveEmptyEntries), l => Assert.True(l.StartsWith('['), $"{output}\n{sql}"));
         return new(DeclaredObjects.Read(output.Split('\n', StringSplitOptions.RemoveEmptyEntries)), Follows: false);
     }
@@ -52,11 +57,21 @@ internal sealed class ObjectsServer : IAsyncDisposable
     /// <returns>What was done.</returns>
     public async Task<IReadOnlyList<ObjectStep>> Deploy(ClusterTopology topology, ClusterTopology? deployed = null)
     {
-        IReadOnlyList<ObjectStep> steps = (await Look(topology)).Steps(topology, deployed is null ? [] : [deployed]);
-        ObjectScript script = new(isFirstStart: false);
+        ClusterTopology[] earlier = deployed is null ? [] : [deployed];
+        IReadOnlyList<ObjectStep> steps = (await Look(topology)).Steps(topology, earlier);
         if (steps.Count > 0)
-            Assert.Empty((await Look(topology, script.Begin + script.Of(steps))).Steps(topology, []));
+            Assert.Empty((await Look(topology, Script(steps))).Steps(topology, earlier).Where(static s => !DatabaseFiles.IsFile(s.Key)));
         return steps;
+    }
+
+    /// <returns>The output of a deployment that is expected to fail.</returns>
+    public async Task<string> TryDeploy(ClusterTopology topology) =>
+        await RunObjects(topology, Script((await Look(topology)).Steps(topology, [])));
+
+    private static string Script(IReadOnlyList<ObjectStep> steps)
+    {
+        ObjectScript script = new(isFirstStart: false);
+        return script.Begin + script.Of(steps);
     }
 
     /// <returns>What the server objects to; empty where the file ran.</returns>
@@ -68,11 +83,11 @@ internal sealed class ObjectsServer : IAsyncDisposable
             export HAPG_OWNER={topology.Postgres.Databases[0].Owner} HAPG_FILE={file} HAPG_SUM={DatabaseFiles.SumOf(
                 Encoding.UTF8.GetBytes(text)
             )}
-            export PGPASSFILE=/tmp/pgpass
-            umask 077
+            export HAPG_BEGIN='BEGIN;' HAPG_OVERLOAD_CHECK=$(</etc/hapostgres/sql)
             bash /etc/hapostgres/run-file.sh || true
             """,
-            files: new() { [$"/etc/hapostgres/{file}"] = text }
+            ObjectScript.OverloadCheck,
+            new() { [$"/etc/hapostgres/{file}"] = text }
         );
 
     /// <returns>What is there afterwards, or why nothing was dropped.</returns>
@@ -90,6 +105,29 @@ internal sealed class ObjectsServer : IAsyncDisposable
     public Task<string> Query(string sql, string database = "postgres") =>
         Ask(null, $"psql -XAtq 'host={At} user=postgres dbname={database}'", sql);
 
+    /// <summary>Runs SQL in a login of a role of the manifest.</summary>
+    public Task<string> QueryAs(string role, string database, string sql) =>
+        Ask(null, $"PGPASSWORD='secret of {role}' psql -XAtq 'host={At} user={role} dbname={database}'", sql);
+
+    /// <summary>Leaves a session open in a transaction that has run the SQL, until <see cref="EndTransaction"/>.</summary>
+    public async Task OpenTransaction(string database, string sql) =>
+        Assert.Equal(
+            "",
+            await Ask(
+                null,
+                $"""
+                PGAPPNAME=open psql -XAtq "host=$at user=postgres dbname={database}" \
+                  -c BEGIN -c "$(cat)" -c 'SELECT pg_sleep(600)' <&0 &>/dev/null &
+                until psql -XAtq "host=$at user=postgres" -c "SELECT 1 FROM pg_stat_activity WHERE wait_event = 'PgSleep'" | grep -q 1; do
+                  sleep 0.1
+                done
+                """,
+                sql
+            )
+        );
+
+    public Task EndTransaction() => Query("SELECT pg_terminate_backend(pid, 60000) FROM pg_stat_activity WHERE application_name = 'open'");
+
     public ValueTask DisposeAsync() => _container.DisposeAsync();
 
     /// <summary>Runs a script; the server is at <c>$at</c>.</summary>
@@ -98,15 +136,13 @@ internal sealed class ObjectsServer : IAsyncDisposable
         files = new(files ?? [])
         {
             ["/etc/hapostgres/sql"] = sql,
-            ["/etc/hapostgres/objects.sh"] = File.ReadAllText(Path.Combine(Example.Root, "src/HAPostgres.Runtime/Postgres/objects.sh")),
-            ["/etc/hapostgres/run-file.sh"] = File.ReadAllText(Path.Combine(Example.Root, "src/HAPostgres.Runtime/Postgres/run-file.sh")),
-            ["/etc/hapostgres/drop-objects.sh"] = File.ReadAllText(
-                Path.Combine(Example.Root, "src/HAPostgres.Runtime/Rollout/drop-objects.sh")
-            ),
             ["/etc/hapostgres/post-bootstrap.sql"] = topology is null ? "" : Example.Text("patroni/post-bootstrap.sql", topology),
             ["/run/secrets/pgbouncer_password"] = "pool",
             ["/run/secrets/monitor_password"] = "monitor",
+            ["/run/secrets/superuser_password"] = "superuser",
         };
+        foreach (string name in new[] { "objects.sh", "run-file.sh", "drop-objects.sh", "package-use.sh", "damaged-relations.sh" })
+            files[$"/etc/hapostgres/{name}"] = SwarmJobScripts.ReadForSuperuser(name);
         foreach (RoleTopology role in topology?.Postgres.Roles ?? [])
             files[$"/run/secrets/{role.PasswordTarget}"] = Secrets.GetValueOrDefault(role.PasswordTarget, $"secret of {role.Name}");
         return _container.Ask($"at={At}\n{{ {script}\n}} </etc/hapostgres/sql 2>&1", files);

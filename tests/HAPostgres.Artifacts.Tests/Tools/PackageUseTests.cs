@@ -1,5 +1,4 @@
 using HAPostgres.Runtime.Postgres;
-using HAPostgres.Runtime.Swarm;
 
 namespace HAPostgres.Artifacts.Tests.Tools;
 
@@ -17,8 +16,7 @@ public class PackageUseTests
 
         string output = await server.Ask(
             null,
-            """HAPG_HOSTS="$at" HAPG_PORT=5432 HAPG_SUPERUSER=postgres HAPG_SESSION=read-write bash /etc/hapostgres/package-use.sh""",
-            files: new() { ["/etc/hapostgres/package-use.sh"] = SwarmJobScripts.Read("package-use.sh") }
+            """HAPG_HOSTS="$at" HAPG_PORT=5432 HAPG_SUPERUSER=postgres HAPG_SESSION=read-write bash /etc/hapostgres/package-use.sh"""
         );
 
         IReadOnlyList<PackageUse> found = PackageUse.Read(output.Split('\n', StringSplitOptions.RemoveEmptyEntries));

@@ -17,7 +17,7 @@ server() { # HOSTS
 }
 
 # No log has a statement, nor pg_stat_statements.
-export PGOPTIONS='-c log_statement=none -c log_min_duration_statement=-1 -c log_min_duration_sample=-1 -c log_min_error_statement=panic'
+PGOPTIONS+=' -c log_statement=none -c log_min_duration_statement=-1 -c log_min_duration_sample=-1 -c log_min_error_statement=panic'
 PGOPTIONS+=' -c pg_stat_statements.track_utility=off'
 ask() { # HOSTS ARGUMENT...
   psql --no-psqlrc --quiet --tuples-only --no-align --set=ON_ERROR_STOP=1 "${@:2}" "$(server "$1")" 2>&1

@@ -1,0 +1,142 @@
+using HAPostgres.Runtime.Commands;
+using Npgsql;
+using Xunit;
+
+namespace HAPostgres.Cluster;
+
+/// <summary>Every command runs against a cluster in which a tenant has planted the code of tests/tenant-traps.sql.</summary>
+[Trait("Category", "Cluster")]
+[Collection(OnDeployedCluster.Name)]
+public sealed class PrivilegeTests(DeployedCluster cluster)
+{
+    private const string Declared = "tenant";
+    private const string Created = "user=postgres 'of' a tenant";
+    private const string Confirm = "--confirm saasodoo-db-infra";
+
+    private static readonly TimeSpan s_bound = TimeSpan.FromMinutes(4);
+
+    private static readonly string[] s_online =
+    [
+        "setup --yes",
+        "plan",
+        "verify",
+        "status",
+        "doctor",
+        "history",
+        "logs --tail 5",
+        $"psql --user postgres --database {Declared} -- --command=\\dx",
+        "certs",
+        "check",
+        "completion bash",
+        "reload --yes",
+        "pause --yes",
+        "resume",
+        "restore-point traps",
+        "backup check",
+        "backups",
+    ];
+
+    private static readonly string[] s_disruptive =
+    [
+        "backup --full",
+        "restore --verify",
+        "switchover --yes",
+        "restart --role replica --yes",
+        "reinit {replica} --confirm {replica}",
+        "drill --only switchover --yes",
+        "secrets rotate odoo --yes",
+        $"restore {Confirm}",
+        $"restore --discard {Confirm}",
+        $"stop {Confirm}",
+        "start",
+        "remove --yes",
+        "up --yes",
+    ];
+
+    /// <summary>These commands refuse to run, because the cluster has a leader and no standby cluster.</summary>
+    private static readonly string[] s_refused = ["failover --yes", "promote --yes", "demote --yes"];
+
+    [Fact]
+    public void Every_command_is_listed() =>
+        Assert.Equal(
+            CommandLine.Build(cluster.Topology).Subcommands.Select(static c => c.Name).Order(),
+            ((string[])[.. s_online, .. s_disruptive, .. s_refused, "deploy"]).Select(static c => c.Split(' ')[0]).Distinct().Order()
+        );
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task No_command_runs_code_of_a_tenant(bool disruptive)
+    {
+        ClusterTests.SkipUnlessLongWanted("takes three deployments, and PrivilegeTests of the artifacts run the same scripts");
+        await cluster.WaitUntilHealthy(s_bound);
+        using ArtifactsVariant granted = Variant(""" "grants": ["readers"] """),
+            revoked = Variant(""" "schemas": ["sales"], "extensions": ["citext", "pg_buffercache"] """);
+        (await cluster.Swarm.Run(granted, "deploy", "--yes")).Succeeded();
+        await AsTenant("postgres", $"CREATE DATABASE \"{Created}\"");
+        try
+        {
+            string traps = File.ReadAllText(Path.Combine(Repository.Root, "tests", "tenant-traps.sql"));
+            await AsTenant(Declared, traps);
+            await AsTenant(Created, traps);
+            // The pooler looks up the password and runs its connect query.
+            await AsTenant(Created, "SELECT", cluster.Topology.PgBouncer.Port);
+
+            foreach (string command in (string[])["deploy --yes", .. disruptive ? s_disruptive : [.. s_online, .. s_refused]])
+                await Run(revoked, command);
+        }
+        finally
+        {
+            await AsTenant("postgres", $"DROP DATABASE \"{Created}\" WITH (FORCE)");
+            (await cluster.Swarm.Deploy("deploy", "--drop", "--yes", "--confirm", Declared, "--confirm", "readers")).Succeeded();
+        }
+    }
+
+    private async Task Run(ArtifactsVariant variant, string command)
+    {
+        if (command.Contains("{replica}", StringComparison.Ordinal))
+        {
+            string leader = await cluster.LeaderHost();
+            command = command.Replace(
+                "{replica}",
+                cluster.Topology.Patroni.Members.First(m => m.Host != leader).Name,
+                StringComparison.Ordinal
+            );
+        }
+        string[] arguments = command.Split(' ');
+        // A variant's program appends an option of its own, which psql would receive.
+        ShellResult result = await (arguments[0] == "psql" ? cluster.Swarm.Deploy(arguments) : cluster.Swarm.Run(variant, arguments));
+        TestContext.Current.SendDiagnosticMessage($"{command}: exit code {result.ExitCode}");
+
+        Assert.True(result.ExitCode == 0 != s_refused.Contains(command), $"{command}: {result.Output}");
+        Assert.DoesNotContain("tenant code ran", result.Output, StringComparison.Ordinal);
+        if (arguments[0] is "stop" or "remove")
+            return;
+        await cluster.WaitUntilHealthy(s_bound);
+        foreach (string database in new[] { Declared, Created })
+            Assert.False((bool)(await AsTenant(database, "SELECT is_called FROM trap.sprung"))!, $"{command} ran a trap in {database}");
+    }
+
+    private async Task<object?> AsTenant(string database, string sql, int? port = null)
+    {
+        await using NpgsqlConnection connection = new(
+            new NpgsqlConnectionStringBuilder(cluster.ConnectionString(port ?? cluster.Topology.HAProxy.PrimaryPort))
+            {
+                Username = "odoo",
+                Password = LabCluster.Variable("ROLE_ODOO_PASSWORD"),
+                Database = database,
+                Timeout = 60,
+                CommandTimeout = 120,
+            }.ConnectionString
+        );
+        await connection.OpenAsync(TestContext.Current.CancellationToken);
+        await using NpgsqlCommand statement = new(sql, connection);
+        return await statement.ExecuteScalarAsync(TestContext.Current.CancellationToken);
+    }
+
+    private static ArtifactsVariant Variant(string settings) =>
+        ExampleSwarm.Variant(
+            ("\"createDatabase\": true }", "\"createDatabase\": true }, { \"name\": \"readers\", \"login\": false }"),
+            ("\"databases\": [", $$""" "databases": [{ "name": "{{Declared}}", "owner": "odoo", {{settings}} }, """)
+        );
+}
