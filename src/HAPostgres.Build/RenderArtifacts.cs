@@ -88,6 +88,8 @@ public sealed class RenderArtifacts : Microsoft.Build.Utilities.Task
             HAPostgres.SqlFiles sql = HAPostgres.SqlFiles.Read(result.Topology, manifest, overlay);
             if (sql.Errors.Count > 0)
                 return Refuse(sql.Errors);
+            if (ConfigSizes.Check(result.Topology, path) is { Count: > 0 } large)
+                return Refuse(large);
             string root = Path.GetFullPath(OutputRoot.Length > 0 ? OutputRoot : Path.Combine(Path.GetDirectoryName(path)!, "artifacts"));
             return new(
                 new(path, result.Topology, result.Suppressed),

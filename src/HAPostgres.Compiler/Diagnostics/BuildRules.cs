@@ -15,8 +15,17 @@ public static class BuildRules
 
     public static readonly RuleDescriptor SqlFile = new("HAPG0094", "An SQL file of a database cannot be used", RuleSeverity.Error);
 
+    private static readonly RuleDescriptor s_configSize = new(
+        "HAPG0095",
+        "A rendered file is too large for a Swarm config",
+        RuleSeverity.Error
+    );
+
+    /// <summary>Docker Swarm rejects a config of this many bytes or more.</summary>
+    internal const int ConfigLimit = 1000 * 1024;
+
     public static IReadOnlyList<RuleDescriptor> All { get; } =
-    [InternalError, Unreadable, OverlayNotFound, NameTaken, NotGenerated, SqlFile];
+    [InternalError, Unreadable, OverlayNotFound, NameTaken, NotGenerated, SqlFile, s_configSize];
 
     /// <param name="rule">The rule whose check threw; null where none had begun.</param>
     public static ManifestDiagnostic Bug(string path, Exception exception, RuleDescriptor? rule = null) =>
@@ -67,6 +76,15 @@ public static class BuildRules
             $"The class of the cluster '{cluster}' is not in '{assembly}': the source generator of HAPostgres did not run, or is of "
                 + "another version than its build task. Warning CS8784, CS8785 or CS9057 above says why; if there is none, reference one "
                 + "version of HAPostgres.Build and build with --no-incremental.",
+            StartOf(path)
+        );
+
+    /// <param name="file">The rendered file, relative to the artifacts directory.</param>
+    internal static ManifestDiagnostic LargeConfig(string path, string file, int bytes) =>
+        new(
+            s_configSize,
+            $"The rendered file '{file}' has {bytes} bytes, but a Docker Swarm config must be smaller than {ConfigLimit} bytes. Declare "
+                + "fewer roles, databases, grants or settings, or split them between clusters.",
             StartOf(path)
         );
 

@@ -33,6 +33,10 @@ internal sealed record ManifestCheck(IReadOnlyList<ManifestDiagnostic> Findings,
             [
                 .. results.SelectMany(static r => r.Diagnostics),
                 .. files.SelectMany(static f => f.Errors),
+                .. sources
+                    .Zip(results)
+                    .Where(static pair => pair.Second is { HasErrors: false, Topology: not null })
+                    .SelectMany(static pair => Artifacts.ConfigSizes.Check(pair.Second.Topology!, pair.First.Manifest.Path)),
                 .. ProjectRules.Locate(
                     conflicts,
                     path =>
