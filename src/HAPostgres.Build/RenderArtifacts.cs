@@ -86,6 +86,9 @@ public sealed class RenderArtifacts : Microsoft.Build.Utilities.Task
                 .. named.Select(f => new Microsoft.Build.Utilities.TaskItem(Path.Combine(Path.GetDirectoryName(path)!, f))),
             ];
             HAPostgres.SqlFiles sql = HAPostgres.SqlFiles.Read(result.Topology, manifest, overlay);
+            // A source generator may not read files, so this task also reports the warnings of SQL files.
+            foreach (ManifestDiagnostic warning in sql.Warnings)
+                Report(warning);
             if (sql.Errors.Count > 0)
                 return Refuse(sql.Errors);
             if (ConfigSizes.Check(result.Topology, path) is { Count: > 0 } large)
@@ -150,11 +153,26 @@ public sealed class RenderArtifacts : Microsoft.Build.Utilities.Task
         }
     }
 
+    private delegate void Logger(
+        string? subcategory,
+        string code,
+        string? helpKeyword,
+        string helpLink,
+        string file,
+        int line,
+        int column,
+        int endLine,
+        int endColumn,
+        string message,
+        params object[] arguments
+    );
+
     /// <summary>In the form of the compiler's own line; a subcategory would change it.</summary>
     private void Report(ManifestDiagnostic diagnostic)
     {
         SourceLocation at = diagnostic.Location;
-        Log.LogError(
+        Logger log = diagnostic.Rule.Severity == RuleSeverity.Error ? Log.LogError : Log.LogWarning;
+        log(
             null,
             diagnostic.Rule.Id,
             null,

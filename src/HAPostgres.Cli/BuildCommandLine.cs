@@ -44,7 +44,7 @@ internal static class BuildCommandLine
                     command.Name,
                     report,
                     run.Verbose,
-                    () => RunAsync(ManifestOptions.Read(parsed, cluster: null), parsed.GetValue(s_output), run.Json, report),
+                    () => RunAsync(parsed, run.Json, report, cancel),
                     cancel
                 );
             }
@@ -52,15 +52,16 @@ internal static class BuildCommandLine
         return command;
     }
 
-    private static async Task<ExitCode> RunAsync(IReadOnlyList<ManifestSource> sources, string? output, bool json, Reporter report)
+    private static async Task<ExitCode> RunAsync(ParseResult parsed, bool json, Reporter report, CancellationToken cancel)
     {
-        var check = ManifestCheck.Run(sources);
+        string? output = parsed.GetValue(s_output);
+        ManifestCheck check = await ManifestCheck.RunAsync(() => ManifestOptions.Read(parsed, cluster: null), cancel);
         await Console.Out.WriteAsync(json ? FindingsJson.Write(check) : FindingsText.Write(check));
         if (check.Errors > 0)
             return ExitCode.Failed;
         List<(string Directory, ClusterTopology Topology)> clusters =
         [
-            .. sources.Zip(
+            .. check.Sources.Zip(
                 check.Results,
                 (source, result) => (DirectoryOf(source.Manifest.Path, output, result.Topology!.Name), result.Topology!)
             ),
@@ -73,9 +74,12 @@ internal static class BuildCommandLine
             );
         foreach (((string directory, ClusterTopology topology), SqlFiles files) in clusters.Zip(check.Files))
         {
+            // A signal abandons the rendering, but not the writing: a directory is never left half-written.
+            IReadOnlyList<Artifact> rendered = await Task.Run(() => ArtifactRenderer.Render(topology, files.Texts), cancel)
+                .WaitAsync(cancel);
             foreach (string file in Artifacts.Writing.ArtifactSums.Edited(directory))
                 report.Warn("artifacts", $"{Path.Combine(directory, file)} was edited since it was rendered, and is written again");
-            WriteResult result = ArtifactWriter.Write(directory, ArtifactRenderer.Render(topology, files.Texts));
+            WriteResult result = ArtifactWriter.Write(directory, rendered);
             report.Good("artifacts", $"{directory}: {result.Written.Count} files written, {result.Deleted.Count} deleted");
         }
         return ExitCode.Success;

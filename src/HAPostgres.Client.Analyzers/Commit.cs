@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using HAPostgres.Names;
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.Operations;
 
@@ -56,8 +57,7 @@ internal sealed record Commit(string[] Unanswered, string Instead)
 
     /// <summary>An error of PostgreSQL's own is an answer.</summary>
     private bool Catches(ICatchClauseOperation clause) =>
-        Unanswered.Contains(clause.ExceptionType.Name)
-        && !Regex.IsMatch(clause.Filter?.Syntax.ToString() ?? "", "SqlState|PostgresException|CommitOutcomeUnknownException");
+        Unanswered.Contains(clause.ExceptionType.Name) && !s_serverError.IsMatch(clause.Filter?.Syntax.ToString() ?? "");
 
     private static ILoopOperation? LoopAround(IOperation attempt)
     {
@@ -84,7 +84,7 @@ internal sealed record Commit(string[] Unanswered, string Instead)
 
     /// <summary>Whether rows are inserted that nothing tells from those of before.</summary>
     private static bool InsertsAgain(IOperation retried) =>
-        !Regex.IsMatch(retried.Syntax.ToString(), @"ON\s+CONFLICT|EXISTS|UniqueViolation|23505|pg_xact_status", RegexOptions.IgnoreCase)
+        !s_duplicateCheck.IsMatch(retried.Syntax.ToString())
         // A condition may ask whether they are there.
         && !retried
             .Descendants()
@@ -116,12 +116,17 @@ internal sealed record Commit(string[] Unanswered, string Instead)
             is { } syntax
             ? syntax.ToString()
             : "";
-        MatchCollection handled = Regex.Matches(made, @"Handle<([\w.]+)>\(\s*\)");
-        return Regex.IsMatch(made, @"\b(Add|WaitAnd)?Retry(Forever)?(Async)?\(")
+        MatchCollection handled = s_handled.Matches(made);
+        return s_retry.IsMatch(made)
             && (
                 handled.Count > 0
                     ? handled.Cast<Match>().Any(h => Unanswered.Contains(h.Groups[1].Value.Split('.').Last()))
                     : made.Contains("AddRetry(") && !made.Contains("ShouldHandle")
             );
     }
+
+    private static readonly Regex s_serverError = Patterns.Create("SqlState|PostgresException|CommitOutcomeUnknownException"),
+        s_duplicateCheck = Patterns.Create(@"ON\s+CONFLICT|EXISTS|UniqueViolation|23505|pg_xact_status", RegexOptions.IgnoreCase),
+        s_handled = Patterns.Create(@"Handle<([\w.]+)>\(\s*\)"),
+        s_retry = Patterns.Create(@"\b(Add|WaitAnd)?Retry(Forever)?(Async)?\(");
 }

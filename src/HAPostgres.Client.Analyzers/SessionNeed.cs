@@ -21,7 +21,7 @@ internal sealed record SessionNeed(DiagnosticDescriptor Rule, string Subject, st
                 ApplicationRules.Prepare,
                 words[1],
                 "prepare it with NpgsqlCommand.PrepareAsync, which the pool knows how to follow",
-                $"DEALLOCATE[^;]*({Regex.Escape(words[1])}|ALL)"
+                $"DEALLOCATE[^;]{{0,2000}}({Regex.Escape(words[1])}|ALL)"
             ),
             ["DECLARE", var cursor, ..] when Follows(words, "WITH", "HOLD") => new(
                 ApplicationRules.Cursor,
@@ -40,7 +40,7 @@ internal sealed record SessionNeed(DiagnosticDescriptor Rule, string Subject, st
                 ApplicationRules.Setting,
                 name,
                 "write SET LOCAL in a transaction",
-                $"RESET\\s+({Regex.Escape(name)}|ALL)|SET\\s+{Regex.Escape(name)}\\s*(=|TO|)\\s*(DEFAULT|NONE)"
+                $"RESET\\s+({Regex.Escape(name)}|ALL)|SET\\s+{Regex.Escape(name)}\\s*((=|TO)\\s*)?(DEFAULT|NONE)"
             );
 
     /// <returns>The name of a setting that lasts longer than the transaction; null for others.</returns>
@@ -72,7 +72,7 @@ internal sealed record SessionNeed(DiagnosticDescriptor Rule, string Subject, st
                 ApplicationRules.TemporaryTable,
                 name.ToLowerInvariant(),
                 "end it with the transaction by ON COMMIT DROP",
-                $"DROP\\s+TABLE[^;]*{Regex.Escape(name)}"
+                $"DROP\\s+TABLE[^;]{{0,2000}}{Regex.Escape(name)}"
             );
     }
 

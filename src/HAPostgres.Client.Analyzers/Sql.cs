@@ -1,4 +1,4 @@
-using System.Text.RegularExpressions;
+using HAPostgres.SqlScripts;
 
 namespace HAPostgres.Client.Analyzers;
 
@@ -8,32 +8,15 @@ internal static class Sql
     /// <summary>Stands for what is known only when the program runs.</summary>
     public const char Gap = '\uFFFC';
 
-    private static readonly Regex s_token = new(
-        """
-        (?<skipped>\s+|--[^\n]*|/\*.*?\*/)
-        |[eE]'(?:[^'\\]|\\.|'')*'|'(?:[^']|'')*'
-        |\$(?<tag>\w*)\$.*?\$\k<tag>\$
-        |"(?:[^"]|"")*"
-        |\w+|.
-        """,
-        RegexOptions.Singleline | RegexOptions.IgnorePatternWhitespace | RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture
-    );
-
     /// <summary>Words in capital letters, signs, and texts and names with their quotes.</summary>
     public static IEnumerable<string[]> Statements(string text)
     {
         List<string> words = [];
-        foreach (Match token in s_token.Matches(text))
+        for (int at = 0; SqlToken.Next(text, at) is { } token; at = token.End)
         {
-            if (token.Groups["skipped"].Success)
-                continue;
-            if (token.Value != ";")
+            if (token.Text != ";")
             {
-                words.Add(
-                    char.IsLetter(token.Value[0]) && !token.Value.EndsWith("'", StringComparison.Ordinal)
-                        ? token.Value.ToUpperInvariant()
-                        : token.Value
-                );
+                words.Add(token.Text);
                 continue;
             }
             if (words.Count > 0)

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Text.RegularExpressions;
+using HAPostgres.Names;
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.CSharp;
 using Microsoft.CodeAnalysis.CSharp.Syntax;
@@ -95,11 +96,12 @@ internal sealed class SqlCheck(Routes routes, Services services, Reports reports
             sql.Syntax.FirstAncestorOrSelf<MemberDeclarationSyntax>(static m =>
                 m is not (GlobalStatementSyntax or BaseNamespaceDeclarationSyntax)
             ) ?? sql.Syntax.SyntaxTree.GetRoot();
+        Regex words = Patterns.Create($@"\b({pattern})\b", RegexOptions.IgnoreCase);
         return scope
             .DescendantTokens()
             .Any(token =>
                 (token.IsKind(SyntaxKind.InterpolatedStringTextToken) || token.Parent is LiteralExpressionSyntax { Token.Value: string })
-                && Regex.IsMatch(token.ValueText, $@"\b({pattern})\b", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)
+                && words.IsMatch(token.ValueText)
             );
     }
 }

@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using HAPostgres.Catalogue;
 using HAPostgres.Json;
 using HAPostgres.Manifests;
@@ -16,6 +17,18 @@ public static class ManifestCompiler
         Compile(manifest, overlay, RuleCatalogue.Rules);
 
     internal static CompilationResult Compile(ManifestFile manifest, ManifestFile? overlay, IReadOnlyList<Rule> rules)
+    {
+        try
+        {
+            return Read(manifest, overlay, rules);
+        }
+        catch (RegexMatchTimeoutException timeout)
+        {
+            return new CompilationResult(null, EquatableArray.Of(BuildRules.Bug(manifest.Path, timeout)));
+        }
+    }
+
+    private static CompilationResult Read(ManifestFile manifest, ManifestFile? overlay, IReadOnlyList<Rule> rules)
     {
         var sink = new DiagnosticSink();
         JsonNode? root = ManifestReader.Read(manifest, overlay, sink);

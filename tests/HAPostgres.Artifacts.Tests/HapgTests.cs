@@ -37,6 +37,25 @@ public sealed class HapgTests : IDisposable
         Assert.All(Example.Artifacts, a => Assert.Equal(a.Text, File.ReadAllText(Path.Combine(artifacts, a.RelativePath))));
     }
 
+    [Theory]
+    [InlineData("build")]
+    [InlineData("check")]
+    public async Task SIGTERM_ends_a_command_that_is_busy_with_the_manifest(string command)
+    {
+        // Opening the pipe returns when the program reads it. The program then blocks, and the shell kills it if it ignores the signal.
+        const string Script = """
+            cd "$1" && mkfifo cluster.hapg.json
+            timeout --signal=KILL 60 sh -c 'echo $$ >pid && exec dotnet "$@"' sh "$2" "$3" --manifest cluster.hapg.json &
+            exec 3>cluster.hapg.json
+            kill -TERM "$(cat pid)"
+            wait $!
+            """;
+
+        (int code, string output) = await Tool.Run("sh", ["-c", Script, "sh", _directory, s_program, command]);
+
+        Assert.True(code == 130, $"{code}: {output}");
+    }
+
     [Fact]
     public async Task A_mistake_stands_at_its_place_and_nothing_is_written()
     {

@@ -127,6 +127,18 @@ public sealed class RenderArtifactsTests : IDisposable
         Assert.False(Directory.Exists(Path.Combine(_root, "artifacts")));
     }
 
+    [Fact]
+    public void Findings_in_an_SQL_file_are_logged_at_their_place_in_that_file()
+    {
+        string path = Path.Combine(_root, "a.sql");
+        File.WriteAllText(path, "CREATE ROLE r;\nVACUUM;\n");
+
+        Assert.False(Render(Manifest("cluster.hapg.json", WithFile("a.sql"))));
+
+        Assert.Equal(("HAPG0097", path, 1), Assert.Single(_log.Warnings.Select(static w => (w.Code, w.File, w.LineNumber))));
+        Assert.Equal(("HAPG0096", path, 2), Assert.Single(_log.Errors.Select(static e => (e.Code, e.File, e.LineNumber))));
+    }
+
     private static string WithFile(string file) =>
         $$"""
             { "name": "orders", "hosts": ["a", "b", "c"], "postgres": {

@@ -19,6 +19,7 @@ public class LayerTests
                 "Serialization",
                 "Parameters",
                 "Hba",
+                "SqlScripts",
                 "Estimates",
                 "Drawing",
                 "Objects",

@@ -154,7 +154,7 @@ public class BorderTests
             { "HAPG3009", Audited("ddl, -READ"), Audited("reads") },
             { "HAPG3009", Audited("ddl", "Notice"), Audited("ddl", "error") },
             { "HAPG3087", BeginsAs("shop"), BeginsAs("postgres") },
-            { "HAPG3043", Created("pg_partman"), Created("pg_patrman") },
+            { "HAPG3097", Created("pg_partman"), Created("pg_patrman") },
             { "HAPG3043", Created("pg_tde"), Created("timescaledb-toolkit") },
             { "HAPG3043", Created("plpython3u"), Created("plpython3") },
             {

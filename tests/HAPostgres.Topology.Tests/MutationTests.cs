@@ -34,6 +34,10 @@ public class MutationTests
         "{}",
         "[]",
         "\"a\"",
+        new(' ', 5000),
+        new('\n', 5000),
+        string.Concat(Enumerable.Repeat(" \t\r\n", 1000)),
+        $"\"{new string(' ', 5000)}\"",
     ];
 
     [Fact]
@@ -48,6 +52,7 @@ public class MutationTests
             {
                 CompilationResult result = Samples.Compile(mutated);
                 Assert.True(result.Topology is not null || result.HasErrors, "neither a topology nor an error");
+                Assert.DoesNotContain(result.Diagnostics, static d => d.Rule == BuildRules.InternalError);
                 Assert.All(result.Diagnostics, d => Assert.InRange(d.Location.Offset + d.Location.Length, 0, mutated.Length));
             }
             catch (Exception exception)
@@ -63,7 +68,8 @@ public class MutationTests
     {
         for (int i = random.Next(1, 4); i > 0; i--)
         {
-            int start = random.Next(text.Length);
+            // The start of the text decides whether it is JSON at all.
+            int start = random.Next(20) == 0 ? 0 : random.Next(text.Length);
             int length = Math.Min(random.Next(9), text.Length - start);
             int colon = random.Next(2) == 0 ? text.IndexOf(": ", start, StringComparison.Ordinal) : -1;
             if (colon >= 0)

@@ -92,12 +92,12 @@ public class PostgresSettingTests
         "\"slowQueries\": \"1s\"",
         "\"shared_preload_libraries\": \"$libdir/auto_explain.so\", \"auto_explain.log_analyze\": \"on\""
     )]
-    [InlineData("\"audit\": [\"all\"]", "\"shared_preload_libraries\": \"pgaudit\", \"pgaudit.log\": \"read\"")]
+    [InlineData("\"audit\": [\"ddl\"]", "\"shared_preload_libraries\": \"pgaudit\", \"pgaudit.log\": \"ddl, read\"")]
     public void Stated_parameters_go_before_what_these_settings_derive(string setting, string parameters)
     {
         CompilationResult result = Compile($$"""{{setting}}, "parameters": { {{parameters}} }""");
         Assert.Empty(result.Diagnostics);
-        Assert.NotEqual("all", result.Topology!.Postgres.FindParameter("pgaudit.log")?.Value);
+        Assert.NotEqual("ddl", result.Topology!.Postgres.FindParameter("pgaudit.log")?.Value);
     }
 
     [Theory]

@@ -5,13 +5,13 @@ namespace HAPostgres;
 /// <summary>Roles whose pools have a size of their own, in all that counts connections.</summary>
 public class RolePoolSizeTests
 {
-    private const string Shop = """ "databases": [{ "name": "shop", "owner": "app" }] """;
+    private const string Shop = """ "databases": [{ "name": "shop", "owner": "app", "grants": ["jobs"] }] """;
 
     [Theory]
     // Two pools: 20 + 5 of app, and those of jobs without a reserve.
     [InlineData($$""" "roles": ["app", { "name": "jobs", "poolSize": 2 }], {{Shop}} """, 2, 27, 200)]
     [InlineData($$""" "roles": ["app", { "name": "jobs", "poolSize": 75 }], {{Shop}} """, 2, 100, 350)]
-    [InlineData($$""" "roles": [{ "name": "app", "poolSize": 5 }], {{Shop}} """, 1, 5, 200)]
+    [InlineData(""" "roles": [{ "name": "app", "poolSize": 5 }] """, 1, 5, 200)]
     // In two of three databases.
     [InlineData(
         """
@@ -61,7 +61,7 @@ public class RolePoolSizeTests
     }
 
     [Theory]
-    [InlineData("HAPG3086", "2", """ "poolSize": 2, "login": false """)]
+    [InlineData("HAPG3094", "2", """ "poolSize": 2, "login": false """)]
     [InlineData("HAPG3042", "100", """ "poolSize": 40, "connectionLimit": 100 """)]
     [InlineData("HAPG4001", "100", """ "poolSize": 100 """, """ "parameters": { "max_connections": 200 }, """)]
     [InlineData("HAPG4006", "101", """ "poolSize": 101 """)]

@@ -26,7 +26,8 @@ public class RuleTests
             + "\"orders\" } }"
     )]
     [InlineData(
-        "\"postgres\": { \"roles\": [\"x\", \"y\"], \"databases\": [\"d\"], \"parameters\": { \"max_connections\": 175 } }, "
+        "\"postgres\": { \"roles\": [\"x\", { \"name\": \"y\", \"memberOf\": [\"x\"] }], \"databases\": [\"d\"], "
+            + "\"parameters\": { \"max_connections\": 175 } }, "
             + "\"pgbouncer\": { \"defaultPoolSize\": 45, \"expectedPools\": 2, \"maxDatabaseConnections\": 50 }"
     )]
     [InlineData(

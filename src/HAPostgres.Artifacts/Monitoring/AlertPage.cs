@@ -35,6 +35,6 @@ internal static partial class AlertPage
     /// <summary>What Prometheus fills in, as a name.</summary>
     private static string Plain(string summary) => Label().Replace(summary, static m => m.Groups[1].Value.ToUpperInvariant());
 
-    [GeneratedRegex(@"\{\{ \$(?:labels\.)?([a-z_]+)[^}]*\}\}")]
+    [GeneratedRegex(@"\{\{ \$(?:labels\.)?([a-z_]+)[^}]*\}\}", RegexOptions.None, matchTimeoutMilliseconds: 5000)]
     private static partial Regex Label();
 }

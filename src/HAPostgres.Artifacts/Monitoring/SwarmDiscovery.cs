@@ -89,6 +89,6 @@ internal static partial class SwarmDiscovery
     private static string Label(ClusterTopology topology, string name) =>
         $"__meta_dockerswarm_node_label_{NoPartOfLabel().Replace(topology.LabelPrefix + name, "_")}";
 
-    [GeneratedRegex("[^a-zA-Z0-9_]")]
+    [GeneratedRegex("[^a-zA-Z0-9_]", RegexOptions.None, matchTimeoutMilliseconds: 5000)]
     private static partial Regex NoPartOfLabel();
 }

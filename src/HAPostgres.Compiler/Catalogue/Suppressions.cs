@@ -15,7 +15,11 @@ internal static class Suppressions
 
     public static IReadOnlyList<RuleDescriptor> All { get; } = [Unknown, Refused, Unused];
 
-    private static readonly HashSet<string> s_ofProjects = [.. ProjectRules.Rules.Select(static r => r.Descriptor.Id)];
+    private static readonly HashSet<string> s_checkedLater =
+    [
+        .. ProjectRules.Rules.Select(static r => r.Descriptor.Id),
+        BuildRules.SqlPrivilege.Id,
+    ];
 
     /// <summary>To be called after all rules were checked.</summary>
     public static void Apply(RuleContext context, DiagnosticSink sink)
@@ -39,8 +43,8 @@ internal static class Suppressions
                     $"{id} ({rule.Title}) cannot be suppressed: {Why(rule)}. Remove the suppression, and correct what the rule reports",
                     PathOf(i)
                 );
-            // The first suppression takes what there is. Whether two manifests conflict cannot be seen in one of them.
-            else if (!broken.Remove(id) && !s_ofProjects.Contains(id))
+            // The first suppression takes what there is. Other manifests and SQL files are checked later.
+            else if (!broken.Remove(id) && !s_checkedLater.Contains(id))
                 unused.Add(i);
         }
         // With an error in the manifest, a rule may have reported nothing because it could not check.

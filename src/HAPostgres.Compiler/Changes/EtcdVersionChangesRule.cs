@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
+using HAPostgres.Names;
 
 namespace HAPostgres.Changes;
 
@@ -33,12 +34,11 @@ internal sealed class EtcdVersionChangesRule : ChangeRule
     private static readonly EtcdVersion s_own = new(3, 5, 16);
 
     /// <summary>The tag as etcd's own images have it, and all that are made after them: "v3.5.1", "3.5.1-debian-11".</summary>
-    private static readonly Regex s_tag = new(
-        @":v?(?<major>[0-9]{1,4})\.(?<minor>[0-9]{1,4})\.(?<patch>[0-9]{1,4})(?![0-9.])[^/]*\z",
-        RegexOptions.CultureInvariant
+    private static readonly Regex s_tag = Patterns.Create(
+        @":v?(?<major>[0-9]{1,4})\.(?<minor>[0-9]{1,4})\.(?<patch>[0-9]{1,4})(?![0-9.])[^/]*\z"
     );
 
-    private static readonly Regex s_ownImage = new(@"(\A|/)hapostgres/etcd(:[^/]*)?\z", RegexOptions.CultureInvariant);
+    private static readonly Regex s_ownImage = Patterns.Create(@"(\A|/)hapostgres/etcd(:[^/]*)?\z");
 
     /// <returns>Null where the image's name does not say.</returns>
     private static EtcdVersion? VersionOf(string image) =>

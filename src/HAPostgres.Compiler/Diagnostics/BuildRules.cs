@@ -24,8 +24,16 @@ public static class BuildRules
     /// <summary>Docker Swarm rejects a config of this many bytes or more.</summary>
     internal const int ConfigLimit = 1000 * 1024;
 
+    internal static readonly RuleDescriptor SqlStatement = new("HAPG0096", "A statement cannot run in an SQL file", RuleSeverity.Error);
+
+    internal static readonly RuleDescriptor SqlPrivilege = new(
+        "HAPG0097",
+        "A statement of an SQL file is likely to fail",
+        RuleSeverity.Warning
+    );
+
     public static IReadOnlyList<RuleDescriptor> All { get; } =
-    [InternalError, Unreadable, OverlayNotFound, NameTaken, NotGenerated, SqlFile, s_configSize];
+    [InternalError, Unreadable, OverlayNotFound, NameTaken, NotGenerated, SqlFile, s_configSize, SqlStatement, SqlPrivilege];
 
     /// <param name="rule">The rule whose check threw; null where none had begun.</param>
     public static ManifestDiagnostic Bug(string path, Exception exception, RuleDescriptor? rule = null) =>

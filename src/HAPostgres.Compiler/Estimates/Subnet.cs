@@ -15,6 +15,10 @@ internal readonly record struct Subnet(uint Address, int Length)
         return new(address, int.Parse(parts[1], CultureInfo.InvariantCulture));
     }
 
+    /// <returns>The network of one address; null if the host is not an IPv4 address.</returns>
+    public static Subnet? OfAddress(string host) =>
+        host.Count(static c => c == '.') == 3 && IPAddress.TryParse(host, out _) ? Parse($"{host}/32") : null;
+
     public long Size => 1L << (32 - Length);
 
     /// <summary>The same with the first of its addresses, as networks are written.</summary>

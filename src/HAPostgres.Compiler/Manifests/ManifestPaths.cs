@@ -1,13 +1,14 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
 using HAPostgres.Json;
+using HAPostgres.Names;
 
 namespace HAPostgres.Manifests;
 
 /// <summary>Finds values by paths such as <c>etcd.members[1].host</c>.</summary>
 internal sealed class ManifestPaths(JsonNode root)
 {
-    private static readonly Regex s_step = new(@"\.?(?<name>[^.\[\]]+)|\[(?<index>[0-9]+)\]", RegexOptions.CultureInvariant);
+    private static readonly Regex s_step = Patterns.Create(@"\.?(?<name>[^.\[\]]+)|\[(?<index>[0-9]+)\]");
 
     /// <summary>
     /// Where the first of the paths stands that the manifest holds; else the nearest object around one of them; else the cluster's name.

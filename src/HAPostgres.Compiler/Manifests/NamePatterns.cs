@@ -80,11 +80,11 @@ internal static class NamePatterns
     /// <summary>
     /// A repository, and behind it a tag, a digest or both; as loose as Docker's grammar allows and no looser than YAML and shells allow.
     /// </summary>
-    public const string Image = "(?!.*//)[a-zA-Z0-9][a-zA-Z0-9._:/-]*(@sha256:[0-9a-f]{64})?";
+    public const string Image = "(?!.*//)[a-zA-Z0-9][a-zA-Z0-9._:/-]{0,639}(@sha256:[0-9a-f]{64})?";
 
     public const string ImageText = "an image's name, as in \"registry:5000/postgres/patroni:4.0.7\"";
 
-    public const string Registry = "(?!.*//)[a-zA-Z0-9]([a-zA-Z0-9._:/-]*[a-zA-Z0-9])?";
+    public const string Registry = "(?!.*//)[a-zA-Z0-9]([a-zA-Z0-9._:/-]{0,510}[a-zA-Z0-9])?";
 
     public const string RegistryText =
         "a registry's name without \"https://\" and without a slash at its end, as in \"registry:5000/databases\"";

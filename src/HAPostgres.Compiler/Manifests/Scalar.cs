@@ -21,7 +21,7 @@ internal sealed record Scalar(string Words, Func<JsonNode, bool> Accepts, Func<s
             static n => n is JsonNumber,
             // What is whole but too large is out of range, which a later check says better.
             static t =>
-                double.TryParse(t, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out double value)
+                double.TryParse(t, NumberStyles.Float, CultureInfo.InvariantCulture, out double value) && Math.Floor(value) == value
                     ? (int)Math.Max(int.MinValue, Math.Min(int.MaxValue, value))
                     : null,
             []
@@ -29,15 +29,7 @@ internal sealed record Scalar(string Words, Func<JsonNode, bool> Accepts, Func<s
         [typeof(decimal)] = new(
             "a number",
             static n => n is JsonNumber,
-            static t =>
-                decimal.TryParse(
-                    t,
-                    NumberStyles.AllowLeadingSign | NumberStyles.AllowDecimalPoint,
-                    CultureInfo.InvariantCulture,
-                    out decimal value
-                )
-                    ? value
-                    : null,
+            static t => decimal.TryParse(t, NumberStyles.Float, CultureInfo.InvariantCulture, out decimal value) ? value : null,
             []
         ),
         [typeof(Duration)] = new(

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Reflection;
 using System.Text.RegularExpressions;
+using HAPostgres.Names;
 
 namespace HAPostgres.Manifests;
 
@@ -82,7 +83,7 @@ internal sealed class Setting
         _get = PropertyAccess.Getter(property);
         _min = Attribute.Min is string min ? (IComparable)Scalar.Parse(min)! : null;
         _max = Attribute.Max is string max ? (IComparable)Scalar.Parse(max)! : null;
-        _pattern = Attribute.Pattern is string pattern ? new Regex($"^(?:{pattern})\\z", RegexOptions.CultureInvariant) : null;
+        _pattern = Attribute.Pattern is string pattern ? Patterns.Create($"^(?:{pattern})\\z") : null;
     }
 
     public PropertyInfo Property { get; }

@@ -1,5 +1,3 @@
-using System.Text.RegularExpressions;
-
 namespace HAPostgres.Objects;
 
 /// <summary>Names and values as SQL that psql reads spells them.</summary>
@@ -10,7 +8,8 @@ public static class SqlText
     public static string Literal(string text) => $"'{text.Replace("'", "''")}'";
 
     /// <summary>The environment variable in which a script of the image hands a password file's value to psql.</summary>
-    public static string PasswordVariable(string target) => $"HAPG_{Regex.Replace(target, "[^a-zA-Z0-9_]", "_").ToUpperInvariant()}";
+    public static string PasswordVariable(string target) =>
+        $"HAPG_{Names.Patterns.Create("[^a-zA-Z0-9_]").Replace(target, "_").ToUpperInvariant()}";
 
     /// <summary>An expression for the OID of a role.</summary>
     internal static string RoleId(string role) => $"{Literal(Name(role))}::regrole";

@@ -10,12 +10,16 @@ internal sealed class DebianPackages
     private readonly Dictionary<string, string> _extensions;
     private readonly Dictionary<string, string> _libraries;
     private readonly Dictionary<string, string> _locales;
+    private readonly ILookup<string, string> _schemas;
+    private readonly ILookup<string, string> _versions;
 
     private DebianPackages(int version)
     {
         ILookup<string, string[]> rows = EmbeddedTable.Read($"packages-{version}.tsv").ToLookup(static r => r[0], StringComparer.Ordinal);
         _extensions = rows["extension"].ToDictionary(static r => r[1], static r => r[2], StringComparer.Ordinal);
         _libraries = rows["library"].ToDictionary(static r => r[1], static r => r[2], StringComparer.Ordinal);
+        _schemas = rows["schema"].ToLookup(static r => r[1], static r => r[2], StringComparer.Ordinal);
+        _versions = rows["versions"].ToLookup(static r => r[1], static r => r[2], StringComparer.Ordinal);
         _locales = rows["locale"].ToDictionary(static r => r[1], static r => r[2], StringComparer.Ordinal);
     }
 
@@ -36,10 +40,21 @@ internal sealed class DebianPackages
     /// <inheritdoc cref="OfExtension"/>
     public string? OfLocale(string name) => _locales.TryGetValue(LibcLocale.Normal(name), out string? package) ? package : null;
 
+    /// <returns>The schema that the extension's control file requires; null if it requires none.</returns>
+    public string? SchemaOf(string extension) => _schemas[extension].FirstOrDefault();
+
+    /// <returns>The versions in which the extension can be created; empty for an unknown extension.</returns>
+    public string[] VersionsOf(string extension) => [.. _versions[extension].SelectMany(static v => v.Split(' '))];
+
     /// <summary>What the image of a cluster needs beside PostgreSQL's own package, in the order of their names.</summary>
     /// <param name="plugins">Output plugins of its slots.</param>
     public static EquatableArray<string> For(PostgresTopology postgres, IEnumerable<string> plugins)
     {
+        PostgresParameter[] ofSessions =
+        [
+            .. postgres.Roles.SelectMany(static r => r.Settings),
+            .. postgres.Databases.SelectMany(static d => d.Settings),
+        ];
         string[] extensions = [.. postgres.Databases.SelectMany(static d => d.Extensions)],
             libraries =
 
@@ -47,6 +62,10 @@ internal sealed class DebianPackages
                 .. PreloadedLibraries.Of(postgres).Select(static l => l.Library),
                 PreloadedLibraries.Name(postgres.Setting("archive_library")),
                 .. plugins,
+                .. ofSessions
+                    .Where(static s => s.Name == "session_preload_libraries")
+                    .SelectMany(s => IdentifierList.Split(s.Value, postgres.Version) ?? [])
+                    .Select(PreloadedLibraries.Name),
             ];
         string[] locales =
         [
@@ -54,6 +73,7 @@ internal sealed class DebianPackages
                 .Databases.Where(static d => d.LocaleProvider != LocaleProvider.Icu)
                 .Select(static d => d.Locale)
                 .Concat(LibcLocale.Parameters.Select(p => postgres.FindParameter(p)?.Value))
+                .Concat(ofSessions.Where(static s => s.Name.StartsWith("lc_", StringComparison.Ordinal)).Select(static s => s.Value))
                 .OfType<string>()
                 .Where(static l => !LibcLocale.IsBuiltIn(l)),
         ];

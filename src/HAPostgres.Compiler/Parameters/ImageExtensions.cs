@@ -25,7 +25,7 @@ internal static class ImageExtensions
         pg_hint_plan pg_ivm pg_jsonschema pg_partman pg_permissions pg_profile pg_repack pg_similarity pg_tde pg_uuidv7 pgjwt pgml pgmq pgq
         pgroonga pgrouting pgtap plperl plperlu pllua plluau plpgsql_check plprofiler plpython3u plr pltcl pltclu plv8 pointcloud
         postgis postgis_raster postgis_sfcgal postgis_tiger_geocoder postgis_topology prefix q3c redis_fdw rum semver sqlite_fdw
-        system_stats table_log tds_fdw temporal_tables timescaledb_toolkit unit vector vectorscale wrappers zhparser
+        system_stats table_log tds_fdw temporal_tables timescaledb_toolkit unit vchord vector vectors vectorscale wrappers zhparser
         """
     );
 
@@ -49,21 +49,18 @@ internal static class ImageExtensions
     public static IReadOnlyList<string> Of(int version) =>
         [.. ImageInventory.Of(version)?.Extensions ?? [], .. DebianPackages.Of(version)?.Extensions ?? []];
 
-    /// <returns>The extension that is called nearly so; null where there is none, or where the name is right.</returns>
-    public static string? Meant(string extension, int version)
-    {
-        if (s_projects.TryGetValue(extension, out string? name))
-            return name;
-        HashSet<string> known = s_names.GetOrAdd(
-            version,
-            static v => [.. s_preloaded, .. s_idle, .. s_known, .. ImageInventory.Of(v)?.Extensions ?? []]
-        );
-        if (known.Contains(extension))
-            return null;
-        // One letter too many, too few, wrong or in the wrong place; a short name that is so near may be another extension's.
-        return known.FirstOrDefault(e => Letters(e) == Letters(extension))
-            ?? (extension.Length > 5 ? known.FirstOrDefault(e => IsSlip(extension, e)) : null);
-    }
+    /// <returns>The extension that certainly is meant: a project's name, or the same letters. Null if the name may be right.</returns>
+    public static string? Meant(string extension, int version) =>
+        s_projects.TryGetValue(extension, out string? name) ? name
+        : Known(version).Contains(extension) ? null
+        : Known(version).FirstOrDefault(e => Letters(e) == Letters(extension));
+
+    /// <returns>A known extension that differs by one letter. This is a guess: a custom image may have both.</returns>
+    public static string? Similar(string extension, int version) =>
+        extension.Length > 5 && !Known(version).Contains(extension) ? Known(version).FirstOrDefault(e => IsSlip(extension, e)) : null;
+
+    private static HashSet<string> Known(int version) =>
+        s_names.GetOrAdd(version, static v => [.. s_preloaded, .. s_idle, .. s_known, .. ImageInventory.Of(v)?.Extensions ?? []]);
 
     /// <summary>All names that are known of a version.</summary>
     private static readonly ConcurrentDictionary<int, HashSet<string>> s_names = new();
@@ -72,7 +69,14 @@ internal static class ImageExtensions
         known.Length > 5 && known[0] == extension[0] && new EditDistance().Between(extension, known, 1) is not null;
 
     /// <summary>As <see cref="Meant"/>, of a library. Those of most extensions have their name.</summary>
-    public static string? MeantLibrary(string library, int version) => library == "postgis" ? "postgis-3" : Meant(library, version);
+    public static string? MeantLibrary(string library, int version) =>
+        library switch
+        {
+            "postgis" => "postgis-3",
+            "plpython3" => null,
+            "plpython" or "plpythonu" => "plpython3",
+            _ => Meant(library, version),
+        };
 
     private static string Letters(string name) => name.Replace("_", "").Replace("-", "");
 

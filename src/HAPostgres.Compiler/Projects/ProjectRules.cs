@@ -17,6 +17,7 @@ public static class ProjectRules
         new SharedRepositoryRule(),
         new SharedRemoteRepositoryRule(),
         new SharedNetworkRule(),
+        new SharedSubnetRule(),
         new SharedHostMemoryRule(),
         new SharedSecretRule(),
         new StandbyDiffersRule(),

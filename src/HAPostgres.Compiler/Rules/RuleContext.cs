@@ -11,9 +11,15 @@ internal sealed class RuleContext(
     DiagnosticSink sink
 )
 {
-    private readonly FailedPaths _failed = new(failed);
+    private FailedPaths _failed = new(failed);
 
-    private readonly DroppedItems _dropped = new(failed);
+    private DroppedItems _dropped = new(failed);
+
+    private Func<RuleDescriptor, RuleDescriptor>? _reportedAs;
+
+    private RoleGraph? _roles;
+
+    private IReadOnlyList<SessionScope>? _sessions;
 
     private RecoveryEstimate? _recovery;
 
@@ -32,6 +38,19 @@ internal sealed class RuleContext(
     /// <summary>For what the topology no longer says: how the user spelt it.</summary>
     public Manifest Manifest { get; } = manifest;
 
+    /// <summary>The role or database whose settings are being checked; null while <c>postgres.parameters</c> are.</summary>
+    public SessionScope? Session { get; private set; }
+
+    /// <summary>The parameters that are being checked, as the manifest has them.</summary>
+    public IReadOnlyDictionary<string, string> Parameters => Session?.Settings ?? Manifest.Postgres.Parameters;
+
+    /// <inheritdoc cref="SessionScope.IsBroad"/>
+    public bool IsBroad => Session?.IsBroad ?? true;
+
+    public IReadOnlyList<SessionScope> Sessions => _sessions ??= [.. SessionScope.All(this)];
+
+    public RoleGraph Roles => _roles ??= new(Topology);
+
     /// <summary>Worked out once for all rules that ask.</summary>
     public RecoveryEstimate Recovery => _recovery ??= RecoveryEstimate.Of(Topology);
 
@@ -42,7 +61,7 @@ internal sealed class RuleContext(
     public Dictionary<string, string> DomainByHost => _domains ??= FailureDomains.ByHost(Topology);
 
     /// <summary>Whether the manifest itself says it: what is derived is no mistake of its author.</summary>
-    public bool States(string path) => paths.Holds(path);
+    public bool States(string path) => Session?.PathOf(path) is not null || paths.Holds(path);
 
     /// <summary>Worked out once for all rules that ask.</summary>
     public MemberMemory Memory => _memory ??= MemberMemory.Of(Topology, Manifest);
@@ -52,7 +71,28 @@ internal sealed class RuleContext(
 
     /// <summary>The libraries that parameters load; worked out once for all rules that ask.</summary>
     public IReadOnlyList<(string Parameter, string Library)> Libraries =>
-        _libraries ??= [.. Parameters.PreloadedLibraries.Of(Topology.Postgres)];
+        _libraries ??= [.. HAPostgres.Parameters.PreloadedLibraries.Of(Topology.Postgres)];
+
+    /// <summary>
+    /// The cluster as a session of one role or database sees it. A finding counts only if its first path is a parameter that the scope
+    /// sets, and is reported at that setting.
+    /// </summary>
+    /// <param name="inherited">The server's parameters.</param>
+    /// <param name="reportedAs">The rule under which a rule's findings are reported.</param>
+    public RuleContext For(SessionScope scope, IEnumerable<PostgresParameter> inherited, Func<RuleDescriptor, RuleDescriptor> reportedAs)
+    {
+        // Of two parameters with the same name, the first counts.
+        var parameters = (scope.Role?.Settings ?? scope.Database!.Settings).Concat(inherited).ToEquatableArray();
+        return new(Topology with { Postgres = Topology.Postgres with { Parameters = parameters } }, Manifest, paths, [], sink)
+        {
+            Session = scope,
+            _reportedAs = reportedAs,
+            _failed = _failed,
+            _dropped = _dropped,
+            _roles = Roles,
+            _memory = Memory,
+        };
+    }
 
     /// <param name="rule">The rule that is broken.</param>
     /// <param name="message">What is wrong, why, and what to write instead.</param>
@@ -61,9 +101,13 @@ internal sealed class RuleContext(
     /// <remarks>Says nothing about a value that could not be read: one mistake, one report.</remarks>
     public void Report(RuleDescriptor rule, string message, params string[] at)
     {
-        string[] written = [.. at.Select(_dropped.Written)];
+        if (Session is not null && Session.PathOf(at[0]) is null)
+            return;
+        string[] written = [.. at.Select(Written)];
         if (!written.Any(_failed.Overlaps))
-            sink.Report(paths.Diagnose(rule, message, written));
+            sink.Report(
+                paths.Diagnose(_reportedAs?.Invoke(rule) ?? rule, Session is null ? message : $"{Session.Subject}: {message}", written)
+            );
     }
 
     /// <summary>Reports a value of which no later rule can make sense, so that they say nothing about it.</summary>
@@ -71,6 +115,8 @@ internal sealed class RuleContext(
     {
         Report(rule, message, at);
         foreach (string path in at)
-            _failed.Add(_dropped.Written(path));
+            _failed.Add(Written(path));
     }
+
+    private string Written(string path) => _dropped.Written(Session?.PathOf(path) ?? path);
 }

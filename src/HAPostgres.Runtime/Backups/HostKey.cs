@@ -16,6 +16,10 @@ internal static partial class HostKey
     // As ssh-keygen shows it, which leaves the padding away.
     private static string Shown(string digits) => $"SHA256:{Convert.ToBase64String(Convert.FromHexString(digits)).TrimEnd('=')}";
 
-    [GeneratedRegex(@"host \[(?<presented>[0-9a-f]{64})\] and configured fingerprint \([^)]*\) \[(?<stated>[0-9a-f]{64})\] do not match")]
+    [GeneratedRegex(
+        @"host \[(?<presented>[0-9a-f]{64})\] and configured fingerprint \([^)]*\) \[(?<stated>[0-9a-f]{64})\] do not match",
+        RegexOptions.None,
+        matchTimeoutMilliseconds: 5000
+    )]
     private static partial Regex Mismatch();
 }

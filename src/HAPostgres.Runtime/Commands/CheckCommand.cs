@@ -49,7 +49,7 @@ internal static class CheckCommand
                                 "--json and --sarif are two forms of the same.",
                                 "State one of the two."
                             );
-                        var check = ManifestCheck.Run(ManifestOptions.Read(parsed, compiled?.Name));
+                        ManifestCheck check = await ManifestCheck.RunAsync(() => ManifestOptions.Read(parsed, compiled?.Name), cancel);
                         await Console.Out.WriteAsync(
                             sarif ? SarifLog.Write(check)
                             : run.Json ? FindingsJson.Write(check)

@@ -66,6 +66,10 @@ internal static partial class ParameterValue
 
     private static string List(string text) => string.Join(',', text.Split(',').Select(static part => part.Trim()));
 
-    [GeneratedRegex("^(-?[0-9]+(?:\\.[0-9]+)?(?:[eE][-+]?[0-9]+)?) *(B|kB|MB|GB|TB|us|ms|s|min|h|d)?$")]
+    [GeneratedRegex(
+        "^(-?[0-9]+(?:\\.[0-9]+)?(?:[eE][-+]?[0-9]+)?) *(B|kB|MB|GB|TB|us|ms|s|min|h|d)?$",
+        RegexOptions.None,
+        matchTimeoutMilliseconds: 5000
+    )]
     private static partial Regex NumberAndUnit();
 }

@@ -10,7 +10,9 @@ internal static partial class ScramVerifier
 
     [GeneratedRegex(
         @"\ASCRAM-SHA-256\$[1-9][0-9]{0,8}:([A-Za-z0-9+/]{4})+([A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?"
-            + @"\$[A-Za-z0-9+/]{43}=:[A-Za-z0-9+/]{43}=\z"
+            + @"\$[A-Za-z0-9+/]{43}=:[A-Za-z0-9+/]{43}=\z",
+        RegexOptions.None,
+        matchTimeoutMilliseconds: 5000
     )]
     private static partial Regex Form();
 }

@@ -190,6 +190,10 @@ internal sealed partial class ArtifactsDirectory(string path)
 
     private static string Short(string digest) => digest.Length > 12 ? digest[..12] : digest;
 
-    [GeneratedRegex("""^x-hapostgres:\s+topology: "(?<topology>[^"]+)"\s+version: "(?<version>[^"]+)"\s*$""", RegexOptions.Multiline)]
+    [GeneratedRegex(
+        """^x-hapostgres:\s+topology: "(?<topology>[^"]+)"\s+version: "(?<version>[^"]+)"\s*$""",
+        RegexOptions.Multiline,
+        matchTimeoutMilliseconds: 5000
+    )]
     private static partial Regex RenderedFrom();
 }

@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using HAPostgres.Names;
 
 namespace HAPostgres.Rules;
 
@@ -8,9 +9,9 @@ internal sealed class BucketRegionRule : Rule
     private static readonly Regex[] s_regional =
     [
         // Not s3.amazonaws.com, which leads to the bucket wherever it is.
-        new(@"[.-](?<region>([a-z]{2}|eusc)(-[a-z]+)+-[0-9]+)(\.vpce)?\.amazonaws\.com(\.cn)?$", RegexOptions.IgnoreCase),
-        new(@"^s3\.(?<region>[a-z]{2}-[a-z]{3})\.scw\.cloud$", RegexOptions.IgnoreCase),
-        new(@"^s3\.(?<region>[a-z0-9-]+)(\.(io|perf))?\.cloud\.ovh\.(net|us)$", RegexOptions.IgnoreCase),
+        Patterns.Create(@"[.-](?<region>([a-z]{2}|eusc)(-[a-z]+)+-[0-9]+)(\.vpce)?\.amazonaws\.com(\.cn)?$", RegexOptions.IgnoreCase),
+        Patterns.Create(@"^s3\.(?<region>[a-z]{2}-[a-z]{3})\.scw\.cloud$", RegexOptions.IgnoreCase),
+        Patterns.Create(@"^s3\.(?<region>[a-z0-9-]+)(\.(io|perf))?\.cloud\.ovh\.(net|us)$", RegexOptions.IgnoreCase),
     ];
 
     public override RuleDescriptor Descriptor { get; } =

@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using HAPostgres.Names;
 
 namespace HAPostgres.Rules;
 
@@ -92,7 +93,7 @@ internal sealed class BucketServerRule : Rule
         (Of(@"\.(blob|dfs)\.core\.windows\.net$"), "Azure's own storage, which does not speak S3", "a server that does"),
     ];
 
-    private static Regex Of(string pattern) => new(pattern, RegexOptions.IgnoreCase);
+    private static Regex Of(string pattern) => Patterns.Create(pattern, RegexOptions.IgnoreCase);
 
     /// <summary>Services whose certificates are of authorities that Debian knows.</summary>
     private static readonly string[] s_public =
@@ -108,7 +109,7 @@ internal sealed class BucketServerRule : Rule
     ];
 
     /// <summary>Services that name the region in their endpoints, and look at it in some.</summary>
-    private static readonly Regex s_region = new(
+    private static readonly Regex s_region = Patterns.Create(
         @"\.(?<region>[a-z]{2}-[a-z]+-[0-9]+)\.(backblazeb2|wasabisys)\.com$",
         RegexOptions.IgnoreCase
     );

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
+using HAPostgres.Names;
 
 namespace HAPostgres.Rules;
 
@@ -34,8 +35,7 @@ internal sealed class BrokenVersionRule : Rule
     private static int Part(Match version, string name) => int.Parse(version.Groups[name].Value, CultureInfo.InvariantCulture);
 
     /// <summary>The tag as etcd's own images have it, and all that are made after them: "v3.5.1", "3.5.1-debian-11".</summary>
-    private static readonly Regex s_version = new(
-        @":v?(?<major>[0-9]{1,4})\.(?<minor>[0-9]{1,4})\.(?<patch>[0-9]{1,4})(?![0-9.])[^/]*\z",
-        RegexOptions.CultureInvariant
+    private static readonly Regex s_version = Patterns.Create(
+        @":v?(?<major>[0-9]{1,4})\.(?<minor>[0-9]{1,4})\.(?<patch>[0-9]{1,4})(?![0-9.])[^/]*\z"
     );
 }

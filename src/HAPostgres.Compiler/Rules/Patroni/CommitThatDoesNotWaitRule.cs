@@ -22,6 +22,7 @@ internal sealed class CommitThatDoesNotWaitRule : Rule
             );
         else if (
             synchronous
+            && context.Session is null
             && topology.Postgres.CommitsLocally
             && topology.Objectives.DataLoss == DataLossObjective.Some
             && context.States("patroni.synchronousMode")

@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using HAPostgres.Names;
 
 namespace HAPostgres.Rules;
 
@@ -56,20 +57,13 @@ internal sealed class ArchiveToolRule : Rule
     }
 
     /// <summary>Programs that archive WAL, and those that reach another machine.</summary>
-    private static readonly Regex s_tool = new(
+    private static readonly Regex s_tool = Patterns.Create(
         @"(?<![\w-])(pgbackrest|wal-g|wal-e|barman-wal-archive|barman-cloud-wal-archive|pg_probackup|pghoard_archive_command"
-            + @"|aws|gsutil|azcopy|s3cmd|mc|rclone|rsync|scp|sftp|ssh)(?![\w-])",
-        RegexOptions.CultureInvariant
+            + @"|aws|gsutil|azcopy|s3cmd|mc|rclone|rsync|scp|sftp|ssh)(?![\w-])"
     );
 
-    private static readonly Regex s_nothing = new(
-        @"\A\s*(/bin/|/usr/bin/)?(true|:|exit 0|cd \.|echo\b.*)\s*\z",
-        RegexOptions.CultureInvariant
-    );
+    private static readonly Regex s_nothing = Patterns.Create(@"\A\s*(/bin/|/usr/bin/)?(true|:|exit 0|cd \.|echo\b(?>.*))\s*\z");
 
     /// <summary>The last absolute path, which is where a copy goes.</summary>
-    private static readonly Regex s_directory = new(
-        @"(?<=[\s""'>=])/(?!bin/|usr/|dev/null)[\w./-]+(?=/?%f|/?[""']?%f)",
-        RegexOptions.CultureInvariant
-    );
+    private static readonly Regex s_directory = Patterns.Create(@"(?<=[\s""'>=])/(?!bin/|usr/|dev/null)[\w./-]+(?=/?%f|/?[""']?%f)");
 }

@@ -1,5 +1,3 @@
-using HAPostgres.Names;
-
 namespace HAPostgres.Rules;
 
 internal sealed class BootstrapObjectsRule : Rule
@@ -10,7 +8,7 @@ internal sealed class BootstrapObjectsRule : Rule
     {
         PostgresTopology postgres = context.Topology.Postgres;
         string[] own = [postgres.RewindUser, postgres.MonitorUser, context.Topology.PgBouncer.AuthUser];
-        if (own.Contains(postgres.Superuser) || IsReserved(postgres.Superuser))
+        if (own.Contains(postgres.Superuser) || RoleGraph.IsReserved(postgres.Superuser))
             context.Report(
                 Descriptor,
                 $"the superuser cannot be named \"{postgres.Superuser}\", which is taken; choose another name",
@@ -18,7 +16,7 @@ internal sealed class BootstrapObjectsRule : Rule
             );
         if (
             own.Contains(postgres.ReplicationUser)
-            || IsReserved(postgres.ReplicationUser)
+            || RoleGraph.IsReserved(postgres.ReplicationUser)
             || postgres.ReplicationUser == postgres.Superuser
         )
             context.Report(
@@ -38,7 +36,7 @@ internal sealed class BootstrapObjectsRule : Rule
                 );
         }
         string[] taken = [.. s_builtIn, postgres.MonitorUser];
-        var spelling = new Spelling(roles);
+
         var databases = new HashSet<string>(StringComparer.Ordinal);
         for (int i = 0; i < postgres.Databases.Count; i++)
         {
@@ -60,16 +58,12 @@ internal sealed class BootstrapObjectsRule : Rule
                 context.Report(
                     Descriptor,
                     $"the database \"{database.Name}\" is to belong to \"{database.Owner}\", and there is no such role; "
-                        + $"{Remedy(spelling.Nearest(database.Owner))}",
+                        + $"{context.Roles.Remedy(database.Owner)}",
                     $"postgres.databases[{i}].owner",
                     "postgres.roles"
                 );
         }
     }
-
-    private static bool IsReserved(string role) => role is "public" or "none" || role.StartsWith("pg_", StringComparison.Ordinal);
-
-    private static string Remedy(string? meant) => meant is not null ? $"did you mean \"{meant}\"?" : "add it to postgres.roles";
 
     private static readonly string[] s_builtIn = ["postgres", "template0", "template1", "pgbouncer"];
 }

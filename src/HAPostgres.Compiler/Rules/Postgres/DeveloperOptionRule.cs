@@ -11,7 +11,7 @@ internal sealed class DeveloperOptionRule : Rule
         PostgresTopology postgres = context.Topology.Postgres;
         if (ParameterCatalog.Of(postgres.Version) is not ParameterCatalog catalog)
             return;
-        foreach (KeyValuePair<string, string> parameter in context.Manifest.Postgres.Parameters)
+        foreach (KeyValuePair<string, string> parameter in context.Parameters)
         {
             // Parameters that damage data are reported by HAPG3018.
             if (

@@ -8,7 +8,16 @@ internal sealed class EveryStatementLoggedRule : Rule
 
     public override void Check(RuleContext context)
     {
+        if (!context.IsBroad)
+            return;
         ClusterTopology topology = context.Topology;
+        if (topology.Postgres.SlowQueries is { Milliseconds: < 10 } slow)
+            context.Report(
+                Descriptor,
+                $"postgres.slowQueries is {slow}: ordinary statements take that long, and each goes to the log with its plan. Write the "
+                    + "duration from which a statement is slow, such as \"500ms\"",
+                "postgres.slowQueries"
+            );
         foreach ((string name, string value, string remedy) in s_loud)
         {
             if (IsLoaded(topology.Postgres, name) && topology.Postgres.Setting(name) == value)

@@ -30,7 +30,7 @@ internal sealed class ExtensionMissingRule : Rule
                         $"the extension \"{extension}\" is listed twice for the database \"{postgres.Databases[i].Name}\"; remove one",
                         path
                     );
-                else if (ImageExtensions.Meant(extension, postgres.Version) is string right)
+                else if (Meant(extension, postgres.Version, known) is string right)
                     context.ReportUnusable(
                         Descriptor,
                         $"there is no extension \"{extension}\", and the bootstrap would fail: its name is \"{right}\""
@@ -74,6 +74,12 @@ internal sealed class ExtensionMissingRule : Rule
             }
         }
     }
+
+    /// <param name="known">Empty for a custom image, where a similar name is only a warning (HAPG3097).</param>
+    private static string? Meant(string extension, int version, IReadOnlyList<string> known) =>
+        known.Contains(extension)
+            ? null
+            : ImageExtensions.Meant(extension, version) ?? (known.Count > 0 ? ImageExtensions.Similar(extension, version) : null);
 
     private static readonly string[] s_libraries = ["auto_explain", "decoderbufs", "pgoutput", "test_decoding", "wal2json"];
 

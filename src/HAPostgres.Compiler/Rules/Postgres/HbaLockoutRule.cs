@@ -20,7 +20,7 @@ internal sealed class HbaLockoutRule : Rule
             if (!line.Databases.Any(static d => d.Is("all")) || !line.Roles.Any(static r => r.Is("all")))
                 continue;
             if (line.Method == "reject")
-                context.Report(
+                context.ReportUnusable(
                     Descriptor,
                     "this line refuses every role in every database, and it comes before the cluster's own line, which lets all roles "
                         + "in with their passwords: no application could log in. Remove it, or let the applications in above it, as in "
@@ -28,7 +28,7 @@ internal sealed class HbaLockoutRule : Rule
                     path
                 );
             else if (line.Method is not ("scram-sha-256" or "md5" or "trust"))
-                context.Report(
+                context.ReportUnusable(
                     Descriptor,
                     $"this line asks all roles for {line.Method}, and PgBouncer can authenticate by SCRAM only: no application "
                         + $"could log in through it. Name the roles that log in directly, as in \"{line.Type} all ldap_users samenet "
@@ -36,7 +36,7 @@ internal sealed class HbaLockoutRule : Rule
                     path
                 );
             else if (line.Options.Any(static o => o.Name == "clientcert"))
-                context.Report(
+                context.ReportUnusable(
                     Descriptor,
                     "this line asks all roles for a client certificate, and sessions of the pool have none: no application "
                         + "could log in through it. Name the roles that log in directly",

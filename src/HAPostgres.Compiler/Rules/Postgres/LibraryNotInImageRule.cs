@@ -66,7 +66,7 @@ internal sealed class LibraryNotInImageRule : Rule
             .Libraries.Append(
                 (Parameter: "archive_library", Library: PreloadedLibraries.Name(context.Topology.Postgres.Setting("archive_library")))
             )
-            .Where(l => l.Library.Length > 0 && context.Manifest.Postgres.Parameters.ContainsKey(l.Parameter))
+            .Where(l => l.Library.Length > 0 && context.Parameters.ContainsKey(l.Parameter))
             // HAPG3043 says the same of the extension.
             .Where(l => !context.Topology.Postgres.Databases.Any(d => d.Extensions.Contains(l.Library)));
 

@@ -12,7 +12,7 @@ internal sealed class LibraryNotLoadedRule : Rule
     {
         PostgresTopology postgres = context.Topology.Postgres;
         if (
-            !context.Manifest.Postgres.Parameters.Keys.Any(static name => name.IndexOf('.') > 0)
+            !context.Parameters.Keys.Any(static name => name.IndexOf('.') > 0)
             || ModuleCatalog.Of(postgres.Version) is not ModuleCatalog modules
         )
             return;
@@ -23,7 +23,7 @@ internal sealed class LibraryNotLoadedRule : Rule
         ];
         var reported = new HashSet<string>(StringComparer.Ordinal);
         var spelling = new Spelling(modules.Prefixes.Concat(s_libraries.Keys).Distinct());
-        foreach (string name in context.Manifest.Postgres.Parameters.Keys)
+        foreach (string name in context.Parameters.Keys)
         {
             string prefix = ModuleCatalog.Prefix(name).ToLowerInvariant();
             if (prefix.Length == 0)

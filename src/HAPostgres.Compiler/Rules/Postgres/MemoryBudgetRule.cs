@@ -9,8 +9,14 @@ internal sealed class MemoryBudgetRule : Rule
 
     public override void Check(RuleContext context)
     {
-        if (!Exceeds(context))
-            return;
+        if (context.Session is { } session)
+            CheckSession(context, session);
+        else if (Exceeds(context))
+            CheckServer(context);
+    }
+
+    private void CheckServer(RuleContext context)
+    {
         ByteSize limit = context.Memory.Limit;
         // The part that is furthest above what the defaults give it comes first.
         Part[] parts = [.. Parts(context.Topology).OrderByDescending(p => p.Term.Size.Bytes - (limit * p.Sixteenths / 16).Bytes)];
@@ -30,6 +36,32 @@ internal sealed class MemoryBudgetRule : Rule
                 + $"PostgreSQL. The part that is too large is {worst.Term.Text} = {Gigabytes(worst.Term.Size)}. {remedy}",
             [.. parts.SelectMany(static p => p.Term.Paths).Distinct(), context.Memory.Setting]
         );
+    }
+
+    private void CheckSession(RuleContext context, SessionScope session)
+    {
+        PgBouncerTopology pool = context.Topology.PgBouncer;
+        PostgresTopology postgres = context.Topology.Postgres;
+        // An application uses every pooler. A role for reports or maintenance is assumed to fill one pool.
+        int sessions = Math.Min(
+            session.Role?.ConnectionLimit ?? session.Database?.ConnectionLimit ?? int.MaxValue,
+            (session.Role is { } role ? pool.PoolConnectionsOf(role.Name) : pool.PoolConnections) * (session.IsBroad ? pool.Hosts.Count : 1)
+        );
+        int busy = Math.Max(1, sessions / Sorting);
+        ByteSize buffers = postgres.Memory("shared_buffers", ByteSize.FromMegabytes(128));
+        foreach ((string name, int times) in new[] { ("work_mem", busy), ("temp_buffers", busy), ("maintenance_work_mem", 1) })
+        {
+            ByteSize each = postgres.Memory(name, default);
+            if (!context.Memory.IsExceededBy(buffers) && context.Memory.IsExceededBy(buffers + (each * times)))
+                context.Report(
+                    Descriptor,
+                    $"{times} x {name} {each} + shared_buffers {buffers} = {Gigabytes(buffers + (each * times))}, more than "
+                        + $"{context.Memory.Text}. If that many sessions use it concurrently, the kernel kills PostgreSQL. Lower {name}"
+                        + (times > 1 ? ", or set a lower connectionLimit" : ""),
+                    $"postgres.parameters.{name}",
+                    context.Memory.Setting
+                );
+        }
     }
 
     /// <summary>False where PostgreSQL does not even start.</summary>

@@ -10,7 +10,7 @@ internal sealed class MemoryWithoutUnitRule : Rule
     {
         if (ParameterCatalog.Of(context.Topology.Postgres.Version) is not ParameterCatalog catalog)
             return;
-        foreach (KeyValuePair<string, string> parameter in context.Manifest.Postgres.Parameters)
+        foreach (KeyValuePair<string, string> parameter in context.Parameters)
         {
             // 0 and -1 are not sizes: "none", "no limit", "as another parameter". Bytes are written bare everywhere, and who copies a
             // number out of pg_settings gets what it was there: only less than PostgreSQL's own default is a unit that was forgotten.

@@ -15,11 +15,13 @@ internal sealed class NotInImageRule : Rule
         if (context.Manifest.Patroni.Image is not null || ImageInventory.Of(postgres.Version) is not ImageInventory image)
             return;
         var reported = new HashSet<string>(StringComparer.Ordinal);
-        foreach (KeyValuePair<string, string> parameter in context.Manifest.Postgres.Parameters)
+        foreach (KeyValuePair<string, string> parameter in context.Parameters)
         {
             string? fault = parameter.Key.ToLowerInvariant() switch
             {
                 "timezone" or "log_timezone" => TimeZone(parameter.Value, image),
+                "lc_messages" when context.Session is not null && parameter.Value.Length > 0 => Locale(parameter.Value, postgres.Version),
+                "lc_messages" or "default_table_access_method" when context.Session is not null => null,
                 _ when Resolving.StatedParameters.IsAmerican(parameter.Key, parameter.Value) => null,
                 "lc_messages" when !LibcLocale.IsBuiltIn(parameter.Value) =>
                     "messages but in English, as Patroni and 'logs' read them. Write \"C.UTF-8\"",
@@ -28,7 +30,7 @@ internal sealed class NotInImageRule : Rule
                     postgres.Version
                 ),
                 "timezone_abbreviations" when !image.TimeZoneAbbreviations.Contains(parameter.Value, LibcParsing.IgnoringCase) =>
-                    "file of abbreviations of that name: PostgreSQL would not start. It has "
+                    "file of abbreviations of that name: PostgreSQL would reject it. It has "
                         + $"{string.Join(", ", image.TimeZoneAbbreviations)}",
                 "default_table_access_method" when parameter.Value.Length > 0 && parameter.Value != "heap" =>
                     "library that brings a table access method: every CREATE TABLE would fail. Remove it; \"heap\" is the default",
@@ -61,7 +63,7 @@ internal sealed class NotInImageRule : Rule
         string meant = Spelling.Nearest(name, image.TimeZones) is string near
             ? $"did you mean \"{near}\"?"
             : "write one such as \"Europe/Berlin\" or \"UTC\"";
-        return $"such time zone: PostgreSQL would not start; {meant}";
+        return $"such time zone: PostgreSQL would reject it; {meant}";
     }
 
     /// <summary>What is wrong with a locale of the C library, to follow "has no"; null where the image has it, or gets it.</summary>

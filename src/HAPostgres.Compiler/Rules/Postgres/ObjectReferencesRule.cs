@@ -11,8 +11,7 @@ internal sealed class ObjectReferencesRule : Rule
     public override void Check(RuleContext context)
     {
         PostgresTopology postgres = context.Topology.Postgres;
-        PgBouncerTopology pool = context.Topology.PgBouncer;
-        var roles = new Spelling(postgres.Roles.Select(static r => r.Name));
+        HashSet<string> cyclic = context.Roles.InCycles();
         HashSet<string> names = [.. postgres.Roles.Select(static r => r.Name)];
         for (int i = 0; i < postgres.Roles.Count; i++)
             CheckRole(postgres.Roles[i], $"postgres.roles[{i}]");
@@ -21,9 +20,7 @@ internal sealed class ObjectReferencesRule : Rule
 
         void Report(string message, params string[] at) => context.Report(Descriptor, message, at);
 
-        string Missing(string role) =>
-            $"there is no role \"{role}\"; "
-            + $"{(roles.Nearest(role) is { } meant ? $"did you mean \"{meant}\"?" : "add it to postgres.roles")}";
+        string Missing(string role) => $"there is no role \"{role}\" in the manifest; {context.Roles.Remedy(role)}";
 
         void CheckRole(RoleTopology role, string path)
         {
@@ -32,44 +29,39 @@ internal sealed class ObjectReferencesRule : Rule
                 if (!names.Contains(group) && !IsOwn(group, postgres.Version))
                     Report(
                         $"\"{role.Name}\" is to be a member of \"{group}\", and "
-                            + (s_likeSuperuser.Contains(group) ? "who is one can become superuser. Remove it" : Missing(group)),
+                            + (group.StartsWith("pg_", StringComparison.Ordinal) ? OfPredefined(group, postgres.Version) : Missing(group)),
                         $"{path}.memberOf"
                     );
             }
-            if (role.MemberOf.Any(g => Reaches(postgres, g, role.Name)))
+            if (cyclic.Contains(role.Name))
                 Report(
                     $"\"{role.Name}\" is a member of itself, by way of {string.Join(", ", role.MemberOf)}; remove one",
                     $"{path}.memberOf"
                 );
             if (role.ValidUntil is { } day && !IsDay(day))
                 Report($"\"{role.Name}\" is valid until {day}, and there is no such day", $"{path}.validUntil");
-            string? ofLogins =
-                role.Settings.Count > 0 ? "settings"
-                : role.ValidUntil is not null ? "validUntil"
-                : role.PoolMode is not null ? "poolMode"
-                : pool.PoolsOf(role.Name) is not null ? "poolSize"
-                : null;
-            if (role.IsGroup && ofLogins is not null)
-                Report(
-                    $"the group \"{role.Name}\" has settings, an end, a pool mode or a pool size for logins, and nobody logs in as it: its "
-                        + "members do not get them. Give them to the members",
-                    $"{path}.{ofLogins}",
-                    $"{path}.login"
-                );
         }
 
         void CheckDatabase(DatabaseTopology database, string path)
         {
+            HashSet<string> schemas = [.. database.Schemas.Select(static s => s.Name)],
+                files = [],
+                listed = [];
             foreach ((string extension, _, string? home) in database.ExtensionOptions)
             {
-                if (home is not (null or "public" or "pg_catalog") && database.Schemas.All(s => s.Name != home))
+                if (home is not (null or "public" or "pg_catalog") && !schemas.Contains(home))
                     Report(
                         $"the extension \"{extension}\" is to be in the schema \"{home}\", which "
-                            + $"\"{database.Name}\" lacks; add it to schemas",
+                            + $"\"{database.Name}\" lacks; "
+                            + (
+                                Parameters.DebianPackages.Of(postgres.Version)?.SchemaOf(extension) is { } own
+                                    ? $"remove the schema, because the extension is always in \"{own}\""
+                                    : "add it to schemas"
+                            ),
                         $"{path}.extensions[{database.Extensions.ToList().IndexOf(extension)}].schema"
                     );
             }
-            if (database.SqlFiles.Count > 0 && postgres.Roles.FirstOrDefault(r => r.Name == database.Owner) is { HasPassword: false } owner)
+            if (database.SqlFiles.Count > 0 && context.Roles.Find(database.Owner) is { HasPassword: false } owner)
                 Report(
                     $"SQL files run as the database's owner, and \"{database.Owner}\" "
                         + (owner.IsGroup ? "is a group that cannot log in" : "has no password with which deploy could log in")
@@ -79,7 +71,7 @@ internal sealed class ObjectReferencesRule : Rule
                 );
             for (int i = 0; i < database.SqlFiles.Count; i++)
             {
-                if (database.SqlFiles.Take(i).Contains(database.SqlFiles[i]))
+                if (!files.Add(database.SqlFiles[i]))
                     Report($"{database.SqlFiles[i]} is listed twice, and each file runs once; remove one", $"{path}.sqlFiles[{i}]");
             }
             for (int i = 0; i < database.Schemas.Count; i++)
@@ -92,7 +84,7 @@ internal sealed class ObjectReferencesRule : Rule
                     );
                 if (schema.Name is "information_schema" or "hapostgres" || schema.Name.StartsWith("pg_", StringComparison.Ordinal))
                     Report($"the name of the schema \"{schema.Name}\" is taken; choose another one", $"{path}.schemas[{i}].name");
-                else if (database.Schemas.Take(i).Any(s => s.Name == schema.Name))
+                else if (!listed.Add(schema.Name))
                     Report($"the schema \"{schema.Name}\" is listed twice; remove one", $"{path}.schemas[{i}].name");
             }
             for (int i = 0; i < database.Grants.Count; i++)
@@ -107,7 +99,7 @@ internal sealed class ObjectReferencesRule : Rule
                         $"{path}.grants[{i}].role",
                         $"{path}.owner"
                     );
-                if (grant.Schema != "public" && database.Schemas.All(s => s.Name != grant.Schema))
+                if (grant.Schema != "public" && !schemas.Contains(grant.Schema))
                     Report(
                         $"{database.Name} has no schema \"{grant.Schema}\" in which \"{grant.Role}\" could have rights; add it to "
                             + $"{path}.schemas",
@@ -117,22 +109,17 @@ internal sealed class ObjectReferencesRule : Rule
         }
     }
 
-    /// <summary>Whether one role has the rights of another, by whatever way.</summary>
-    private static bool Reaches(PostgresTopology postgres, string from, string to)
-    {
-        HashSet<string> seen = [];
-        var open = new Stack<string>([from]);
-        while (open.Count > 0)
-        {
-            string role = open.Pop();
-            if (role == to)
-                return true;
-            if (seen.Add(role))
-                foreach (string group in postgres.Roles.Where(r => r.Name == role).SelectMany(static r => r.MemberOf))
-                    open.Push(group);
-        }
-        return false;
-    }
+    private static string OfPredefined(string group, int version) =>
+        s_likeSuperuser.Contains(group) ? "who is one can become superuser. Remove it"
+        : s_own.TryGetValue(group, out int since)
+            ? $"that role exists only from PostgreSQL {since} on. Remove it, or raise postgres.version"
+        : group == "pg_database_owner" ? "that role cannot have members. Make the role the owner of the database instead"
+        : "PostgreSQL has no such predefined role; "
+            + (
+                Spelling.Nearest(group, s_own.Keys) is { } meant
+                    ? $"did you mean \"{meant}\"?"
+                    : $"it has {string.Join(", ", s_own.Keys.Where(r => IsOwn(r, version)))}"
+            );
 
     private static bool IsDay(string day) =>
         DateTime.TryParseExact(day, "yyyy-MM-dd", CultureInfo.InvariantCulture, DateTimeStyles.None, out _);

@@ -12,7 +12,7 @@ internal sealed class ParameterValueRule : Rule
         if (ParameterCatalog.Of(version) is not ParameterCatalog catalog)
             return;
         ModuleCatalog modules = ModuleCatalog.Of(version)!;
-        foreach (KeyValuePair<string, string> parameter in context.Manifest.Postgres.Parameters)
+        foreach (KeyValuePair<string, string> parameter in context.Parameters)
         {
             (string? library, ParameterFacts? ofModule) = parameter.Key.IndexOf('.') > 0 ? OfModule(modules, parameter.Key) : default;
             if (

@@ -9,13 +9,13 @@ internal sealed class PlannerRule : Rule
     public override void Check(RuleContext context)
     {
         PostgresTopology postgres = context.Topology.Postgres;
-        foreach (string name in context.Manifest.Postgres.Parameters.Keys)
+        foreach (string name in context.Parameters.Keys)
         {
-            if (s_methods.Contains(name) && postgres.Setting(name) == "off")
+            if (context.IsBroad && s_methods.Contains(name) && postgres.Setting(name) == "off")
                 context.Report(
                     Descriptor,
-                    $"{name} is off for every query of every database: where only this kind of plan is good, the planner takes one that "
-                        + "can be many times slower. Remove it, and set it for the session or role whose query needs it",
+                    $"{name} is off for every query: where only this kind of plan is good, the planner takes one that "
+                        + "can be many times slower. Remove it, and set it in the session whose query needs it",
                     $"postgres.parameters.{name}"
                 );
         }
@@ -35,10 +35,11 @@ internal sealed class PlannerRule : Rule
         ByteSize buffers = postgres.Memory("shared_buffers", ByteSize.FromMegabytes(128));
         // Where shared_buffers is too large, that is the mistake.
         if (
-            cache < buffers
+            context.Session is null
+            && cache < buffers
             && !SharedMemoryRule.Exceeds(context)
             && !MemoryBudgetRule.Exceeds(context)
-            && context.Manifest.Postgres.Parameters.ContainsKey("effective_cache_size")
+            && context.Parameters.ContainsKey("effective_cache_size")
         )
             context.Report(
                 Descriptor,

@@ -8,6 +8,8 @@ internal sealed class QueryIdentifiersOffRule : Rule
 
     public override void Check(RuleContext context)
     {
+        if (!context.IsBroad)
+            return;
         PostgresTopology postgres = context.Topology.Postgres;
         if (
             postgres.Setting("compute_query_id") == "off"

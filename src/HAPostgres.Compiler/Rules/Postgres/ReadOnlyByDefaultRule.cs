@@ -7,11 +7,29 @@ internal sealed class ReadOnlyByDefaultRule : Rule
 
     public override void Check(RuleContext context)
     {
-        if (context.Topology.Postgres.Setting("default_transaction_read_only") == "on")
+        if (context.Topology.Postgres.Setting("default_transaction_read_only") != "on")
+            return;
+        if (context.Session is { } session)
+            CheckSession(context, session);
+        else
             context.Report(
                 Descriptor,
                 "default_transaction_read_only is on for all sessions: the leader refuses writes, even those with which the cluster makes "
                     + "its own roles. Remove it, or set it for a role: ALTER ROLE … SET default_transaction_read_only = on",
+                "postgres.parameters.default_transaction_read_only"
+            );
+    }
+
+    /// <summary>A read-only role or an archived database is common. It is a mistake only if the manifest also expects writes.</summary>
+    private void CheckSession(RuleContext context, SessionScope session)
+    {
+        IEnumerable<GrantTopology> grants =
+            session.Database?.Grants ?? context.Roles.GrantsOf(session.Role!.Name).Select(static g => g.Grant);
+        if (session is { Role: not null, IsBroad: true } || grants.Any(static g => g.Privileges.Any(static p => p != "SELECT")))
+            context.Report(
+                Descriptor,
+                "default_transaction_read_only is on, so writes fail although ownership or a grant allows them. Remove the setting, or "
+                    + "move it to a role that only reads",
                 "postgres.parameters.default_transaction_read_only"
             );
     }

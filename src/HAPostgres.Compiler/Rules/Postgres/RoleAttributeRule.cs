@@ -28,5 +28,26 @@ internal sealed class RoleAttributeRule : Rule
                     $"postgres.roles[{i}].replication"
                 );
         }
+        for (int i = 0; i < postgres.Databases.Count; i++)
+        {
+            DatabaseTopology database = postgres.Databases[i];
+            for (int j = 0; j < database.Grants.Count; j++)
+            {
+                GrantTopology grant = database.Grants[j];
+                if (
+                    grant.Privileges is ["SELECT"]
+                    && context
+                        .Roles.Find(grant.Role)
+                        ?.MemberOf.FirstOrDefault(g => g == "pg_write_all_data" || g == database.OwnerOf(grant.Schema))
+                        is { } group
+                )
+                    context.Report(
+                        Descriptor,
+                        $"the grant lets \"{grant.Role}\" only read, but as a member of \"{group}\" it can also write. Remove the "
+                            + "membership or the grant",
+                        $"postgres.databases[{i}].grants[{j}].role"
+                    );
+            }
+        }
     }
 }

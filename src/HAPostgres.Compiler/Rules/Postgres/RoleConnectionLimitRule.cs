@@ -2,47 +2,59 @@ namespace HAPostgres.Rules;
 
 internal sealed class RoleConnectionLimitRule : Rule
 {
-    public override RuleDescriptor Descriptor { get; } =
-        new("HAPG3042", "A role's limit of connections does not fit the pools", RuleSeverity.Warning);
+    public override RuleDescriptor Descriptor { get; } = new("HAPG3042", "A connection limit does not fit the pools", RuleSeverity.Warning);
 
     public override void Check(RuleContext context)
     {
         PgBouncerTopology pool = context.Topology.PgBouncer;
+        PostgresTopology postgres = context.Topology.Postgres;
         var budget = ConnectionBudget.Of(context.Topology);
-        int free = budget.MaxConnections - budget.Reserved;
-        EquatableArray<RoleTopology> roles = context.Topology.Postgres.Roles;
-        for (int i = 0; i < roles.Count; i++)
+        for (int i = 0; i < postgres.Roles.Count; i++)
         {
-            if (context.Manifest.Postgres.Roles?[i].ConnectionLimit is not int limit)
-                continue;
-            string path = $"postgres.roles[{i}].connectionLimit";
-            int most = pool.PoolConnectionsOf(roles[i].Name);
-            long opened = (long)pool.Hosts.Count * most;
-            (string sizes, string setting, string at) = pool.PoolsOf(roles[i].Name) is null
-                ? (
-                    $"defaultPoolSize {pool.DefaultPoolSize} + reservePoolSize {pool.ReservePoolSize}",
-                    "pgbouncer.defaultPoolSize",
-                    "pgbouncer.defaultPoolSize"
-                )
-                : ("its poolSize", "poolSize", $"postgres.roles[{i}].poolSize");
-            if (limit < opened)
+            RoleTopology role = postgres.Roles[i];
+            // A low limit on a role for reports or maintenance is meant to reject further connections.
+            if (role is { IsGroup: false, ConnectionLimit: int limit })
+                CheckLimit(
+                    $"role \"{role.Name}\"",
+                    limit,
+                    $"postgres.roles[{i}]",
+                    context.Roles.IsOwner(role.Name) || pool.PoolsOf(role.Name) is not null ? role : null
+                );
+        }
+        for (int i = 0; i < postgres.Databases.Count; i++)
+        {
+            DatabaseTopology database = postgres.Databases[i];
+            if (database.ConnectionLimit is int limit)
+                CheckLimit($"database \"{database.Name}\"", limit, $"postgres.databases[{i}]", context.Roles.Find(database.Owner));
+        }
+
+        void CheckLimit(string subject, int limit, string path, RoleTopology? pooled)
+        {
+            int poolers = pool.Hosts.Count,
+                each = pooled is not null && RoleGraph.UsesPool(pooled) ? pool.PoolConnectionsOf(pooled.Name) : 0,
+                free = budget.MaxConnections - budget.Reserved;
+            if (limit < (long)poolers * each)
                 context.Report(
                     Descriptor,
-                    $"{roles[i].Name} may have {limit} connections, but in one database alone {pool.Hosts.Count} poolers x {most} "
-                        + $"({sizes}, at most "
-                        + $"maxDatabaseConnections) = {opened}: under load PostgreSQL refuses the rest, where the pool would have let "
-                        + $"them wait. Raise the limit to {opened}, or lower {setting}",
-                    path,
-                    at,
+                    $"{subject} may have {limit} connections, but the pools of \"{pooled!.Name}\" open up to {poolers} poolers x {each} = "
+                        + $"{(long)poolers * each} to one database. Under load PostgreSQL rejects the rest, although the pools could "
+                        + "queue them. "
+                        + (
+                            limit < poolers
+                                ? "Each pooler needs one connection, so connect to haproxy.primaryPort and suppress this warning"
+                                : $"To keep the limit, set the poolSize of \"{pooled.Name}\" to {limit / poolers}"
+                        ),
+                    $"{path}.connectionLimit",
+                    "pgbouncer.defaultPoolSize",
                     "pgbouncer.reservePoolSize",
                     "pgbouncer.maxDatabaseConnections"
                 );
             else if (limit > free)
                 context.Report(
                     Descriptor,
-                    $"{roles[i].Name} may have {limit} connections, but max_connections less the reserved ones is {free}: the limit "
+                    $"{subject} may have {limit} connections, but max_connections less the reserved ones is {free}: the limit "
                         + "limits nothing. Lower it, or remove it",
-                    path,
+                    $"{path}.connectionLimit",
                     "postgres.parameters.max_connections"
                 );
         }

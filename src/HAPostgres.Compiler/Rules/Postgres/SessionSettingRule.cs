@@ -13,34 +13,46 @@ internal sealed class SessionSettingRule : Rule
         PostgresTopology postgres = context.Topology.Postgres;
         if (ParameterCatalog.Of(postgres.Version) is not { } catalog)
             return;
-        for (int i = 0; i < postgres.Roles.Count; i++)
-            Check($"postgres.roles[{i}]", postgres.Roles[i].Name, postgres.Roles[i].Settings, postgres.Roles[i].MemberOf);
-        for (int i = 0; i < postgres.Databases.Count; i++)
-            Check($"postgres.databases[{i}]", postgres.Databases[i].Name, postgres.Databases[i].Settings, groups: default);
-
-        void Check(string path, string name, EquatableArray<PostgresParameter> settings, EquatableArray<string> groups)
+        var spelling = new Spelling(catalog.Names);
+        foreach (SessionScope scope in context.Sessions)
         {
-            foreach (PostgresParameter setting in settings.Where(static s => !s.Name.Contains('.')))
+            foreach (KeyValuePair<string, string> stated in scope.Settings)
             {
+                var setting = new PostgresParameter(stated.Key, stated.Value);
                 string? objection =
-                    setting.Name != SessionSettings.Role ? Objection(catalog, postgres.Version, setting)
-                    : groups.Contains(setting.Value) ? null
-                    : "a session can begin as another role only where its own is a member of that. Write it in the settings of a role, "
-                        + "and in its memberOf";
+                    setting.Name.Contains('.') ? OfCustomName(setting.Name)
+                    : setting.Name.Equals(SessionSettings.Role, StringComparison.OrdinalIgnoreCase) ? OfRole(context, scope, setting.Value)
+                    : Objection(catalog, spelling, postgres.Version, setting);
                 if (objection is not null)
-                    context.Report(
+                    context.ReportUnusable(
                         Descriptor,
-                        $"{name} cannot have {setting.Name} \"{setting.Value}\": {objection}",
-                        $"{path}.settings.{setting.Name}"
+                        $"{scope.Role?.Name ?? scope.Database!.Name} cannot have {setting.Name} \"{setting.Value}\": {objection}",
+                        $"{scope.Path}.settings.{setting.Name}"
                     );
             }
         }
     }
 
-    private static string? Objection(ParameterCatalog catalog, int version, PostgresParameter setting) =>
+    /// <summary>valid_custom_variable_name of PostgreSQL's guc.c.</summary>
+    private static string? OfCustomName(string name) =>
+        name.Split('.')
+            .All(static part =>
+                part is [not ('$' or (>= '0' and <= '9')), ..]
+                && part.All(static c => c is '_' or '$' or > '\x7f' || char.IsLetterOrDigit(c))
+            )
+            ? null
+            : "the parts of a custom name consist of letters, digits and underscores, and do not start with a digit";
+
+    private static string? OfRole(RuleContext context, SessionScope scope, string value) =>
+        value == "none" || (scope.Role is { } role && context.Roles.WithGroups(role.Name).Contains(value))
+            ? null
+            : "a session can begin as another role only where its own is a member of that. Write it in the settings of a role, "
+                + "and in its memberOf";
+
+    private static string? Objection(ParameterCatalog catalog, Spelling spelling, int version, PostgresParameter setting) =>
         catalog.Find(setting.Name) is not { } facts
             ? $"PostgreSQL {version} has no such parameter; "
-                + (new Spelling(catalog.Names).Nearest(setting.Name) is { } meant ? $"did you mean \"{meant}\"?" : "remove it")
+                + (spelling.Nearest(setting.Name) is { } meant ? $"did you mean \"{meant}\"?" : "remove it")
         : facts.Context is not (ParameterContext.User or ParameterContext.Superuser)
             ? "it is one for the whole server. Move it to postgres.parameters"
         : ParameterJudge.Judge(facts, version, setting.Value) is { Outcome: ParameterOutcome.Refused } verdict

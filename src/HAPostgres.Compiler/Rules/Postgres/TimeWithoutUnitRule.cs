@@ -9,7 +9,7 @@ internal sealed class TimeWithoutUnitRule : Rule
 
     public override void Check(RuleContext context)
     {
-        foreach (KeyValuePair<string, string> parameter in context.Manifest.Postgres.Parameters)
+        foreach (KeyValuePair<string, string> parameter in context.Parameters)
         {
             if (Milliseconds(context, parameter.Key, parameter.Value) is int count)
                 context.Report(

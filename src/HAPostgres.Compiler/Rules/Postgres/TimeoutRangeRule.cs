@@ -10,7 +10,10 @@ internal sealed class TimeoutRangeRule : Rule
         PostgresTopology postgres = context.Topology.Postgres;
         foreach (KeyValuePair<string, Range> named in s_ranges)
         {
-            (string name, Range range) = (named.Key, named.Value);
+            (string name, Range range) = (
+                named.Key,
+                context.Session is not null && named.Key == "statement_timeout" ? s_ofSession : named.Value
+            );
             if (
                 postgres.FindParameter(name) is not { } parameter
                 || Of(postgres, name) is not { Milliseconds: > 0 } time
@@ -23,6 +26,8 @@ internal sealed class TimeoutRangeRule : Rule
                 context.Report(Descriptor, $"{name} is {time}: {range.Long}. Write {most} or less", Path(name));
         }
     }
+
+    private static readonly Range s_ofSession = new(new Duration(100), "ordinary statements are cancelled whenever the server is busy");
 
     private static string Path(string name) => $"postgres.parameters.{name}";
 

@@ -13,7 +13,16 @@ internal sealed class UndeclaredObjectRule : Rule
         PostgresTopology postgres = context.Topology.Postgres;
         if (ImageInventory.Of(postgres.Version) is not ImageInventory image)
             return;
-        if (postgres.FindParameter("default_text_search_config")?.Value is string configuration && !Known(configuration, image))
+        if (
+            postgres.FindParameter("default_text_search_config")?.Value is string configuration
+            && !Known(configuration, image)
+            // A database can create its own configuration.
+            && (
+                context.Session is null
+                || Spelling.Nearest(configuration, image.TextSearchConfigurations) is not null
+                || configuration != Bare(configuration)
+            )
+        )
             context.Report(
                 Descriptor,
                 $"default_text_search_config is \"{configuration}\", which is none of PostgreSQL {postgres.Version}'s own: full text "

@@ -14,11 +14,12 @@ internal sealed class UnknownParameterRule : Rule
         if (ParameterCatalog.Of(version) is not ParameterCatalog catalog)
             return;
         var spelling = new Spelling(catalog.Names);
-        foreach (string name in context.Manifest.Postgres.Parameters.Keys)
+        foreach (string name in context.Parameters.Keys)
         {
             if (name.Contains('.'))
                 CheckModule(context, name, version);
-            else if (catalog.Find(name) is null)
+            // HAPG3087 reports the unknown settings of roles and databases.
+            else if (catalog.Find(name) is null && context.Session is null)
                 context.Report(
                     Descriptor,
                     $"PostgreSQL {version} has no parameter \"{name}\", and Patroni would drop it with only a line in its log; "

@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using HAPostgres.Names;
 
 namespace HAPostgres.Rules;
 
@@ -30,5 +31,5 @@ internal sealed class NamedSecretRule : Rule
     }
 
     /// <summary>SwarmKit's own check of a secret's name.</summary>
-    private static readonly Regex s_name = new("^[a-zA-Z0-9]([a-zA-Z0-9_.-]{0,62}[a-zA-Z0-9])?\\z", RegexOptions.CultureInvariant);
+    private static readonly Regex s_name = Patterns.Create("^[a-zA-Z0-9]([a-zA-Z0-9_.-]{0,62}[a-zA-Z0-9])?\\z");
 }

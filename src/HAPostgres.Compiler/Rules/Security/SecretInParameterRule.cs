@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using HAPostgres.Names;
 
 namespace HAPostgres.Rules;
 
@@ -8,21 +9,26 @@ internal sealed class SecretInParameterRule : Rule
 
     public override void Check(RuleContext context)
     {
-        foreach (KeyValuePair<string, string> parameter in context.Manifest.Postgres.Parameters)
+        foreach (KeyValuePair<string, string> parameter in context.Parameters)
         {
-            if (s_password.IsMatch(parameter.Value))
+            if (s_password.IsMatch(parameter.Value) || (context.Session is not null && IsSecretOfApplication(parameter)))
                 context.Report(
                     Descriptor,
-                    $"the value of {parameter.Key} holds a password, which would be written to git, to etcd and to every log of the "
-                        + "settings; use a password file or a service file",
+                    $"the value of {parameter.Key} holds a password, which would be written to git"
+                        + (
+                            context.Session is null
+                                ? ", to etcd and to every log of the settings; use a password file or a service file"
+                                : " and be readable by every role in pg_db_role_setting; give it to the application as a secret instead"
+                        ),
                     $"postgres.parameters.{parameter.Key}"
                 );
         }
     }
 
+    /// <summary>Such as app.jwt_secret. Short values are switches and numbers.</summary>
+    private static bool IsSecretOfApplication(KeyValuePair<string, string> parameter) =>
+        parameter.Key.Contains('.') && Manifests.SecretNames.LooksLikeSecret(parameter.Key) && parameter.Value.Length > "false".Length;
+
     /// <summary>"password=…" as libpq takes it, and "//user:password@" as in a URI.</summary>
-    private static readonly Regex s_password = new(
-        "password\\s*=|://[^/@\\s]+:[^/@\\s]+@",
-        RegexOptions.IgnoreCase | RegexOptions.CultureInvariant
-    );
+    private static readonly Regex s_password = Patterns.Create("password\\s*=|://[^/@\\s:]+:[^/@\\s]+@", RegexOptions.IgnoreCase);
 }

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
+using HAPostgres.Names;
 
 namespace HAPostgres.Rules;
 
@@ -26,8 +27,8 @@ internal sealed class ImageMajorRule : Rule
     }
 
     /// <summary>A tag that is a version of PostgreSQL (Patroni's are below 10), or says "pg16" or "postgres16".</summary>
-    private static readonly Regex s_major = new(
+    private static readonly Regex s_major = Patterns.Create(
         @":(?<major>1[0-9])(\.[0-9]+)?([.-][a-z0-9.-]*)?(@|\z)|:[^/@]*(pg|postgres|postgresql)-?(?<major>1[0-9])(?![0-9])[^/@]*(@|\z)",
-        RegexOptions.IgnoreCase | RegexOptions.CultureInvariant
+        RegexOptions.IgnoreCase
     );
 }

@@ -36,7 +36,7 @@ internal sealed class ImageReferenceRule : Rule
                 $"the image \"{image}\" was never published by Patroni's maintainers; leave the setting out to use the project's own",
                 path
             );
-        else if (Tag(image) is "" or "latest" && !image.Contains("@sha256:"))
+        else if (!IsPinned(image))
             context.ReportUnusable(
                 Descriptor,
                 $"the image \"{image}\" is not pinned: a member that restarts tomorrow may run another version than its peers. Write a "
@@ -44,6 +44,8 @@ internal sealed class ImageReferenceRule : Rule
                 path
             );
     }
+
+    public static bool IsPinned(string image) => Tag(image) is not ("" or "latest") || image.Contains("@sha256:");
 
     /// <summary>The name without tag and digest.</summary>
     public static string Repository(string image)

@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using HAPostgres.Names;
 using HAPostgres.Resolving;
 
 namespace HAPostgres.Rules;
@@ -56,12 +57,12 @@ internal sealed class StockImageRule : Rule
 
     private static readonly string[] s_kinds = ["etcd", "patroni", "pgbouncer", "haproxy"];
 
-    private static readonly Regex s_major = new("-pg([0-9]+)(@|\\z)", RegexOptions.CultureInvariant);
+    private static readonly Regex s_major = Patterns.Create("-pg([0-9]+)(@|\\z)");
 
     /// <summary>
     /// Images that are published by others for other ways of starting. HAPG7001 reports bitnami's and patroni/patroni.
     /// </summary>
-    private static readonly Regex s_stock = new(
+    private static readonly Regex s_stock = Patterns.Create(
         "\\A(docker\\.io/|index\\.docker\\.io/)?(library/)?(postgres|haproxy|debian|ubuntu|alpine)\\z"
             + "|\\A(quay\\.io|gcr\\.io|registry\\.k8s\\.io|k8s\\.gcr\\.io|ghcr\\.io)"
             + "/(coreos/etcd|etcd-development/etcd|etcd-io/etcd|etcd)\\z"
@@ -70,7 +71,6 @@ internal sealed class StockImageRule : Rule
             + "|(^|/)(zalando|registry\\.opensource\\.zalan\\.do)/.*spilo[a-z0-9-]*\\z|(^|/)spilo[a-z0-9-]*\\z"
             + "|(^|/)(cloudnative-pg/(postgresql|pgbouncer)|crunchydata/crunchy-[a-z0-9-]+)\\z"
             + "|(^|/)(timescale/timescaledb[a-z0-9-]*|postgis/postgis)\\z"
-            + "|(^|/)(pgvector/pgvector|percona/percona-[a-z0-9-]+|citusdata/(citus|patroni))\\z",
-        RegexOptions.CultureInvariant
+            + "|(^|/)(pgvector/pgvector|percona/percona-[a-z0-9-]+|citusdata/(citus|patroni))\\z"
     );
 }

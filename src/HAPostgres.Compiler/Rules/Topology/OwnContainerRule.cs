@@ -22,7 +22,7 @@ internal sealed class OwnContainerRule : Rule
         }
     }
 
-    private static IEnumerable<(string Host, string Path)> Servers(ClusterTopology topology)
+    public static IEnumerable<(string Host, string Path)> Servers(ClusterTopology topology)
     {
         foreach ((S3Repository bucket, string path) in StatedBuckets.Of(topology))
             yield return (bucket.Endpoint, $"{path}.endpoint");

@@ -6,9 +6,15 @@ internal sealed record ManifestCheck(IReadOnlyList<ManifestDiagnostic> Findings,
     /// <summary>The SQL files of each manifest's databases.</summary>
     public required IReadOnlyList<SqlFiles> Files { get; init; }
 
+    public required IReadOnlyList<ManifestSource> Sources { get; init; }
+
     public int Errors => Findings.Count(static f => f.Rule.Severity == RuleSeverity.Error);
 
     public int Warnings => Findings.Count - Errors;
+
+    /// <summary>Reads and compiles on another thread, so that SIGTERM and Ctrl-C end the command without waiting for either.</summary>
+    public static Task<ManifestCheck> RunAsync(Func<IReadOnlyList<ManifestSource>> read, CancellationToken cancel) =>
+        Task.Run(() => Run(read()), cancel).WaitAsync(cancel);
 
     public static ManifestCheck Run(IReadOnlyList<ManifestSource> sources)
     {
@@ -32,7 +38,7 @@ internal sealed record ManifestCheck(IReadOnlyList<ManifestDiagnostic> Findings,
         return new ManifestCheck(
             [
                 .. results.SelectMany(static r => r.Diagnostics),
-                .. files.SelectMany(static f => f.Errors),
+                .. files.SelectMany(static f => f.Errors.Concat(f.Warnings)),
                 .. sources
                     .Zip(results)
                     .Where(static pair => pair.Second is { HasErrors: false, Topology: not null })
@@ -50,6 +56,7 @@ internal sealed record ManifestCheck(IReadOnlyList<ManifestDiagnostic> Findings,
         )
         {
             Files = files,
+            Sources = sources,
         };
     }
 }

@@ -54,11 +54,12 @@ internal sealed partial class LogLevels(string service)
             | ^Server\x20\S+\x20(?<level>is\x20DOWN)
             | ^backend\x20\S+\x20(?<level>has\x20no\x20server\x20available)
             """,
-        RegexOptions.IgnorePatternWhitespace | RegexOptions.ExplicitCapture
+        RegexOptions.IgnorePatternWhitespace | RegexOptions.ExplicitCapture,
+        matchTimeoutMilliseconds: 5000
     )]
     private static partial Regex Stated();
 
     /// <summary>Of a script in an image, such as "entrypoint: …", which has no levels.</summary>
-    [GeneratedRegex("^[a-z]+(-[a-z]+)*: ")]
+    [GeneratedRegex("^[a-z]+(-[a-z]+)*: ", RegexOptions.None, matchTimeoutMilliseconds: 5000)]
     private static partial Regex OwnMessage();
 }

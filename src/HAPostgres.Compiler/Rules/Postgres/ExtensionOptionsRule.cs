@@ -1,0 +1,68 @@
+using HAPostgres.Parameters;
+
+namespace HAPostgres.Rules;
+
+/// <summary>A warning, because Debian's packages change, and a database may already have the extension from an older image.</summary>
+internal sealed class ExtensionOptionsRule : Rule
+{
+    public override RuleDescriptor Descriptor { get; } =
+        new("HAPG3097", "The image probably has no such extension version, schema or name", RuleSeverity.Warning);
+
+    public override void Check(RuleContext context)
+    {
+        PostgresTopology postgres = context.Topology.Postgres;
+        bool custom = context.Manifest.Patroni.Image is not null;
+        foreach ((string parameter, string library) in custom ? context.Libraries : [])
+            CheckName(context, library, $"postgres.parameters.{parameter}");
+        for (int i = 0; i < postgres.Databases.Count; i++)
+        {
+            List<Manifests.ExtensionSettings> extensions = context.Manifest.Postgres.Databases?[i].Extensions ?? [];
+            for (int j = 0; j < extensions.Count; j++)
+            {
+                string path = $"postgres.databases[{i}].extensions[{j}]";
+                if (custom)
+                    CheckName(context, extensions[j].Name!, path);
+                else if (extensions[j].Version is { } version)
+                    CheckVersion(context, extensions[j].Name!, version, $"{path}.version");
+                if (extensions[j].Schema is { } schema)
+                    CheckSchema(context, extensions[j].Name!, schema, $"{path}.schema");
+            }
+        }
+    }
+
+    private void CheckName(RuleContext context, string name, string path)
+    {
+        int version = context.Topology.Postgres.Version;
+        if (ImageExtensions.Meant(name, version) is null && ImageExtensions.Similar(name, version) is { } meant)
+            context.Report(
+                Descriptor,
+                $"\"{name}\" differs from the well-known \"{meant}\" by one letter. Correct it, or suppress this warning if "
+                    + "your image has it",
+                path
+            );
+    }
+
+    private void CheckVersion(RuleContext context, string extension, string version, string path)
+    {
+        int major = context.Topology.Postgres.Version;
+        if (DebianPackages.Of(major)?.VersionsOf(extension) is { Length: > 0 } versions && !versions.Contains(version))
+            context.Report(
+                Descriptor,
+                $"the image of PostgreSQL {major} cannot create {extension} in version {version}. At this release, Debian's package has "
+                    + $"{string.Join(", ", versions.Where(static v => char.IsDigit(v[0])))}. Write one of them, or remove the version",
+                path
+            );
+    }
+
+    private void CheckSchema(RuleContext context, string extension, string schema, string path)
+    {
+        int major = context.Topology.Postgres.Version;
+        if (DebianPackages.Of(major)?.SchemaOf(extension) is { } required && required != schema)
+            context.Report(
+                Descriptor,
+                $"the extension {extension} can only be in the schema \"{required}\", and moving it to \"{schema}\" fails. "
+                    + "Remove the schema",
+                path
+            );
+    }
+}

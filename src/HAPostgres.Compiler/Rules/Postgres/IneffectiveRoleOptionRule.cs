@@ -1,0 +1,109 @@
+using HAPostgres.Manifests;
+using HAPostgres.Parameters;
+
+namespace HAPostgres.Rules;
+
+internal sealed class IneffectiveRoleOptionRule : Rule
+{
+    public static readonly RuleDescriptor Finding = new("HAPG3094", "An option of a role or database has no effect", RuleSeverity.Warning);
+
+    public override RuleDescriptor Descriptor => Finding;
+
+    public override void Check(RuleContext context)
+    {
+        List<RoleSettings> roles = context.Manifest.Postgres.Roles ?? [];
+        HashSet<string> impersonated = Impersonated(context);
+        for (int i = 0; i < roles.Count; i++)
+        {
+            foreach ((string option, string fault) in Faults(context, roles[i], impersonated))
+                context.Report(Descriptor, $"role \"{roles[i].Name}\": {fault}", $"postgres.roles[{i}].{option}");
+        }
+        EquatableArray<DatabaseTopology> databases = context.Topology.Postgres.Databases;
+        for (int i = 0; i < databases.Count; i++)
+            CheckGrants(context, databases[i], $"postgres.databases[{i}]");
+    }
+
+    private static IEnumerable<(string Option, string Fault)> Faults(RuleContext context, RoleSettings role, HashSet<string> impersonated)
+    {
+        string? poolOption =
+            role.PoolMode is not null ? "poolMode"
+            : role.PoolSize is not null ? "poolSize"
+            : null;
+        if (!role.Login)
+        {
+            string? option =
+                role.Settings.Count > 0 && !impersonated.Contains(role.Name!) ? "settings"
+                : role.ValidUntil is not null ? "validUntil"
+                : role.ConnectionLimit is not null ? "connectionLimit"
+                : role.Replication ? "replication"
+                : poolOption;
+            if (option is not null)
+                yield return (
+                    option,
+                    $"PostgreSQL applies {option} only to the role that logs in. This role has \"login\": false, and its members do not "
+                        + $"inherit {option}. Set it on the members"
+                        + (option == "settings" ? ", or suppress this warning if an application applies the settings after SET ROLE" : "")
+                );
+            yield break;
+        }
+        if (poolOption is not null && (role.DisablePassword || role.Replication))
+            yield return (
+                poolOption,
+                $"{poolOption} has no effect, because PgBouncer rejects a role with "
+                    + $"{(role.Replication ? "replication" : "disablePassword")}. "
+                    + $"Remove {poolOption}"
+            );
+        if (role is { DisablePassword: true, ValidUntil: not null })
+            yield return ("validUntil", "validUntil expires only a password, and the role has disablePassword. Remove validUntil");
+        PostgresTopology postgres = context.Topology.Postgres;
+        if (role.Replication && postgres.Setting("wal_level") != "logical" && !HasPhysicalAccess(context))
+            yield return (
+                "replication",
+                "logical replication needs wal_level \"logical\", and no line of postgres.hba allows physical replication. Set "
+                    + "postgres.parameters.wal_level to \"logical\", or remove replication"
+            );
+    }
+
+    private static bool HasPhysicalAccess(RuleContext context) =>
+        Resolving.HbaLines.Of(context.Manifest).Any(static l => l.Line.Databases.Any(static d => d.Is("replication")));
+
+    /// <summary>PostgREST applies the settings of the role that it switches to. Its conventional names identify it.</summary>
+    private static HashSet<string> Impersonated(RuleContext context)
+    {
+        PostgresTopology postgres = context.Topology.Postgres;
+        bool configured = postgres
+            .Roles.SelectMany(static r => r.Settings)
+            .Concat(postgres.Databases.SelectMany(static d => d.Settings))
+            .Any(static s => ModuleCatalog.Prefix(s.Name) == "pgrst");
+        return context.Roles.WithGroups(
+            postgres
+                .Roles.Where(r => configured || r.MemberOf.Append(r.Name).Any(static name => s_postgrest.Any(name.Contains)))
+                .Select(static r => r.Name)
+        );
+    }
+
+    private static readonly string[] s_postgrest = ["authenticat", "anon", "postgrest", "pgrst", "service_role", "web_user"];
+
+    private void CheckGrants(RuleContext context, DatabaseTopology database, string path)
+    {
+        HashSet<(string, string)> readers =
+        [
+            .. database.Grants.Where(static g => g.Privileges.Contains("SELECT")).Select(static g => (g.Role, g.Schema)),
+        ];
+        for (int i = 0; i < database.Grants.Count; i++)
+        {
+            GrantTopology grant = database.Grants[i];
+            if (
+                grant.Privileges.FirstOrDefault(static p => p is "UPDATE" or "DELETE") is { } privilege
+                && !readers.Contains((grant.Role, grant.Schema))
+                && context.Roles.Find(grant.Role) is { IsGroup: false, MemberOf.Count: 0 }
+            )
+                context.Report(
+                    Descriptor,
+                    $"role \"{grant.Role}\" gets {privilege} without SELECT, so every {privilege} whose WHERE clause reads a column fails. "
+                        + "Add \"read\" to privileges",
+                    $"{path}.grants[{i}].privileges"
+                );
+        }
+    }
+}

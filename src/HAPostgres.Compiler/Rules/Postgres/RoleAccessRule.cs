@@ -1,0 +1,144 @@
+using HAPostgres.Hba;
+using HAPostgres.Resolving;
+
+namespace HAPostgres.Rules;
+
+internal sealed class RoleAccessRule : Rule
+{
+    /// <summary>No release before this day had <c>validUntil</c>. A fixed day keeps the result independent of the clock.</summary>
+    private const string FirstDay = "2026-12-01";
+
+    public override RuleDescriptor Descriptor { get; } = new("HAPG3095", "A role cannot log in or connect", RuleSeverity.Warning);
+
+    public override void Check(RuleContext context)
+    {
+        PostgresTopology postgres = context.Topology.Postgres;
+        HbaLine[] lines =
+        [
+            .. HbaLines.Of(context.Manifest).Select(static l => l.Line).Where(static l => l.Type is "host" or "hostssl" && !l.IsLoopback),
+        ];
+        // SQL files can grant CONNECT, and databases that a role creates are open to every role. Other rules report undeclared owners.
+        bool grantsAreKnown =
+            postgres.Databases.Count > 0
+            && postgres.Databases.All(d =>
+                d.SqlFiles.Count == 0
+                && context.Roles.Find(d.Owner) is not null
+                && d.Grants.All(g => context.Roles.Find(g.Role) is not null)
+            )
+            && !postgres.Roles.Any(static r => r.CreateDatabase);
+        for (int i = 0; i < postgres.Roles.Count; i++)
+        {
+            if (
+                !postgres.Roles[i].IsGroup
+                && !context.Topology.OwnRoles.Contains(postgres.Roles[i].Name)
+                && !RoleGraph.IsReserved(postgres.Roles[i].Name)
+                && Fault(context, postgres.Roles[i], lines, grantsAreKnown) is var (option, fault)
+            )
+                context.Report(
+                    Descriptor,
+                    $"role \"{postgres.Roles[i].Name}\" {fault}",
+                    $"postgres.roles[{i}].{option}",
+                    option == "name" ? "postgres.databases" : "postgres.hba"
+                );
+        }
+        CheckDatabases(context);
+    }
+
+    private static (string Option, string Text)? Fault(RuleContext context, RoleTopology role, HbaLine[] lines, bool grantsAreKnown)
+    {
+        if (role.HasPassword && role.ValidUntil is { } day && string.CompareOrdinal(day, FirstDay) < 0)
+            return (
+                "validUntil",
+                $"cannot log in: its password expired on {day}. Write a later day, or \"login\": false to disable the role"
+            );
+        HashSet<string> groups = context.Roles.WithGroups(role.Name);
+        HashSet<string> databases = [.. groups.SelectMany(context.Roles.DatabasesOf)];
+        if (!CanAuthenticate(role, groups, databases, lines))
+            return role.DisablePassword
+                ? (
+                    "disablePassword",
+                    "cannot log in: it has no password, and no line of postgres.hba authenticates it in another way for its databases. "
+                        + $"Add a line such as \"hostssl all {role.Name} samenet cert\", or remove disablePassword"
+                )
+                : (
+                    "login",
+                    "cannot log in: a line of postgres.hba rejects all roles before any line accepts this one. Add "
+                        + $"\"hostssl all {role.Name} samenet scram-sha-256\" above that line"
+                );
+        // Monitoring and administration work in the database "postgres".
+        bool administers =
+            role.CreateRole
+            || role.Replication
+            || groups.Any(static g => RoleGraph.IsReserved(g) && g is not ("pg_read_all_data" or "pg_write_all_data" or "pg_maintain"));
+        return
+            grantsAreKnown
+            && databases.Count == 0
+            && !administers
+            && groups.All(g => RoleGraph.IsReserved(g) || context.Roles.Find(g) is not null)
+            ? (
+                "name",
+                "cannot connect to any declared database: only the owner and the roles in \"grants\" may. Add it to the grants of a "
+                    + "database, or make it a member of a role that has access"
+            )
+            : null;
+    }
+
+    /// <summary>PostgreSQL uses the first line that matches. After the manifest's lines, every role may log in with its password.</summary>
+    /// <param name="databases">Empty if the role's databases are not known.</param>
+    private static bool CanAuthenticate(RoleTopology role, HashSet<string> groups, HashSet<string> databases, HbaLine[] lines)
+    {
+        HashSet<string> open = [.. databases];
+        foreach (HbaLine line in lines)
+        {
+            bool named = line.Roles.Any(r =>
+                r.Text == role.Name
+                || IsPattern(r)
+                || (r.Text.StartsWith("+", StringComparison.Ordinal) && groups.Contains(r.Text.Substring(1)))
+            );
+            if (!named && !line.Roles.Any(static r => r.Is("all")))
+                continue;
+            bool everywhere = line.Databases.Any(static d => d.Is("all"));
+            // A line that rejects a role with a password by name is deliberate.
+            bool accepts = role.HasPassword
+                ? line.Method != "reject" || named
+                : line.Method is not ("reject" or "scram-sha-256" or "md5" or "password");
+            if (accepts && (everywhere || databases.Count == 0 || line.Databases.Any(d => open.Contains(d.Text) || IsPattern(d))))
+                return true;
+            if (accepts || !line.TakesEveryClient)
+                continue;
+            open.ExceptWith(line.Databases.Select(static d => d.Text));
+            if (everywhere || (databases.Count > 0 && open.Count == 0))
+                return false;
+        }
+        return role.HasPassword;
+    }
+
+    /// <summary>A word that may match any name.</summary>
+    private static bool IsPattern(HbaToken word) =>
+        word.Text is ['/' or '@', ..] || word.Is("sameuser") || word.Is("samerole") || word.Is("replication");
+
+    private void CheckDatabases(RuleContext context)
+    {
+        PostgresTopology postgres = context.Topology.Postgres;
+        HashSet<string> usable = context.Roles.WithGroups(postgres.Roles.Where(static r => !r.IsGroup).Select(static r => r.Name));
+        HashSet<string?> templates = [.. postgres.Databases.Select(static d => d.Template)];
+        for (int i = 0; i < postgres.Databases.Count; i++)
+        {
+            DatabaseTopology database = postgres.Databases[i];
+            if (
+                context.Roles.Find(database.Owner) is not null
+                && !templates.Contains(database.Name)
+                // HAPG3086 reports SQL files of such an owner.
+                && database.SqlFiles.Count == 0
+                && !database.Grants.Select(static g => g.Role).Append(database.Owner).Any(usable.Contains)
+            )
+                context.Report(
+                    Descriptor,
+                    $"no role can connect to the database \"{database.Name}\": its owner \"{database.Owner}\" has \"login\": false, and no "
+                        + $"role that can log in is a member of it or has a grant. Add \"{database.Owner}\" to the memberOf of such a role",
+                    $"postgres.databases[{i}].owner",
+                    $"postgres.databases[{i}].name"
+                );
+        }
+    }
+}

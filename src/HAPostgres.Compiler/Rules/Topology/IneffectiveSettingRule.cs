@@ -1,0 +1,75 @@
+using HAPostgres.Manifests;
+
+namespace HAPostgres.Rules;
+
+internal sealed class IneffectiveSettingRule : Rule
+{
+    /// <summary>A low estimate for one member: 500 series, scraped every 15 s, at one byte per sample.</summary>
+    private const long MetricBytesPerDay = 500 * 5760;
+
+    public override RuleDescriptor Descriptor { get; } =
+        new("HAPG1017", "A setting has no effect because of another one", RuleSeverity.Warning);
+
+    public override void Check(RuleContext context)
+    {
+        foreach ((bool ineffective, string path, string reason, string cause) in Cases(context.Manifest, context.Topology))
+        {
+            if (ineffective && context.States(path))
+                context.Report(Descriptor, $"{path} has no effect, because {reason}. Remove it, or change {cause}", path, cause);
+        }
+        if (context.Topology.Monitoring?.Prometheus is not { } prometheus || !context.States("monitoring.prometheus.retention"))
+            return;
+        long days = prometheus.MaxSize.Bytes / (MetricBytesPerDay * Math.Max(1, context.Topology.Patroni.Members.Count));
+        if (prometheus.Retention.Milliseconds / 86_400_000 > days)
+            context.Report(
+                Descriptor,
+                $"monitoring.prometheus.retention is {prometheus.Retention}, but a maxSize of {prometheus.MaxSize} holds about {days} days "
+                    + "of metrics or fewer, and Prometheus then deletes the oldest. Raise maxSize, or lower retention",
+                "monitoring.prometheus.retention",
+                "monitoring.prometheus.maxSize"
+            );
+    }
+
+    private static (bool Ineffective, string Path, string Reason, string Cause)[] Cases(Manifest manifest, ClusterTopology topology)
+    {
+        const string Off = "monitoring is not enabled",
+            Unpublished = "the port is not published, and containers always use the default port";
+        bool off = topology.Monitoring is null;
+        HAProxySettings proxy = manifest.HAProxy;
+        return
+        [
+            (off, "monitoring.prometheus", Off, "monitoring.enabled"),
+            (off && manifest.Monitoring.StatusPage, "monitoring.statusPage", Off, "monitoring.enabled"),
+            (off, "monitoring.alertPage", Off, "monitoring.enabled"),
+            (topology.Etcd.HostPort is null, "networks.etcdHosts.subnet", "that network exists only with etcd.hostPort", "etcd.hostPort"),
+            (
+                !topology.HasRemoteRepository,
+                "networks.repositoryEgress.subnet",
+                "that network exists only with an s3 or sftp repository",
+                "backup.repositories"
+            ),
+            (
+                topology.Monitoring?.Prometheus is null,
+                "networks.prometheusEgress.subnet",
+                "that network exists only if the stack runs Prometheus",
+                "monitoring.prometheus"
+            ),
+            (manifest.PgBouncer is { Published: false, Port: not 6432 }, "pgbouncer.port", Unpublished, "pgbouncer.published"),
+            (proxy is { Published: false, PrimaryPort: not 5000 }, "haproxy.primaryPort", Unpublished, "haproxy.published"),
+            (proxy is { Published: false, ReplicasPort: not 5001 }, "haproxy.replicasPort", Unpublished, "haproxy.published"),
+            (topology.Etcd.Members.Count == 1, "etcd.hostPort", "a single etcd member has no peers", "etcd.members"),
+            (
+                topology.PgBouncer.ReadPools && topology.Patroni.Members.Count == 1,
+                "pgbouncer.readPools",
+                "the cluster has no replica",
+                "patroni.members"
+            ),
+            (
+                topology.PgBouncer.ReadPools && topology.Postgres.Databases.Count == 0,
+                "pgbouncer.readPools",
+                "only declared databases get a read pool",
+                "postgres.databases"
+            ),
+        ];
+    }
+}

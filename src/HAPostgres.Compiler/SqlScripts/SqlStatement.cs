@@ -1,0 +1,77 @@
+namespace HAPostgres.SqlScripts;
+
+/// <summary>A statement of an SQL file, or a meta-command of psql.</summary>
+/// <param name="Words">The text of its tokens; of a meta-command, its name with the backslash and then its arguments.</param>
+/// <param name="Unclosed">A string, quoted name or comment that the file ends in.</param>
+internal sealed record SqlStatement(int Start, int End, string[] Words, SqlToken? Unclosed = null)
+{
+    public bool IsMetaCommand => Words[0][0] == '\\';
+
+    public bool Has(string first, string second) => Words.Skip(1).Where((word, i) => word == second && Words[i] == first).Any();
+
+    /// <summary>Splits a file as psql does: at semicolons outside parentheses and function bodies. Skips the rows of COPY.</summary>
+    public static IEnumerable<SqlStatement> Split(string text)
+    {
+        List<string> words = [];
+        int start = 0,
+            depth = 0,
+            at = 0;
+        while (SqlToken.Next(text, at) is { } token)
+        {
+            at = token.End;
+            start = words.Count == 0 ? token.Start : start;
+            if (!token.IsClosed)
+            {
+                yield return new(start, at, [.. words, token.Text], token);
+                yield break;
+            }
+            SqlStatement? command = token.Text == "\\" ? MetaCommand(text, token.Start) : null;
+            // \g, \gset and \gexec send the statement.
+            bool ends = command is null ? token.Text == ";" && depth <= 0 : command.Words[0] is "\\g" or "\\gx" or "\\gset" or "\\gexec";
+            SqlStatement? statement = ends && words.Count > 0 ? new(start, at, [.. words]) : null;
+            if (ends)
+                (words, depth) = ([], 0);
+            else if (command is null)
+            {
+                depth += DepthChange(words, token.Text, depth);
+                words.Add(token.Text);
+            }
+            foreach (SqlStatement found in new[] { statement, command }.OfType<SqlStatement>())
+            {
+                yield return found;
+                at = found.Words[0] is "COPY" or "\\copy" && found.Has("FROM", "STDIN") ? EndOfRows(text, found.End) : found.End;
+            }
+        }
+        if (words.Count > 0)
+            yield return new(start, at, [.. words]);
+    }
+
+    /// <returns>The first and the last statement, if they start and commit a transaction.</returns>
+    public static (SqlStatement Begin, SqlStatement Commit)? Wrapper(IEnumerable<SqlStatement> statements) =>
+        statements.Where(static s => !s.IsMetaCommand).ToList() is [var first, .., var last]
+        && first.Words is ["BEGIN", ..] or ["START", "TRANSACTION", ..]
+        && last.Words is ["COMMIT" or "END"] or ["COMMIT" or "END", "WORK" or "TRANSACTION"]
+            ? (first, last)
+            : null;
+
+    private static int DepthChange(List<string> before, string word, int depth) =>
+        word switch
+        {
+            "(" => 1,
+            ")" => -1,
+            "ATOMIC" when before is [.., "BEGIN"] => 1,
+            "CASE" => 1,
+            "END" when depth > 0 => -1,
+            _ => 0,
+        };
+
+    private static SqlStatement MetaCommand(string text, int start)
+    {
+        int end = SqlToken.EndOfLine(text, start);
+        string[] words = text.Substring(start, end - start).Split([' ', '\t', ';'], StringSplitOptions.RemoveEmptyEntries);
+        return new(start, end, [words[0], .. words.Skip(1).Select(static w => w.ToUpperInvariant())]);
+    }
+
+    private static int EndOfRows(string text, int at) =>
+        text.IndexOf("\n\\.\n", at, StringComparison.Ordinal) is >= 0 and int end ? end + "\n\\.".Length : text.Length;
+}
