@@ -156,7 +156,7 @@ public class BackupTests
         return Convert.ToString(await command.ExecuteScalarAsync(), CultureInfo.InvariantCulture)!;
     }
 
-    private const string Manifest = """
+    internal const string Manifest = """
         {
           "name": "orders",
           "hosts": ["node1", "node2", "node3"],

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Npgsql;
 
 namespace HAPostgres.Cluster;
@@ -31,6 +32,9 @@ internal sealed class ManifestSwarm : IAsyncDisposable
         _variants.Add(next);
         return _swarm.Run(next, arguments);
     }
+
+    /// <summary>Starts the program for the last manifest. The caller reads its output.</summary>
+    public Process Start(params string[] arguments) => _swarm.Start(Variant, arguments);
 
     /// <summary>As the monitor role in its own database, over the hosts that are named.</summary>
     public string ConnectionString(int port, params string[] hosts) =>

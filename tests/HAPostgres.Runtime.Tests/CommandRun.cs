@@ -35,7 +35,10 @@ internal static class CommandRun
 
     /// <summary>Runs a command with its guard, as the program does.</summary>
     /// <param name="arguments">What follows the command's name.</param>
-    public static async Task<CommandAnswer> RunAsync(this InMemoryCluster cluster, CommandDefinition command, params string[] arguments)
+    public static Task<CommandAnswer> RunAsync(this InMemoryCluster cluster, CommandDefinition command, params string[] arguments) =>
+        cluster.RunAsync(command, arguments, CancellationToken.None);
+
+    public static async Task<CommandAnswer> RunAsync(this InMemoryCluster cluster, CommandDefinition command, string[] arguments, CancellationToken cancel)
     {
         ParseResult parsed = s_root.Value.Parse([command.Name, .. arguments, "--json"]);
         Assert.Empty(parsed.Errors);
@@ -50,7 +53,7 @@ internal static class CommandRun
             context,
             command.Request(parsed),
             token => command.Work(context, parsed, token),
-            CancellationToken.None
+            cancel
         );
         using JsonDocument json = JsonDocument.Parse(output.ToString());
         return new CommandAnswer(code, json.RootElement.Clone(), said.ToString());

@@ -9,7 +9,7 @@ namespace HAPostgres.Runtime.Tests;
 
 public class RestoreCommandTests
 {
-    private const string Manifest = """
+    internal const string Manifest = """
         { "name": "orders", "hosts": ["a", "b", "c"], "backup": { "repositories": [{ "host": "c" }] } }
         """;
 
@@ -176,7 +176,7 @@ public class RestoreCommandTests
             cluster.Settle();
             Assert.Equal(CommandRun.Members, cluster.Patroni.Running);
             Assert.NotNull(cluster.Patroni.Leader);
-            Assert.Empty(cluster.Repository.Done);
+            Assert.Equal(["undo a"], cluster.Repository.Done);
             Assert.Empty(cluster.Etcd!.DeletedKeys);
         });
 
@@ -264,6 +264,8 @@ public class RestoreCommandTests
     [InlineData(ExitCode.BadUsage, "exclude each other", "--name", "a", "--lsn", "0/1")]
     [InlineData(ExitCode.BadUsage, "exclude each other", "--verify", "--discard", "--confirm", "orders")]
     [InlineData(ExitCode.BadUsage, "take no target", "--discard", "--name", "a", "--confirm", "orders")]
+    [InlineData(ExitCode.BadUsage, "--abandon cannot be combined", "--abandon", "--name", "a")]
+    [InlineData(ExitCode.PreconditionMissing, "no unfinished restore", "--abandon", "--confirm", "orders")]
     [InlineData(ExitCode.BadUsage, "take no target", "--verify", "--member", "patroni-a")]
     public void A_restore_with_wrong_options_or_an_impossible_target_changes_nothing(
         ExitCode code,
@@ -408,7 +410,7 @@ public class RestoreCommandTests
             await cluster.RefusesAsync(ExitCode.Failed, "backup-c was not verified", RestoreCommand.Definition, "--verify");
         });
 
-    private static async Task<InMemoryCluster> UpAsync(TimeProvider clock)
+    internal static async Task<InMemoryCluster> UpAsync(TimeProvider clock)
     {
         InMemoryCluster cluster = await CommandRun.UpAsync(clock, Manifest);
         cluster.Repository.Info = Info;

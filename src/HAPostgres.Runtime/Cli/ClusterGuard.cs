@@ -1,15 +1,16 @@
 using Docker.DotNet.Models;
+using HAPostgres.Runtime.Backups;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Hosts;
 using HAPostgres.Runtime.Patroni;
 using HAPostgres.Runtime.Proxies;
+using HAPostgres.Runtime.Swarm;
 
 namespace HAPostgres.Runtime.Cli;
 
 /// <summary>
-/// What every command passes through before it changes something: the cluster's lock, what a program that died left behind, Patroni's
-/// maintenance mode, and updates that Swarm is in the middle of. The command is run with the token that ends when the lock is lost, and
-/// gets no other.
+/// The checks before a command changes anything: the cluster's lock, leftovers of a killed command, an unfinished restore, Patroni's
+/// maintenance mode, and service updates in progress. The command receives a token that is cancelled if the lock is lost.
 /// </summary>
 internal static class ClusterGuard
 {
@@ -27,7 +28,11 @@ internal static class ClusterGuard
     )
     {
         if (!request.Guard.Locks)
+        {
+            if (request.Guard.DuringRestore != DuringRestore.Allowed)
+                await CheckRestoreAsync(context, request, cancel);
             return await work(cancel);
+        }
         await using ClusterLock held = await ClusterLock.TakeAsync(context, request.Command, request.BreakLock, cancel);
         try
         {
@@ -48,6 +53,7 @@ internal static class ClusterGuard
     {
         await AwaitSwitchoverAsync(context, cancel);
         int left = await context.Jobs.RemoveLeftoversAsync(deadOwner, cancel);
+        bool restoring = await CheckRestoreAsync(context, request, cancel);
         IReadOnlyList<SwarmService> services = await context.Swarm.ServicesAsync(context.Topology.Name, cancel);
         if (!request.Guard.WorksStopped && services.Any(StoppedService.Is))
             throw new DeployException(
@@ -55,7 +61,8 @@ internal static class ClusterGuard
                 $"{context.Topology.Name} is stopped, and '{request.Command}' needs it running. Nothing was changed.",
                 $"Run 'start', then '{request.Command}' again."
             );
-        if (request.Guard.Maintenance != InMaintenance.Allowed)
+        // During a restore the members may be fenced, so that none can report maintenance mode.
+        if (request.Guard.Maintenance != InMaintenance.Allowed && !restoring)
             Refuse(context, request, await MaintenanceMode.LookAsync(context, services, cancel));
         if (request.Guard.RefusedInRollout)
             await RefuseInRolloutAsync(context, request, cancel);
@@ -68,6 +75,37 @@ internal static class ClusterGuard
             && await Poolers.ResumeAsync(context, cancel) is > 0 and var resumed
         )
             context.Report.Warn("poolers", $"{resumed} were still paused, and are resumed");
+    }
+
+    /// <returns>Whether a restore may be unfinished.</returns>
+    /// <exception cref="DeployException">A restore is or may be unfinished, and the command must not run during it.</exception>
+    private static async Task<bool> CheckRestoreAsync(CommandContext context, GuardRequest request, CancellationToken cancel)
+    {
+        if (request.Guard.DuringRestore == DuringRestore.Allowed)
+            return !(await UnfinishedRestore.LookAsync(context, cancel)).IsSeen(out IReadOnlyList<UnfinishedRestore>? all, out _)
+                || all.Count > 0;
+        if (await UnfinishedRestore.ReadAsync(context, cancel) is not { } restore)
+            return false;
+        bool needed = request.Guard.DuringRestore switch
+        {
+            DuringRestore.IfHostIsDown => await IsHostDownAsync(context, cancel),
+            DuringRestore.IfInMaintenance => (await context.Observer.LookAsync(cancel)).IsSeen(out ClusterView? view, out _) && view.Paused,
+            _ => false,
+        };
+        return needed
+            ? true
+            : throw new DeployException(
+                ExitCode.Failed,
+                $"'{request.Command}' cannot run: {restore.Describe(context.Topology.Name)}. Nothing was changed.",
+                restore.Remedy(context.Topology.Name)
+            );
+    }
+
+    private static async Task<bool> IsHostDownAsync(CommandContext context, CancellationToken cancel)
+    {
+        IReadOnlyList<SwarmNode> nodes = await context.Swarm.NodesAsync(cancel);
+        string label = $"{context.Topology.LabelPrefix}patroni";
+        return context.Topology.Patroni.Members.Any(m => !nodes.Any(n => n.Ready && n.Label(label) == m.Host));
     }
 
     // Whoever started it does not hold the lock any more: it ends by itself, and resumes the poolers that it paused.

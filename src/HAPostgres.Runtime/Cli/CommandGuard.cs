@@ -10,8 +10,25 @@ internal sealed record CommandGuard(bool Locks, InMaintenance Maintenance, bool 
     /// <summary>Whether it works on a cluster that 'stop' has stopped.</summary>
     public bool WorksStopped { get; init; }
 
+    public DuringRestore DuringRestore { get; init; }
+
     /// <summary>Of whatever only looks.</summary>
-    public static CommandGuard Reads { get; } = new(false, InMaintenance.Allowed, false, "it changes nothing");
+    public static CommandGuard Reads { get; } = new(false, InMaintenance.Allowed, false, "it changes nothing") { DuringRestore = DuringRestore.Allowed };
+}
+
+/// <summary>Whether a command runs while a restore is unfinished.</summary>
+internal enum DuringRestore
+{
+    /// <summary>Refused, also if the record of the restore could not be read.</summary>
+    Refused,
+
+    Allowed,
+
+    /// <summary>Allowed only if a member's host is down: the restore cannot end until that host is back or replaced.</summary>
+    IfHostIsDown,
+
+    /// <summary>Allowed only in maintenance mode, in which Patroni does not start the restored member.</summary>
+    IfInMaintenance,
 }
 
 internal enum InMaintenance

@@ -80,6 +80,10 @@ internal sealed class ClusterLock : IAsyncDisposable
         return taken;
     }
 
+    /// <summary>Whether this run holds the lock.</summary>
+    public static async Task<bool> IsHeldAsync(CommandContext context, CancellationToken cancel) =>
+        Label(await FindAsync(context, cancel), OwnerLabel) == context.RunId;
+
     public async ValueTask DisposeAsync()
     {
         await _stop.CancelAsync();
@@ -199,10 +203,12 @@ internal sealed class ClusterLock : IAsyncDisposable
         }
     }
 
-    private async Task<SwarmService?> FindAsync(CancellationToken cancel) =>
+    private Task<SwarmService?> FindAsync(CancellationToken cancel) => FindAsync(_context, cancel);
+
+    private static async Task<SwarmService?> FindAsync(CommandContext context, CancellationToken cancel) =>
         (
-            await _context.Swarm.Api.Swarm.ListServicesAsync(
-                new ServiceListParameters { Filters = Filters.Of("label", $"{StackLabels.Lock}={_context.Topology.Name}") },
+            await context.Swarm.Api.Swarm.ListServicesAsync(
+                new ServiceListParameters { Filters = Filters.Of("label", $"{StackLabels.Lock}={context.Topology.Name}") },
                 cancel
             )
         ).FirstOrDefault();

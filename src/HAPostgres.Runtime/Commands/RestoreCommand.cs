@@ -35,6 +35,12 @@ internal static class RestoreCommand
     {
         Description = "Delete the data that earlier restores have put aside, instead of a restore.",
     };
+    private static readonly Option<bool> s_abandon = new("--abandon")
+    {
+        Description =
+            "Abandon an unfinished restore and start all members with their previous data. Possible until the restored member is about "
+            + "to start.",
+    };
     private static readonly Option<bool> s_verify = new("--verify")
     {
         Description = "Restore a copy beside each repository, check it, and delete it. The cluster is not touched.",
@@ -57,6 +63,11 @@ internal static class RestoreCommand
         HelpName = "cluster",
     };
 
+    private static readonly CommandGuard s_guard = new(true, InMaintenance.RefusedWhenSeen, false, "it stops all members, and Patroni would not start them again")
+    {
+        DuringRestore = DuringRestore.Allowed,
+    };
+
     public static CommandDefinition Definition { get; } =
         new(
             Name,
@@ -64,13 +75,18 @@ internal static class RestoreCommand
             RunAsync
         )
         {
-            Guard = new(true, InMaintenance.RefusedWhenSeen, false, "it stops all members, and Patroni would not start them again"),
-            LesserGuard = static parsed => parsed.GetValue(s_verify) || parsed.GetValue(s_to) is not null ? CommandGuard.Reads : null,
-            Options = [s_time, s_name, s_position, s_backup, s_member, s_to, s_toSecrets, s_verify, s_discard, s_confirm],
+            Guard = s_guard,
+            LesserGuard = static parsed =>
+                parsed.GetValue(s_verify) || parsed.GetValue(s_to) is not null ? CommandGuard.Reads
+                // An unfinished restore may still need the data that --discard deletes.
+                : parsed.GetValue(s_discard) ? s_guard with { DuringRestore = DuringRestore.Refused }
+                : null,
+            Options = [s_time, s_name, s_position, s_backup, s_member, s_to, s_toSecrets, s_verify, s_discard, s_abandon, s_confirm],
             Examples =
             [
                 "restore --time \"2026-11-30 10:41:59+00\"    before the table was dropped",
-                "restore                                    to the end of the archive",
+                "restore                                    to the end of the archive, or finish an unfinished restore",
+                "restore --abandon                          keep the previous data after an interrupted restore",
                 "restore --to orders-copy                   the same data in another cluster",
                 "restore --verify                           check that the backups can be restored",
                 "restore --discard                          when the previous data is no longer needed",
@@ -85,6 +101,7 @@ internal static class RestoreCommand
             Member = parsed.GetValue(s_member),
             Verify = parsed.GetValue(s_verify),
             Discard = parsed.GetValue(s_discard),
+            Abandon = parsed.GetValue(s_abandon),
             Confirm = parsed.GetValue(s_confirm),
         };
         if (parsed.GetValue(s_to) is not { } to)
@@ -93,13 +110,13 @@ internal static class RestoreCommand
         return await ClusterGuard.RunAsync(
             other,
             GuardOptions.Read(Definition.Guard, Name, parsed),
-            token => RestoreIntoOther.RunAsync(context, other, request, token),
+            token => request.Abandon ? RunAsync(other, request, token) : RestoreIntoOther.RunAsync(context, other, request, token),
             cancel
         );
     }
 
     /// <exception cref="DeployException">More than one target is given, or options exclude each other.</exception>
-    private static RestoreTarget Target(ParseResult parsed)
+    private static RestoreTarget? Target(ParseResult parsed)
     {
         List<RestoreTarget> given = [];
         if (parsed.GetValue(s_time) is { } time)
@@ -118,11 +135,17 @@ internal static class RestoreCommand
                 "--verify and --discard restore nothing: they take no target, no member and no other cluster, and exclude each other.",
                 "Give one of them alone, or leave both out."
             );
+        if (parsed.GetValue(s_abandon) && (others > 0 || given.Count > 0 || parsed.GetValue(s_member) is not null))
+            throw new DeployException(
+                ExitCode.BadUsage,
+                "--abandon cannot be combined with a target, --member, --verify or --discard.",
+                "Run 'restore --abandon' without these options."
+            );
         if (parsed.GetValue(s_toSecrets) is not null && !elsewhere)
             throw new DeployException(ExitCode.BadUsage, "--to-secrets is for the cluster of --to.", "Give --to too, or --secrets.");
         return given.Count switch
         {
-            0 => RestoreTarget.Latest,
+            0 => null,
             1 => given[0],
             _ => throw new DeployException(
                 ExitCode.BadUsage,
@@ -162,33 +185,36 @@ internal static class RestoreCommand
             context.Report.Json(new { Discarded = true });
             return ExitCode.Success;
         }
-        PatroniMember leader = await RestoreAsync(context, request, cancel);
-        context.Report.Json(new { Restored = request.Target.Text, Leader = leader.Name });
+        if (request.Abandon)
+        {
+            await new RestoreWorkflow(context).AbandonAsync(request.Confirm, cancel);
+            context.Report.Json(new { Abandoned = true });
+            return ExitCode.Success;
+        }
+        UnfinishedRestore done = await RestoreAsync(context, request, cancel);
+        context.Report.Json(new { Restored = done.Target.Text, Leader = done.Member });
         return ExitCode.Success;
     }
 
-    /// <returns>The member that leads afterwards.</returns>
     /// <exception cref="DeployException">It was not confirmed, the target cannot be reached, or a member did not come back.</exception>
-    public static async Task<PatroniMember> RestoreAsync(CommandContext context, RestoreRequest request, CancellationToken cancel)
+    public static async Task<UnfinishedRestore> RestoreAsync(CommandContext context, RestoreRequest request, CancellationToken cancel)
     {
         ClusterTopology topology = context.Topology;
         RestoreSource source = await SourceAsync(context, cancel);
-        PatroniMember first = await FirstAsync(context, request.Member, cancel);
-        InPlaceRestore restore = new(context);
-        RecoveryPath path = await restore.FindPathAsync(request.Target, source, first, cancel);
+        RestoreWorkflow workflow = new(context);
+        UnfinishedRestore restore = await workflow.PlanAsync(request, source, cancel);
         ArchiveOwnership archives = new(context);
         string others = await archives.LookAsync(cancel);
         context.Report.ConfirmTyped(
-            $"All members of {topology.Name} are stopped, and the cluster goes back to {request.Target.Text}, from "
-                + $"{Origin(path)}. What was written after that is gone from it. The current data is put aside on each host. "
-                + $"{first.Name} is restored first and leads afterwards.{others}{archives.Unseen}",
+            $"All members of {topology.Name} are stopped, and the cluster goes back to {restore.Target.Text}, from "
+                + $"{Origin(restore.Path)}. What was written after that is gone from it. The current data is put aside on each host. "
+                + $"{restore.Member} is restored first and leads afterwards.{others}{archives.Unseen}",
             topology.Name,
             request.Confirm
         );
         await archives.LeaveAsync(cancel);
-        await restore.RunAsync(request.Target, source, path, first, cancel);
-        await archives.TakeAsync(cancel);
-        return first;
+        await workflow.RunAsync(restore, source, () => archives.TakeAsync(cancel), cancel);
+        return restore;
     }
 
     /// <summary>Where the backups of a cluster are read, and with what.</summary>
@@ -229,7 +255,8 @@ internal static class RestoreCommand
 
 internal sealed record RestoreRequest
 {
-    public RestoreTarget Target { get; init; } = RestoreTarget.Latest;
+    /// <summary>Null for the target of the unfinished restore or, if there is none, for the end of the archive.</summary>
+    public RestoreTarget? Target { get; init; }
 
     /// <summary>The member to restore first; null for the leader.</summary>
     public string? Member { get; init; }
@@ -239,6 +266,9 @@ internal sealed record RestoreRequest
 
     /// <summary>Whether to delete what restores put aside, instead of a restore.</summary>
     public bool Discard { get; init; }
+
+    /// <summary>Whether to abandon the unfinished restore.</summary>
+    public bool Abandon { get; init; }
 
     /// <summary>The name of the cluster whose data is replaced, typed.</summary>
     public string? Confirm { get; init; }

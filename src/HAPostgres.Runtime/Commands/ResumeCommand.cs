@@ -11,7 +11,7 @@ internal static class ResumeCommand
             static (context, _, cancel) => PauseCommand.SetAsync(context, paused: false, cancel)
         )
         {
-            Guard = new(true, InMaintenance.Allowed, false, "it ends maintenance mode"),
+            Guard = new(true, InMaintenance.Allowed, false, "it ends maintenance mode") { DuringRestore = DuringRestore.IfInMaintenance },
             Examples = ["resume                               Patroni fails over again"],
         };
 }

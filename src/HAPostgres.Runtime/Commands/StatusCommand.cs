@@ -101,6 +101,8 @@ internal static class StatusCommand
     {
         if (status.Stopped)
             report.Warn("stopped", $"{status.Cluster} is stopped; 'start' brings it back");
+        if (status.UnfinishedRestores.IsSeen(out IReadOnlyList<RestoreStatus>? restores, out _) && restores is [var restore])
+            report.Bad("restore", $"{restore.Description}. {restore.Remedy}");
         report.Table(
             "Nodes",
             ["node", "address", "state", "role", "engine", "cpus", "memory", "labels"],

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using HAPostgres.Runtime.Backups;
 using HAPostgres.Runtime.Cli;
 
 namespace HAPostgres.Runtime.Commands;
@@ -26,8 +27,12 @@ internal static class UpCommand
                         $"--restore {restore} does not name this cluster. Nothing was changed.",
                         $"Write --restore {context.Topology.Name}."
                     );
-                await SetupCommand.RunAsync(context, parsed.GetValue(SetupCommand.TakeData) ?? [], cancel);
-                await DeployCommand.RunAsync(context, DeployCommand.Read(parsed), cancel);
+                // If the restore of a previous 'up --restore' is unfinished, the cluster is already deployed.
+                if (await UnfinishedRestore.ReadAsync(context, cancel) is null)
+                {
+                    await SetupCommand.RunAsync(context, parsed.GetValue(SetupCommand.TakeData) ?? [], cancel);
+                    await DeployCommand.RunAsync(context, DeployCommand.Read(parsed), cancel);
+                }
                 if (restore is not null)
                     await RestoreCommand.RestoreAsync(context, new RestoreRequest { Confirm = restore }, cancel);
                 return await VerifyCommand.RunAsync(context, cancel);
@@ -35,6 +40,7 @@ internal static class UpCommand
         )
         {
             Guard = new(true, InMaintenance.RefusedWhenSeen, false, "Patroni does not start the PostgreSQL of a member that was restarted"),
+            LesserGuard = static parsed => parsed.GetValue(s_restore) is null ? null : Definition!.Guard with { DuringRestore = DuringRestore.Allowed },
             NeedsStack = true,
             Options =
             [

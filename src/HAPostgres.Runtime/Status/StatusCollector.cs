@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using HAPostgres.Runtime.Backups;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Hosts;
 using HAPostgres.Runtime.Planning;
@@ -38,6 +39,18 @@ internal sealed class StatusCollector(CommandContext context)
     /// <param name="state">What the managers know.</param>
     /// <param name="read">The same with what the cluster says of itself; not called where there is none.</param>
     public async Task<StatusReport> CollectAsync(ClusterState state, Func<Task<ClusterState>> read, CancellationToken cancel)
+    {
+        StatusReport report = await MeasureAsync(state, read, cancel);
+        Observation<IReadOnlyList<RestoreStatus>> restores = (await UnfinishedRestore.LookAsync(context, cancel)).IsSeen(
+            out IReadOnlyList<UnfinishedRestore>? all,
+            out string? reason
+        )
+            ? Observation.Seen<IReadOnlyList<RestoreStatus>>([.. all.Select(r => RestoreStatus.Of(Topology.Name, r))])
+            : Observation.NotSeen<IReadOnlyList<RestoreStatus>>(reason);
+        return report with { UnfinishedRestores = restores, Gaps = [.. report.Gaps, .. restores.Unseen(UnfinishedRestore.Subject)] };
+    }
+
+    private async Task<StatusReport> MeasureAsync(ClusterState state, Func<Task<ClusterState>> read, CancellationToken cancel)
     {
         // Nobody is there who could be asked.
         if (state.Services.All(StoppedService.Is))

@@ -29,6 +29,7 @@ public sealed record StatusReport
         {
             Cluster,
             Stopped,
+            UnfinishedRestores = OrNull(UnfinishedRestores),
             Nodes,
             Tasks,
             Etcd = OrNull(Etcd),
@@ -48,6 +49,9 @@ public sealed record StatusReport
 
     /// <summary>Whether 'stop' has stopped it, or has begun to.</summary>
     public bool Stopped { get; init; }
+
+    /// <summary>The restore that is running or was interrupted; empty if there is none.</summary>
+    public Observation<IReadOnlyList<RestoreStatus>> UnfinishedRestores { get; init; } = Observation.NotYet<IReadOnlyList<RestoreStatus>>();
 
     public required IReadOnlyList<NodeStatus> Nodes { get; init; }
 
@@ -200,6 +204,25 @@ public sealed record NodeStatus(
 public sealed record TaskStatusRow(string Service, string Node, string State, string Image, DateTime? Since);
 
 public sealed record MemberStatus(string Name, string Host, string Role, string State, long? Timeline, long? LagBytes, bool PendingRestart);
+
+/// <summary>A restore that is running or was interrupted.</summary>
+/// <param name="From">The cluster whose backups are restored.</param>
+/// <param name="Member">The member that is restored first.</param>
+/// <param name="CanAbandon">Whether <c>restore --abandon</c> is still possible.</param>
+/// <param name="Remedy">How to finish or abandon it.</param>
+public sealed record RestoreStatus(
+    DateTimeOffset Started,
+    string From,
+    string Target,
+    string Member,
+    bool CanAbandon,
+    string Description,
+    string Remedy
+)
+{
+    internal static RestoreStatus Of(string cluster, UnfinishedRestore restore) =>
+        new(restore.Started, restore.From, restore.Target.Text, restore.Member, restore.CanAbandon, restore.Describe(cluster), restore.Remedy(cluster));
+}
 
 /// <param name="Follows">The other cluster's name.</param>
 /// <param name="OnItsHistory">Whether all WAL that this cluster has is part of the other one's: it cannot follow otherwise.</param>

@@ -204,7 +204,7 @@ internal static class BackupContainer
             .Replace("/run/secrets", "/tmp/secrets", StringComparison.Ordinal);
         files["/recovery-path.sh"] = InPlaceRestore.PathScript;
         files["/restore.sh"] = InPlaceRestore.RestoreScript;
-        foreach (string file in new[] { "aside.sh", "discard.sh" })
+        foreach (string file in new[] { "aside.sh", "discard.sh", "undo.sh" })
             files[$"/{file}"] = InPlaceRestore.DataScript(file);
         foreach (string file in new[] { "last-timeline.sh", "restore-point-note.sh" })
             files[$"/{file}"] = SwarmJobScripts.Read(file);

@@ -4,17 +4,12 @@ using HAPostgres.Runtime.Backups;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Etcd;
 using HAPostgres.Runtime.Hosts;
-using HAPostgres.Runtime.Patroni;
 using HAPostgres.Runtime.Postgres;
-using HAPostgres.Runtime.Proxies;
 using HAPostgres.Runtime.Swarm;
 
 namespace HAPostgres.Runtime.Commands.Restore;
 
-/// <summary>
-/// Takes a cluster back to a point in time. All members stop; the data of one is restored beside what is there, recovered, and put in its
-/// place; the others put theirs aside and copy it. Until the recovery has succeeded, nothing has changed but that the members are stopped.
-/// </summary>
+/// <summary>The steps that replace the data of members. <see cref="RestoreWorkflow"/> decides their order in a restore.</summary>
 internal sealed class InPlaceRestore(CommandContext context)
 {
     /// <summary>For the copy of a large cluster. Where nothing goes on, the script itself ends after ten minutes.</summary>
@@ -23,21 +18,20 @@ internal sealed class InPlaceRestore(CommandContext context)
     /// <summary>Each repository is asked for a minute at most.</summary>
     private static readonly TimeSpan s_pathLimit = TimeSpan.FromMinutes(10);
 
-    private static readonly Dictionary<string, string> s_nothing = [];
-
     /// <summary>Decides which backup leads to a target, with the program's own files: the image may have earlier ones.</summary>
     internal static string PathScript { get; } =
         SwarmJobScripts.ReadWith("recovery-path.sh", "hapostgres_repository.py", "recovery-path.py");
 
     internal static string RestoreScript { get; } = SwarmJobScripts.Read("isolated-postgres.sh") + DataScript("restore.sh");
 
-    private readonly string _id = context.Clock.GetUtcNow().ToString("yyyyMMdd-HHmmss", CultureInfo.InvariantCulture);
-
     private ClusterTopology Topology => context.Topology;
+
+    /// <summary>Names the directories that keep the previous data.</summary>
+    public string NewId() => context.Clock.GetUtcNow().ToString("yyyyMMdd-HHmmss", CultureInfo.InvariantCulture);
 
     /// <summary>Decides, with the programs of a restore and on the host of its first member, which backup leads to a target.</summary>
     /// <exception cref="DeployException">None does, or there is no room.</exception>
-    public async Task<RecoveryPath> FindPathAsync(RestoreTarget target, RestoreSource source, PatroniMember first, CancellationToken cancel)
+    public async Task<RecoveryPath> FindPathAsync(RestoreTarget target, RestoreSource source, string first, CancellationToken cancel)
     {
         SwarmJobResult result = await RunAsync(
             first,
@@ -57,86 +51,51 @@ internal sealed class InPlaceRestore(CommandContext context)
         return RecoveryPath.Parse(result.Output);
     }
 
-    /// <param name="source">Where backup and WAL come from.</param>
-    /// <param name="path">What was decided for the target.</param>
-    /// <param name="first">The member whose data is restored; it leads afterwards.</param>
-    public async Task RunAsync(RestoreTarget target, RestoreSource source, RecoveryPath path, PatroniMember first, CancellationToken cancel)
-    {
-        string recovered;
-        try
-        {
-            await context.Report.StepAsync("stop all members", () => StopAsync(cancel));
-            recovered = await context.Report.StepAsync($"restore {first.Name}", () => RestoreAsync(target, source, path, first, cancel));
-        }
-        catch (Exception)
-        {
-            context.Report.Warn("restore", "the restore did not succeed; the members start again");
-            await ServiceScale.StartAgainAsync(context);
-            throw;
-        }
-        try
-        {
-            await FollowAsync(first, cancel);
-        }
-        catch (Exception)
-        {
-            context.Report.Warn(
-                "left",
-                $"the restore is not finished: {first.Name} has the restored data, and the other members may still have theirs. Run "
-                    + "'restore' again, and no 'deploy' before it"
-            );
-            throw;
-        }
-        context.Report.Good("restored", recovered);
-        // Proxies learn of a leader a little later than Patroni.
-        await context.Report.StepAsync("ports", () => new PublishedPorts(context).WaitAsync("The cluster is restored", cancel));
-        context.Report.Line("kept", $"the previous data is in data.before-{_id} of each member, until 'restore --discard'");
-    }
-
-    /// <summary>Lets the restored member lead, and the others copy it.</summary>
-    private async Task FollowAsync(PatroniMember first, CancellationToken cancel)
-    {
-        await context.Report.StepAsync("clear Patroni's state in etcd", () => ForgetAsync(cancel));
-        await StartAsync([first], cancel);
-        await context.Report.StepAsync("leader", () => LeadsAsync(first, cancel));
-        List<PatroniMember> others = [.. Topology.Patroni.Members.Where(m => m.Name != first.Name)];
-        await context.Report.StepAsync(
-            "keep the other members' data aside",
-            () => Task.WhenAll(others.Select(m => RunAsync(m, "aside", DataScript("aside.sh"), s_nothing, s_limit, cancel)))
-        );
-        await StartAsync(others, cancel);
-        await context.Report.StepAsync("copy the restored data", () => ClusterHealth.WaitAsync(context, cancel));
-    }
-
     /// <summary>Lets all members of a standby cluster begin without data: they copy that of the cluster which they follow.</summary>
     public async Task CopyAnewAsync(CancellationToken cancel)
     {
+        string id = NewId();
         await context.Report.StepAsync("stop all members", () => StopAsync(cancel));
         try
         {
             await context.Report.StepAsync(
                 "keep the members' data aside",
-                () =>
-                    Task.WhenAll(
-                        Topology.Patroni.Members.Select(m => RunAsync(m, "aside", DataScript("aside.sh"), s_nothing, s_limit, cancel))
-                    )
+                () => Task.WhenAll(Topology.Patroni.Members.Select(m => AsideAsync(m.Name, id, cancel)))
             );
             await context.Report.StepAsync("clear Patroni's state in etcd", () => ForgetAsync(cancel));
         }
         finally
         {
             // Also where Ctrl-C ended it: what was not put aside goes on as before.
-            await StartAsync(Topology.Patroni.Members, CancellationToken.None);
+            foreach (PatroniMember member in Topology.Patroni.Members)
+                await ServiceScale.SetAsync(context, Service(member), 1, CancellationToken.None);
         }
-        context.Report.Line("kept", $"the previous data is in data.before-{_id} of each member, until 'restore --discard'");
+        ReportKept(id);
     }
+
+    public void ReportKept(string id) =>
+        context.Report.Line("kept", $"the previous data is in data.before-{id} of each member, until 'restore --discard'");
+
+    public Task AsideAsync(string member, string id, CancellationToken cancel) => RunDataScriptAsync(member, "aside", id, cancel);
+
+    /// <summary>Deletes the restored copy, and moves the first member's previous data back.</summary>
+    public async Task UndoAsync(UnfinishedRestore restore, CancellationToken cancel)
+    {
+        await ServiceScale.EndedAsync(context, $"{Topology.Name}_{restore.Member}", cancel);
+        await RunDataScriptAsync(restore.Member, "undo", restore.Id, cancel);
+    }
+
+    /// <exception cref="DeployException">The member is not deployed.</exception>
+    public async Task<DeployedMember> MemberAsync(string name, CancellationToken cancel) =>
+        (await MemberFence.MembersAsync(context, cancel)).FirstOrDefault(m => m.Name == name)
+        ?? throw new DeployException(ExitCode.PreconditionMissing, $"The swarm has no service {Topology.Name}_{name}.", "Run 'deploy' first.");
 
     /// <summary>Deletes what restores put aside, on every host.</summary>
     public async Task DiscardAsync(CancellationToken cancel)
     {
         foreach (PatroniMember member in Topology.Patroni.Members)
         {
-            SwarmJobResult result = await RunAsync(member, "discard", DataScript("discard.sh"), s_nothing, s_limit, cancel);
+            SwarmJobResult result = await RunDataScriptAsync(member.Name, "discard", "", cancel);
             foreach (string line in result.Lines)
                 context.Report.Good(member.Name, line.Replace('|', ' '));
         }
@@ -150,20 +109,10 @@ internal sealed class InPlaceRestore(CommandContext context)
             await ServiceScale.EndedAsync(context, Service(member), cancel);
     }
 
-    private async Task StartAsync(IEnumerable<PatroniMember> members, CancellationToken cancel)
+    /// <summary>Restores and recovers the first member's data, and puts it in the place of its previous data.</summary>
+    public async Task RestoreAsync(UnfinishedRestore restore, RestoreSource source, CancellationToken cancel)
     {
-        foreach (PatroniMember member in members)
-            await ServiceScale.SetAsync(context, Service(member), 1, cancel);
-    }
-
-    private async Task<string> RestoreAsync(
-        RestoreTarget target,
-        RestoreSource source,
-        RecoveryPath path,
-        PatroniMember member,
-        CancellationToken cancel
-    )
-    {
+        (string member, RestoreTarget target, RecoveryPath path) = (restore.Member, restore.Target, restore.Path);
         SwarmJobResult result = await RunAsync(
             member,
             "restore",
@@ -173,6 +122,7 @@ internal sealed class InPlaceRestore(CommandContext context)
                 ["PGBACKREST_STANZA"] = BackupProbe.Stated(source.Cluster).Stanza,
                 ["HAPG_TYPE"] = target.Type,
                 ["HAPG_TARGET"] = target.Target,
+                ["HAPG_ID"] = restore.Id,
                 ["HAPG_SET"] = path.Backup,
                 ["HAPG_REPOSITORY"] = Text(path.Number),
                 ["HAPG_TIMELINE"] = Text(path.Timeline),
@@ -188,16 +138,16 @@ internal sealed class InPlaceRestore(CommandContext context)
         );
         foreach (string line in result.Lines.Where(static l => l.StartsWith("settings|", StringComparison.Ordinal)))
             context.Report.Warn(
-                member.Name,
+                member,
                 $"does not start with what ALTER SYSTEM had set at that time, which is in postgresql.auto.conf.restored: {line[9..]}"
             );
         string[] row = result.Lines.Select(static l => l.Split('|')).FirstOrDefault(static r => r is ["recovered", _, _]) ?? ["", "", ""];
-        return $"{target.Text}; the last transaction is of {(row[1].Length > 0 ? row[1] : "an unknown time")}, on timeline {row[2]}";
+        context.Report.Good(member, $"the last transaction is of {(row[1].Length > 0 ? row[1] : "an unknown time")}, on timeline {row[2]}");
     }
 
     // Patroni holds a member back that knows less than what etcd remembers, and with synchronous mode one that was not synchronous.
     // "initialize" is the system id, which is another one where the data was lost and a new cluster stands in its place.
-    private async Task ForgetAsync(CancellationToken cancel)
+    public async Task ForgetAsync(CancellationToken cancel)
     {
         EtcdAdministration etcd = new(context);
         string[] names = [.. Topology.Etcd.Members.Select(static m => m.Name)];
@@ -205,27 +155,13 @@ internal sealed class InPlaceRestore(CommandContext context)
             await etcd.ChangeAsync(names, $"del {Topology.Patroni.Namespace}/{Topology.Patroni.Scope}/{key}", at: null, cancel);
     }
 
-    private async Task LeadsAsync(PatroniMember first, CancellationToken cancel)
-    {
-        bool leads = await Wait.UntilAsync(
-            context.Clock,
-            context.Options.Timeout,
-            async () =>
-                (await context.Observer.LookAsync(cancel)).IsSeen(out ClusterView? view, out _) && view.ServingLeader?.Name == first.Name,
-            cancel
-        );
-        if (!leads)
-            throw new DeployException(
-                ExitCode.TimedOut,
-                $"{first.Name} does not lead {context.Options.Timeout.TotalSeconds:0} s after its data was restored.",
-                $"'logs {first.Name}' shows why. The previous data is in data.before-{_id} of its directory."
-            );
-    }
+    private Task<SwarmJobResult> RunDataScriptAsync(string member, string purpose, string id, CancellationToken cancel) =>
+        RunAsync(member, purpose, DataScript($"{purpose}.sh"), new Dictionary<string, string> { ["HAPG_ID"] = id }, s_limit, cancel);
 
     /// <param name="source">What the script reads from, with its files, secrets and network; null where it reads from no
     /// repository.</param>
     private async Task<SwarmJobResult> RunAsync(
-        PatroniMember member,
+        string name,
         string purpose,
         string script,
         IReadOnlyDictionary<string, string> environment,
@@ -234,7 +170,8 @@ internal sealed class InPlaceRestore(CommandContext context)
         RestoreSource? source = null
     )
     {
-        ContainerSpec running = await BackupProbe.ContainerAsync(context, member.Name, cancel);
+        DeployedMember member = await MemberAsync(name, cancel);
+        ContainerSpec running = member.Service.Spec!.TaskTemplate!.ContainerSpec!;
         SwarmNode node = await BackupProbe.NodeAsync(context, "patroni", member.Host, cancel);
         SwarmJobResult result = await context.Jobs.RunAsync(
             new SwarmJob
@@ -243,7 +180,7 @@ internal sealed class InPlaceRestore(CommandContext context)
                 // pgBackRest talks to its own version only.
                 Image = (source?.Member ?? running).Image ?? Topology.Patroni.Image,
                 Script = script,
-                Environment = new Dictionary<string, string>(environment) { ["HAPG_ID"] = _id },
+                Environment = environment,
                 NodeId = node.Id,
                 Mounts = [.. (running.Mounts ?? []).Where(static m => m.Target is "/var/lib/postgresql" or "/dev/shm")],
                 Configs = [.. source?.Member.Configs ?? []],
@@ -260,7 +197,7 @@ internal sealed class InPlaceRestore(CommandContext context)
                 $"{member.Name}: {BackupProbe.Shortened(result.Error.Length > 0 ? result.Error : result.Output)}.",
                 result.Started
                     ? "Nothing of that member was changed."
-                    : "Run 'restore' again; another member can be the first: --member NAME. One that still restores is waited for."
+                    : "'status' shows whether a restore is unfinished, and how to continue. To restore another member first, use --member NAME."
             );
     }
 

@@ -34,29 +34,36 @@ internal static class RestoreIntoOther
                 $"Run 'setup' and 'deploy' for {to} first; the empty cluster that they make gets the data."
             );
         RestoreSource source = await RestoreCommand.SourceAsync(origin, cancel);
-        PatroniMember first = await RestoreCommand.FirstAsync(context, request.Member, cancel);
-        InPlaceRestore restore = new(context);
-        RecoveryPath path = await restore.FindPathAsync(request.Target, source, first, cancel);
+        RestoreWorkflow workflow = new(context);
+        UnfinishedRestore restore = await workflow.PlanAsync(request, source, cancel);
+        RecoveryPath path = restore.Path;
         // A timeline with the number of one that an earlier restore began would never be archived.
         foreach (BackupRepository repository in context.Topology.Backup?.Repositories ?? [])
             path = path with { LastTimeline = Math.Max(path.LastTimeline, await LastTimelineAsync(context, repository, cancel)) };
         context.Report.ConfirmTyped(
-            $"All members of {to} are stopped, and its data is replaced by that of {from} as of {request.Target.Text}, from "
+            $"All members of {to} are stopped, and its data is replaced by that of {from} as of {restore.Target.Text}, from "
                 + $"{RestoreCommand.Origin(path)}. The current data is put aside on each host. {from} is not touched.",
             to,
             request.Confirm
         );
-        await restore.RunAsync(request.Target, source, path, first, cancel);
-        // They were made for the empty cluster, and pgBackRest takes no WAL of another one.
-        foreach (BackupRepository repository in context.Topology.Backup?.Repositories ?? [])
-            await context.Report.StepAsync($"archive into {repository.Name}", () => AcceptAsync(context, repository, cancel));
+        await workflow.RunAsync(
+            restore with { Path = path },
+            source,
+            async () =>
+            {
+                // They were made for the empty cluster, and pgBackRest takes no WAL of another one.
+                foreach (BackupRepository repository in context.Topology.Backup?.Repositories ?? [])
+                    await context.Report.StepAsync($"archive into {repository.Name}", () => AcceptAsync(context, repository, cancel));
+            },
+            cancel
+        );
         context.Report.Json(
             new
             {
-                Restored = request.Target.Text,
+                Restored = restore.Target.Text,
                 From = from,
                 To = to,
-                Leader = first.Name,
+                Leader = restore.Member,
             }
         );
         return ExitCode.Success;

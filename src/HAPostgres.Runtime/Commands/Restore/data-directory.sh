@@ -27,6 +27,13 @@ tablespaces_back() { # DATA_DIRECTORY ID
   done
 }
 
+# Prints what the restore ID reported after its recovery. Fails if that restore has not completed a recovery on this member.
+recovered_by() { # ID
+  local id report
+  [[ -e /var/lib/postgresql/.hapostgres.recovered ]] && read -r id report </var/lib/postgresql/.hapostgres.recovered &&
+    [[ $id == "$1" ]] && echo "$report"
+}
+
 # Deletes a data directory with its tablespaces, but none of the data in use.
 delete_data() { # DATA_DIRECTORY
   local link place used

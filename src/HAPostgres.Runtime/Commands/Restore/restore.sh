@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Restores a backup beside a member's data, recovers it, and puts it in the data's place. The previous data stays as data.before-HAPG_ID;
-# where anything fails, nothing has changed.
+# if anything fails, nothing has changed. If it is run again with the same HAPG_ID, it does not repeat a completed recovery.
 #
 # What to restore was decided by recovery-path: HAPG_SET is the backup, HAPG_REPOSITORY the number of the repository that has it,
 # HAPG_TIMELINE the timeline to follow, HAPG_NEWEST the last file of its WAL, HAPG_LAST_TIMELINE the last number that a timeline has
@@ -18,11 +18,24 @@ fail() {
   exit 1
 }
 
+swap() {
+  if [[ -e $new ]]; then
+    [[ ! -e $home/data ]] || mv --no-target-directory "$home/data" "$home/data.before-$HAPG_ID"
+    mv --no-target-directory "$new" "$home/data"
+  fi
+  sync "$home"
+  recovered_by "$HAPG_ID"
+}
+
 # No container of the member may work on the data meanwhile: one of a host that was cut off may still run, and members that are started
 # again after a restore whose end nobody saw wait for this one.
 # shellcheck source=/dev/null
 source /usr/local/bin/hold-directory
 hold_directory "$home" "$home/.hapostgres.lock"
+if recovered_by "$HAPG_ID" >/dev/null; then
+  swap
+  exit
+fi
 [[ ! -e $home/data/postmaster.pid ]] || {
   echo "a PostgreSQL runs on $home/data, or did not end well: postmaster.pid is there" >&2
   exit 1
@@ -35,7 +48,9 @@ export PGBACKREST_PG1_PATH=$new
 sed "/^repo[0-9]*-/{/^repo$HAPG_REPOSITORY-/!d}" /etc/pgbackrest/pgbackrest.conf >/tmp/pgbackrest.conf
 export PGBACKREST_CONFIG=/tmp/pgbackrest.conf
 
+# An interrupted attempt may have left both.
 delete_data "$new"
+tablespaces_back "$home/data" "$HAPG_ID"
 mkdir --mode=0700 "$new"
 tablespaces_aside "$home/data" "$HAPG_ID"
 pgbackrest --set="$HAPG_SET" --target-timeline="$HAPG_TIMELINE" restore >/tmp/error 2>&1 ||
@@ -90,6 +105,6 @@ if ! isolated_recover off -c archive_mode=on -c archive_command='exit 255' -c ma
 fi
 isolated_end INT || fail "the restored PostgreSQL did not stop: $(tail -n 3 /tmp/isolated/log)"
 
-[[ ! -e $home/data ]] || mv "$home/data" "$home/data.before-$HAPG_ID"
-mv "$new" "$home/data"
-echo "recovered|$recovered"
+echo "$HAPG_ID recovered|$recovered" >"$home/.hapostgres.recovered"
+sync "$home/.hapostgres.recovered" "$home"
+swap

@@ -37,6 +37,8 @@ internal sealed record Snapshot
     /// <summary>Images that were asked for their security updates just now and got no answer, each with the reason.</summary>
     public IReadOnlyList<string> UnseenUpdates { get; init; } = [];
 
+    public Observation<IReadOnlyList<UnfinishedRestore>> Restores { get; init; } = Observation.NotYet<IReadOnlyList<UnfinishedRestore>>();
+
     /// <summary>What could not be read, and why.</summary>
     public IEnumerable<string> Unseen =>
         [
@@ -58,6 +60,7 @@ internal sealed record Snapshot
             .. Hosts.SelectMany(static h => h.Look.Unseen(h.Node)),
             .. Updates.IsAsked ? Updates.Unseen("security updates") : [],
             .. UnseenUpdates,
+            .. Restores.IsAsked ? Restores.Unseen(UnfinishedRestore.Subject) : [],
         ];
 }
 

@@ -1,4 +1,4 @@
-namespace HAPostgres.Runtime.Commands.Restore;
+namespace HAPostgres.Runtime.Backups;
 
 /// <summary>To which point a cluster is restored, in pgBackRest's terms.</summary>
 /// <param name="Type">pgBackRest's --type; empty for the end of the archive.</param>
@@ -7,16 +7,13 @@ namespace HAPostgres.Runtime.Commands.Restore;
 /// <param name="Text">For people.</param>
 internal sealed record RestoreTarget(string Type, string Target, string Set, string Text)
 {
-    /// <summary>Null where the target is no time.</summary>
-    public DateTimeOffset? Time { get; private init; }
-
     public static RestoreTarget Latest { get; } = new("", "", "", "the end of the archive");
 
     public static RestoreTarget AtTime(DateTimeOffset time)
     {
         // PostgreSQL reads it in UTC whatever its own time zone is.
         string utc = time.UtcDateTime.ToString("yyyy-MM-dd HH:mm:ss.ffffff'+00'", System.Globalization.CultureInfo.InvariantCulture);
-        return new("time", utc, "", $"{utc[..^3]} UTC") { Time = time };
+        return new("time", utc, "", $"{utc[..^3]} UTC");
     }
 
     public static RestoreTarget AtName(string name) => new("name", name, "", $"the restore point {name}");

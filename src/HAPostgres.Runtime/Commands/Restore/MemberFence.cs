@@ -1,0 +1,57 @@
+using Docker.DotNet.Models;
+using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Hosts;
+
+namespace HAPostgres.Runtime.Commands.Restore;
+
+/// <summary>
+/// Keeps members from running during a restore, with a placement constraint that no node satisfies. Swarm enforces it for any image, for
+/// hosts that are down, and for any number of replicas.
+/// </summary>
+internal static class MemberFence
+{
+    private const string Constraint = "node.labels.hapostgres.restore-finished == true";
+
+    /// <summary>The deployed Patroni members. The manifest on this machine may list different ones.</summary>
+    public static async Task<IReadOnlyList<DeployedMember>> MembersAsync(CommandContext context, CancellationToken cancel) =>
+        [
+            .. MemberServices
+                .Of(context.Topology, await context.Swarm.ServicesAsync(context.Topology.Name, cancel))
+                .Where(static m => m.Kind == MemberKind.Patroni)
+                .OrderBy(static m => m.Name, StringComparer.Ordinal),
+        ];
+
+    public static bool IsFenced(this DeployedMember member) => Constraints(member.Service.Spec!).Contains(Constraint);
+
+    /// <summary>Stops all members, and waits until their containers have exited.</summary>
+    public static async Task FenceAllAsync(CommandContext context, CancellationToken cancel)
+    {
+        string[] services = [.. (await MembersAsync(context, cancel)).Select(static m => m.Service.Spec!.Name!)];
+        // A separate update, so that 'docker service rollback' returns to a service without tasks.
+        foreach (string service in services)
+            await ServiceScale.SetAsync(context, service, 0, cancel);
+        foreach (string service in services)
+            await context.Swarm.UpdateServiceAsync(service, static now => Change(now, fenced: true), cancel);
+        foreach (string service in services)
+            await ServiceScale.EndedAsync(context, service, cancel);
+    }
+
+    /// <summary>Removes the constraint and starts the member in one update.</summary>
+    public static Task ReleaseAsync(CommandContext context, DeployedMember member, CancellationToken cancel) =>
+        context.Swarm.UpdateServiceAsync(member.Service.Spec!.Name!, static now => Change(now, fenced: false), cancel);
+
+    private static ServiceSpec? Change(ServiceSpec spec, bool fenced)
+    {
+        ulong replicas = fenced ? 0UL : 1UL;
+        if (Constraints(spec).Contains(Constraint) == fenced && spec.Mode!.Replicated!.Replicas == replicas)
+            return null;
+        List<string> constraints = [.. Constraints(spec).Where(static c => c != Constraint)];
+        if (fenced)
+            constraints.Add(Constraint);
+        (spec.TaskTemplate!.Placement ??= new()).Constraints = constraints;
+        spec.Mode!.Replicated!.Replicas = replicas;
+        return spec;
+    }
+
+    private static IList<string> Constraints(ServiceSpec spec) => spec.TaskTemplate?.Placement?.Constraints ?? [];
+}
