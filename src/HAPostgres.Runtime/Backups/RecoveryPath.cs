@@ -21,6 +21,12 @@ internal sealed record RecoveryPath(
     [property: JsonRequired] int LastTimeline
 )
 {
+    /// <summary>Why the backup is known to be bad; empty if it is not.</summary>
+    public string Bad { get; init; } = "";
+
+    /// <summary>Newer backups that lead to the target but are bad, newest first.</summary>
+    public IReadOnlyList<SkippedBackup> Skipped { get; init; } = [];
+
     /// <exception cref="DeployException">The target cannot be reached: why, and what to do instead.</exception>
     /// <exception cref="JsonException">The text is not what recovery-path says.</exception>
     public static RecoveryPath Parse(string json)
@@ -36,3 +42,5 @@ internal sealed record RecoveryPath(
         return root.Deserialize<RecoveryPath>(JsonSerializerOptions.Web)!;
     }
 }
+
+internal sealed record SkippedBackup(string Repository, string Backup, string Reason);

@@ -192,7 +192,7 @@ internal static class RestoreCommand
             return ExitCode.Success;
         }
         UnfinishedRestore done = await RestoreAsync(context, request, cancel);
-        context.Report.Json(new { Restored = done.Target.Text, Leader = done.Member });
+        context.Report.Json(new { Restored = done.Target.Text, Leader = done.Member, done.Path.Backup });
         return ExitCode.Success;
     }
 
@@ -213,8 +213,7 @@ internal static class RestoreCommand
             request.Confirm
         );
         await archives.LeaveAsync(cancel);
-        await workflow.RunAsync(restore, source, () => archives.TakeAsync(cancel), cancel);
-        return restore;
+        return await workflow.RunAsync(restore, source, () => archives.TakeAsync(cancel), cancel);
     }
 
     /// <summary>Where the backups of a cluster are read, and with what.</summary>
@@ -228,7 +227,8 @@ internal static class RestoreCommand
     /// <summary>What a restore begins with, for the one who confirms it.</summary>
     public static string Origin(RecoveryPath path) =>
         $"{path.Repository}'s backup {path.Backup}"
-        + (path.Damaged ? ", which HOLDS DAMAGED PAGES ('logs' of the repository's service names their files)" : "");
+        + (path.Damaged ? ", which HOLDS DAMAGED PAGES ('logs' of the repository's service names their files)" : "")
+        + (path.Bad.Length > 0 ? $", which FAILED ITS VERIFICATION ({path.Bad})" : "");
 
     /// <summary>The member to restore first: the one that is named, or the leader.</summary>
     /// <exception cref="DeployException">It may not lead, or it could not be seen which one leads.</exception>

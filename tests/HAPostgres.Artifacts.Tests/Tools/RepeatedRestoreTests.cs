@@ -44,4 +44,43 @@ public class RepeatedRestoreTests
             echo done
             """
         );
+
+    [Fact]
+    public async Task A_corrupt_backup_is_reported_as_such_and_an_older_one_reaches_the_same_target() =>
+        await BackupContainer.Run(
+            17,
+            """
+            mistake
+            sql 'CREATE TABLE later AS SELECT g FROM generate_series(1, 700) g'
+            for type in full diff; do
+              repo --type=$type --no-expire-auto backup >>/tmp/repository.log 2>&1 || die "no $type backup"
+            done
+            sql 'INSERT INTO later VALUES (701)'
+            sql 'SELECT pg_switch_wal()' >/dev/null
+            within 30 archived || die "not archived"
+            stop
+            backups=/var/lib/pgbackrest/backup/orders
+            read -r old full differential < <(cd $backups && echo 2*)
+            python3 -c 'import sys; f = open(sys.argv[1], "r+b"); f.seek(1000000); b = f.read(1)[0]; f.seek(-1, 1); f.write(bytes([b ^ 255]))' \
+              "$backups/$full/bundle/1" || die "no byte was flipped"
+            # Otherwise pgBackRest waits 15 s before it reads the file again.
+            export PGBACKREST_JOB_RETRY=0
+
+            said=$(restore 1 2>&1)
+            [[ $? == 65 && $(ls /var/lib/postgresql) == data ]] || die "the differential backup of a corrupt one: $said"
+            said=$(HAPG_CORRUPT=$differential restore 1 2>&1)
+            [[ $? == 65 ]] || die "the corrupt full backup: $said"
+            export HAPG_CORRUPT="$differential $full"
+            said=$(restore 1 immediate '' "$full" 2>&1)
+            [[ $? == 65 ]] || die "an explicit backup was replaced: $said"
+            said=$(restore 1 2>&1) || die "no fallback to $old: $said"
+            up
+            [[ $(sql 'SELECT count(*) FROM later') == 701 ]] || die "the end of the archive was not reached"
+
+            # A standby cluster's first member falls back by itself.
+            said=$(replica-from-upstream --datadir=/var/lib/postgresql/standby --stanza=orders 2>&1) || die "no standby: $said"
+            [[ $said == *"$full is corrupt"*"restored $old "* ]] || die "it says: $said"
+            echo done
+            """
+        );
 }

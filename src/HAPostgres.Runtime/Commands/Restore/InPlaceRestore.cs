@@ -12,6 +12,9 @@ namespace HAPostgres.Runtime.Commands.Restore;
 /// <summary>The steps that replace the data of members. <see cref="RestoreWorkflow"/> decides their order in a restore.</summary>
 internal sealed class InPlaceRestore(CommandContext context)
 {
+    /// <summary>The exit status of restore.sh if the backup is corrupt.</summary>
+    private const int CorruptBackup = 65;
+
     /// <summary>For the copy of a large cluster. Where nothing goes on, the script itself ends after ten minutes.</summary>
     private static readonly TimeSpan s_limit = TimeSpan.FromDays(1);
 
@@ -30,8 +33,9 @@ internal sealed class InPlaceRestore(CommandContext context)
     public string NewId() => context.Clock.GetUtcNow().ToString("yyyyMMdd-HHmmss", CultureInfo.InvariantCulture);
 
     /// <summary>Decides, with the programs of a restore and on the host of its first member, which backup leads to a target.</summary>
+    /// <param name="corrupt">The labels of backups to skip, in addition to those that are known to be bad.</param>
     /// <exception cref="DeployException">None does, or there is no room.</exception>
-    public async Task<RecoveryPath> FindPathAsync(RestoreTarget target, RestoreSource source, string first, CancellationToken cancel)
+    public async Task<RecoveryPath> FindPathAsync(RestoreTarget target, RestoreSource source, string first, IEnumerable<string> corrupt, CancellationToken cancel)
     {
         SwarmJobResult result = await RunAsync(
             first,
@@ -43,12 +47,16 @@ internal sealed class InPlaceRestore(CommandContext context)
                 ["HAPG_TYPE"] = target.Type,
                 ["HAPG_TARGET"] = target.Target,
                 ["HAPG_SET"] = target.Set,
+                ["HAPG_CORRUPT"] = string.Join(' ', corrupt),
             },
             s_pathLimit,
             cancel,
             source
         );
-        return RecoveryPath.Parse(result.Output);
+        var path = RecoveryPath.Parse(result.Output);
+        foreach (SkippedBackup skipped in path.Skipped)
+            context.Report.Warn(skipped.Repository, $"skipping the backup {skipped.Backup}: {skipped.Reason}");
+        return path;
     }
 
     /// <summary>Lets all members of a standby cluster begin without data: they copy that of the cluster which they follow.</summary>
@@ -110,7 +118,8 @@ internal sealed class InPlaceRestore(CommandContext context)
     }
 
     /// <summary>Restores and recovers the first member's data, and puts it in the place of its previous data.</summary>
-    public async Task RestoreAsync(UnfinishedRestore restore, RestoreSource source, CancellationToken cancel)
+    /// <returns>The error if the backup is corrupt, in which case nothing has changed; otherwise null.</returns>
+    public async Task<string?> RestoreAsync(UnfinishedRestore restore, RestoreSource source, CancellationToken cancel)
     {
         (string member, RestoreTarget target, RecoveryPath path) = (restore.Member, restore.Target, restore.Path);
         SwarmJobResult result = await RunAsync(
@@ -136,6 +145,8 @@ internal sealed class InPlaceRestore(CommandContext context)
             cancel,
             source
         );
+        if (result.ExitCode == CorruptBackup)
+            return BackupProbe.Shortened(result.Error);
         foreach (string line in result.Lines.Where(static l => l.StartsWith("settings|", StringComparison.Ordinal)))
             context.Report.Warn(
                 member,
@@ -143,6 +154,7 @@ internal sealed class InPlaceRestore(CommandContext context)
             );
         string[] row = result.Lines.Select(static l => l.Split('|')).FirstOrDefault(static r => r is ["recovered", _, _]) ?? ["", "", ""];
         context.Report.Good(member, $"the last transaction is of {(row[1].Length > 0 ? row[1] : "an unknown time")}, on timeline {row[2]}");
+        return null;
     }
 
     // Patroni holds a member back that knows less than what etcd remembers, and with synchronous mode one that was not synchronous.
@@ -190,7 +202,7 @@ internal sealed class InPlaceRestore(CommandContext context)
             },
             cancel
         );
-        return result.Succeeded
+        return result.Succeeded || (purpose == "restore" && result.ExitCode == CorruptBackup)
             ? result
             : throw new DeployException(
                 ExitCode.Failed,

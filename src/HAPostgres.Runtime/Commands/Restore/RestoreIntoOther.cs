@@ -46,7 +46,7 @@ internal static class RestoreIntoOther
             to,
             request.Confirm
         );
-        await workflow.RunAsync(
+        restore = await workflow.RunAsync(
             restore with { Path = path },
             source,
             async () =>
@@ -64,6 +64,7 @@ internal static class RestoreIntoOther
                 From = from,
                 To = to,
                 Leader = restore.Member,
+                restore.Path.Backup,
             }
         );
         return ExitCode.Success;

@@ -46,7 +46,7 @@ internal sealed class RestoreWorkflow(CommandContext context)
             context.Clock.GetUtcNow(),
             source.Cluster.Name,
             wanted,
-            await _steps.FindPathAsync(wanted, source, first, cancel),
+            await _steps.FindPathAsync(wanted, source, first, [], cancel),
             first,
             RestoreStage.Recovering,
             Replaces: previous is not null
@@ -54,16 +54,16 @@ internal sealed class RestoreWorkflow(CommandContext context)
     }
 
     /// <param name="connectArchive">Makes the repositories accept the restored cluster's WAL.</param>
-    public async Task RunAsync(UnfinishedRestore restore, RestoreSource source, Func<Task> connectArchive, CancellationToken cancel)
+    /// <returns>The restore with the backup that was finally used.</returns>
+    public async Task<UnfinishedRestore> RunAsync(UnfinishedRestore restore, RestoreSource source, Func<Task> connectArchive, CancellationToken cancel)
     {
         restore = await restore.SaveAsync(context, cancel);
         try
         {
             if (restore.Stage == RestoreStage.Recovering || (await _steps.MemberAsync(restore.Member, cancel)).IsFenced())
             {
-                context.Report.Line("restore", $"restoring {restore.Member} from {RestoreCommand.Origin(restore.Path)}");
                 await context.Report.StepAsync("stop all members", () => MemberFence.FenceAllAsync(context, cancel));
-                await context.Report.StepAsync($"restore {restore.Member}", () => _steps.RestoreAsync(restore, source, cancel));
+                restore = await context.Report.StepAsync($"restore {restore.Member}", () => RecoverAsync(restore, source, cancel));
                 await (restore with { Stage = RestoreStage.Restored }).SaveAsync(context, cancel);
                 await context.Report.StepAsync("clear Patroni's state in etcd", () => _steps.ForgetAsync(cancel));
             }
@@ -81,8 +81,9 @@ internal sealed class RestoreWorkflow(CommandContext context)
             () => context.Report.StepAsync("ports", () => new PublishedPorts(context).WaitAsync("The cluster is restored", cancel)),
             connectArchive
         );
-        context.Report.Good("restored", $"{Cluster} is restored to {restore.Target.Text}");
+        context.Report.Good("restored", $"{Cluster} is restored to {restore.Target.Text}, from {RestoreCommand.Origin(restore.Path)}");
         _steps.ReportKept(restore.Id);
+        return restore;
     }
 
     /// <summary>Starts all members with the data that they had before the unfinished restore.</summary>
@@ -123,9 +124,39 @@ internal sealed class RestoreWorkflow(CommandContext context)
         return restore.Stage == RestoreStage.Recovering && !(await MemberFence.MembersAsync(context, cancel)).All(MemberFence.IsFenced)
             ? restore with
             {
-                Path = await _steps.FindPathAsync(restore.Target, source, restore.Member, cancel),
+                Path = await _steps.FindPathAsync(restore.Target, source, restore.Member, [], cancel),
             }
             : restore;
+    }
+
+    /// <summary>Restores the first member, and falls back to other backups while the chosen one is corrupt.</summary>
+    private async Task<UnfinishedRestore> RecoverAsync(UnfinishedRestore restore, RestoreSource source, CancellationToken cancel)
+    {
+        List<string> corrupt = [];
+        while (true)
+        {
+            RecoveryPath path = restore.Path;
+            context.Report.Line("restore", $"restoring {restore.Member} from {RestoreCommand.Origin(path)}");
+            if (await _steps.RestoreAsync(restore, source, cancel) is not { } error)
+                return restore;
+            string failure = $"the backup {path.Backup} is corrupt: {error}";
+            if (restore.Target.Set.Length > 0)
+                throw new DeployException(
+                    ExitCode.Failed,
+                    $"{path.Repository}: {failure}.",
+                    "A backup that --backup specifies is never replaced. Specify another one, or use --time; 'backups' lists them."
+                );
+            context.Report.Warn(path.Repository, $"{failure}. Falling back to another backup; 'restore --verify' marks this one as bad");
+            corrupt.Add(path.Backup);
+            RecoveryPath next = await _steps.FindPathAsync(restore.Target, source, restore.Member, corrupt, cancel);
+            next = next with
+            {
+                // Another repository may have less WAL. Recovery must then fail, and not end early.
+                Newest = string.CompareOrdinal(next.Newest[8..], path.Newest[8..]) < 0 ? path.Newest : next.Newest,
+                LastTimeline = Math.Max(next.LastTimeline, path.LastTimeline),
+            };
+            restore = await (restore with { Path = next }).SaveAsync(context, cancel);
+        }
     }
 
     /// <summary>The other members keep their data until the restored member is the leader.</summary>

@@ -6,16 +6,19 @@
 # HAPG_TIMELINE the timeline to follow, HAPG_NEWEST the last file of its WAL, HAPG_LAST_TIMELINE the last number that a timeline has
 # anywhere. HAPG_TYPE and HAPG_TARGET are pgBackRest's, and empty for the end of the archive. HAPG_PASSWORDS has a word role=file for each
 # role that gets the cluster's present password, from /run/secrets.
+#
+# The exit status is 65 if the backup is corrupt, so that another backup may succeed.
 set -euo pipefail
 
 readonly home=/var/lib/postgresql new=/var/lib/postgresql/data.restoring
 
+fail_status=1
 fail() {
   echo "$*" >&2
   isolated_end QUIT || true
   delete_data "$new"
   tablespaces_back "$home/data" "$HAPG_ID"
-  exit 1
+  exit "$fail_status"
 }
 
 swap() {
@@ -53,8 +56,11 @@ delete_data "$new"
 tablespaces_back "$home/data" "$HAPG_ID"
 mkdir --mode=0700 "$new"
 tablespaces_aside "$home/data" "$HAPG_ID"
-pgbackrest --set="$HAPG_SET" --target-timeline="$HAPG_TIMELINE" restore >/tmp/error 2>&1 ||
+pgbackrest --set="$HAPG_SET" --target-timeline="$HAPG_TIMELINE" restore >/tmp/error 2>&1 || {
+  # pgBackRest's errors for a wrong checksum, an invalid format, a truncated file, a missing file and failed decryption.
+  case $? in 26 | 29 | 42 | 55 | 95) fail_status=65 ;; esac
   fail "pgBackRest restored nothing: $(tail -n 5 /tmp/error)"
+}
 
 rm -rf /tmp/isolated
 mkdir /tmp/isolated
