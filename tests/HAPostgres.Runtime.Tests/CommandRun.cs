@@ -38,7 +38,12 @@ internal static class CommandRun
     public static Task<CommandAnswer> RunAsync(this InMemoryCluster cluster, CommandDefinition command, params string[] arguments) =>
         cluster.RunAsync(command, arguments, CancellationToken.None);
 
-    public static async Task<CommandAnswer> RunAsync(this InMemoryCluster cluster, CommandDefinition command, string[] arguments, CancellationToken cancel)
+    public static async Task<CommandAnswer> RunAsync(
+        this InMemoryCluster cluster,
+        CommandDefinition command,
+        string[] arguments,
+        CancellationToken cancel
+    )
     {
         ParseResult parsed = s_root.Value.Parse([command.Name, .. arguments, "--json"]);
         Assert.Empty(parsed.Errors);

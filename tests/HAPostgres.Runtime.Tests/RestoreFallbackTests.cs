@@ -30,7 +30,12 @@ public class RestoreFallbackTests
     [Theory]
     [InlineData(ExitCode.Failed, "the backup F3 is corrupt", 1, "--backup", "F3")]
     [InlineData(ExitCode.PreconditionMissing, "every backup is bad", 3, "--name", "P")]
-    public void Without_a_fallback_the_members_start_with_their_previous_data(ExitCode code, string words, int count, params string[] target) =>
+    public void Without_a_fallback_the_members_start_with_their_previous_data(
+        ExitCode code,
+        string words,
+        int count,
+        params string[] target
+    ) =>
         Run(
             s_backups,
             async (cluster, attempts) =>
@@ -47,7 +52,13 @@ public class RestoreFallbackTests
         Run(
             [],
             static (cluster, _) =>
-                cluster.RefusesAsync(ExitCode.NotConfirmed, "F4, which FAILED ITS VERIFICATION (checksum)", RestoreCommand.Definition, "--backup", "F4")
+                cluster.RefusesAsync(
+                    ExitCode.NotConfirmed,
+                    "F4, which FAILED ITS VERIFICATION (checksum)",
+                    RestoreCommand.Definition,
+                    "--backup",
+                    "F4"
+                )
         );
 
     /// <param name="corrupt">The backups whose restore fails. F4 is known to be bad.</param>
@@ -79,7 +90,15 @@ public class RestoreFallbackTests
                     backup,
                     damaged = false,
                     bad = backup == "F4" ? "checksum" : "",
-                    skipped = new[] { new { repository = "backup-c", backup = "F4", reason = "checksum" } },
+                    skipped = new[]
+                    {
+                        new
+                        {
+                            repository = "backup-c",
+                            backup = "F4",
+                            reason = "checksum",
+                        },
+                    },
                     timeline = 1,
                     newest = backup == "F1" ? "000000010000000000000008" : "000000010000000000000009",
                     lastTimeline = 1,

@@ -69,12 +69,14 @@ public class RestoreInterruptionTests
     )
     {
         List<string> changes = [];
-        Run(async (cluster, _) =>
-        {
-            List<string> made = cluster.Record();
-            await cluster.RunAsync(RestoreCommand.Definition, arguments);
-            changes.AddRange(made);
-        });
+        Run(
+            async (cluster, _) =>
+            {
+                List<string> made = cluster.Record();
+                await cluster.RunAsync(RestoreCommand.Definition, arguments);
+                changes.AddRange(made);
+            }
+        );
         // From the creation of the first record until before the creation of the last, which is empty.
         int first = changes.FindIndex(IsRecord),
             last = changes.FindLastIndex(IsRecord);
@@ -83,11 +85,16 @@ public class RestoreInterruptionTests
         foreach (int step in LongTests.Sample(steps, few: 4))
         {
             TestContext.Current.TestOutputHelper!.WriteLine($"after {changes[step]}");
-            Run(async (cluster, data) =>
-            {
-                await new Interruption(step, killed).RunAsync(cluster, cancel => cluster.RunAsync(RestoreCommand.Definition, arguments, cancel));
-                await then(cluster, data);
-            });
+            Run(
+                async (cluster, data) =>
+                {
+                    await new Interruption(step, killed).RunAsync(
+                        cluster,
+                        cancel => cluster.RunAsync(RestoreCommand.Definition, arguments, cancel)
+                    );
+                    await then(cluster, data);
+                }
+            );
         }
 
         static bool IsRecord(string change) =>
@@ -112,7 +119,12 @@ public class RestoreInterruptionTests
     /// <summary>Tracks the data of each host, and fails if a member runs with old data while restored data is in place.</summary>
     private static SortedDictionary<string, string> WatchData(InMemoryCluster cluster)
     {
-        SortedDictionary<string, string> data = new(StringComparer.Ordinal) { ["a"] = "old", ["b"] = "old", ["c"] = "old" };
+        SortedDictionary<string, string> data = new(StringComparer.Ordinal)
+        {
+            ["a"] = "old",
+            ["b"] = "old",
+            ["c"] = "old",
+        };
         cluster.Repository.During = job =>
         {
             string host = cluster.Swarm.InspectNode(job.NodeId!).Description!.Hostname!;
@@ -126,7 +138,8 @@ public class RestoreInterruptionTests
         };
         cluster.Swarm.AfterChange = (call, name) =>
             Assert.False(
-                data.Values.Any(static d => d != "old") && data.Any(d => d.Value == "old" && cluster.Swarm.HasContainer($"orders_patroni-{d.Key}")),
+                data.Values.Any(static d => d != "old")
+                    && data.Any(d => d.Value == "old" && cluster.Swarm.HasContainer($"orders_patroni-{d.Key}")),
                 $"a member runs with old data after {call} {name}"
             );
         return data;

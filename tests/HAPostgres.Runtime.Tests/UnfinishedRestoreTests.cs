@@ -52,7 +52,9 @@ public class UnfinishedRestoreTests
             async cluster =>
             {
                 Assert.Empty(
-                    CommandLine.Commands.Where(static c => c.Guard.DuringRestore != DuringRestore.Allowed).Select(static c => c.Name)
+                    CommandLine
+                        .Commands.Where(static c => c.Guard.DuringRestore != DuringRestore.Allowed)
+                        .Select(static c => c.Name)
                         .Except(s_changing.Select(static c => c.Split(' ')[0]))
                 );
                 // Takes over the lock of the killed command.
@@ -66,14 +68,27 @@ public class UnfinishedRestoreTests
                     Assert.Equal(canAbandon, refused.Remedy.Contains("'restore --abandon'", StringComparison.Ordinal));
                 }
                 using ClusterClient client = new(cluster.Open(cluster.Manifest));
-                foreach (Func<Task> call in new Func<Task>[] { () => client.SetupAsync(), () => client.DeployAsync(), () => client.SwitchoverAsync() })
+                foreach (
+                    Func<Task> call in new Func<Task>[]
+                    {
+                        () => client.SetupAsync(),
+                        () => client.DeployAsync(),
+                        () => client.SwitchoverAsync(),
+                    }
+                )
                     Assert.Contains("is unfinished", (await Assert.ThrowsAsync<DeployException>(call)).Message, StringComparison.Ordinal);
                 Assert.Equal(before, cluster.Picture());
 
                 JsonElement shown = (await cluster.RunAsync(StatusCommand.Definition)).Json.GetProperty("unfinishedRestores")[0];
-                Assert.Equal(("the restore point P", canAbandon), (shown.GetProperty("target").GetString(), shown.GetProperty("canAbandon").GetBoolean()));
+                Assert.Equal(
+                    ("the restore point P", canAbandon),
+                    (shown.GetProperty("target").GetString(), shown.GetProperty("canAbandon").GetBoolean())
+                );
                 using StringWriter text = new();
-                using CommandContext context = cluster.Open(cluster.Manifest) with { Report = new Reporter(json: false, text, text, redirected: true) };
+                using CommandContext context = cluster.Open(cluster.Manifest) with
+                {
+                    Report = new Reporter(json: false, text, text, redirected: true),
+                };
                 await StatusCommand.RunAsync(context, CancellationToken.None);
                 Assert.Contains("a restore of orders to the restore point P", text.ToString(), StringComparison.Ordinal);
                 Assert.Contains("is unfinished", await DoctorAsync(cluster), StringComparison.Ordinal);
@@ -92,7 +107,10 @@ public class UnfinishedRestoreTests
             await cluster.RefusesAsync(ExitCode.PreconditionMissing, "may be unfinished", RestoreCommand.Definition, "--confirm", "orders");
             CommandAnswer status = await cluster.RunAsync(StatusCommand.Definition);
             Assert.Equal(JsonValueKind.Null, status.Json.GetProperty("unfinishedRestores").ValueKind);
-            Assert.Contains(status.Strings("gaps"), static g => g!.StartsWith("the record of unfinished restores", StringComparison.Ordinal));
+            Assert.Contains(
+                status.Strings("gaps"),
+                static g => g!.StartsWith("the record of unfinished restores", StringComparison.Ordinal)
+            );
             Assert.Contains("the record of unfinished restores", await DoctorAsync(cluster), StringComparison.Ordinal);
         });
 
@@ -103,10 +121,21 @@ public class UnfinishedRestoreTests
             static async cluster =>
             {
                 await cluster.RefusesAsync(ExitCode.NotConfirmed, "is abandoned", RestoreCommand.Definition, "--abandon", "--yes");
-                await cluster.RefusesAsync(ExitCode.Failed, "cannot start", RestoreCommand.Definition, "--name", "Q", "--confirm", "orders");
+                await cluster.RefusesAsync(
+                    ExitCode.Failed,
+                    "cannot start",
+                    RestoreCommand.Definition,
+                    "--name",
+                    "Q",
+                    "--confirm",
+                    "orders"
+                );
                 Assert.Equal(["restore a"], cluster.Repository.Done);
                 await cluster.RunAsync(RestoreCommand.Definition, "--abandon", "--confirm", "orders");
-                Assert.Equal("the restore point Q", (await cluster.RunAsync(RestoreCommand.Definition, "--name", "Q", "--confirm", "orders")).Text("restored"));
+                Assert.Equal(
+                    "the restore point Q",
+                    (await cluster.RunAsync(RestoreCommand.Definition, "--name", "Q", "--confirm", "orders")).Text("restored")
+                );
             }
         );
 
@@ -117,10 +146,25 @@ public class UnfinishedRestoreTests
             static async cluster =>
             {
                 cluster.Repository.Faults["restore"] = "PostgreSQL did not recover";
-                await cluster.RefusesAsync(ExitCode.Failed, "did not recover", RestoreCommand.Definition, "--name", "Q", "--confirm", "orders");
+                await cluster.RefusesAsync(
+                    ExitCode.Failed,
+                    "did not recover",
+                    RestoreCommand.Definition,
+                    "--name",
+                    "Q",
+                    "--confirm",
+                    "orders"
+                );
                 cluster.Settle();
                 Assert.Empty(cluster.Patroni.Running);
-                await cluster.RefusesAsync(ExitCode.Failed, "cannot be abandoned", RestoreCommand.Definition, "--abandon", "--confirm", "orders");
+                await cluster.RefusesAsync(
+                    ExitCode.Failed,
+                    "cannot be abandoned",
+                    RestoreCommand.Definition,
+                    "--abandon",
+                    "--confirm",
+                    "orders"
+                );
                 cluster.Repository.Faults.Clear();
                 CommandAnswer done = await cluster.RunAsync(RestoreCommand.Definition, "--member", "patroni-b", "--confirm", "orders");
                 Assert.Equal(("the restore point Q", "patroni-b"), (done.Text("restored"), cluster.Patroni.Leader));
@@ -136,7 +180,14 @@ public class UnfinishedRestoreTests
             await cluster.RefusesAsync(ExitCode.Failed, "No node that is up", RestoreCommand.Definition, "--confirm", "orders");
             cluster.Repository.During = static _ => { };
             using (CommandContext context = cluster.Open(cluster.Manifest))
-                Assert.True(await ClusterGuard.RunAsync(context, InMemoryRun.Request("setup"), static _ => Task.FromResult(true), CancellationToken.None));
+                Assert.True(
+                    await ClusterGuard.RunAsync(
+                        context,
+                        InMemoryRun.Request("setup"),
+                        static _ => Task.FromResult(true),
+                        CancellationToken.None
+                    )
+                );
             cluster.Swarm.SetState("b", "ready");
             cluster.Settle();
             Assert.Equal(["patroni-a", "patroni-c"], cluster.Patroni.Running);
@@ -180,7 +231,13 @@ public class UnfinishedRestoreTests
             UnfinishedRestore planned = await workflow.PlanAsync(new RestoreRequest(), own, CancellationToken.None);
             await (planned with { From = "stock" }).SaveAsync(context, CancellationToken.None);
             await MemberFence.FenceAllAsync(context, CancellationToken.None);
-            DeployException refused = await cluster.RefusesAsync(ExitCode.Failed, "of stock", RestoreCommand.Definition, "--confirm", "orders");
+            DeployException refused = await cluster.RefusesAsync(
+                ExitCode.Failed,
+                "of stock",
+                RestoreCommand.Definition,
+                "--confirm",
+                "orders"
+            );
             Assert.Contains("'restore --to orders' for stock", refused.Remedy, StringComparison.Ordinal);
             Assert.Equal("stock", (await workflow.PlanAsync(new RestoreRequest(), stock, CancellationToken.None)).From);
         });
@@ -206,7 +263,9 @@ public class UnfinishedRestoreTests
             if (changes.Exists(c => c.StartsWith(after, StringComparison.Ordinal)))
                 throw new HttpRequestException("Connection refused");
         };
-        await Assert.ThrowsAsync<HttpRequestException>(() => cluster.RunAsync(RestoreCommand.Definition, "--name", "P", "--confirm", "orders"));
+        await Assert.ThrowsAsync<HttpRequestException>(() =>
+            cluster.RunAsync(RestoreCommand.Definition, "--name", "P", "--confirm", "orders")
+        );
         cluster.Swarm.BeforeChange = static (_, _) => { };
     }
 

@@ -164,8 +164,15 @@ internal sealed class InMemoryCluster : IDisposable
             "positions" => Upstream.Positions(Patroni.IsStandby),
             "upstream-archive" => Upstream.Archive(),
             "last-position" => InMemoryUpstream.LastPosition(),
-            "backup" or "restore" or "restore-point" or "restore-point-note" or "archive-check" or "aside" or "undo" or "discard" or "stanza" =>
-                Repository.Run(job),
+            "backup"
+            or "restore"
+            or "restore-point"
+            or "restore-point-note"
+            or "archive-check"
+            or "aside"
+            or "undo"
+            or "discard"
+            or "stanza" => Repository.Run(job),
             "certificates" => new JobAnswer(string.Concat(job.Secrets.Select(static s => $"file {s.Key}\n{s.Value}\n"))),
             "fetch" => Fetch(job),
             "followers" => new JobAnswer(string.Join('\n', Followers)),

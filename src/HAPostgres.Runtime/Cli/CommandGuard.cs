@@ -13,7 +13,8 @@ internal sealed record CommandGuard(bool Locks, InMaintenance Maintenance, bool 
     public DuringRestore DuringRestore { get; init; }
 
     /// <summary>Of whatever only looks.</summary>
-    public static CommandGuard Reads { get; } = new(false, InMaintenance.Allowed, false, "it changes nothing") { DuringRestore = DuringRestore.Allowed };
+    public static CommandGuard Reads { get; } =
+        new(false, InMaintenance.Allowed, false, "it changes nothing") { DuringRestore = DuringRestore.Allowed };
 }
 
 /// <summary>Whether a command runs while a restore is unfinished.</summary>

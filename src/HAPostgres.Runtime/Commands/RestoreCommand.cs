@@ -63,7 +63,12 @@ internal static class RestoreCommand
         HelpName = "cluster",
     };
 
-    private static readonly CommandGuard s_guard = new(true, InMaintenance.RefusedWhenSeen, false, "it stops all members, and Patroni would not start them again")
+    private static readonly CommandGuard s_guard = new(
+        true,
+        InMaintenance.RefusedWhenSeen,
+        false,
+        "it stops all members, and Patroni would not start them again"
+    )
     {
         DuringRestore = DuringRestore.Allowed,
     };
@@ -192,7 +197,14 @@ internal static class RestoreCommand
             return ExitCode.Success;
         }
         UnfinishedRestore done = await RestoreAsync(context, request, cancel);
-        context.Report.Json(new { Restored = done.Target.Text, Leader = done.Member, done.Path.Backup });
+        context.Report.Json(
+            new
+            {
+                Restored = done.Target.Text,
+                Leader = done.Member,
+                done.Path.Backup,
+            }
+        );
         return ExitCode.Success;
     }
 

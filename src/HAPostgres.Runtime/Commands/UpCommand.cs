@@ -40,7 +40,8 @@ internal static class UpCommand
         )
         {
             Guard = new(true, InMaintenance.RefusedWhenSeen, false, "Patroni does not start the PostgreSQL of a member that was restarted"),
-            LesserGuard = static parsed => parsed.GetValue(s_restore) is null ? null : Definition!.Guard with { DuringRestore = DuringRestore.Allowed },
+            LesserGuard = static parsed =>
+                parsed.GetValue(s_restore) is null ? null : Definition!.Guard with { DuringRestore = DuringRestore.Allowed },
             NeedsStack = true,
             Options =
             [

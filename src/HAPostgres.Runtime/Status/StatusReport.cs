@@ -221,7 +221,15 @@ public sealed record RestoreStatus(
 )
 {
     internal static RestoreStatus Of(string cluster, UnfinishedRestore restore) =>
-        new(restore.Started, restore.From, restore.Target.Text, restore.Member, restore.CanAbandon, restore.Describe(cluster), restore.Remedy(cluster));
+        new(
+            restore.Started,
+            restore.From,
+            restore.Target.Text,
+            restore.Member,
+            restore.CanAbandon,
+            restore.Describe(cluster),
+            restore.Remedy(cluster)
+        );
 }
 
 /// <param name="Follows">The other cluster's name.</param>

@@ -35,7 +35,13 @@ internal sealed class InPlaceRestore(CommandContext context)
     /// <summary>Decides, with the programs of a restore and on the host of its first member, which backup leads to a target.</summary>
     /// <param name="corrupt">The labels of backups to skip, in addition to those that are known to be bad.</param>
     /// <exception cref="DeployException">None does, or there is no room.</exception>
-    public async Task<RecoveryPath> FindPathAsync(RestoreTarget target, RestoreSource source, string first, IEnumerable<string> corrupt, CancellationToken cancel)
+    public async Task<RecoveryPath> FindPathAsync(
+        RestoreTarget target,
+        RestoreSource source,
+        string first,
+        IEnumerable<string> corrupt,
+        CancellationToken cancel
+    )
     {
         SwarmJobResult result = await RunAsync(
             first,
@@ -96,7 +102,11 @@ internal sealed class InPlaceRestore(CommandContext context)
     /// <exception cref="DeployException">The member is not deployed.</exception>
     public async Task<DeployedMember> MemberAsync(string name, CancellationToken cancel) =>
         (await MemberFence.MembersAsync(context, cancel)).FirstOrDefault(m => m.Name == name)
-        ?? throw new DeployException(ExitCode.PreconditionMissing, $"The swarm has no service {Topology.Name}_{name}.", "Run 'deploy' first.");
+        ?? throw new DeployException(
+            ExitCode.PreconditionMissing,
+            $"The swarm has no service {Topology.Name}_{name}.",
+            "Run 'deploy' first."
+        );
 
     /// <summary>Deletes what restores put aside, on every host.</summary>
     public async Task DiscardAsync(CancellationToken cancel)

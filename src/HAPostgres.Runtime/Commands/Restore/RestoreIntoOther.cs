@@ -47,7 +47,10 @@ internal static class RestoreIntoOther
             request.Confirm
         );
         restore = await workflow.RunAsync(
-            restore with { Path = path },
+            restore with
+            {
+                Path = path,
+            },
             source,
             async () =>
             {

@@ -55,7 +55,12 @@ internal sealed class RestoreWorkflow(CommandContext context)
 
     /// <param name="connectArchive">Makes the repositories accept the restored cluster's WAL.</param>
     /// <returns>The restore with the backup that was finally used.</returns>
-    public async Task<UnfinishedRestore> RunAsync(UnfinishedRestore restore, RestoreSource source, Func<Task> connectArchive, CancellationToken cancel)
+    public async Task<UnfinishedRestore> RunAsync(
+        UnfinishedRestore restore,
+        RestoreSource source,
+        Func<Task> connectArchive,
+        CancellationToken cancel
+    )
     {
         restore = await restore.SaveAsync(context, cancel);
         try

@@ -21,7 +21,12 @@ internal static class BackupFindings
 
     public static IEnumerable<Finding> Of(ClusterTopology topology, Snapshot snapshot) =>
         topology.Backup is { } backup
-            ? [.. Restores(topology, snapshot), .. Repositories(topology, backup, snapshot.State, snapshot.At), .. Archive(topology, snapshot.State)]
+            ?
+            [
+                .. Restores(topology, snapshot),
+                .. Repositories(topology, backup, snapshot.State, snapshot.At),
+                .. Archive(topology, snapshot.State),
+            ]
             : Restores(topology, snapshot);
 
     /// <summary>A cluster without backups can be the target of a restore, too.</summary>
