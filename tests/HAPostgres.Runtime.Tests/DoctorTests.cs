@@ -82,6 +82,23 @@ public class DoctorTests
     [Fact]
     public void A_healthy_cluster_has_no_finding() => Assert.Empty(Diagnosis.Of(Example.Topology, Healthy));
 
+    [Theory]
+    [InlineData("server", "", 450, 500, 13, null)]
+    [InlineData("server", "", 451, 500, 13, "Warning the leader uses 451 of 500 connections")]
+    [InlineData("server", "", 487, 500, 13, "Problem the leader uses 487 of 500 connections")]
+    [InlineData("server", "", 43, 50, 7, "Problem the leader uses 43 of 50 connections")]
+    [InlineData("role", "shop", 90, 100, 0, null)]
+    [InlineData("role", "shop", 91, 100, 0, "Warning role shop uses 91 of 100 connections")]
+    [InlineData("database", "shop", 3, 3, 0, "Warning database shop uses 3 of 3 connections")]
+    public void Connections_near_a_limit_are_reported(string scope, string name, int used, int limit, int reserved, string? expected)
+    {
+        DatabaseFacts facts = Facts([], []) with { Connections = [new(scope, name, used, limit, reserved)] };
+
+        Finding? finding = Diagnosis.Of(Example.Topology, Seeing(facts)).SingleOrDefault();
+
+        Assert.Equal(expected, finding is null ? null : $"{finding.Severity} {finding.Where} {finding.What.Split(" (")[0]}");
+    }
+
     /// <summary>Dropped by SQL it would be there again after Patroni's next loop.</summary>
     [Fact]
     public void A_slot_of_the_manifest_is_removed_there()

@@ -20,6 +20,8 @@ internal sealed record DatabaseFacts(
     /// <summary>Whether the leader's sessions start without the commit module.</summary>
     public bool LacksCommitModule { get; init; }
 
+    public IReadOnlyList<ConnectionUse> Connections { get; init; } = [];
+
     /// <exception cref="DeployException">No leader could be asked.</exception>
     public static async Task<DatabaseFacts> ReadAsync(CommandContext context, IReadOnlyList<SwarmNode> nodes, CancellationToken cancel)
     {
@@ -52,6 +54,10 @@ internal sealed record DatabaseFacts(
                 (await RowsAsync("SELECT system_identifier::text FROM pg_control_system()", static r => r.GetString(0)))[0]
             )
             {
+                Connections = await RowsAsync(
+                    ConnectionUse.Query,
+                    static r => new ConnectionUse(r.GetString(0), r.GetString(1), r.GetInt32(2), r.GetInt32(3), r.GetInt32(4))
+                ),
                 LacksCommitModule = !CommitModule.IsIn(
                     (await RowsAsync($"SHOW {CommitModule.Parameter}", static r => r.GetString(0)))[0],
                     topology.Postgres.Version

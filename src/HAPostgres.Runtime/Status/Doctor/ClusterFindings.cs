@@ -179,6 +179,8 @@ internal static class ClusterFindings
     {
         if (!cluster.Database.IsSeen(out DatabaseFacts? database, out _))
             yield break;
+        foreach (Finding finding in ConnectionFindings.Of(database.Connections))
+            yield return finding;
         foreach (SlotState slot in database.Slots.Where(static s => !s.Active))
         {
             bool member = topology.Patroni.Members.Any(m => m.SlotName == slot.Name);
