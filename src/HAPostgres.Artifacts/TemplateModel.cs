@@ -29,11 +29,7 @@ internal static class TemplateModel
             ["sql_objects"] = s_firstStart.All(topology),
             ["stack_file"] = StackFile.Path,
             ["version"] = ProductVersion.Full,
-            ["pool_users"] = topology
-                .Postgres.Roles.Select(r => (r.Name, Settings: PoolSettings(topology, r)))
-                .Where(static r => r.Settings != "")
-                .Select(static r => $"{r.Name} = {r.Settings}")
-                .ToArray(),
+            ["pooler"] = new PoolerSettings(topology),
             ["pool_port"] = ContainerPorts.Pool,
             ["primary_port"] = ContainerPorts.Primary,
             ["replicas_port"] = ContainerPorts.Replicas,
@@ -71,19 +67,6 @@ internal static class TemplateModel
             ["status_socket"] = StatusService.Socket,
         };
     }
-
-    /// <summary>What the pooler does for one role in another way than for the others.</summary>
-    private static string PoolSettings(ClusterTopology topology, RoleTopology role) =>
-        string.Join(
-            " ",
-            new[]
-            {
-                role.PoolMode is { } mode ? $"pool_mode={mode.ToString().ToLowerInvariant()}" : null,
-                topology.PgBouncer.RolePools.FirstOrDefault(p => p.Role == role.Name) is { } own
-                    ? FormattableString.Invariant($"pool_size={own.Size} reserve_pool_size=0")
-                    : null,
-            }.OfType<string>()
-        );
 
     private static Duration LoginTimeout(ClusterTopology topology)
     {

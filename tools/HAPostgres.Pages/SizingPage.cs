@@ -59,6 +59,35 @@ internal static class SizingPage
             A stated `max_connections`, `max_wal_size`, `max_worker_processes` or `max_parallel_workers` changes what follows from it. The pools come first: PgBouncer's sizes are settings
             with fixed defaults ([settings.md](settings.md)), and `max_connections` is made large enough for them ([HAPG4001](rules/HAPG4001.md) where it cannot be).
 
+            ## Server connections
+
+            Each pooler has a total of server connections for all roles and databases. If the total is in use, clients wait
+            ([connecting.md](connecting.md#many-databases-or-roles)). The compiler derives these limits, and `deploy` applies them.
+
+            | limit on each pooler | derived as | default manifest | `cluster.hapg.json` of the repository |
+            |---|---|---|---|
+            | all roles together | the expected pools, plus a share of the connections that direct clients can spare | 48 | 150 |
+            | one declared role | its `connectionLimit` / poolers, at most the total and `maxUserConnections` | 39 | 150 |
+            | one undeclared role | the total, at most `maxUserConnections` | 48 | 150 |
+            | one database | `maxDatabaseConnections`, at most its `connectionLimit` / poolers | 100 | 100 |
+            | password lookups | fixed, in addition to the total | 2 | 2 |
+
+            The connections outside the expected pools are available on ports 5000 and 5001. The pools can grow into them, but leave a
+            quarter of them and at least 30. If fewer than 30 exist, the pools do not grow. If `haproxy.maxDirectConnections` is below its
+            default, the pools leave all connections that the proxies may open. The pools also leave up to 10 connections of a role's
+            `connectionLimit`, if the limit has that much room beyond the role's pools.
+
+            To raise the total, raise `pgbouncer.expectedPools` or `max_connections`. `doctor` warns if the leader, a role or a database
+            uses more than 90 % of its connection limit.
+
+            PostgreSQL can still reject a connection in these cases:
+
+            - Direct clients use more connections than the pools leave, while the pools are full. Lower `haproxy.maxDirectConnections` to
+              prevent this.
+            - More roles are active on one pooler than its total allows. PgBouncer always lets a role open one connection.
+            - A connection limit is lower than the number of poolers, or was set with SQL instead of the manifest.
+            - A custom `pgbouncer.image` does not run `share-connections`. Each role is then limited, but the sum of the roles is not.
+
             """.ReplaceLineEndings("\n")
         );
 

@@ -12,11 +12,16 @@ internal static class PgBouncerService
     public static ComposeService Of(ClusterTopology topology, ConfigFiles configs)
     {
         PgBouncerTopology pool = topology.PgBouncer;
+        int servers = new PoolerLimits(topology).Total;
         return new()
         {
             Image = pool.Image,
             Hostname = topology.Monitoring is null ? null : MetricsService.PoolerOfThisHost,
-            Environment = new() { ["HAPG_MAX_PER_SOURCE"] = pool.MaxConnectionsPerSource.ToString(CultureInfo.InvariantCulture) },
+            Environment = new()
+            {
+                ["HAPG_MAX_PER_SOURCE"] = pool.MaxConnectionsPerSource.ToString(CultureInfo.InvariantCulture),
+                ["HAPG_MAX_SERVER_CONNECTIONS"] = servers.ToString(CultureInfo.InvariantCulture),
+            },
             Networks = new()
             {
                 [topology.Networks.Application] = new() { Aliases = [$"{ServiceNames.PgBouncer}.{topology.Domain}"] },
@@ -34,7 +39,7 @@ internal static class PgBouncerService
             ],
             CapDrop = ServiceParts.AllCapabilities,
             ReadOnly = true,
-            Ulimits = ServiceParts.OpenFiles(pool.MaxClientConnections + pool.ServerConnections + 1024),
+            Ulimits = ServiceParts.OpenFiles(pool.MaxClientConnections + servers + 1024),
             // SIGINT waits until every server connection is released. In session pooling that is when the client leaves, which may be
             // never: SIGQUIT ends at once, and clients reconnect to the pooler of another host.
             StopSignal = topology.PoolsSessions ? "SIGQUIT" : "SIGINT",

@@ -55,7 +55,8 @@ internal sealed class PgBouncerSettings
     public int? DefaultPoolSize { get; set; }
 
     [Setting(
-        "Server connections kept open, per pool and pooler; at least one while a pool has clients.",
+        "Server connections kept open, per pool and pooler; at least one while a pool has clients. Suspended for 5 minutes if another "
+            + "pool needs the connections.",
         Default = "0",
         Min = "0",
         Max = "10000"
@@ -77,14 +78,21 @@ internal sealed class PgBouncerSettings
     public int MaxDatabaseConnections { get; set; }
 
     [Setting(
-        "How many pools (pairs of user and database) are in use at once. PgBouncer accepts every database, so it cannot be derived.",
+        "How many pools (pairs of user and database) to size max_connections for. If more pools are busy, they share the connections "
+            + "and their clients wait.",
         Derived = "the number of declared databases, twice that with readPools, and the further pools of roles with a poolSize",
         Min = "1",
         Max = "100000"
     )]
     public int? ExpectedPools { get; set; }
 
-    [Setting("Server connections of one user, over all databases, per pooler. 0 sets no limit.", Default = "0", Min = "0", Max = "10000")]
+    [Setting(
+        "Server connections of one role, over all databases, per pooler. With 0, only the limits derived from max_connections apply "
+            + "(docs/sizing.md).",
+        Default = "0",
+        Min = "0",
+        Max = "10000"
+    )]
     public int MaxUserConnections { get; set; }
 
     [Setting(

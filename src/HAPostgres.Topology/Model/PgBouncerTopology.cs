@@ -46,7 +46,7 @@ public sealed record PgBouncerTopology
     /// <summary>Server connections, per database and pooler.</summary>
     public required int MaxDatabaseConnections { get; init; }
 
-    /// <summary>Server connections of one user over all databases, per pooler; 0 for no limit.</summary>
+    /// <summary>Server connections of one user over all databases, per pooler; 0 if only the derived limits apply.</summary>
     public required int MaxUserConnections { get; init; }
 
     /// <summary>Named prepared statements kept for each server connection; 0 when they are not supported.</summary>

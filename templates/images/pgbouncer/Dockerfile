@@ -22,11 +22,14 @@ COPY pgbouncer/entrypoint.sh /usr/local/bin/entrypoint
 COPY pgbouncer/healthcheck.sh /usr/local/bin/healthcheck
 COPY shared/own-name.sh /usr/local/bin/own-name
 COPY pgbouncer/follow-leader.py /usr/local/bin/follow-leader
+COPY pgbouncer/share-connections.py /usr/local/bin/share-connections
+COPY pgbouncer/connection_shares.py pgbouncer/pooler_console.py /usr/local/bin/
 
 # /run/hapg is the volume with haproxy's sockets: the first image that mounts a new volume gives it owner and mode, so both images have it alike.
 # A tmpfs that is mounted over /run/pgbouncer belongs to root but takes over its mode: 1777 lets the root file system be read-only.
-RUN chmod 0755 /usr/local/bin/entrypoint /usr/local/bin/healthcheck \
- && chmod 0644 /usr/local/bin/own-name \
+# COPY keeps the modes of the build context, which depend on the builder's umask.
+RUN chmod 0644 /usr/local/bin/* \
+ && chmod 0755 /usr/local/bin/entrypoint /usr/local/bin/healthcheck \
  && install --directory --owner=999 --group=999 --mode=0770 /run/hapg \
  && install --directory --owner=999 --group=999 --mode=1777 /run/pgbouncer
 

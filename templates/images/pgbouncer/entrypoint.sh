@@ -2,6 +2,7 @@
 # Starts PgBouncer with /etc/pgbouncer/pgbouncer.ini; or runs the command given.
 #
 # HAPG_LOOKUP_ROLE is the role that looks up the others while the password of "pgbouncer" changes; otherwise it is not set.
+# HAPG_MAX_SERVER_CONNECTIONS limits the server connections of all roles together. Without it, only the configured limits apply.
 set -euo pipefail
 
 config=/etc/pgbouncer/pgbouncer.ini
@@ -41,10 +42,20 @@ echo "127.0.0.1 $leader" >/run/pgbouncer/hosts
 # Clients are asked for their passwords; follow-leader, which comes by the socket of this container, is not.
 printf '%s\n' 'local all all trust' 'hostssl all all all scram-sha-256' >/run/pgbouncer/hba.conf
 # By a loop, since PgBouncer takes the place of this process and looks after no other.
-while :; do
-  python3 /usr/local/bin/follow-leader "$leader" || true
-  sleep 1
-done &
+keep_running() {
+  while :; do
+    python3 "/usr/local/bin/$1" "${@:2}" || true
+    sleep 1
+  done
+}
+keep_running follow-leader "$leader" &
+
+if [[ -n ${HAPG_MAX_SERVER_CONNECTIONS-} ]]; then
+  # The initial limits are written first, so that PgBouncer never runs without them.
+  python3 /usr/local/bin/share-connections init "$config" "$HAPG_MAX_SERVER_CONNECTIONS" || fail "share-connections cannot run"
+  keep_running share-connections run "$config" "$HAPG_MAX_SERVER_CONNECTIONS" &
+  config=/run/pgbouncer/limited.ini
+fi
 
 # PgBouncer has no limit for the connections of one address; the library counts them by HAPG_MAX_PER_SOURCE, which the stack sets.
 exec env LD_PRELOAD=/usr/local/lib/hapostgres/preloaded.so pgbouncer "$config"

@@ -10,6 +10,15 @@ printf '\0\0\0\x08\x04\xd2\x16\x30' >&3
 read -r -N 1 -t 3 answer <&3
 [[ $answer == N ]]
 
+# The entrypoint restarts these programs if they exit. Each updates a file in every pass of its loop.
+for program in follow-leader ${HAPG_MAX_SERVER_CONNECTIONS:+share-connections}; do
+  updated=$(stat --format=%Y "/run/pgbouncer/$program.alive" 2>/dev/null) || updated=0
+  if ((EPOCHSECONDS - updated > 30)); then
+    echo "healthcheck: $program is not running; see the container's log" >&2
+    exit 1
+  fi
+done
+
 # shellcheck source=/dev/null
 source /usr/local/bin/own-name
 require_own_name

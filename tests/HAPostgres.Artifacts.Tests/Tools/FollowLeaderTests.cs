@@ -205,20 +205,7 @@ public class FollowLeaderTests
         );
 
     [Fact]
-    public async Task Who_leads_is_judged_as_listed()
-    {
-        const string Table = "test_follow_leader.py";
-        (int code, string output) = await ToolImage.Run(
-            $"hapostgres/patroni:{ProductVersion.Text}-pg17",
-            $"PYTHONPATH=/program python3 -B /tests/{Table} 2>&1",
-            new Dictionary<string, string>
-            {
-                ["/program/follow_leader.py"] = File.ReadAllText(Path.Combine(Example.Root, "templates/images/pgbouncer/follow-leader.py")),
-                [$"/tests/{Table}"] = File.ReadAllText(Path.Combine(Example.Root, "tests/HAPostgres.Artifacts.Tests/Tools", Table)),
-            }
-        );
-        Assert.True(code == 0 && output.TrimEnd().EndsWith("OK", StringComparison.Ordinal), output);
-    }
+    public Task Who_leads_is_judged_as_listed() => PoolerScripts.Test("test_follow_leader.py");
 
     /// <summary>What the proxy has for reads, with the test's servers in place of the members.</summary>
     private static string ReadPools(string proxy)
@@ -262,7 +249,7 @@ public class FollowLeaderTests
         };
         await using Companion pooler = await Companion.Start(
             $"hapostgres/pgbouncer:{ProductVersion.Text}",
-            shared,
+            [.. shared, "--env", PooledServer.TotalOf(topology)],
             pool,
             "/usr/local/bin/entrypoint"
         );

@@ -12,6 +12,7 @@ internal static class PooledServer
     private const string Server = """
         set -e
         initdb --pgdata=/tmp/data --auth=trust --username=postgres >/dev/null
+        cat /test/postgresql.conf >>/tmp/data/postgresql.conf
         pg_ctl --pgdata=/tmp/data --log=/tmp/log --wait start -o "-c listen_addresses=127.0.0.1 -c unix_socket_directories=/tmp" >/dev/null
         /usr/local/bin/post-bootstrap "host=/tmp user=postgres dbname=postgres"
         own() { psql -XAtq "host=/tmp user=postgres dbname=$1"; }
@@ -19,6 +20,9 @@ internal static class PooledServer
         ask() { psql -XAtq "$pool dbname=$1 ${2-}" 2>&1 || true; }
 
         """;
+
+    /// <summary>The variable with which the stack limits a pooler's server connections, as NAME=VALUE.</summary>
+    public static string TotalOf(ClusterTopology topology) => $"HAPG_MAX_SERVER_CONNECTIONS={new PoolerLimits(topology).Total}";
 
     /// <param name="variables">NAME=VALUE, for the pooler.</param>
     /// <returns>What the script has said.</returns>
@@ -37,6 +41,7 @@ internal static class PooledServer
             pool,
             [
                 "env",
+                TotalOf(topology),
                 .. variables,
                 "bash",
                 "-c",
@@ -47,6 +52,7 @@ internal static class PooledServer
         Dictionary<string, string> files = new()
         {
             ["/etc/hapostgres/post-bootstrap.sql"] = Example.Text("patroni/post-bootstrap.sql", topology),
+            ["/test/postgresql.conf"] = $"max_connections = {ConnectionBudget.Of(topology).MaxConnections}\n",
         };
         foreach (SecretFile secret in topology.Secrets.Where(static s => s.Kind == SecretKind.Password))
             files[$"/run/secrets/{secret.Target}"] = "secret";

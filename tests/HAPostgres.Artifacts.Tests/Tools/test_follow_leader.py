@@ -10,6 +10,7 @@ import unittest
 from unittest import mock
 
 import follow_leader
+import pooler_console
 from follow_leader import Leader, judge
 
 HEAD = '1\n# be_id be_name srv_id srv_name srv_addr srv_op_state srv_admin_state srv_check_status srv_check_result\n'
@@ -105,11 +106,12 @@ class Console(socketserver.StreamRequestHandler):
 class Failure(unittest.TestCase):
     def test_a_console_that_fails_is_one_line_and_the_leader_is_followed_all_the_same(self):
         folder = tempfile.mkdtemp()
-        for name, handler in (('STATE', Proxy), ('CONSOLE', Console)):
-            setattr(follow_leader, name, os.path.join(folder, name))
-            server = socketserver.ThreadingUnixStreamServer(getattr(follow_leader, name), handler)
+        for module, name, handler in ((follow_leader, 'STATE', Proxy), (pooler_console, 'CONSOLE', Console)):
+            setattr(module, name, os.path.join(folder, name))
+            server = socketserver.ThreadingUnixStreamServer(getattr(module, name), handler)
             threading.Thread(target=server.serve_forever, daemon=True).start()
         follow_leader.HOSTS, follow_leader.HOLD = os.path.join(folder, 'hosts'), os.path.join(folder, 'hold')
+        follow_leader.HEARTBEAT = os.path.join(folder, 'heartbeat')
         said = io.StringIO()
         with contextlib.redirect_stderr(said):
             threading.Thread(target=follow_leader.main, args=('leader',), daemon=True).start()

@@ -1,0 +1,175 @@
+using HAPostgres.Runtime.Planning;
+
+namespace HAPostgres.Artifacts.Tests.Tools;
+
+/// <summary>The image's PgBouncer in front of a server with few connections. The pooler may open 12 of them.</summary>
+[Trait("Category", "Tools")]
+public class PoolerLimitTests
+{
+    private const string Helpers = """
+        die() { echo "FAILED: $*"; console 'SHOW POOLS'; console 'SHOW USERS'; grep FATAL /tmp/log | tail -n 5; exit 1; }
+        within() { local end=$((SECONDS + 60)); until "$@"; do ((SECONDS < end)) || die "$@"; sleep 0.1; done; }
+        console() { psql -XAtq "$pool user=pgbouncer dbname=pgbouncer" -c "$1"; }
+        create() { for name; do echo "CREATE DATABASE $name OWNER app;"; done | own postgres; }
+        # session NAME ROLE DATABASE [STATEMENT]: a client that stays connected until "leave NAME".
+        session() {
+          { echo "${4-SELECT 'served';}"; until [[ -e /tmp/leave-$1 ]]; do sleep 0.5; done; } | ask "$3" "user=$2" >>"/tmp/$1.out" &
+        }
+        leave() { touch "/tmp/leave-$1"; }
+        served() { [[ $(grep -cs '^served' "/tmp/$1.out") == "$2" ]]; }
+        # The server connections of all roles except the one that runs auth_query.
+        held() { console 'SHOW USERS' | awk -F'|' '$1 != "pgbouncer" { sum += $6 } END { print sum }'; }
+        holds() { (($(held) >= $1)); }
+        waiting() { [[ $(console 'SHOW POOLS' | awk -F'|' '{ sum += $4 } END { print sum }') == "$1" ]]; }
+        ready() { [[ $(ask postgres <<<'SELECT 1') == 1 ]]; }
+        within ready
+
+        """;
+
+    [Fact]
+    public async Task Idle_tenants_yield_to_busy_tenants_and_a_direct_login_succeeds() =>
+        Assert.Equal(
+            "served 48\ndirect\n",
+            await Run(
+                """
+                "pgbouncer": { "hosts": ["a"], "defaultPoolSize": 6, "reservePoolSize": 0, "minPoolSize": 4, "expectedPools": 2 },
+                "postgres": { "parameters": { "max_connections": 40 }, "roles": [{ "name": "app", "createDatabase": true }] }
+                """,
+                """
+                create tenant{1..16}
+                # Without a limit, minPoolSize opens 64 connections for these clients.
+                for i in {1..16}; do session idle app "tenant$i" '\echo served'; done
+                within served idle 16
+                for i in {1..48}; do
+                  ask "tenant$((i % 16 + 1))" <<<"SELECT 'served' FROM pg_sleep(0.2)" >>/tmp/busy.out &
+                  busy+=($!)
+                done
+                until [[ $(wc -l </tmp/busy.out) -ge 48 ]]; do
+                  ! holds 13 || die "more than 12 server connections"
+                  sleep 0.1
+                done
+                wait "${busy[@]}"
+                sort /tmp/busy.out | uniq -c | awk '{ print $2, $1 }'
+                psql -XAtq "host=127.0.0.1 user=app dbname=tenant1" -c "SELECT 'direct'"
+                """
+            )
+        );
+
+    [Fact]
+    public async Task Roles_borrow_unused_connections_and_stay_within_the_total() =>
+        Assert.Equal(
+            "12\n",
+            await Run(
+                """
+                "pgbouncer": { "hosts": ["a"], "defaultPoolSize": 12, "reservePoolSize": 0 },
+                "postgres": { "parameters": { "max_connections": 40 }, "roles": ["app", "jobs", "reports"] }
+                """,
+                """
+                # An equal share is 4. The other two roles keep one connection each.
+                for i in {1..12}; do session app app postgres; done
+                within served app 10
+                for role in jobs reports; do session other $role postgres; done
+                within served other 2
+                within waiting 2
+                held
+                # Undeclared roles share the same total. The second name is not a valid key in pgbouncer.ini.
+                guests=(guest guest@example.com)
+                for role in "${guests[@]}"; do own postgres <<<"CREATE ROLE \"$role\" LOGIN PASSWORD 'secret'"; done
+                leave app
+                within served app 12
+                for i in {1..12}; do session guest "${guests[i % 2]}" postgres; done
+                within served guest 9
+                within waiting 3
+                ! holds 13 || die "more than 12 server connections"
+                """
+            )
+        );
+
+    [Fact]
+    public async Task A_tenant_is_served_while_other_tenants_keep_every_connection_busy() =>
+        Assert.Equal(
+            "served\n",
+            await Run(
+                """
+                "pgbouncer": { "hosts": ["a"], "poolMode": "transaction", "defaultPoolSize": 6, "reservePoolSize": 0, "expectedPools": 2,
+                  "queryWaitTimeout": "1min" },
+                "postgres": { "parameters": { "max_connections": 40 }, "roles": [{ "name": "app", "createDatabase": true }] }
+                """,
+                """
+                create first second third
+                for database in first second; do
+                  for i in {1..10}; do yes 'SELECT pg_sleep(0.2);' | ask $database >>/tmp/busy.out & done
+                done
+                within waiting 8
+                ask third <<<"SELECT 'served'"
+                ! grep . /tmp/busy.out || die "a busy client got an error"
+                """
+            )
+        );
+
+    [Fact]
+    public async Task Clients_wait_at_the_connection_limit_of_a_role_or_a_database_and_doctor_reads_it() =>
+        Assert.Equal(
+            "database|small|3|3|0\nrole|jobs|2|2|0\n",
+            await Run(
+                """
+                "pgbouncer": { "hosts": ["a"], "defaultPoolSize": 6, "reservePoolSize": 0, "expectedPools": 2 },
+                "postgres": { "parameters": { "max_connections": 40 }, "roles": ["app", { "name": "jobs", "connectionLimit": 2 }],
+                  "databases": [{ "name": "small", "owner": "app", "connectionLimit": 3 }] }
+                """,
+                $$"""
+                for i in {1..4}; do session role jobs postgres; session database app small; done
+                within served role 2
+                within served database 3
+                within waiting 3
+                psql -XAtq "host=127.0.0.1 user=hapostgres" -c "{{ConnectionUse.Query}}" | grep -E 'small|jobs' | sort
+                leave role
+                leave database
+                within served role 4
+                within served database 4
+                """
+            )
+        );
+
+    [Fact]
+    public Task Shares_are_divided_as_specified() => PoolerScripts.Test("test_connection_shares.py");
+
+    [Theory]
+    [InlineData("follow-leader")]
+    [InlineData("share-connections")]
+    public async Task The_health_check_fails_if_a_program_next_to_PgBouncer_cannot_run(string program)
+    {
+        Dictionary<string, string> files = Certificates.Files(Example.Topology);
+        files["/etc/pgbouncer/pgbouncer.ini"] = Example.Text("pgbouncer/pgbouncer.ini");
+        files["/run/secrets/pgbouncer_password"] = "secret";
+        files[$"/usr/local/bin/{program}"] = $"""
+            import pathlib, sys
+            if sys.argv[1] != 'init':
+                sys.exit('broken')
+            pathlib.Path('/run/pgbouncer/limited.ini').write_text(pathlib.Path(sys.argv[2]).read_text())
+            """;
+        (int code, string output) = await ToolImage.Run(
+            $"hapostgres/pgbouncer:{ProductVersion.Text}",
+            $$"""
+            entrypoint 2>/dev/null &
+            for try in {1..300}; do
+              said=$(healthcheck 2>&1) && exit 1
+              [[ $said != *"{{program}} is not running"* ]] || ! compgen -G '/run/pgbouncer/*.alive' || exit 0
+              sleep 0.1
+            done
+            exit 2
+            """,
+            files,
+            "--env",
+            PooledServer.TotalOf(Example.Topology)
+        );
+        Assert.True(code == 0, $"exit code {code}: {output}");
+    }
+
+    private static Task<string> Run(string settings, string script)
+    {
+        ClusterTopology topology = Example.Compile($$"""{ "name": "orders", "hosts": ["a", "b", "c"], {{settings}} }""");
+        Assert.Equal(12, new PoolerLimits(topology).Total);
+        return PooledServer.Run(topology, $"{Helpers}{script}\n! grep -E 'connection slots|too many' /tmp/log");
+    }
+}
