@@ -61,6 +61,9 @@ public class BackupFindingsTests
             { "Problem", "misses WAL 000000010000000000000011 to 000000010000000000000012: what was written from there on cannot" },
             { "Warning", "misses WAL 00000001000000000000000E to 00000001000000000000000F: no restore to a time from there until" },
             { "Problem", "its verification at 2026-11-24 11:00:00 UTC failed: pg_amcheck" },
+            { "Warning", "its verification at 2026-11-24 11:00:00 UTC could not run: no space" },
+            { "Problem", "its backup 20261122-010000F is bad: a file is corrupt" },
+            { "Warning", "its backup 20261122-010000F is bad: a file is corrupt" },
             { "Warning", "its verification of 2026-11-23 11:00:00 UTC has not ended" },
             { "Warning", "that was verified at 2026-11-24 11:00:00 UTC held no heartbeat" },
             {
@@ -98,6 +101,9 @@ public class BackupFindingsTests
         Running(facts: s_facts with { Gaps = [new("000000010000000000000011", "000000010000000000000012")] }),
         Running(facts: s_facts with { Gaps = [new("00000001000000000000000E", "00000001000000000000000F")] }),
         Running(facts: s_facts with { Verified = s_verified with { Passed = false, Message = "pg_amcheck" } }),
+        Running(facts: s_facts with { Verified = s_verified with { Passed = false, Inconclusive = true, Message = "no space" } }),
+        Running(s_set with { Backups = [s_backup with { Bad = "a file is corrupt" }] }),
+        Running(s_set with { Backups = [s_backup with { Bad = "a file is corrupt" }, s_backup with { Stop = s_now }] }),
         Running(facts: s_facts with { VerificationDueSince = s_now.AddHours(-25) }),
         Running(facts: s_facts with { Verified = s_verified with { Heartbeats = 0 } }),
         Running(facts: s_facts with { Verified = s_verified with { RestoreTime = TimeSpan.FromSeconds(7201) } }),
@@ -131,6 +137,19 @@ public class BackupFindingsTests
                 Assert.Contains(row.First.Data.Item2, finding.What, StringComparison.Ordinal);
             }
         );
+
+    [Theory]
+    [InlineData("\"message\": \"timeout\", \"conclusive\": false", true)]
+    [InlineData("\"message\": \"pg_amcheck\", \"conclusive\": true", false)]
+    // As earlier releases wrote it.
+    [InlineData("\"message\": \"skipped, as the disk has too little room\"", true)]
+    [InlineData("\"message\": \"pg_amcheck\"", false)]
+    public void A_verification_that_could_not_run_is_inconclusive(string fields, bool inconclusive)
+    {
+        var result = VerificationResult.Parse(Name, $$"""{"ok": false, {{fields}}, "recovered": "", "started": 1, "ended": 2}""");
+        Assert.Equal((false, inconclusive), (result.Passed, result.Inconclusive));
+        Assert.Contains(inconclusive ? "could not run" : "failed", result.Text, StringComparison.Ordinal);
+    }
 
     [Fact]
     public void Every_fault_has_its_row() => Assert.Equal(Faults.Count, Faulty.Count);

@@ -55,6 +55,25 @@ public class BackupSetTests
         Assert.Equal((2, "7714089505904168979"), (set.Backups.Count, set.Repositories[0].SystemId));
     }
 
+    [Theory]
+    [InlineData("bad-files", "it depends on the bad backup 20261130-220707F")]
+    [InlineData("bad-restore", "it depends on the bad backup 20261130-220707F")]
+    [InlineData("bad-data", "it depends on the bad backup 20261130-220707F")]
+    [InlineData("bad-wal", null)]
+    public void A_backup_is_bad_if_it_or_a_backup_whose_files_it_needs_is_marked(string key, string? inherited)
+    {
+        string marked = First.Replace(
+            "\"prior\":null",
+            $$"""
+            "annotation":{"{{key}}":"why"},"prior":null
+            """,
+            StringComparison.Ordinal
+        );
+        BackupSet set = BackupSet.Parse([marked, Second], s_repositories);
+        Assert.Equal(["why", inherited], set.Backups.Select(static b => b.Bad));
+        Assert.Empty(set.RestorableOf("backup-c"));
+    }
+
     /// <summary>As pgBackRest 2.55.1 says it of a stock OpenSSH, whose ECDSA key it prefers, and its Ed25519 key in the manifest.</summary>
     [Fact]
     public void An_ssh_server_with_another_host_key_is_told_as_ssh_keygen_shows_both()

@@ -49,9 +49,9 @@ internal static class BackupAlerts
             Critical,
             default,
             "hapostgres_verification_passed{$} == 0",
-            $"The newest backup of {Instance} was restored as a proof, which failed",
-            "The cluster may not be restored from it.",
-            "`backups` says what was wrong. Take a full backup (`backup --full`), then `restore --verify`."
+            $"The verification of the backups in {Instance} failed",
+            "The trial restore failed, or a backup or archived WAL is corrupt. Restores and retention skip backups that are marked as bad.",
+            "`backups` and `doctor` show the finding. When a good backup has been taken (`backup --full`), run `restore --verify`."
         );
         if (backup.Verify is not null)
             yield return new(
@@ -59,9 +59,9 @@ internal static class BackupAlerts
                 Warning,
                 default,
                 "time() - hapostgres_due_time_seconds{$,of=\"verification\"} > 86400",
-                $"A proof of the backups of {Instance} has been due for {{{{ $value | humanizeDuration }}}}",
-                "Whether the cluster can be restored is not known.",
-                "`logs` with the repository's name shows why; `restore --verify` does it now."
+                $"A verification of the backups in {Instance} has been due for {{{{ $value | humanizeDuration }}}}",
+                "It has not finished, or it could not run. Whether the cluster can be restored is unknown.",
+                "`backups` or `logs` with the repository's name shows why. `restore --verify` runs a verification now."
             );
     }
 }

@@ -15,8 +15,8 @@ internal sealed class BackupSettings
     public BackupRetentionSettings Retention { get; set; } = new();
 
     [Setting(
-        "When the newest backup is restored with all archived WAL beside the repository, checked (pg_amcheck, checksums) and deleted; "
-            + "as the times of \"schedule\". It needs room for the database there.",
+        "When each repository is verified, in the format of \"schedule\". A verification restores the newest backup next to the repository "
+            + "and checks the copy, which needs disk space for the database. It then verifies the checksums of all backups and WAL.",
         Default = "weekly",
         Pattern = BackupTimes.Pattern,
         PatternText = BackupTimes.PatternText
@@ -178,7 +178,7 @@ internal sealed class BackupScheduleSettings
 
 internal sealed class BackupRetentionSettings
 {
-    [Setting("How many full backups are kept at least, each with those that build on it.", Default = "4", Min = "1", Max = "9999")]
+    [Setting("How many good full backups are kept at least, with their dependents.", Default = "4", Min = "1", Max = "9999")]
     public int Full { get; set; }
 
     [Setting(

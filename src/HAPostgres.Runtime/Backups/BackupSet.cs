@@ -16,8 +16,15 @@ public sealed record BackupSet(
     /// <summary>Oldest first.</summary>
     public IReadOnlyList<RestorePoint> RestorePoints { get; init; } = [];
 
-    /// <summary>The backups of a repository from which is restored, oldest first: those without damaged pages.</summary>
-    internal IEnumerable<StoredBackup> RestorableOf(string repository) => Backups.Where(b => b.Repository == repository && !b.Faulty);
+    /// <summary>The backups of a repository that have no damaged pages and are not known to be bad, oldest first.</summary>
+    internal IEnumerable<StoredBackup> RestorableOf(string repository) =>
+        Backups.Where(b => b.Repository == repository && b is { Faulty: false, Bad: null });
+
+    /// <summary>Whether a bad backup has been replaced: its repository has a newer backup that can be restored.</summary>
+    internal bool IsReplaced(StoredBackup bad) => RestorableOf(bad.Repository).Any(b => b.Stop > bad.Stop);
+
+    /// <summary>The backups that are known to be bad, oldest first.</summary>
+    internal IEnumerable<StoredBackup> Bad => Backups.Where(static b => b.Bad is not null);
 
     /// <summary>The newest backup of each repository, where it met damaged pages: an older one is history.</summary>
     internal IEnumerable<StoredBackup> Damaged =>
@@ -93,7 +100,9 @@ public sealed record BackupSet(
                 .. stanza
                     .GetProperty("backup")
                     .EnumerateArray()
-                    .Select(b => StoredBackup.Read(b, NameOf(b.GetProperty("database").GetProperty("repo-key")))),
+                    .Select(b =>
+                        StoredBackup.Read(b, stanza.GetProperty("backup"), NameOf(b.GetProperty("database").GetProperty("repo-key")))
+                    ),
             ],
             [
                 .. stanza

@@ -51,7 +51,16 @@ public sealed record StoredBackup(
     bool Faulty
 )
 {
-    internal static StoredBackup Read(JsonElement backup, string repository)
+    private const string BadWal = "bad-wal";
+
+    /// <summary>The annotations with which a repository's verification marks a backup, as in hapostgres_repository.py.</summary>
+    private static readonly string[] s_faults = ["bad-files", BadWal, "bad-restore", "bad-data"];
+
+    /// <summary>Why the backup, or a backup that it depends on, is known to be bad; null if it is not.</summary>
+    public string? Bad { get; init; }
+
+    /// <param name="all">The backups of the same repository.</param>
+    internal static StoredBackup Read(JsonElement backup, JsonElement all, string repository)
     {
         JsonElement info = backup.GetProperty("info");
         JsonElement time = backup.GetProperty("timestamp");
@@ -65,7 +74,30 @@ public sealed record StoredBackup(
             info.GetProperty("size").GetInt64(),
             info.GetProperty("repository").GetProperty("delta").GetInt64(),
             backup.TryGetProperty("error", out JsonElement error) && error.ValueKind == JsonValueKind.True
-        );
+        )
+        {
+            Bad = Finding(backup, s_faults) ?? Inherited(backup, all),
+        };
+    }
+
+    private static string? Finding(JsonElement backup, IEnumerable<string> keys) =>
+        backup.TryGetProperty("annotation", out JsonElement annotations) && annotations.ValueKind == JsonValueKind.Object
+            ? keys.Select(k => annotations.TryGetProperty(k, out JsonElement reason) ? reason.GetString() : null)
+                .FirstOrDefault(static reason => reason is { Length: > 0 })
+            : null;
+
+    // A backup needs the files of its references, but not their WAL.
+    private static string? Inherited(JsonElement backup, JsonElement all)
+    {
+        if (!backup.TryGetProperty("reference", out JsonElement references) || references.ValueKind != JsonValueKind.Array)
+            return null;
+        HashSet<string?> labels = [.. references.EnumerateArray().Select(static r => r.GetString())];
+        return all.EnumerateArray()
+            .Where(static b => Finding(b, s_faults.Where(static k => k != BadWal)) is not null)
+            .Select(static b => b.GetProperty("label").GetString())
+            .Where(labels.Contains)
+            .Select(static label => $"it depends on the bad backup {label}")
+            .FirstOrDefault();
     }
 
     internal static string Utc(DateTimeOffset time) => time.UtcDateTime.ToString("yyyy-MM-dd HH:mm:ss 'UTC'", CultureInfo.InvariantCulture);

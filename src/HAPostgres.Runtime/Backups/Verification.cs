@@ -4,10 +4,11 @@ using HAPostgres.Runtime.Swarm;
 
 namespace HAPostgres.Runtime.Backups;
 
-/// <summary>Verifies the repositories by restoring them, and reads the last result.</summary>
+/// <summary>Verifies the repositories with a trial restore and the checksums of all backups and WAL.</summary>
 internal static class Verification
 {
-    private static readonly TimeSpan s_limit = TimeSpan.FromDays(1);
+    /// <summary>Longer than the image's own deadlines, which are 12 hours for the trial restore and 12 hours for the checksums.</summary>
+    private static readonly TimeSpan s_limit = TimeSpan.FromHours(25);
 
     public static async Task<ExitCode> RunAsync(CommandContext context, CancellationToken cancel)
     {

@@ -5,12 +5,14 @@ namespace HAPostgres.Runtime.Repositories;
 
 /// <summary>What the last verification of a repository found.</summary>
 /// <param name="Repository">The repository's service.</param>
-/// <param name="Passed">Whether the newest backup was restored with all archived WAL, and every check passed.</param>
+/// <param name="Passed">Whether the newest usable backup was restored with all archived WAL, and no check found a new fault.</param>
 /// <param name="Message">What failed; empty where nothing did.</param>
 /// <param name="Recovered">The last transaction that the restored copy had, in UTC; empty where it had none since the backup.</param>
 /// <param name="Ended">When it ended.</param>
 public sealed record VerificationResult(string Repository, bool Passed, string Message, string Recovered, DateTimeOffset Ended)
 {
+    private static readonly string[] s_notRun = ["skipped", "the archive could not be read"];
+
     /// <summary>
     /// From its start until the restored PostgreSQL had recovered; null where it did not, and in results of images that did not say it.
     /// </summary>
@@ -27,6 +29,12 @@ public sealed record VerificationResult(string Repository, bool Passed, string M
     /// the cluster had written none yet, null where the verification failed before, and in results of images that did not compare them.
     /// </summary>
     public int? Heartbeats { get; init; }
+
+    /// <summary>
+    /// True if the verification could not run, for example after a timeout or on a full disk. It then says nothing about the backups, and
+    /// <see cref="Passed"/> is false.
+    /// </summary>
+    public bool Inconclusive { get; init; }
 
     /// <param name="json">What the image's backup-verify wrote.</param>
     /// <exception cref="JsonException">The text is not that.</exception>
@@ -45,6 +53,10 @@ public sealed record VerificationResult(string Repository, bool Passed, string M
             DateTimeOffset.FromUnixTimeSeconds(root.GetProperty("ended").GetInt64())
         )
         {
+            // Images of earlier releases only say it in the message.
+            Inconclusive = root.TryGetProperty("conclusive", out JsonElement conclusive)
+                ? !conclusive.GetBoolean()
+                : s_notRun.Any(start => root.GetProperty("message").GetString()!.StartsWith(start, StringComparison.Ordinal)),
             RestoreTime =
                 root.TryGetProperty("recoveredAt", out JsonElement at) && at.ValueKind == JsonValueKind.Number
                     ? TimeSpan.FromSeconds(at.GetInt64() - root.GetProperty("started").GetInt64())
@@ -59,11 +71,17 @@ public sealed record VerificationResult(string Repository, bool Passed, string M
                     : null,
         };
 
+    /// <summary>One word for a table.</summary>
+    internal string Outcome =>
+        Passed ? "good"
+        : Inconclusive ? "unknown"
+        : "FAILED";
+
     internal string Text =>
         Passed
             ? $"verified at {StoredBackup.Utc(Ended)}, restored up to "
                 + $"{(Recovered.Length > 0 ? $"{Recovered} UTC" : "the newest backup")}{Compared}"
-            : $"the verification at {StoredBackup.Utc(Ended)} failed: {Message}";
+            : $"the verification at {StoredBackup.Utc(Ended)} {(Inconclusive ? "could not run" : "failed")}: {Message}";
 
     private string Compared =>
         Heartbeats switch

@@ -56,6 +56,7 @@ internal static class BackupsCommand
             && !report.MissingWal.Any()
             && !report.Unseen.Any()
             && !set.Damaged.Any()
+            && set.Bad.All(set.IsReplaced)
             ? ExitCode.Success
             : ExitCode.Failed;
     }
@@ -69,7 +70,7 @@ internal static class BackupsCommand
                 {
                     b.Repository,
                     b.Label,
-                    b.Faulty ? $"{b.Kind}, damaged pages" : b.Kind,
+                    b.Kind + (b.Faulty ? ", damaged pages" : "") + (b.Bad is null ? "" : ", bad"),
                     StoredBackup.Utc(b.Start),
                     StoredBackup.Utc(b.Stop),
                     Size(b.DatabaseBytes),
@@ -87,6 +88,14 @@ internal static class BackupsCommand
                 damaged.Repository,
                 $"its newest backup met damaged pages: {report.PagesOf(damaged)}; 'doctor' says what to do"
             );
+        foreach (StoredBackup bad in set.Bad)
+        {
+            string text = $"backup {bad.Label} is bad: {bad.Bad}";
+            if (set.IsReplaced(bad))
+                context.Report.Warn(bad.Repository, text);
+            else
+                context.Report.Bad(bad.Repository, text);
+        }
         foreach (RepositoryState repository in set.Repositories)
         {
             if (repository.Fault is { } fault)
@@ -100,13 +109,15 @@ internal static class BackupsCommand
         {
             if (last.Passed)
                 context.Report.Good(last.Repository, last.Text);
+            else if (last.Inconclusive)
+                context.Report.Warn(last.Repository, last.Text);
             else
                 context.Report.Bad(last.Repository, last.Text);
         }
         foreach (ArchivedWal archive in set.Archives)
             context.Report.Line(archive.Repository, $"WAL {archive.First} to {archive.Last}");
         foreach ((string repository, ArchiveGap gap) in report.MissingWal)
-            context.Report.Bad(repository, $"WAL {gap.First} to {gap.Last} is missing: no restore goes across it");
+            context.Report.Bad(repository, $"WAL {gap.First} to {gap.Last} is missing or corrupt: no restore goes across it");
         foreach (string unseen in report.Unseen)
             context.Report.Warn("not read", unseen);
     }

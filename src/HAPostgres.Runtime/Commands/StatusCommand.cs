@@ -199,7 +199,7 @@ internal static class StatusCommand
                     Time(b.NewestEnded?.UtcDateTime),
                     b.NewestWal ?? "none",
                     Text(b.MissingWal),
-                    b.Verified is { } last ? $"{(last.Passed ? "good" : "FAILED")}, {Time(last.Ended.UtcDateTime)}" : "",
+                    b.Verified is { } last ? $"{last.Outcome}, {Time(last.Ended.UtcDateTime)}" : "",
                     b.Fault ?? "",
                 }
         );

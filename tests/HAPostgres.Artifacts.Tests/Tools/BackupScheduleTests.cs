@@ -10,7 +10,7 @@ public class BackupScheduleTests
     /// <c>look</c> is one look of the schedule at its repository: with so many full backups to keep, and the kind of another one that is
     /// due.
     /// </summary>
-    private const string Functions = """
+    internal const string Functions = """
         mkdir /tmp/program && cp /usr/local/bin/backup-schedule /tmp/program/backup_schedule.py
         look() { # KEPT [KIND]
           beside env PYTHONPATH=/tmp/program HAPG_OTHERS=0 python3 - "$1" "${2-}" >/tmp/look.log 2>&1 <<'PYTHON'
@@ -31,6 +31,7 @@ public class BackupScheduleTests
 
     /// <summary>Tables of what the image's Python modules decide, and random histories with a clock of their own.</summary>
     [Theory]
+    [InlineData("test_findings.py")]
     [InlineData("test_recovery_path.py")]
     [InlineData("test_repository.py")]
     [InlineData("test_schedule.py")]

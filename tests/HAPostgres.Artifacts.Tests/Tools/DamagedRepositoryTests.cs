@@ -9,12 +9,13 @@ public class DamagedRepositoryTests
 {
     private const string Restore = """
         refuses() { # WORDS
-          ! verify || die "verified"
-          grep -Eq "\"ok\": false, .*$1" /var/lib/pgbackrest/verified.json || die "the verification says: $(cat /var/lib/pgbackrest/verified.json)"
           stop
           ! said=$(restore 1 time "$target" 2>&1) || die "restored"
           grep -Eq "$1" <<<"$said" || die "the restore says: $said"
           [[ -e /var/lib/postgresql/data/PG_VERSION && ! -e /var/lib/postgresql/data.before-1 ]] || die "the data was changed"
+          # Afterwards a restore would not try the backup any more.
+          ! verify || die "verified"
+          grep -Eq "\"ok\": false, .*$1" /var/lib/pgbackrest/verified.json || die "the verification says: $(cat /var/lib/pgbackrest/verified.json)"
         }
 
         """;

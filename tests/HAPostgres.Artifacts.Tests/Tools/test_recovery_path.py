@@ -126,7 +126,8 @@ class Plan(unittest.TestCase):
         plan = self.plan(self.chain(bad_files='a file is corrupt'))
         self.assertEqual((self.good.label, ''), (plan['backup'], plan['bad']))
         self.assertEqual(
-            [('F2_D', 'it depends on the bad backup F2'), ('F2', 'a file is corrupt')], [(s['backup'], s['reason']) for s in plan['skipped']]
+            [('F2_D', 'it depends on the bad backup F2'), ('F2', 'a file is corrupt')],
+            [(s['backup'], s['reason']) for s in plan['skipped']]
         )
         before = self.plan(self.chain(bad_files='a file is corrupt'), kind='time', target='1970-01-01 00:20:00+00')
         self.assertEqual([], before['skipped'])

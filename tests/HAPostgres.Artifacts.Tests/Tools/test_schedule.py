@@ -8,7 +8,8 @@ import unittest
 
 import backup_schedule
 from backup_schedule import Due, due, gaps, options_of, step, wal_name
-from hapostgres_repository import MISSING, NO_BACKUP, OK, Archive, Backup, Database, Holdings, Switch, Unreadable, leads_to
+from hapostgres_repository import BAD_DATA, BAD_FILES, MISSING, NO_BACKUP, OK
+from hapostgres_repository import Archive, Backup, Database, Holdings, Switch, Unreadable, leads_to
 from hapostgres_repository_service import NotDone
 from hapostgres_retention import Retention, Room, missing_room, size_of, unneeded
 
@@ -187,7 +188,8 @@ class World:
         self.wal_since = (1, 0)
         self.readable, self.damaged, self.other_data = True, False, 0
         self.taken, self.restores = [], []
-        self.cleared = self.verified = 0
+        self.cleared = self.verifications = 0
+        self.result, self.running, self.copy = None, False, 0
 
     # What the schedule does with a repository.
 
@@ -208,7 +210,7 @@ class World:
         return Room(self.free(), 10000)
 
     def free(self):
-        return 10000 - sum(b.stored for b in self.backups) - self.other_data
+        return 10000 - sum(b.stored for b in self.backups) - self.other_data - self.copy
 
     def create(self):
         assert self.readable and not self.created
@@ -252,11 +254,23 @@ class World:
     def reserve(self):
         pass
 
-    def verification_began(self):
-        return 0
+    def publish(self, _):
+        pass
+
+    def verified(self):
+        return self.result
+
+    def verifying(self):
+        return self.running
 
     def verify(self):
-        self.verified += 1
+        self.verifications += 1
+
+    def discard_copy(self):
+        self.copy = 0
+
+    def mark(self, index, key=BAD_FILES):
+        self.backups[index] = self.backups[index]._replace(faults=((key, 'why'),))
 
     # What happens to the cluster.
 
@@ -293,6 +307,8 @@ class Steps(unittest.TestCase):
     def setUp(self):
         self.previous, backup_schedule.previous = backup_schedule.previous, lambda every, now: now // every * every
         self.world = World(random.Random(1))
+        # No backup fails by chance.
+        self.world.chance.random = lambda: 1
         self.world.time = 10 * DAY
         self.look()
 
@@ -328,10 +344,78 @@ class Steps(unittest.TestCase):
         self.world.damaged = True
         self.world.backups.clear()
         self.look(verify=DAY)
-        self.assertEqual(0, self.world.verified)
+        self.assertEqual(0, self.world.verifications)
         self.world.damaged = False
         self.look(days=1, verify=DAY)
-        self.assertEqual(1, self.world.verified)
+        self.assertEqual(1, self.world.verifications)
+
+    def test_a_broken_backup_is_replaced_at_once_and_the_good_one_before_it_stays(self):
+        self.look(days=1)
+        self.world.mark(1)
+        first, bad = self.world.backups
+        self.look()
+        self.look()
+        self.assertEqual((['full'] * 3, [first, bad]), (self.world.taken, self.world.backups[:2]))
+        # The bad backup expires when a good one of its age would.
+        self.look(days=1)
+        self.assertEqual(self.world.all[2:], self.world.backups)
+
+    def test_a_backup_whose_data_is_bad_is_not_replaced_and_expires_no_good_one(self):
+        good = self.world.backups[0]
+        for _ in range(4):
+            self.world.time += DAY
+            self.world.backup('full', [])
+            self.world.mark(-1, BAD_DATA)
+            self.look(kept=1)
+        self.assertEqual((5, [good.label, self.world.all[-1].label]), (len(self.world.taken), [b.label for b in self.world.backups]))
+
+    def test_a_full_repository_deletes_the_broken_backup_to_replace_it(self):
+        self.look(days=1)
+        self.world.mark(1)
+        first = self.world.backups[0]
+        self.world.other_data = 9250
+        self.look()
+        self.assertEqual([first, self.world.all[2]], self.world.backups)
+
+    def test_a_full_repository_without_a_good_backup_deletes_nothing_and_is_still_verified(self):
+        self.world.other_data = 9800
+        self.assertRaises(NotDone, self.look, days=1, verify=DAY)
+        self.assertEqual(1, self.world.verifications)
+        self.world.mark(0)
+        self.assertRaises(NotDone, self.look, kept=1)
+        self.assertEqual(1, len(self.world.backups))
+
+    def test_a_running_verification_delays_retention_but_no_backup(self):
+        self.world.running = True
+        self.look(kept=1, days=1, verify=DAY)
+        self.assertEqual((2, 0), (len(self.world.backups), self.world.verifications))
+        self.world.running = False
+        self.look(kept=1)
+        self.assertEqual(1, len(self.world.backups))
+
+    def test_the_copy_of_a_verification_gives_way_to_a_due_backup(self):
+        self.world.running, self.world.copy = True, 9350
+        self.look()
+        self.assertEqual(9350, self.world.copy)
+        self.look(days=1)
+        self.assertEqual((['full'] * 2, 0), (self.world.taken, self.world.copy))
+
+    def test_lost_wal_causes_one_differential_backup(self):
+        self.world.result = {'ok': False, 'started': self.world.time, 'ended': self.world.time + 1, 'replace': True}
+        self.world.time += 2
+        self.look()
+        self.look()
+        self.assertEqual(['full', 'diff'], self.world.taken)
+
+    def test_an_inconclusive_verification_is_repeated_after_a_pause(self):
+        now = self.world.time
+        self.world.result = {'ok': False, 'conclusive': False, 'started': now, 'ended': now + 600}
+        self.world.time = now + 6599
+        self.look(verify=DAY)
+        self.assertEqual(0, self.world.verifications)
+        self.world.time += 1
+        self.look(verify=DAY)
+        self.assertEqual(1, self.world.verifications)
 
 
 class Told(unittest.TestCase):
@@ -365,6 +449,13 @@ class Told(unittest.TestCase):
         self.assertEqual(at('2026-11-30 01:00'), told['hapostgres_due_time_seconds{of="backup"}'])
         self.assertEqual(at('2026-11-29 03:00'), told['hapostgres_due_time_seconds{of="verification"}'])
         self.assertEqual(0, told['hapostgres_verification_passed{}'])
+
+    def test_an_inconclusive_verification_neither_passes_nor_fails_and_stays_due(self):
+        unknown = {'ok': False, 'conclusive': False, 'started': self.now - 9, 'ended': self.now, 'inconclusiveSince': 7}
+        self.assertNotIn('hapostgres_verification_passed{}', self.told(held(self.full), unknown))
+        for ok in (True, False):
+            told = self.told(held(self.full), {**unknown, 'previous': {**self.proof, 'ok': ok}})
+            self.assertEqual((ok, 7), (told['hapostgres_verification_passed{}'], told['hapostgres_due_time_seconds{of="verification"}']))
 
     def test_what_was_not_read_is_no_zero(self):
         self.assertEqual({}, self.told(None, None))

@@ -73,6 +73,26 @@ internal static class BackupFindings
                     + "the leader after a 'switchover'; an index is made again with REINDEX. Then 'backup --full'. Older backups stay "
                     + "until then."
             );
+        foreach (IGrouping<string, StoredBackup> bad in report.Set.Bad.GroupBy(static b => b.Repository))
+        {
+            string what = $"its backup {bad.First().Label} is bad: {bad.First().Bad}";
+            if (bad.Count() > 1)
+                what += $". {bad.Count()} backups are bad in all; 'backups' lists them";
+            yield return bad.All(report.Set.IsReplaced)
+                ? new(
+                    Severity.Warning,
+                    bad.Key,
+                    what,
+                    "A newer backup exists, and restores skip bad backups. Check the repository's storage."
+                )
+                : new(
+                    Severity.Problem,
+                    bad.Key,
+                    what,
+                    $"If a file or WAL is corrupt, a replacement is taken automatically ('logs {bad.Key}'). If the data failed a check, "
+                        + "repair it in the cluster and run 'backup --full'. Older backups are kept until then."
+                );
+        }
         foreach ((string name, Observation<RepositoryFacts> look) in report.Facts)
         {
             if (!look.IsSeen(out RepositoryFacts? facts, out _))
@@ -93,7 +113,7 @@ internal static class BackupFindings
                     "Make the disk larger, or backup.retention shorter: after 'deploy' older backups go at once."
                 );
             foreach (ArchiveGap gap in facts.Gaps)
-                yield return report.Set.Backups.Any(b => b.Repository == name && gap.IsBefore(b))
+                yield return report.Set.RestorableOf(name).Any(gap.IsBefore)
                     ? new(
                         Severity.Warning,
                         name,
@@ -106,7 +126,14 @@ internal static class BackupFindings
                         $"its archive misses WAL {gap.First} to {gap.Last}: what was written from there on cannot be restored",
                         "Run 'backup --full' now. Members drop WAL when more than backup.archiveQueue waits for the repository."
                     );
-            if (facts.Verified is { Passed: false } failed)
+            if (facts.Verified is { Inconclusive: true } unknown)
+                yield return new(
+                    Severity.Warning,
+                    name,
+                    $"its verification at {StoredBackup.Utc(unknown.Ended)} could not run: {unknown.Message}",
+                    "Whether the backups can be restored is unknown. Remove the cause, then run 'restore --verify'."
+                );
+            else if (facts.Verified is { Passed: false } failed)
                 yield return new(
                     Severity.Problem,
                     name,

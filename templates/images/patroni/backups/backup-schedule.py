@@ -1,7 +1,8 @@
 """Backs a cluster up at its times, into the repository beside which it runs.
 
 What is due follows from the backups that there are, so nothing is forgotten while the service was away, and nothing is kept beside them.
-pgBackRest itself lets one backup run at a time, also of two repositories: it takes a lock on the leader.
+pgBackRest itself lets one backup run at a time, also of two repositories: it takes a lock on the leader. A verification runs in the
+background, so it never delays a backup.
 
 Times come from the environment: HAPG_FULL, HAPG_DIFFERENTIAL, HAPG_INCREMENTAL and HAPG_VERIFY (cron expressions, in UTC, or empty);
 HAPG_KEEP_FULL and HAPG_KEEP_DAYS (numbers, the latter may be empty). HAPG_OTHERS is how many other repositories the cluster has.
@@ -22,11 +23,12 @@ from typing import NamedTuple, Optional
 
 from croniter import croniter
 
+import hapostgres_findings as findings
 import hapostgres_metrics
 import hapostgres_repository as repository
-from hapostgres_repository import WITHOUT_STANZA, Holdings, Unreadable
-from hapostgres_repository_service import HOME, NotDone, Repository, say, verified
-from hapostgres_retention import Retention, missing_room, size_of, unneeded
+from hapostgres_repository import SEGMENTS_PER_LOG, WITHOUT_STANZA, Holdings, Unreadable, wal_name
+from hapostgres_repository_service import HOME, RETRY_PAUSE, NotDone, Repository, say
+from hapostgres_retention import Retention, expired, missing_room, size_of
 
 # Seconds between two looks, and after a failure; a repository that fails every time is tried less often.
 PAUSE = 15
@@ -41,9 +43,8 @@ STANZA_PAUSE = 5
 # A backup of a kind covers the times of those after it as well.
 KINDS = ('full', 'diff', 'incr')
 
-# A WAL file in the archive, and how many of them share the middle third of their names: they have PostgreSQL's default size, 16 MB.
+# A WAL file in the archive.
 SEGMENT = re.compile(r'/([0-9A-F]{8})([0-9A-F]{8})([0-9A-F]{8})-[0-9a-f]{40}')
-SEGMENTS_PER_LOG = 256
 
 # Seconds. Files are sent several at once, so one may come after its successor.
 SETTLED = 120
@@ -54,20 +55,27 @@ class Due(NamedTuple):
     since: Optional[float]
 
 
-def due(held: Holdings, schedule: dict, now: float) -> Optional[Due]:
+def due(held: Holdings, schedule: dict, now: float, last: Optional[dict] = None) -> Optional[Due]:
     """The backup whose time has come; None where none is due. The first backup is a full one, at once.
 
-    One with damaged pages was taken as well: another one would meet the same pages.
+    One with damaged pages was taken as well: another one would meet the same pages. The same holds for a backup whose data failed a
+    check. A backup that is broken in the repository is replaced at once. last: the result of the last verification.
     """
     backups = [b for b in held.backups if b.database == held.current]
     if not any(b.kind == 'full' for b in backups):
         return Due('full', None)
+    found = findings.conclusive(last)
+    if [b for b in backups if b.kind == 'full'][-1].broken:
+        return Due('full', found and found['ended'])
     for rank, kind in enumerate(KINDS):
         if schedule.get(kind):
             newest = max((b.start for b in backups if b.kind in KINDS[:rank + 1]), default=0)
             since = previous(schedule[kind], now)
             if newest < since:
                 return Due(kind, since)
+    # A differential backup depends on nothing but the full backup, and needs no earlier WAL.
+    if backups[-1].broken or (found and found.get('replace') and backups[-1].start <= found['started']):
+        return Due('diff', found and found['ended'])
     return None
 
 
@@ -85,9 +93,23 @@ def previous(expression, now):
     return croniter(expression, start).get_prev(float)
 
 
-def verification_due(backups, last, expression, now):
-    """Whether what there is has to be restored to verify it; last is when that began the last time, 0 for never."""
-    return bool(expression) and bool(backups) and last < previous(expression, now)
+def verification_due_since(held, last, expression, now):
+    """Since when a verification has been due; None if none is. An inconclusive verification leaves it due."""
+    if not expression or not held.restorable:
+        return None
+    scheduled = previous(expression, now)
+    if last and not last.get('conclusive', True):
+        return min(scheduled, last.get('inconclusiveSince', last['started']))
+    return scheduled if not last or last['started'] < scheduled or last.get('repeat') else None
+
+
+def verification_starts(held, last, expression, now):
+    """Whether to start a verification. The repetitions of an inconclusive one take at most a tenth of the time."""
+    if verification_due_since(held, last, expression, now) is None:
+        return False
+    if not last or last.get('repeat') or last['started'] < previous(expression, now):
+        return True
+    return now >= last['ended'] + max(RETRY_PAUSE, 10 * (last['ended'] - last['started']))
 
 
 def gaps(files, now):
@@ -114,38 +136,25 @@ def gaps(files, now):
     return missing
 
 
-def wal_name(timeline, number):
-    return f'{timeline:08X}{number // SEGMENTS_PER_LOG:08X}{number % SEGMENTS_PER_LOG:08X}'
-
-
-def archive(held):
-    """The files of the database cluster's archive."""
-    if not held.archive:
-        return {}
-    path = f"archive/{os.environ['PGBACKREST_STANZA']}/{held.archive.id}"
-    files = json.loads(repository.ask('--output=json', '--recurse', 'repo-ls', path))
-    return {f'/{name}': file for name, file in files.items()}
-
-
 def facts(schedule):
     """What only the repository's own side knows: JSON for the program that operates the cluster."""
-    held = repository.read()
+    held = findings.read()
     now = time.time()
-    wanted = due(held, schedule, now)
     place = Repository()
-    last = verified()
+    last = place.verified()
+    wanted = due(held, schedule, now, last)
+    found = findings.conclusive(last)
+    files = repository.archived_files(held)
+    archived = {''.join(name.groups()) for name in map(SEGMENT.search, files) if name}
     newest = held.backups[-1:]
     room = place.room()
     return {
         'due': wanted and wanted.kind,
         'dueSince': wanted and wanted.since,
-        'gaps': gaps(archive(held), now),
-        'verified': last,
-        'verificationDueSince': (
-            previous(schedule['verify'], now)
-            if verification_due(held.restorable, place.verification_began(), schedule['verify'], now)
-            else None
-        ),
+        'gaps': gaps(files, now) + [(name, name) for name in (last or {}).get('corruptWal', []) if name in archived],
+        # A verification that could not run does not hide a failure.
+        'verified': found if found and not found['ok'] else last,
+        'verificationDueSince': verification_due_since(held, last, schedule['verify'], now),
         # Of an older backup it is history.
         'damaged': [file._asdict() for backup in newest if backup.damaged for file in place.damaged_files(backup)],
         'room': room and {'free': room.free, 'spare': room.spare, 'needed': size_of(held, 'full')},
@@ -154,12 +163,13 @@ def facts(schedule):
 
 def metrics(held, seen, last, schedule, now):
     """What Prometheus gets of a repository, which held that at the time `seen`; None where it could not be read."""
+    found = findings.conclusive(last)
     lines = [
-        *hapostgres_metrics.series('hapostgres_verification_passed', 'Whether the newest one did.', {'': last and int(last['ok'])}),
-        *hapostgres_metrics.series('hapostgres_verification_end_time_seconds', 'Of the newest one.', {'': last and last['ended']}),
+        *hapostgres_metrics.series('hapostgres_verification_passed', 'Whether the newest one did.', {'': found and int(found['ok'])}),
+        *hapostgres_metrics.series('hapostgres_verification_end_time_seconds', 'Of the newest one.', {'': found and found['ended']}),
     ]
-    if last and last.get('recoveredAt'):
-        restored = {'': last['recoveredAt'] - last['started']}
+    if found and found.get('recoveredAt'):
+        restored = {'': found['recoveredAt'] - found['started']}
         lines += hapostgres_metrics.series('hapostgres_restore_duration_seconds', 'What a restore lasted, by the newest proof.', restored)
     if held is None:
         return lines
@@ -167,13 +177,12 @@ def metrics(held, seen, last, schedule, now):
         'kind="full"': max((b.stop for b in held.restorable if b.kind == 'full'), default=None),
         'kind="any"': max((b.stop for b in held.restorable), default=None),
     }
-    wanted = due(held, schedule, now)
-    late = verification_due(held.restorable, last['started'] if last else 0, schedule['verify'], now)
-    dates = {'of="backup"': wanted and wanted.since, 'of="verification"': previous(schedule['verify'], now) if late else None}
+    wanted = due(held, schedule, now, last)
+    dates = {'of="backup"': wanted and wanted.since, 'of="verification"': verification_due_since(held, last, schedule['verify'], now)}
     return [
         *lines,
         *hapostgres_metrics.series('hapostgres_repository_read_time_seconds', 'When it was read.', {'': seen}),
-        *hapostgres_metrics.series('hapostgres_backup_end_time_seconds', 'Of the newest one without damaged pages.', newest),
+        *hapostgres_metrics.series('hapostgres_backup_end_time_seconds', 'Of the newest one that is not known to be bad.', newest),
         *hapostgres_metrics.series('hapostgres_due_time_seconds', 'Since when something is due that was not done.', dates),
     ]
 
@@ -185,7 +194,7 @@ def tell(schedule, port):
     def look():
         while True:
             try:
-                latest[0] = repository.read(), time.time()
+                latest[0] = findings.read(), time.time()
             except Unreadable:
                 # The schedule says why.
                 latest[0] = None, None
@@ -194,7 +203,7 @@ def tell(schedule, port):
     def lines():
         # Away from the swarm only a copy is on this disk, for as long as it is verified.
         disk = hapostgres_metrics.disks(repository=HOME) if Repository().room() else []
-        return [*disk, *metrics(*latest[0], verified(), schedule, time.time())]
+        return [*disk, *metrics(*latest[0], findings.last_result(), schedule, time.time())]
 
     threading.Thread(target=look, daemon=True).start()
     hapostgres_metrics.Server(port, lines).start()
@@ -206,31 +215,61 @@ def step(place, schedule, retention):
     if set(held.states.values()) & set(WITHOUT_STANZA):
         place.create()
         held = place.read()
-    held = make_room(place, held, retention)
-    wanted = due(held, schedule, place.now())
-    if wanted is not None:
-        take(place, held, wanted.kind)
-        held = make_room(place, place.read(), retention)
-        report_damage(place, held.backups[-1])
-    if verification_due(held.restorable, place.verification_began(), schedule['verify'], place.now()):
+    place.publish(held)
+    try:
+        if wanted := due(held, schedule, place.now(), place.verified()):
+            held = make_room(place, held, retention, wanted.kind)
+            take(place, held, wanted.kind)
+            held = place.read()
+            report_damage(place, held.backups[-1])
+    except NotDone:
+        # In a full repository it matters most which backups are good.
+        start_verification(place, held, schedule)
+        raise
+    start_verification(place, held, schedule)
+    make_room(place, held, retention)
+
+
+def start_verification(place, held, schedule):
+    if not place.verifying() and verification_starts(held, place.verified(), schedule['verify'], place.now()):
         place.verify()
 
 
 def take(place, held, kind):
+    # pgBackRest would base the backup on the broken one.
+    bases = [b for b in held.backups if b.database == held.current]
+    if kind == 'incr' and bases and bases[-1].broken:
+        kind = 'diff'
+    if any(b.broken for b in [b for b in bases if b.kind == 'full'][-1:]):
+        kind = 'full'
+    if missing_room(held, kind, place.room()):
+        place.discard_copy()
     if missing := missing_room(held, kind, place.room()):
         raise NotDone(f'no {kind} backup: {missing}')
     place.backup(kind, options_of(held, kind))
 
 
-def make_room(place, held, retention):
-    """Deletes what retention does not keep, also while no backup succeeds. Returns what is held then."""
+def short_of_room(place, held, kind):
+    """Whether the disk lacks room for WAL, or for a backup of a kind."""
+    room = place.room()
+    return bool(room) and (room.free < room.spare or bool(kind and missing_room(held, kind, room)))
+
+
+def make_room(place, held, retention, kind=None):
+    """Deletes what retention does not keep, also while no backup succeeds. Returns what is held then. kind: of a backup that is due."""
+    if short_of_room(place, held, kind):
+        place.discard_copy()
     room = place.room()
     if room and room.free < room.spare:
         place.clear()
+    short = short_of_room(place, held, kind)
+    # A running verification may find that a backup is bad, and the older ones are needed then.
     # What restores need besides is in the histories of the timelines: they are read only where something may go.
-    if unneeded(held, {}, retention, place.now()):
+    if expired(held, {}, retention, place.now(), short) and (short or not place.verifying()):
+        # A verification may have finished since the repository was read.
+        held = place.read()
         fulls = [b.label for b in held.backups if b.kind == 'full']
-        for label in unneeded(held, place.histories(held.archive) if held.archive else {}, retention, place.now()):
+        for label in expired(held, place.histories(held.archive) if held.archive else {}, retention, place.now(), short):
             fulls.remove(label)
             place.expire(label, len(fulls))
             held = place.read()
@@ -256,7 +295,7 @@ def main():
             print(json.dumps(facts(schedule)))
             return
         if sys.argv[1:2] == ['--backup']:
-            take(Repository(), repository.read(), sys.argv[2])
+            take(Repository(), findings.read(), sys.argv[2])
             return
     except Unreadable as fault:
         sys.exit(f'the repository could not be read: {fault}')

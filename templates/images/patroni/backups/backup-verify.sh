@@ -1,104 +1,130 @@
 #!/usr/bin/env bash
-# Proves a backup repository, beside which it runs: restores the newest backup into a directory of its own and recovers it without a
-# network, first to a time at random, then with all WAL that was archived. What it holds at that time is compared with the cluster's
-# heartbeats; then every table and index and every page's checksum is checked, and the copy is deleted. The result is written to
-# HOME/verified.json, whether it is good or not, and read from there by the schedule and by `backups`.
+# Verifies the repository next to which it runs; see hapostgres_verification, which calls this script again for the trial restore.
+#
+# backup-verify --trial DIRECTORY RESERVED_BYTES restores the newest usable backup and recovers it without a network, first to a random
+# time, then with all archived WAL. It compares the copy at that time with the cluster's heartbeats, and checks every table, every B-tree
+# index and every page checksum. It prints KEY=VALUE lines. The outcome is one of:
+#   passed
+#   unknown                 it could not run, which says nothing about the backup
+#   bad-restore, bad-data   the backup is bad
+#   lost-wal, failed        recovery from the backup is not complete, but the backup is not known to be the cause
 set -euo pipefail
 
-readonly home=/var/lib/pgbackrest
-readonly copy=$home/verify
-started=$(date +%s)
-recovered_at= # When PostgreSQL took connections: what a restore lasts, without the checks that follow here.
-target=       # The time at random; empty where there was none.
-heartbeats=   # How many were compared.
+# shellcheck source=/dev/null
+source /usr/local/bin/repository-secrets
+[[ ${1-} == --trial ]] || exec /usr/bin/python3 -P -m hapostgres_verification
 
-# shellcheck disable=SC2329 # Called by the trap.
-clean() {
-  isolated_end QUIT || true
-  rm -rf "$copy"
-}
-trap clean EXIT
+readonly copy=$2 reserve=$3
+# shellcheck source=/dev/null
+source /usr/local/bin/isolated-postgres
+trap 'isolated_end QUIT || true' EXIT
 
-result() { # true|false MESSAGE RECOVERED
-  python3 - "$@" "$started" "$recovered_at" "$target" "$heartbeats" "$home/verified.json" <<'PYTHON'
-import json, os, sys, time
-ok, message, recovered, started, recovered_at, target, heartbeats, path = sys.argv[1:]
-result = {
-    'ok': ok == 'true',
-    'message': message,
-    'recovered': recovered,
-    'started': int(started),
-    'recoveredAt': int(recovered_at) if recovered_at else None,
-    'target': target,
-    'heartbeats': int(heartbeats) if heartbeats else None,
-    'ended': int(time.time()),
-}
-with open(path + '.new', 'w') as file:
-    json.dump(result, file)
-os.replace(path + '.new', path)
-print(json.dumps(result))
-PYTHON
+report() { # KEY VALUE
+  printf '%s=%s\n' "$1" "${2//$'\n'/ }"
 }
 
-fail() {
-  result false "$*" ""
+finish() { # OUTCOME MESSAGE...
+  local outcome=$1
+  shift
+  # The host has failed, not the backup.
+  if [[ -n $isolated_given_up ]] ||
+    grep -qsE 'No space left on device|out of (shared )?memory|Cannot allocate memory|terminated by signal 9' "$copy/run/log"; then
+    outcome=unknown
+  fi
+  report outcome "$outcome"
+  report message "$*"
   exit 1
 }
 
 end_of() { # FILE
-  tail -n 5 "$1" | tr '\n' ' '
+  tail -n 5 "$1" | tr -s '\n ' ' '
 }
 
 restore() { # OPTION...
+  local status=0 outcome=unknown
   pgbackrest --set="$set" --target-timeline="$timeline" --tablespace-map-all="$copy/tablespaces" "$@" restore >"$copy/error" 2>&1 ||
-    fail "pgBackRest restored nothing: $(end_of "$copy/error")"
+    status=$?
+  if ((status != 0)); then
+    # ChecksumError, FormatError and CryptoError. A failed TLS connection is a CryptoError, too.
+    [[ $status != @(26|29|95) ]] || grep -qE 'certificate|TLS' "$copy/error" || outcome=bad-restore
+    finish "$outcome" "pgBackRest restored nothing: $(end_of "$copy/error")"
+  fi
   isolate "$copy/data" "$copy/run"
 }
 
 stop() {
-  isolated_end INT || fail "the recovered PostgreSQL did not stop: $(end_of "$copy/run/log")"
+  isolated_end INT || finish unknown "the recovered PostgreSQL did not stop: $(end_of "$copy/run/log")"
 }
 
 not_recovered() {
-  ! grep -q 'Create this directory for the tablespace' "$copy/run/log" ||
-    fail "skipped: a tablespace was made since the newest backup, and has no place here; the next backup has it"
-  fail "PostgreSQL did not recover: $(isolated_error)"
+  local log=$copy/run/log outcome=unknown
+  ! grep -q 'Create this directory for the tablespace' "$log" ||
+    finish unknown "skipped: a tablespace was made since the newest backup, and has no place here; the next backup has it"
+  # If the archive cannot be read, or WAL of the backup is missing, the checksum verification finds out whether the repository is at fault.
+  if grep -q 'CONTEXT:  WAL redo at' "$log" && ! grep -q 'could not restore file' "$log"; then
+    outcome=bad-restore
+    ! grep -q 'consistent recovery state reached' "$log" || outcome=failed
+  elif grep -qE 'PANIC:|FATAL: .*(timeline|checkpoint|backup_label|control file)' "$log"; then
+    outcome=failed
+  fi
+  finish "$outcome" "PostgreSQL did not recover: $(isolated_error)"
+}
+
+# Installs amcheck where only a superuser can define an overload of its functions, and checks the B-tree indexes. Comparing an index with
+# its table evaluates the index's expressions and predicate, which are a user's code, so only the structure of such an index is checked.
+check_indexes() { # DATABASE
+  PGDATABASE=$1 psql --username="$HAPG_SUPERUSER" --no-psqlrc --quiet --output=/dev/null --set=ON_ERROR_STOP=1 \
+    --set=VERBOSITY=verbose <<'SQL'
+SELECT format('ALTER EVENT TRIGGER %I DISABLE', evtname) FROM pg_event_trigger \gexec
+SET client_min_messages = warning;
+DROP EXTENSION IF EXISTS amcheck CASCADE;
+CREATE EXTENSION amcheck SCHEMA pg_catalog;
+SELECT format('SELECT bt_index_check(%s::regclass, %L::boolean)', indexrelid, indexprs IS NULL AND indpred IS NULL)
+FROM pg_index JOIN pg_class c ON c.oid = indexrelid JOIN pg_am am ON am.oid = relam
+WHERE amname = 'btree' AND relkind = 'i' AND relpersistence <> 't' AND indisvalid AND indisready AND indislive \gexec
+SQL
+}
+
+check_relations() {
+  local database outcome=unknown
+  # Settings of databases and roles could make a check fail, and their owners choose them.
+  psql --username="$HAPG_SUPERUSER" --dbname=postgres --no-psqlrc --quiet --tuples-only --no-align --record-separator-zero \
+    --set=ON_ERROR_STOP=1 --command='DELETE FROM pg_db_role_setting' \
+    --command='SELECT datname FROM pg_database WHERE datallowconn AND datconnlimit <> -2' >"$copy/databases" 2>"$copy/error" ||
+    finish unknown "the databases could not be listed: $(end_of "$copy/error")"
+  while IFS= read -r -d '' database; do
+    check_indexes "$database" 2>"$copy/error" && continue
+    # SQLSTATEs data_corrupted and index_corrupted.
+    ! grep -qE 'ERROR:  (XX00[12]:|58P01: could not open file)' "$copy/error" || outcome=bad-data
+    finish "$outcome" "amcheck, database $database: $(grep -v '^LOCATION:' "$copy/error" | end_of -)"
+  done <"$copy/databases"
+  pg_amcheck --username="$HAPG_SUPERUSER" --all --no-dependent-indexes >"$copy/amcheck" 2>&1 && return
+  ! grep -qE '^heap table .*, block [0-9]+|ERROR:  (invalid page|could not (open file|read block))' "$copy/amcheck" || outcome=bad-data
+  finish "$outcome" "pg_amcheck: $(end_of "$copy/amcheck")"
 }
 
 # The last heartbeat, in $number and $chain.
 read_heartbeat() {
   local row
   row=$(heartbeat read 2>"$copy/error") || grep -q 'does not exist' "$copy/error" ||
-    fail "the heartbeats could not be read: $(end_of "$copy/error")"
+    finish failed "the heartbeats could not be read: $(end_of "$copy/error")"
   IFS='|' read -r number chain <<<"${row:--1|}"
 }
-
-# shellcheck source=/dev/null
-source /usr/local/bin/repository-secrets
-# shellcheck source=/dev/null
-source /usr/local/bin/isolated-postgres
-
-# Another verification of this repository, asked for or due.
-mkdir -p "$copy"
-exec {lock}<"$home/verify"
-flock --exclusive --nonblock "$lock" || { trap - EXIT; echo "backup-verify: another verification is under way" >&2; exit 50; }
-rm -rf "$copy/data" "$copy/tablespaces" "$copy/run"
-mkdir --mode=0700 "$copy/data" "$copy/tablespaces" "$copy/run"
 
 # The members' servers are not asked: what is here has to be enough.
 sed '/^pg[0-9]*-/d' "${PGBACKREST_CONFIG:-/etc/pgbackrest/pgbackrest.conf}" >"$copy/pgbackrest.conf"
 printf 'pg1-path=%s\n' "$copy/data" >>"$copy/pgbackrest.conf"
 export PGBACKREST_CONFIG=$copy/pgbackrest.conf PGBACKREST_LOCK_PATH=$copy/lock PGBACKREST_LOG_LEVEL_CONSOLE=warn
 
-path=$(python3 /usr/local/bin/recovery-path random 2>"$copy/error") || fail "the archive could not be read: $(end_of "$copy/error")"
+path=$(python3 /usr/local/bin/recovery-path random 2>"$copy/error") ||
+  finish unknown "the archive could not be read: $(end_of "$copy/error")"
 read -r newest set timeline bytes target <<<"$path"
+report backup "$set"
 
-# The repository is on this disk, and WAL has precedence: a tenth of the disk stays free for it, or 10 GB.
-read -r size free block < <(stat --file-system --format='%b %a %S' "$home")
-isolated_reserve=$((size * block / 10 < 10 << 30 ? size * block / 10 : 10 << 30))
-((free * block - bytes >= isolated_reserve)) ||
-  fail "skipped, as the disk has too little room: a copy takes $((bytes >> 20)) MB, and of the $((free * block >> 20)) MB that are free" \
-    "$((isolated_reserve >> 20)) MB are for WAL"
+read -r free block < <(stat --file-system --format='%a %S' "$copy")
+((free * block - bytes >= reserve)) ||
+  finish unknown "skipped, as the disk has too little room: a copy takes $((bytes >> 20)) MB, and of the $((free * block >> 20)) MB that" \
+    "are free $((reserve >> 20)) MB are for WAL"
 
 restore
 if [[ -n $target ]]; then
@@ -116,21 +142,30 @@ if [[ -n $target ]]; then
 fi
 
 isolated_recover off -c recovery_target_timeline="$timeline" || not_recovered
-recovered_at=$(date +%s)
+report recoveredAt "$(date +%s)"
+report target "$target"
 ended=$(isolated_ask "SELECT pg_walfile_name(pg_last_wal_replay_lsn() - 1::numeric)")
 [[ ! ${ended:8} < ${newest:8} ]] ||
-  fail "recovery ended in WAL $ended, but the archive goes on to $newest: a file after it is missing or damaged"
+  finish lost-wal "recovery ended in WAL $ended, but the archive goes on to $newest: a file after it is missing or damaged"
 recovered=$(isolated_ask "SELECT coalesce(to_char(pg_last_xact_replay_timestamp() AT TIME ZONE 'UTC', 'YYYY-MM-DD HH24:MI:SS'), '')")
 
 [[ -n $target ]] || read_heartbeat
 compared=$(heartbeat compare "${target:-infinity}" "$number" "$chain" 2>"$copy/error") ||
   grep -q 'does not exist' "$copy/error" ||
-  fail "the heartbeats could not be compared: $(end_of "$copy/error")"
+  finish failed "the heartbeats could not be compared: $(end_of "$copy/error")"
 IFS='|' read -r heartbeats fault <<<"${compared:-0|}"
-[[ -z $fault ]] || fail "restored to ${target:-the end of the archive}, $fault"
+report heartbeats "$heartbeats"
+case $fault in
+  '') ;;
+  'the leader wrote no heartbeat'*) finish failed "restored to ${target:-the end of the archive}, $fault" ;;
+  *) finish bad-data "restored to ${target:-the end of the archive}, $fault" ;;
+esac
 
-pg_amcheck --username="$HAPG_SUPERUSER" --all --install-missing --heapallindexed >"$copy/amcheck" 2>&1 ||
-  fail "pg_amcheck: $(end_of "$copy/amcheck")"
+check_relations
 stop
-pg_checksums --check --pgdata="$copy/data" >"$copy/checksums" 2>&1 || fail "pg_checksums: $(end_of "$copy/checksums")"
-result true "" "$recovered"
+if ! pg_checksums --check --pgdata="$copy/data" >"$copy/checksums" 2>&1; then
+  grep -qE 'checksum verification failed|: read [0-9]+ of [0-9]+' "$copy/checksums" && outcome=bad-data || outcome=unknown
+  finish "$outcome" "pg_checksums: $(end_of "$copy/checksums")"
+fi
+report recovered "$recovered"
+report outcome passed

@@ -3,6 +3,7 @@
 Where a repository cannot be read, pgBackRest ends with 0 and lists no backup. Here that is an exception: a repository is empty only where
 pgBackRest has seen that it is.
 """
+import ctypes
 import json
 import os
 import subprocess
@@ -16,6 +17,10 @@ WITHOUT_STANZA = (MISSING, NO_DATA)
 
 # Seconds. pgBackRest itself waits for minutes where a repository is connected and says nothing.
 PATIENCE = 300
+
+# The bytes of a WAL file, PostgreSQL's default, and how many files share the middle third of their names.
+SEGMENT = 16 << 20
+SEGMENTS_PER_LOG = 256
 
 # Annotations with which a verification marks a backup as bad; the value is the reason. A file of the backup is corrupt or missing; WAL that
 # makes it consistent is; it could not be restored; it was restored, but the data failed a check.
@@ -144,6 +149,25 @@ def position(text: str) -> int:
     return (int(high, 16) << 32) + int(low, 16)
 
 
+def wal_name(timeline: int, number: int) -> str:
+    return f'{timeline:08X}{number // SEGMENTS_PER_LOG:08X}{number % SEGMENTS_PER_LOG:08X}'
+
+
+def wal_number(name: str) -> int:
+    return int(name[8:16], 16) * SEGMENTS_PER_LOG + int(name[16:24], 16)
+
+
+def decompressed(content: bytes) -> bytes:
+    """pgBackRest hands a file on as it was compressed. Its own library is in every image, and Python has none."""
+    library = ctypes.CDLL('libzstd.so.1')
+    library.ZSTD_decompress.restype = ctypes.c_size_t
+    segment = ctypes.create_string_buffer(SEGMENT)
+    size = library.ZSTD_decompress(segment, ctypes.c_size_t(SEGMENT), content, ctypes.c_size_t(len(content)))
+    if size != SEGMENT:
+        raise Unreadable('a WAL file is corrupt')
+    return segment.raw
+
+
 def ask(*arguments: str, patience: float = PATIENCE) -> str:
     """What a command of pgBackRest writes, of the stanza in PGBACKREST_STANZA. What it complains of is in the exception."""
     command = ['pgbackrest', '--log-level-console=off', '--log-level-stderr=error', *arguments]
@@ -261,9 +285,25 @@ def histories(archive: Archive) -> dict:
     return found
 
 
+def archive_path(held: Holdings) -> str:
+    return f"archive/{os.environ['PGBACKREST_STANZA']}/{held.archive.id}"
+
+
+def archived_files(held: Holdings) -> dict:
+    """The files of the database cluster's archive, by their paths below it."""
+    if not held.archive:
+        return {}
+    files = json.loads(ask('--output=json', '--recurse', 'repo-ls', archive_path(held)))
+    return {f'/{name}': file for name, file in files.items()}
+
+
+def manifest_path(backup: Backup) -> str:
+    return f"backup/{os.environ['PGBACKREST_STANZA']}/{backup.label}/backup.manifest"
+
+
 def damaged_files(backup: Backup) -> list:
     """Where a backup met pages with a wrong checksum."""
-    return damage(ask('repo-get', f"backup/{os.environ['PGBACKREST_STANZA']}/{backup.label}/backup.manifest"))
+    return damage(ask('repo-get', manifest_path(backup)))
 
 
 def damage(manifest: str) -> list:

@@ -2,7 +2,6 @@
 import contextlib
 import fcntl
 import glob
-import json
 import os
 import shutil
 import subprocess
@@ -10,18 +9,19 @@ import sys
 import time
 from typing import Optional
 
+import hapostgres_findings as findings
 import hapostgres_repository as repository
+import hapostgres_verification as verification
+from hapostgres_findings import HOME, RESERVE
 from hapostgres_retention import Room, megabytes
 
 # Seconds. The first backup waits for the services of other repositories, which start at the same time: none makes its stanza while another
 # one's backup locks the members.
 OTHERS_PAUSE = 60
 
-HOME = '/var/lib/pgbackrest'
-# What backup-verify writes.
-RESULT = f'{HOME}/verified.json'
-# pgBackRest deletes nothing on a disk that is full to the last byte. This file makes room for that, and is written again afterwards.
-RESERVE = f'{HOME}/reserve'
+# Seconds before a verification without a result is repeated, at least.
+RETRY_PAUSE = 3600
+
 RESERVE_BYTES = 4 << 20
 
 
@@ -33,19 +33,13 @@ def say(text):
     print(f'backup-schedule: {text}', file=sys.stderr, flush=True)
 
 
-def verified():
-    """What the last verification found; None where there was none."""
-    try:
-        with open(RESULT) as file:
-            return json.load(file)
-    except FileNotFoundError:
-        return None
-
-
 class Repository:
     """The one beside which this runs. What pgBackRest says of changes is the container's log."""
 
-    read = staticmethod(repository.read)
+    read = staticmethod(findings.read)
+    publish = staticmethod(findings.publish)
+    verified = staticmethod(findings.last_result)
+    discard_copy = staticmethod(verification.discard_copy)
     histories = staticmethod(repository.histories)
     damaged_files = staticmethod(repository.damaged_files)
     now = staticmethod(time.time)
@@ -53,6 +47,8 @@ class Repository:
     def __init__(self):
         self.stanza = os.environ['PGBACKREST_STANZA']
         self.number = os.environ['HAPG_REPOSITORY_NUMBER']
+        self._verification = None
+        self._verification_started = 0
 
     def room(self) -> Optional[Room]:
         """None for a bucket or an SSH server, whose service has no backup here, and before the first start."""
@@ -75,6 +71,9 @@ class Repository:
             except subprocess.TimeoutExpired:
                 room = self.room()
                 if room and room.free < room.spare:
+                    self.discard_copy()
+                    room = self.room()
+                if room and room.free < room.spare:
                     process.terminate()
                     process.wait()
                     raise NotDone(f'the {kind} backup was ended: {megabytes(room.free)} are free, and WAL needs them') from None
@@ -83,8 +82,7 @@ class Repository:
 
     def expire(self, label: str, remaining: int):
         """Deletes a full backup, what builds on it, and the WAL before the first of those that remain."""
-        if os.path.exists(RESERVE):
-            os.remove(RESERVE)
+        findings.release_reserve()
         self._run(f'--repo={self.number}', f'--repo{self.number}-retention-full={remaining}', f'--set={label}', 'expire')
 
     def reserve(self):
@@ -93,7 +91,7 @@ class Repository:
                 try:
                     os.posix_fallocate(file.fileno(), 0, RESERVE_BYTES)
                 except OSError as full:
-                    os.remove(RESERVE)
+                    findings.release_reserve()
                     say(f'no room to delete backups later: {full.strerror}')
 
     def clear(self):
@@ -114,13 +112,17 @@ class Repository:
                 say(f'WAL needs room: what there is of the unfinished backup {os.path.basename(path)} goes')
                 shutil.rmtree(path)
 
-    def verification_began(self) -> float:
-        """0 where there was none."""
-        last = verified()
-        return last['started'] if last else 0
+    def verifying(self) -> bool:
+        return (self._verification is not None and self._verification.poll() is None) or verification.running()
 
     def verify(self):
-        subprocess.run(['backup-verify'], check=True)
+        """Starts a verification in the background."""
+        last = findings.last_result()
+        # If the previous process was killed before it stored a result, the next one would probably be killed as well.
+        if time.time() < self._verification_started + RETRY_PAUSE and (not last or last['ended'] < self._verification_started):
+            return
+        self._verification_started = int(time.time())
+        self._verification = subprocess.Popen(['backup-verify'])
 
     def _run(self, *arguments):
         subprocess.run(['pgbackrest', *arguments], check=True)

@@ -1,7 +1,7 @@
 """Which backups a repository keeps, and whether it has room for another one. Nothing here reads or changes anything.
 
-What is promised are times: each since the end of the oldest of `full` backups, and each of the last `days`. Only backups without damaged
-pages count for that.
+What is promised are times: each since the end of the oldest of `full` backups, and each of the last `days`. Only backups that have no
+damaged pages and are not known to be bad count for that.
 """
 from typing import NamedTuple, Optional
 
@@ -61,6 +61,21 @@ def unneeded(held: Holdings, histories: dict, retention: Retention, now: float) 
         # Before an upgrade, or a restore of other data, it was another database cluster.
         needed.update(b.label for b in fulls if b.database != held.current)
     return [b.label for b in fulls if b.label not in needed]
+
+
+def expired(held: Holdings, histories: dict, retention: Retention, now: float, short_of_room: bool) -> list:
+    """The labels of the full backups to delete, oldest first.
+
+    A bad backup is kept as long as a good one would be, because it can be repaired or salvaged. If the repository is short of room, it is
+    deleted at once, provided that a good backup exists.
+    """
+    labels = unneeded(held, histories, retention, now)
+    if short_of_room:
+        good = {b.full for b in held.restorable}
+        return [b.label for b in held.backups if b.label in labels or (good and b.kind == 'full' and b.broken and b.label not in good)]
+    bad = {b.label for b in held.backups if b.bad}
+    too_old = unneeded(held._replace(backups=[b._replace(faults=()) for b in held.backups]), histories, retention, now) if bad else []
+    return [label for label in labels if label not in bad or label in too_old]
 
 
 def size_of(held: Holdings, kind: str) -> int:

@@ -8,11 +8,10 @@
 # times.
 readonly isolated_patience=${HAPG_PATIENCE:-600}
 
-# Bytes that recovery leaves free on the disk of the data.
-isolated_reserve=0
-
 isolated_server=
 isolated_given_up=
+# The highest value that the control file has had for each limit.
+declare -gA isolated_limits=()
 
 # In kB: PostgreSQL's default, or a quarter of what this container may have. A repository's service may have no more than that default.
 isolated_buffers() {
@@ -56,6 +55,8 @@ CONF
   # Whatever the cluster, its databases and its roles set for their sessions.
   PGOPTIONS='-c statement_timeout=0 -c lock_timeout=0 -c idle_session_timeout=0 -c idle_in_transaction_session_timeout=0'
   PGOPTIONS+=' -c default_transaction_read_only=off -c role=none'
+  # The owner of a database must not get a superuser to call their functions or operators, or to load a library.
+  PGOPTIONS+=' -c search_path=pg_catalog,pg_temp -c local_preload_libraries='
   ((major < 17)) || PGOPTIONS+=' -c transaction_timeout=0'
   export PGOPTIONS PGTZ=UTC PGCONNECT_TIMEOUT=5 PGHOST=$isolated_run
 }
@@ -88,12 +89,36 @@ isolated_error() {
   grep -E 'FATAL|PANIC|ERROR|HINT' "$isolated_run/log" | tail -n 3 | tr '\n' ' '
 }
 
+# Raises the limits to those of the control file, which follows the WAL. They never fall: a restart replays from an earlier point, where
+# the previous values are needed again. It fails if no limit has risen.
+isolated_raise_limits() {
+  local name value status=1
+  while read -r name value; do
+    if ((value > ${isolated_limits[$name]:--1})); then
+      isolated_limits[$name]=$value
+      status=0
+    fi
+  done < <(pg_controldata "$isolated_data" | sed -n 's/xact/transaction/; s/^\(max_[a-z_]*\) setting: *\([0-9]*\)$/\1 \2/p')
+  return "$status"
+}
+
 # Prepared transactions need their places whatever is read. Whoever reads a server that still recovers needs all that the leader had.
-isolated_limits() { # on|off
-  local limits
-  limits=$(pg_controldata "$isolated_data" |
-    sed -n 's/xact/transaction/; s/^\(max_[a-z_]*\) setting: *\([0-9]*\)$/-c \1=\2/p' | tr '\n' ' ')
-  [[ $1 == off && $limits == *'max_prepared_transactions=0 '* ]] || echo "$limits"
+isolated_limit_options() { # on|off
+  local name
+  [[ $1 == on || ${isolated_limits[max_prepared_transactions]:-0} != 0 ]] || return 0
+  for name in "${!isolated_limits[@]}"; do
+    echo "-c $name=${isolated_limits[$name]}"
+  done
+}
+
+# PostgreSQL takes the locks of prepared transactions after it has left archive recovery and begun a timeline. If it fails there, the next
+# start would be a crash recovery, which ignores the target.
+isolated_resume_recovery() {
+  local timeline
+  timeline=$(sed -n 's/.* LOG:  selected new timeline ID: \([0-9]*\)$/\1/p' "$isolated_run/log")
+  [[ -n $timeline ]] || return 0
+  find "$isolated_data/pg_wal/" -name "$(printf %08X "$timeline")*" -delete
+  : >"$isolated_data/recovery.signal"
 }
 
 # All that recovery has read, written and logged. Other processes come and go.
@@ -108,20 +133,24 @@ isolated_progress() {
 # Starts the server, and returns once it takes connections: with hot standby "on", where it is paused at the target; with "off" after the
 # recovery. It fails where PostgreSQL ended, or makes no progress.
 isolated_recover() { # on|off OPTION...
-  local hot=$1 limits before=none
+  local hot=$1 doublings=0
   shift
+  isolated_raise_limits || true
   while :; do
-    limits=$(isolated_limits "$hot")
-    # The control file follows the WAL: where a limit was raised on the way, the next start knows it.
-    [[ $limits != "$before" ]] || return 1
-    before=$limits
-    # shellcheck disable=SC2086 # Several options.
-    postgres -D "$isolated_data" -c config_file="$isolated_run/postgresql.conf" -c hot_standby="$hot" "${isolated_alone[@]}" $limits "$@" \
-      >"$isolated_run/log" 2>&1 &
+    # shellcheck disable=SC2046 # Several options.
+    postgres -D "$isolated_data" -c config_file="$isolated_run/postgresql.conf" -c hot_standby="$hot" "${isolated_alone[@]}" \
+      $(isolated_limit_options "$hot") "$@" >"$isolated_run/log" 2>&1 &
     isolated_server=$!
     ! isolated_answers "$hot" || return 0
     isolated_end QUIT || true
-    grep -qE 'insufficient parameter settings|maximum number of prepared transactions reached' "$isolated_run/log" || return 1
+    grep -qE 'insufficient parameter settings|maximum number of prepared transactions reached|out of shared memory' "$isolated_run/log" ||
+      return 1
+    if ! isolated_raise_limits; then
+      # The leader's lock table also grows with settings that are not in the control file, such as autovacuum_max_workers.
+      grep -q 'out of shared memory' "$isolated_run/log" && ((doublings++ < 4)) || return 1
+      isolated_limits[max_locks_per_transaction]=$((2 * isolated_limits[max_locks_per_transaction]))
+    fi
+    isolated_resume_recovery
   done
 }
 
@@ -131,7 +160,7 @@ isolated_give_up() { # WHY
 }
 
 isolated_answers() { # on|off
-  local state paused now progress='' since=$SECONDS free block
+  local state paused now progress='' since=$SECONDS
   while isolated_runs; do
     state=$(sed -n 8p "$isolated_data/postmaster.pid" 2>/dev/null || true)
     paused=
@@ -148,10 +177,6 @@ isolated_answers() { # on|off
     progress=$now
     if ((SECONDS - since >= isolated_patience)); then
       isolated_give_up "PostgreSQL made no progress for $isolated_patience s" || return
-    fi
-    read -r free block < <(stat --file-system --format='%a %S' "$isolated_data")
-    if ((free * block < isolated_reserve)); then
-      isolated_give_up "only $((free * block >> 20)) MB are free on the disk, and more than that is for WAL" || return
     fi
     sleep 0.5
   done

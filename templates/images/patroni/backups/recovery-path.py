@@ -16,10 +16,10 @@ error: whoever restores to the end compares with the newest.
 Use: recovery-path --plan TYPE TARGET LABEL
 The same for the program, before it stops anything: from the best of all repositories that this member knows, as JSON, with the room on
 this host; or why there is no way. If no other backup leads to the target, it takes one that was restored but failed a check of its data.
+The first form does that only with "standby" for TYPE: a standby cluster may have no other source.
 
 Both forms skip backups that are known to be bad. Each --exclude=LABEL skips another backup, and the backups that depend on it.
 """
-import ctypes
 import datetime
 import json
 import os
@@ -31,7 +31,7 @@ import tempfile
 from typing import NamedTuple, Optional
 
 import hapostgres_repository as repository
-from hapostgres_repository import BAD_RESTORE, Backup, Holdings, Unreadable, leads_to, position
+from hapostgres_repository import BAD_RESTORE, SEGMENT, Backup, Holdings, Unreadable, decompressed, leads_to, position
 
 # Seconds. The clocks of hosts differ a little, and PostgreSQL reaches a time with the first commit after it.
 AFTER_BACKUP = 5
@@ -42,7 +42,6 @@ LONGEST_WAY = 6 * 86400
 # What PostgreSQL writes of a timeline that a promotion began, and not a target.
 PROMOTION = 'no recovery target specified'
 
-SEGMENT = 16 << 20
 # PostgreSQL keeps so much of the WAL that it replays beside the data, at most.
 KEPT_WAL = 1 << 30
 DATA = '/var/lib/postgresql'
@@ -117,17 +116,6 @@ def on_the_way(backup: float, end: float) -> str:
     return datetime.datetime.fromtimestamp(random.uniform(first, last), datetime.timezone.utc).strftime('%Y-%m-%d %H:%M:%S.%f+00')
 
 
-def decompressed(content: bytes) -> bytes:
-    """pgBackRest hands a file on as it was compressed. Its own library is in every image, and Python has none."""
-    library = ctypes.CDLL('libzstd.so.1')
-    library.ZSTD_decompress.restype = ctypes.c_size_t
-    segment = ctypes.create_string_buffer(SEGMENT)
-    size = library.ZSTD_decompress(segment, ctypes.c_size_t(SEGMENT), content, ctypes.c_size_t(len(content)))
-    if size != SEGMENT:
-        raise Unreadable(f'a WAL file has {size} bytes')
-    return segment.raw
-
-
 def commits(file: str, after: int = 0) -> list:
     """The times of what was committed in a file of an archive's WAL, after a position."""
     command = ['pgbackrest', '--log-level-console=off', '--log-level-stderr=error', 'repo-get', file]
@@ -160,16 +148,20 @@ def first_commit(archive: Archive, timeline: int) -> float:
 
 
 def last_commit(archive: Archive) -> float:
-    """When the last transaction was committed that is archived; 0 where it is not in the newest files."""
+    """When the last transaction was committed that is archived; 0 if it is not in the newest files, or they cannot be read."""
     newest = files_of(archive, int(archive.newest[:8], 16))[-3:]
-    return next((times[-1] for file in reversed(newest) if (times := commits(file))), 0)
+    try:
+        return next((times[-1] for file in reversed(newest) if (times := commits(file))), 0)
+    except Unreadable:
+        # The recovery may not need that file. If it does, it reports the error.
+        return 0
 
 
 def archive_of(holdings: Holdings) -> Archive:
     archive = holdings.archive
     if archive is None:
         raise NoWay('no WAL is archived', "'backups' shows what is wrong.")
-    return Archive(f"archive/{os.environ['PGBACKREST_STANZA']}/{archive.id}", archive.last, repository.histories(archive))
+    return Archive(repository.archive_path(holdings), archive.last, repository.histories(archive))
 
 
 def fault_of(backup: Backup) -> str:
@@ -343,7 +335,7 @@ def server_version() -> str:
 def main(kind: str, target: str, excluded: tuple) -> None:
     holdings = without(repository.read(), excluded)
     other_version(holdings, server_version())
-    path = find(holdings, archive_of(holdings), kind, target)
+    path = find(holdings, archive_of(holdings), kind, target, last_resort=kind == 'standby')
     words = [path.archive.newest, path.backup.label, path.timeline]
     if kind == 'random':
         words += [needed(path), on_the_way(path.backup.stop, last_commit(path.archive))]

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
-# Makes the data of a replica from the newest backup and the WAL that was archived since. Patroni runs it, and copies another member's data
-# where it fails. A backup takes nothing of the leader's time, and of data that is there already (reinit) only what differs is sent.
+# Makes the data of a replica from the newest backup that is not known to be bad, and the WAL that was archived since. Patroni runs it, and
+# copies another member's data if it fails. A backup takes nothing of the leader's time, and of data that is there already (reinit) only
+# what differs is sent.
 #
 # Nothing is left for PostgreSQL to fetch: a restore_command would be asked at every promotion, however long the repository takes.
 set -euo pipefail

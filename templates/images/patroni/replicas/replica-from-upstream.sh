@@ -16,7 +16,7 @@ chmod 0700 "$data"
 excluded=()
 while :; do
   # Fails if no backup is left.
-  path=$(python3 /usr/local/bin/recovery-path "${excluded[@]}")
+  path=$(python3 /usr/local/bin/recovery-path standby "${excluded[@]}")
   read -r _ label _ <<<"$path"
   pgbackrest --delta --type=none --set="$label" restore >&2 && break
   status=$?

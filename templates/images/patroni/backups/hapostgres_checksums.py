@@ -1,0 +1,176 @@
+"""Verifies the checksums of all backups and all archived WAL of a repository with `pgbackrest verify`.
+
+The command exits with 0 whatever it finds, and its summary reports a file that it could not fetch like a corrupt one. Its log has the
+difference, so the findings are taken from there. It also does not check whether the WAL that a backup needs is in the archive.
+"""
+import hashlib
+import re
+import subprocess
+import time
+from dataclasses import dataclass, field
+
+import hapostgres_findings as findings
+import hapostgres_repository as repository
+from hapostgres_repository import BAD_FILES, BAD_WAL, Backup, Holdings, Unreadable
+
+# The codes of pgBackRest's ChecksumError, FormatError and CryptoError.
+CORRUPT = (26, 29, 95)
+
+INVALID = re.compile(r": (file missing|invalid checksum|invalid size) '(.+)'$")
+UNREAD = re.compile(r': invalid result (.+?): \[(\d+)\] (.*)')
+DUPLICATE = re.compile(r": duplicate WAL '([0-9A-F]{24})'")
+SUMMARY = re.compile(r' backup: (\S+), status: ([a-z -]+), total files checked: (\d+)')
+ABORTED = re.compile(r' ERROR: \[\d+\]: .*')
+WAL_FILE = re.compile(r'/([0-9A-F]{24})-([0-9a-f]{40})')
+
+
+def is_corrupt(code: int, message: str) -> bool:
+    """Whether an error means that a file was read and has wrong content. A failed TLS connection is a CryptoError, too."""
+    return code in CORRUPT and not re.search('certificate|TLS', message)
+
+
+@dataclass
+class Report:
+    files: dict[str, str] = field(default_factory=dict)
+    """The first corrupt or missing file of each backup, by label."""
+    wal: set[str] = field(default_factory=set)
+    """The names of corrupt WAL files."""
+    checked: set[str] = field(default_factory=set)
+    """The labels of the backups whose manifest was read."""
+    unknown: str = ''
+    """The first reason why something could not be checked."""
+
+    def add(self, line: str) -> None:
+        """Takes a line of the log of `pgbackrest verify`."""
+        if found := INVALID.search(line):
+            self.corrupt(found[2], found[1])
+        elif found := UNREAD.search(line):
+            if is_corrupt(int(found[2]), found[3]):
+                self.corrupt(found[1], found[3])
+            else:
+                self.incomplete(f'{found[1]} could not be read: {found[3]}')
+        elif found := DUPLICATE.search(line):
+            self.wal.add(found[1])
+        elif (found := SUMMARY.search(line)) and int(found[3]):
+            self.checked.add(found[1])
+        elif found := ABORTED.search(line):
+            self.incomplete(f'pgbackrest verify stopped with{found[0]}')
+
+    def corrupt(self, path: str, problem: str) -> None:
+        if not (segment := WAL_FILE.search(path)):
+            label, _, file = path.partition('/')
+            self.files.setdefault(label, f'its file {file} failed the checksum verification ({problem})')
+        # Retention may have deleted a missing file. The listing of the archive decides whether a backup needs it.
+        elif problem != 'file missing':
+            self.wal.add(segment[1])
+
+    def incomplete(self, reason: str) -> None:
+        self.unknown = self.unknown or reason
+
+
+@dataclass
+class Outcome:
+    faults: dict[str, dict[str, str]]
+    """By label: the reasons for BAD_FILES and BAD_WAL. A reason is empty if the backup passed, and absent if that is not known."""
+    wal: set[str]
+    unknown: str
+
+
+def pgbackrest(deadline: float, *arguments: str) -> subprocess.CompletedProcess[bytes]:
+    return subprocess.run(['pgbackrest', *arguments], capture_output=True, check=False, timeout=max(deadline - time.monotonic(), 0))
+
+
+def fetch(deadline: float, path: str) -> subprocess.CompletedProcess[bytes]:
+    """The exit code is 1 if the file is missing."""
+    return pgbackrest(deadline, '--log-level-console=off', '--log-level-stderr=error', '--ignore-missing', 'repo-get', path)
+
+
+def verify(report: Report, deadline: float, *options: str) -> int:
+    """Runs `pgbackrest verify` and returns its exit code."""
+    def parse(*logs: bytes | None) -> None:
+        for line in b'\n'.join(log or b'' for log in logs).decode(errors='replace').split('\n'):
+            report.add(line)
+
+    try:
+        answer = pgbackrest(deadline, '--log-level-console=info', '--log-level-stderr=off', '--verbose', *options, 'verify')
+    except subprocess.TimeoutExpired as late:
+        parse(late.stdout)
+        raise
+    parse(answer.stdout, answer.stderr)
+    if answer.returncode:
+        report.incomplete(f'pgbackrest verify exited with {answer.returncode}')
+    return answer.returncode
+
+
+def verify_separately(report: Report, held: Holdings, deadline: float) -> None:
+    """`pgbackrest verify` stops if the oldest WAL file is corrupt, because it reads the segment size from that file."""
+    for name in repository.archived_files(held):
+        if segment := WAL_FILE.search(name):
+            answer = fetch(deadline, repository.archive_path(held) + name)
+            differs = answer.returncode == 0 and digest(answer.stdout) != segment[2]
+            if differs or is_corrupt(answer.returncode, answer.stderr.decode(errors='replace')):
+                report.wal.add(segment[1])
+            elif answer.returncode > 1:
+                report.incomplete(f'WAL {segment[1]} could not be read')
+    # Before 2.55 pgBackRest cannot verify a single backup.
+    if b'--set' in pgbackrest(deadline, 'help', 'verify').stdout:
+        for backup in held.backups:
+            verify(report, deadline, f'--set={backup.label}')
+
+
+def digest(compressed: bytes) -> str:
+    try:
+        return hashlib.sha1(repository.decompressed(compressed), usedforsecurity=False).hexdigest()
+    except Unreadable:
+        return ''
+
+
+def manifest_is_lost(backup: Backup, deadline: float) -> bool:
+    """For a backup whose manifest pgBackRest did not load: whether both copies are bad, rather than unreachable."""
+    if all(fetch(deadline, repository.manifest_path(backup) + suffix).returncode == 1 for suffix in ('', '.copy')):
+        return True
+    # This loads the manifest, and names the error in its output.
+    answer = pgbackrest(deadline, f'--set={backup.label}', 'info')
+    text = (answer.stdout + answer.stderr).decode(errors='replace')
+    named = re.search(r'\[(Checksum|Format|JsonFormat|Crypto)Error\]', text)
+    return is_corrupt(CORRUPT[0] if named else answer.returncode, text)
+
+
+def wal_fault(backup: Backup, archived: set[str], corrupt: set[str]) -> str:
+    """Why the archive cannot make a backup consistent; empty if it can."""
+    first, last = backup.wal
+    for number in range(repository.wal_number(first), repository.wal_number(last) + 1):
+        names = sorted({repository.wal_name(int(end[:8], 16), number) for end in (first, last)})
+        if not any(name in archived and name not in corrupt for name in names):
+            return f"WAL {names[-1]}, which it needs, is {'corrupt' if corrupt.intersection(names) else 'missing'}"
+    return ''
+
+
+def check(seconds: float) -> Outcome:
+    """Verifies the repository for at most so many seconds. Findings until then are valid."""
+    deadline = time.monotonic() + seconds
+    before = findings.read()
+    report = Report()
+    try:
+        if verify(report, deadline) in CORRUPT:
+            verify_separately(report, before, deadline)
+        elif not report.unknown:
+            for backup in before.backups:
+                if backup.label not in report.checked and manifest_is_lost(backup, deadline):
+                    report.files[backup.label] = 'its manifest is corrupt or missing'
+    except subprocess.TimeoutExpired:
+        report.incomplete(f'it did not finish within {seconds:.0f} s')
+    archived = {segment[1] for name in repository.archived_files(before) if (segment := WAL_FILE.search(name))}
+    # Retention removes a backup from this list before it deletes the files.
+    remaining = {b.label for b in findings.read().backups}
+    faults: dict[str, dict[str, str]] = {}
+    for backup in (b for b in before.backups if b.label in remaining):
+        if backup.label not in report.checked and backup.label not in report.files:
+            report.incomplete(f'pgbackrest verify did not check {backup.label}')
+        faults[backup.label] = {
+            BAD_FILES: report.files.get(backup.label, ''),
+            BAD_WAL: wal_fault(backup, archived, report.wal) if backup.database == before.current else '',
+        }
+    if report.unknown:
+        faults = {label: {key: reason for key, reason in reasons.items() if reason} for label, reasons in faults.items()}
+    return Outcome(faults, report.wal, report.unknown)

@@ -1,0 +1,78 @@
+namespace HAPostgres.Artifacts.Tests.Tools;
+
+/// <summary>Recovery across restarts that changed the limits in the control file.</summary>
+[Trait("Category", "Tools")]
+public class RecoveryLimitsTests
+{
+    private const string Functions = """
+        restart() { # SETTING...
+          for setting in "$@"; do sql "ALTER SYSTEM SET $setting"; done
+          stop
+          up
+        }
+        # Rows 1 and 2, and the time $target between them.
+        write() {
+          sql 'CREATE TABLE kept AS SELECT 1 AS id'
+          target=$(sql "SELECT to_char(clock_timestamp() AT TIME ZONE 'UTC', 'YYYY-MM-DD HH24:MI:SS.US') || '+00'")
+          sql 'INSERT INTO kept VALUES (2)'
+          sql 'SELECT pg_switch_wal()' >/dev/null
+          within 60 archived || die "not archived"
+        }
+        repository
+        within 30 repo stanza-create >>/tmp/repository.log 2>&1 || die "no stanza"
+        repo --type=full --no-expire-auto backup >>/tmp/repository.log 2>&1 || die "no backup"
+        # pgBackRest counts whole seconds.
+        sleep 1
+        """;
+
+    [Theory]
+    [MemberData(nameof(PostgresVersions.WhereLong), MemberType = typeof(PostgresVersions))]
+    public Task Recovery_converges_if_one_limit_falls_while_another_rises(int version) =>
+        BackupContainer.Run(
+            version,
+            $$"""
+            {{Functions}}
+            restart 'max_worker_processes = 16'
+            restart 'max_worker_processes = 8' 'max_connections = 150'
+            write
+            mkdir --mode=0700 /tmp/copy /tmp/run /tmp/bin
+            export PGBACKREST_PG1_PATH=/tmp/copy PGBACKREST_ARCHIVE_ASYNC=n HAPG_SUPERUSER=postgres
+            pgbackrest restore >/tmp/restore.log 2>&1 || die "not restored"
+            source /usr/local/bin/isolated-postgres
+            postgres() {
+              echo >>/tmp/starts
+              (($(wc -l </tmp/starts) <= 3)) && exec postgres "$@"
+            }
+            isolate /tmp/copy /tmp/run
+            isolated_recover on -c recovery_target_time="$target" || die "not recovered in three starts: $(isolated_error)"
+            [[ $(isolated_ask 'SELECT id FROM public.kept') == 1 ]] || die "it is not at the target"
+            echo done
+            """
+        );
+
+    [LongTheory]
+    [MemberData(nameof(PostgresVersions.WhereLong), MemberType = typeof(PostgresVersions))]
+    public Task A_prepared_transaction_gets_its_locks_and_the_restore_stops_at_the_target(int version) =>
+        BackupContainer.Run(
+            version,
+            $$"""
+            {{Functions}}
+            restart 'max_prepared_transactions = 5'
+            repo --type=full --no-expire-auto backup >>/tmp/repository.log 2>&1 || die "no second backup"
+            sleep 1
+            restart 'max_locks_per_transaction = 1024'
+            sql "BEGIN; SELECT count(pg_advisory_xact_lock(g)) FROM generate_series(1, 30000) g; PREPARE TRANSACTION 'many'" >/dev/null
+            write
+            verify || die "not verified"
+            stop
+            restore 1 time "$target" >/tmp/restore.log 2>&1 || die "no restore"
+            grep -q '^recovered|.*|2$' /tmp/restore.log || die "it is not on timeline 2"
+            # Patroni takes it from the manifest.
+            echo 'max_locks_per_transaction = 1024' >>/var/lib/postgresql/data/postgresql.auto.conf
+            up
+            [[ $(sql 'SELECT id FROM kept') == 1 ]] || die "it is not at the target: $(sql 'SELECT id FROM kept')"
+            [[ $(sql "SELECT count(*) FROM pg_locks WHERE locktype = 'advisory'") == 30000 ]] || die "the locks are not held"
+            echo done
+            """
+        );
+}
