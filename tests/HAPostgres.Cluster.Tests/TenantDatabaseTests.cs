@@ -101,16 +101,20 @@ public sealed class TenantDatabaseTests(DeployedCluster cluster)
         }
     }
 
-    /// <summary>Concurrent statements share the checkpoints that each of them requests.</summary>
+    /// <summary>Uses five sessions, which share their checkpoints and stay below haproxy.maxConnectionsPerSource.</summary>
     private static Task ForEachTenant(NpgsqlDataSource direct, Func<string, string> statement) =>
-        Parallel.ForEachAsync(
-            s_tenants,
-            new ParallelOptions { MaxDegreeOfParallelism = 6, CancellationToken = Cancel },
-            async (name, cancel) =>
-            {
-                await using NpgsqlCommand command = direct.CreateCommand(statement(name));
-                await command.ExecuteNonQueryAsync(cancel);
-            }
+        Task.WhenAll(
+            s_tenants
+                .Chunk(s_tenants.Length / 5)
+                .Select(async names =>
+                {
+                    await using NpgsqlConnection connection = await direct.OpenConnectionAsync(Cancel);
+                    foreach (string name in names)
+                    {
+                        await using NpgsqlCommand command = new(statement(name), connection);
+                        await command.ExecuteNonQueryAsync(Cancel);
+                    }
+                })
         );
 
     private NpgsqlDataSource Source(string host, int port, string database) =>

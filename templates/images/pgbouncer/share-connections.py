@@ -7,6 +7,7 @@ If the program stops, the last limits remain in effect.
 
 Usage: share-connections init|run CONFIGURATION TOTAL
 """
+import contextlib
 import os
 import sys
 import time
@@ -15,7 +16,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 from connection_shares import Budget, Pool, Role, can_be_listed, pool_cap
-from pooler_console import Session
+from pooler_console import Refusal, Session
 
 LIMITED = Path('/run/pgbouncer/limited.ini')
 # The health check reads its modification time.
@@ -118,7 +119,9 @@ def shrink(console: Session, role: Role, cap: int) -> None:
     for database, count in staying.most_common(1):
         if count > cap:
             quoted = database.replace('"', '""')
-            console.run(f'RECONNECT "{quoted}"')
+            # A name that is not UTF-8 cannot be sent back. That must not stop the limits of other pools, or fail the health check.
+            with contextlib.suppress(Refusal):
+                console.run(f'RECONNECT "{quoted}"')
 
 
 class Governor:
