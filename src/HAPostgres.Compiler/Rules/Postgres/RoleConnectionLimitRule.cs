@@ -36,9 +36,9 @@ internal sealed class RoleConnectionLimitRule : Rule
             if (limit < (long)poolers * each)
                 context.Report(
                     Descriptor,
-                    $"{subject} may have {limit} connections, but the pools of \"{pooled!.Name}\" open up to {poolers} poolers x {each} = "
-                        + $"{(long)poolers * each} to one database. Under load PostgreSQL rejects the rest, although the pools could "
-                        + "queue them. "
+                    $"{subject} may have {limit} connections, but the pools of \"{pooled!.Name}\" are sized for {poolers} poolers x {each} = "
+                        + $"{(long)poolers * each} in one database. Under load the pools stay below that size, and can use the whole "
+                        + "limit, so that PostgreSQL rejects further connections. "
                         + (
                             limit < poolers
                                 ? "Each pooler needs one connection, so connect to haproxy.primaryPort and suppress this warning"
