@@ -5,5 +5,6 @@ using HAPostgres.Runtime.Commands;
 
 RootCommand root = CommandLine.Build(compiled: null);
 root.Subcommands.Add(BuildCommandLine.Build());
-root.Subcommands.Add(StatusServiceCommand.Build());
+root.Subcommands.Add(StatusServiceCommand.Collector());
+root.Subcommands.Add(StatusServiceCommand.Server());
 return await DeployProgram.RunAsync(root, args);

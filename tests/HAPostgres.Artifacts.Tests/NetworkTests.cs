@@ -13,7 +13,7 @@ public class NetworkTests
           "hosts": ["a", "b", "c"],
           "etcd": { "hostPort": 2380 },
           "backup": { "repositories": [{ "host": "c" }, { "s3": { "bucket": "orders", "endpoint": "s3.example" } }] },
-          "monitoring": { "prometheus": "c" },
+          "monitoring": { "prometheus": "c", "statusPage": true },
           "networks": {
             "application": { "name": "shop", "subnet": "172.28.0.0/24" },
             "internal": { "name": "members", "subnet": "172.28.1.0/24" },
@@ -21,6 +21,7 @@ public class NetworkTests
             "etcdHosts": { "subnet": "172.28.3.0/24" },
             "repositoryEgress": { "subnet": "172.28.4.0/24" },
             "prometheusEgress": { "subnet": "172.28.5.0/24" },
+            "statusEgress": { "subnet": "172.28.6.0/24" },
             "mtu": 1400,
             "encrypted": true
           }
@@ -37,6 +38,7 @@ public class NetworkTests
         ["networks.etcdHosts"] = "etcd-hosts",
         ["networks.repositoryEgress"] = "repository-egress",
         ["networks.prometheusEgress"] = "prometheus-egress",
+        ["networks.statusEgress"] = "status-egress",
     };
 
     [Fact]
@@ -51,6 +53,7 @@ public class NetworkTests
                 ("repository-egress", "172.28.4.0/24", "1400"),
                 ("etcd-hosts", "172.28.3.0/24", "1400"),
                 ("prometheus-egress", "172.28.5.0/24", "1400"),
+                ("status-egress", "172.28.6.0/24", "1400"),
             ],
             networks
                 .Keys()

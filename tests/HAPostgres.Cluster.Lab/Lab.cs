@@ -68,7 +68,7 @@ internal sealed class Lab(string name, string subnet)
     /// <param name="service">With the name of its stack.</param>
     public async Task<string[]> Containers(string host, string service) =>
         // Swarm adds the slot and the task to the name: the dot tells patroni-node1 from patroni-node10.
-        (await Docker(host, "ps", "--quiet", "--no-trunc", "--filter", $"name={service}."))
+        (await Docker(host, "ps", "--quiet", "--no-trunc", "--filter", $"name={service}[.]"))
             .Succeeded()
             .Output.Split('\n', StringSplitOptions.RemoveEmptyEntries);
 

@@ -44,6 +44,21 @@ public sealed class MonitoringServicesTests(MonitoredSwarm swarm)
     }
 
     [Fact]
+    public async Task The_collector_listens_on_nothing_and_the_server_cannot_replace_its_files()
+    {
+        await swarm.Ready();
+        // 0B00007F is the engine's resolver, which every container has. The flag 00010000 marks a listening unix socket.
+        const string Listening = """
+            awk '$4 == "0A" && $2 !~ /^0B00007F:/' /proc/net/tcp*
+            awk '$4 == "00010000"' /proc/net/unix
+            """;
+
+        Assert.Equal("", await swarm.In("node1", "status-collector", Listening));
+        Assert.NotEqual("", await swarm.In("node1", "status", Listening));
+        Assert.Equal("/run/hapg-status/viewed\n", await swarm.In("node1", "status", "find /run/hapg-status -writable"));
+    }
+
+    [Fact]
     public async Task A_service_that_was_changed_by_hand_is_drift()
     {
         await swarm.Ready();
@@ -74,7 +89,7 @@ public sealed class MonitoringServicesTests(MonitoredSwarm swarm)
     {
         await swarm.Ready();
         await using MeasuringWriter writer = await MeasuringWriter.Start(swarm.Swarm.ConnectionString(6432, MonitoredSwarm.Hosts));
-        string[] services = ["metrics", "prometheus", "status"];
+        string[] services = ["metrics", "prometheus", "status", "status-collector"];
         (double Seconds, double Megabytes)[] before = await Task.WhenAll(services.Select(UseAsync));
         await Task.Delay(s_load, Cancel);
         foreach ((string service, (double seconds, _)) in services.Zip(before))

@@ -34,7 +34,7 @@ internal sealed class PrometheusServer : IAsyncDisposable
                 : Rendered("prometheus.yml")
         );
         File("ca.crt", System.IO.File.ReadAllText(Path.Combine(ExampleSwarm.Secrets, "tls", "ca.crt")));
-        File("password", LabCluster.Variable("HAPROXY_STATS_PASSWORD"));
+        File("password", LabCluster.Variable("HAPOSTGRES_METRICS_PASSWORD"));
         string hosts = File(
             "hosts",
             discovers ? "" : string.Concat(artifacts.Topology.Hosts.Select(h => $"{lab.AddressOf(h.Name)} {h.Name}\n"))

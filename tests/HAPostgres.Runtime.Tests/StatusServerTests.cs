@@ -95,7 +95,7 @@ public class StatusServerTests
             static (http, feed) =>
             {
                 int port = http.BaseAddress!.Port;
-                DeployException refused = Assert.Throws<DeployException>(() => new StatusServer(feed, Silent, port));
+                DeployException refused = Assert.Throws<DeployException>(() => new StatusServer(new LivePage(feed), Silent, port));
                 Assert.Equal(ExitCode.PreconditionMissing, refused.ExitCode);
                 Assert.Contains($"port {port}", refused.Message, StringComparison.Ordinal);
                 Assert.Contains("--port", refused.Remedy, StringComparison.Ordinal);
@@ -118,7 +118,7 @@ public class StatusServerTests
             await ctrlC.CancelAsync();
             Assert.Equal(ExitCode.Success, await served);
             // The port is free again.
-            using StatusServer next = new(new StatusFeed(context), context.Report, port);
+            using StatusServer next = new(new LivePage(new StatusFeed(context)), context.Report, port);
         });
 
     [Theory]
@@ -146,7 +146,7 @@ public class StatusServerTests
         using CommandContext context = Example.NewContext(Example.NewSwarm());
         using CancellationTokenSource end = new();
         StatusFeed feed = new(context);
-        using StatusServer server = new(feed, Silent, Outside.FreePort());
+        using StatusServer server = new(new LivePage(feed), Silent, Outside.FreePort());
         Task serving = server.RunAsync(end.Token);
         using HttpClient http = new() { BaseAddress = new Uri(server.Address) };
         await ask(http, feed);

@@ -21,10 +21,14 @@ public class StatusServiceTests
             await cluster.SetupAsync(InMemoryRun.WithPages);
             await cluster.DeployAsync(InMemoryRun.WithPages);
             Assert.Equal((3, 1), (cluster.Swarm.RunningTasks("orders_status").Count, cluster.Swarm.RunningTasks("orders_grafana").Count));
+            Assert.Equal(3, cluster.Swarm.RunningTasks("orders_status-collector").Count);
 
             await cluster.DeployAsync(InMemoryRun.WithPrometheus);
 
-            Assert.DoesNotContain(cluster.Swarm.Services, static s => s.Spec!.Name is "orders_status" or "orders_grafana");
+            Assert.DoesNotContain(
+                cluster.Swarm.Services,
+                static s => s.Spec!.Name is "orders_status" or "orders_status-collector" or "orders_grafana"
+            );
             Assert.Equal(3, cluster.Patroni.Starts.Count);
         });
 

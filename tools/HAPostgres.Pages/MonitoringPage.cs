@@ -34,7 +34,7 @@ internal static class MonitoringPage
             2. Build the images `hapostgres/metrics` and, for the first, `hapostgres/prometheus`: `artifacts/orders/images/build.sh metrics prometheus`, on each host or with `--push`.
             3. `setup`, then `deploy`: proxies and poolers restart one after the other, and backup repositories; members of PostgreSQL and etcd do not.
             4. Give a Prometheus of your own the directory `artifacts/orders/monitoring`, and put two files beside `prometheus.yml`: `ca.crt` from `tls/` of the secrets directory, and `password` with the value
-               of `HAPROXY_STATS_PASSWORD` in its `.env`.
+               of `HAPOSTGRES_METRICS_PASSWORD` in its `.env`. That password can only [read metrics](#endpoints).
 
             | file | what it is |
             |---|---|
@@ -56,8 +56,9 @@ internal static class MonitoringPage
             nodes (`dockerswarm_sd_configs`) and takes those with the cluster's node labels, by their addresses. It needs no names of hosts,
             follows a host that is replaced, and finds a member that is added under its usual name. Only the label `job` differs.
 
-            The file names the socket `/var/run/docker.sock`. Whoever may use it owns the swarm: give Prometheus the address of a proxy that
-            lets only reads through. A host that has a proxy and nothing else is known by its node's host name.
+            The file names the socket `/var/run/docker.sock`. Access to it gives full control of the swarm, and Prometheus accepts connections, so
+            replace it with the address of a proxy that allows only `GET /nodes`. The stack's own Prometheus does not use this file or the socket.
+            A host that has a proxy and nothing else is known by its node's host name.
 
             ## Prometheus of the stack
 
@@ -76,6 +77,8 @@ internal static class MonitoringPage
             ```
 
             Name the secret in the manifest, `"secrets": { "names": { "alertmanager.yml": "orders-alertmanager-1" } }`, then build and `deploy`. Another configuration is another secret.
+
+            Alertmanager verifies HTTPS and STARTTLS receivers with Debian's CA certificates.
 
             **Silence an alert** in Grafana, or on the host that runs Alertmanager:
 
@@ -128,7 +131,15 @@ internal static class MonitoringPage
 
             ## Endpoints
 
-            All are on port 7000 of each proxy, by https with the login of HAProxy's status page. No other port is published.
+            All are on port 7000 of each proxy and use HTTPS. No other port is published. The user name is `haproxy.statsUser`, with one of two passwords:
+
+            | variable in `.env` | secret | allows |
+            |---|---|---|
+            | `HAPOSTGRES_METRICS_PASSWORD` | `metrics_password` | `GET` of the paths below |
+            | `HAPROXY_STATS_PASSWORD` | `haproxy_stats_password` | the same, and the status pages, Prometheus, silences and Grafana |
+
+            If the swarm does not have the metrics password, `setup` or `deploy` creates it and adds it to `.env`. On another machine, run
+            `secrets fetch metrics_password`.
 
             | path | metrics of |
             |---|---|
@@ -176,11 +187,12 @@ internal static class MonitoringPage
             |---|---|---|
             | `metrics`, on each host with a proxy | 0.7 % | 27 MB |
             | `prometheus` | 1.0 % | 75 MB |
-            | `status`, on each manager, while nobody looks | 0.5 % | 43 MB |
+            | `status-collector`, on each manager, while the page is open | not measured | 64 MB |
+            | `status`, on each manager, while the page is open | not measured | 13 MB |
 
             By the engine's own counters over two minutes (`MonitoringServicesTests`, three hosts on two cores of an EPYC). Not in it are
             what PostgreSQL spends on the exporter's queries, and the tenth of a second that the engine takes to start a health check:
-            every 30 s for each of these services.
+            every 30 s for each of these services. The memory of the two status services is one reading of `RssAnon` on the same lab.
 
             `build/load.sh monitoring` runs `pgbench -S` with and without, nine times 15 s each, in turn. By the medians it has 0.94 of
             the transactions with Prometheus and the leader's host, and 0.98 with all three hosts. That is within the noise of these two
@@ -216,11 +228,12 @@ internal static class MonitoringPage
             With `"monitoring": { "statusPage": true }` the same page is at `https://HOST:7000/status/` of every manager that has a proxy, behind the login of HAProxy's status page. Other
             hosts answer 503. Each host with a proxy needs the image `hapostgres/cli` (`images/build.sh cli`); then `setup` and `deploy`.
 
-            - **The service has the Docker socket of its manager**, and so could do anything to the swarm: [security.md](security.md#metrics). The page itself changes nothing.
+            - The service `status-collector` has the Docker socket of its manager and writes files. It accepts no connections. The service
+              `status` serves those files without privileges. See [security.md](security.md#metrics).
             - It looks only while a browser shows the page, so its events begin when it is opened.
             - After the loss of the leader's host the others show the next leader 1.0 to 1.5 s after it takes clients, and the pages of that
               host say within 11 s that their connection is lost (`StackPageTests`: ten browsers, one run).
-            - It restarts with every change of the manifest, last of all services. Clients of PostgreSQL do not notice.
+            - The collector restarts with every change of the manifest, last of all services. Clients of PostgreSQL do not notice.
 
             ## Traces of commands
 

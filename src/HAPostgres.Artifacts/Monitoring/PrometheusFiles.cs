@@ -1,6 +1,7 @@
 using System.Globalization;
 using HAPostgres.Artifacts.Shared;
 using HAPostgres.Compose.Yaml;
+using HAPostgres.Resolving;
 
 namespace HAPostgres.Artifacts.Monitoring;
 
@@ -36,7 +37,7 @@ internal static class PrometheusFiles
         if (topology.Monitoring?.Prometheus is not null)
         {
             YamlMap beside = new() { ["targets"] = new[] { $"localhost:{PrometheusTopology.AlertmanagerPort}" } };
-            YamlMap alertmanager = LoggedIn(topology);
+            YamlMap alertmanager = LoggedIn(topology, $"/run/secrets/{SecretFiles.PrometheusPassword}");
             alertmanager["path_prefix"] = "/alertmanager";
             alertmanager["static_configs"] = new List<object> { beside };
             configuration["alerting"] = new YamlMap { ["alertmanagers"] = new List<object> { alertmanager } };
@@ -47,7 +48,8 @@ internal static class PrometheusFiles
 
     public static YamlMap Job(ClusterTopology topology, string name)
     {
-        YamlMap job = LoggedIn(topology);
+        // The file is in the directory of the configuration.
+        YamlMap job = LoggedIn(topology, "password");
         job.Insert(0, "job_name", name);
         return job;
     }
@@ -73,12 +75,11 @@ internal static class PrometheusFiles
             },
         };
 
-    private static YamlMap LoggedIn(ClusterTopology topology) =>
+    private static YamlMap LoggedIn(ClusterTopology topology, string passwordFile) =>
         new()
         {
             ["scheme"] = "https",
-            // Beside this file. No password is in it.
-            ["basic_auth"] = new YamlMap { ["username"] = topology.HAProxy.StatsUser, ["password_file"] = "password" },
+            ["basic_auth"] = new YamlMap { ["username"] = topology.HAProxy.StatsUser, ["password_file"] = passwordFile },
             ["tls_config"] = new YamlMap { ["ca_file"] = "ca.crt" },
         };
 
@@ -95,7 +96,7 @@ internal static class PrometheusFiles
     {
         YamlMap annotations = new() { ["summary"] = alert.Summary, ["description"] = $"{alert.Meaning} {alert.Remedy}" };
         if (topology.Monitoring?.AlertPage is { } page)
-            annotations["runbook_url"] = page + AlertPage.AnchorOf(alert);
+            annotations["runbook_url"] = GoTemplate.Literal(page) + AlertPage.AnchorOf(alert);
         return new()
         {
             ["alert"] = alert.Name,

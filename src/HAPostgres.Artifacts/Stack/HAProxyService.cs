@@ -1,4 +1,5 @@
 using HAPostgres.Compose;
+using HAPostgres.Resolving;
 
 namespace HAPostgres.Artifacts.Stack;
 
@@ -11,6 +12,7 @@ internal static class HAProxyService
         return new()
         {
             Image = proxy.Image,
+            Command = topology.Monitoring?.Prometheus is null ? null : WithPrometheusLogin(proxy),
             Networks = new()
             {
                 [topology.Networks.Application] = new() { Aliases = [$"{ServiceNames.HAProxy}.{topology.Domain}"] },
@@ -44,4 +46,16 @@ internal static class HAProxyService
             Deploy = ServiceParts.OnEvery($"{topology.LabelPrefix}haproxy", proxy.Resources, ServiceParts.ProxyPids),
         };
     }
+
+    /// <summary>
+    /// Sets the variable from which haproxy.cfg takes its login at Prometheus. This is not left to the entrypoint, because a custom image
+    /// may be based on an earlier release.
+    /// </summary>
+    private static List<string> WithPrometheusLogin(HAProxyTopology proxy) =>
+        [
+            "bash",
+            "-c",
+            $"PROMETHEUS_LOGIN=$(printf %s \"{proxy.StatsUser}:$(</run/secrets/{SecretFiles.PrometheusPassword})\" | base64 --wrap=0) "
+                + "exec /usr/local/bin/entrypoint",
+        ];
 }

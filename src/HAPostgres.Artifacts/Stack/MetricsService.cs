@@ -26,7 +26,12 @@ internal static class MetricsService
             Configs = [.. configs.Select(ServiceParts.Mount)],
             Secrets = ServiceParts.Secrets(topology, ServiceRole.Metrics),
             // Files with the monitor's password and the client's key are in /tmp.
-            Volumes = [ComposeMount.Volume(ServiceNames.ProxySocketVolume, ProxySocket.Directory), ServiceParts.Scratch("/tmp")],
+            Volumes =
+            [
+                ComposeMount.Volume(ServiceNames.ProxySocketVolume, ProxySocket.Directory),
+                .. monitoring.StatusCollector is null ? Array.Empty<ComposeMount>() : [StatusCollectorService.Files],
+                ServiceParts.Scratch("/tmp"),
+            ],
             CapDrop = ServiceParts.AllCapabilities,
             ReadOnly = true,
             StopGracePeriod = ServiceParts.StopGracePeriod,

@@ -44,10 +44,16 @@ internal static class StackFile
                 .. topology.Monitoring?.Prometheus is not null
                     ? [(ServiceNames.PrometheusNetwork, WithWayOut(topology, topology.Networks.PrometheusEgressSubnet))]
                     : Array.Empty<(string, ComposeNetwork)>(),
+                .. topology.Monitoring?.StatusCollector is not null
+                    ? [(ServiceNames.StatusNetwork, WithWayOut(topology, topology.Networks.StatusEgressSubnet))]
+                    : Array.Empty<(string, ComposeNetwork)>(),
             ]),
             Volumes = Ordered([
                 .. topology.Etcd.Members.Select(static m => (m.Volume, s_local)),
                 (ServiceNames.ProxySocketVolume, s_local),
+                .. topology.Monitoring?.StatusCollector is not null
+                    ? [(ServiceNames.StatusVolume, s_local)]
+                    : Array.Empty<(string, ComposeVolume)>(),
                 .. (topology.Backup?.Repositories ?? []).Select(static r => r.Volume).OfType<string>().Select(v => (v, s_local)),
             ]),
             Configs = Ordered(
@@ -68,7 +74,9 @@ internal static class StackFile
         if (monitoring.Prometheus?.Grafana is { } grafana)
             yield return (ServiceNames.Grafana, GrafanaService.Of(topology, monitoring.Prometheus.Host, grafana, configs.Grafana));
         if (monitoring.StatusPage is { } page)
-            yield return (ServiceNames.Status, StatusService.Of(topology, page, configs));
+            yield return (ServiceNames.Status, StatusService.Of(topology, page));
+        if (monitoring.StatusCollector is { } collector)
+            yield return (ServiceNames.StatusCollector, StatusCollectorService.Of(topology, collector, configs));
     }
 
     private static ComposeNetwork Inside(ClusterTopology topology, string? subnet, bool attachable) =>

@@ -12,7 +12,7 @@ internal sealed record OverlayNetwork(string Setting, string? Subnet, params Ser
     public static IEnumerable<OverlayNetwork> Of(ClusterTopology topology)
     {
         NetworkTopology networks = topology.Networks;
-        yield return new(Application, networks.ApplicationSubnet, ServiceRole.PgBouncer, ServiceRole.HAProxy, ServiceRole.Status);
+        yield return new(Application, networks.ApplicationSubnet, ServiceRole.PgBouncer, ServiceRole.HAProxy);
         yield return new(
             "networks.internal",
             networks.InternalSubnet,
@@ -29,7 +29,8 @@ internal sealed record OverlayNetwork(string Setting, string? Subnet, params Ser
             ServiceRole.PgBouncer,
             ServiceRole.Metrics,
             ServiceRole.Prometheus,
-            ServiceRole.Grafana
+            ServiceRole.Grafana,
+            ServiceRole.Status
         );
         if (topology.Etcd.HostPort is not null)
             yield return new("networks.etcdHosts", networks.EtcdHostsSubnet, ServiceRole.Etcd);
@@ -37,5 +38,7 @@ internal sealed record OverlayNetwork(string Setting, string? Subnet, params Ser
             yield return new("networks.repositoryEgress", networks.RepositoryEgressSubnet, ServiceRole.Backup);
         if (topology.Monitoring?.Prometheus is not null)
             yield return new("networks.prometheusEgress", networks.PrometheusEgressSubnet, ServiceRole.Prometheus);
+        if (topology.Monitoring?.StatusCollector is not null)
+            yield return new("networks.statusEgress", networks.StatusEgressSubnet, ServiceRole.StatusCollector);
     }
 }

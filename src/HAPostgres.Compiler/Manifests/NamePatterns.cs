@@ -93,9 +93,10 @@ internal static class NamePatterns
 
     public const string TagText = "letters, digits, dots, dashes and underscores, at most 120 characters";
 
-    public const string AbsolutePath = "/[^\\s:]*[^\\s:/]";
+    /// <summary>Swarm evaluates "{{" in the source of a mount as a template.</summary>
+    public const string AbsolutePath = "/(\\{?[^\\s:{])*(\\{?[^\\s:/{]|\\{)";
 
-    public const string AbsolutePathText = "an absolute path without spaces and colons";
+    public const string AbsolutePathText = "an absolute path without spaces, colons and \"{{\"";
 
     /// <summary>pgBackRest refuses two slashes in a row.</summary>
     public const string RepositoryPath = "(/[^\\s:/]+)+";

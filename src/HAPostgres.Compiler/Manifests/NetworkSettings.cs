@@ -24,6 +24,9 @@ internal sealed class NetworkSettings
     [Setting("The network by which Prometheus reaches the proxies and who is told of alerts, with monitoring.prometheus.")]
     public SubnetSettings PrometheusEgress { get; set; } = new();
 
+    [Setting("The network through which the status collector reaches the proxies, with monitoring.statusPage.")]
+    public SubnetSettings StatusEgress { get; set; } = new();
+
     [Setting(
         "The MTU of the network between the hosts, where it is not 1500, as in a VPN. Docker gives the containers of all these networks "
             + "what VXLAN and encryption leave of it.",

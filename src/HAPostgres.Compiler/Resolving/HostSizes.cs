@@ -24,7 +24,23 @@ internal sealed class HostSizes(ByteSize memory, decimal cpus)
             MemoryReservation = ByteSize.FromMegabytes(64),
         };
 
-    public static ResourceTopology StatusPage { get; } = Metrics with { CpuLimit = 1, MemoryLimit = ByteSize.FromMegabytes(256) };
+    public static ResourceTopology StatusPage { get; } =
+        new()
+        {
+            CpuLimit = 0.5m,
+            MemoryLimit = ByteSize.FromMegabytes(64),
+            CpuReservation = 0.01m,
+            MemoryReservation = ByteSize.FromMegabytes(16),
+        };
+
+    public static ResourceTopology StatusCollector { get; } =
+        new()
+        {
+            CpuLimit = 1,
+            MemoryLimit = ByteSize.FromMegabytes(192),
+            CpuReservation = 0.04m,
+            MemoryReservation = ByteSize.FromMegabytes(48),
+        };
 
     /// <summary>For the metrics of one cluster, with room for the start, at which it reads what it had not yet put in order.</summary>
     public static ResourceTopology Prometheus { get; } =

@@ -21,6 +21,7 @@ internal static class Networks
             EtcdHostsSubnet = networks.EtcdHosts.Subnet,
             RepositoryEgressSubnet = networks.RepositoryEgress.Subnet,
             PrometheusEgressSubnet = networks.PrometheusEgress.Subnet,
+            StatusEgressSubnet = networks.StatusEgress.Subnet,
             Mtu = networks.Mtu,
             Encrypted = networks.Encrypted,
         };

@@ -129,10 +129,12 @@ internal static class Resolver
                     Grafana = prometheus.Grafana is { } image ? new() { Image = image, Resources = HostSizes.Prometheus } : null,
                 }
                 : null,
-            StatusPage = manifest.Monitoring.StatusPage
-                ? new() { Image = OwnImages.NameOf(manifest, "cli"), Resources = HostSizes.StatusPage }
-                : null,
+            StatusPage = ForStatusPage(HostSizes.StatusPage),
+            StatusCollector = ForStatusPage(HostSizes.StatusCollector),
         };
+
+        ServiceTopology? ForStatusPage(ResourceTopology resources) =>
+            manifest.Monitoring.StatusPage ? new() { Image = OwnImages.NameOf(manifest, "cli"), Resources = resources } : null;
     }
 
     private static EquatableArray<PatroniMember> PatroniMembers(PatroniSettings patroni, IReadOnlyList<string> hosts) =>

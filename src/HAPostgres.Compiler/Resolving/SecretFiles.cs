@@ -5,6 +5,15 @@ namespace HAPostgres.Resolving;
 /// <summary>Lists every secret that a cluster needs, and who may read it.</summary>
 internal static class SecretFiles
 {
+    /// <summary>The password with which the proxies serve metrics and nothing else.</summary>
+    public const string MetricsPassword = "metrics_password";
+
+    /// <summary>The password that the stack's Prometheus and Alertmanager require from the proxies and from Grafana.</summary>
+    public const string PrometheusPassword = "prometheus_password";
+
+    /// <summary>Whether <c>deploy</c> creates the secret if it is missing. No database or other secret depends on its value.</summary>
+    public static bool IsCreatedByDeploy(SecretFile secret) => secret.Target is MetricsPassword or PrometheusPassword;
+
     private static readonly ServiceRole[] s_everywhere =
     [
         ServiceRole.Etcd,
@@ -30,9 +39,9 @@ internal static class SecretFiles
         ServiceRole[] collector = monitoring is null ? [] : [ServiceRole.Metrics];
         ServiceRole[] prometheus = monitoring?.Prometheus is null ? [] : [ServiceRole.Prometheus];
         ServiceRole[] grafana = monitoring?.Prometheus?.Grafana is null ? [] : [ServiceRole.Grafana];
-        ServiceRole[] status = monitoring?.StatusPage is null ? [] : [ServiceRole.Status];
-        // Who logs in where operators do.
-        ServiceRole[] viewers = [.. prometheus, .. grafana, .. status];
+        ServiceRole[] status = monitoring?.StatusPage is null ? [] : [ServiceRole.StatusCollector];
+        // The services that need the operators' password.
+        ServiceRole[] viewers = [.. grafana, .. status];
 
         SecretFile Secret(string target, SecretKind kind, string variable, params ServiceRole[] mountedBy) =>
             new()
@@ -55,7 +64,7 @@ internal static class SecretFiles
             Secret("monitor_password", SecretKind.Password, "HAPOSTGRES_MONITOR_PASSWORD", [ServiceRole.Patroni, .. collector, .. status]),
             Secret("pgbouncer_password", SecretKind.Password, "PGBOUNCER_AUTH_PASSWORD", ServiceRole.Patroni, ServiceRole.PgBouncer),
             Secret("haproxy_stats_password", SecretKind.Password, "HAPROXY_STATS_PASSWORD", [ServiceRole.HAProxy, .. viewers]),
-            Secret("ca.crt", SecretKind.Certificate, "", [.. s_everywhere, .. viewers]),
+            Secret("ca.crt", SecretKind.Certificate, "", [.. s_everywhere, .. prometheus, .. viewers]),
             // A pair for each component, so that the key of one container is not valid for another component.
             Secret("etcd.crt", SecretKind.Certificate, "", ServiceRole.Etcd),
             Secret("etcd.key", SecretKind.PrivateKey, "", ServiceRole.Etcd),
@@ -71,6 +80,11 @@ internal static class SecretFiles
             Secret("haproxy.crt.key", SecretKind.PrivateKey, "", ServiceRole.HAProxy),
         }
             .Concat(backup is null && upstream is null ? [] : Backup())
+            .Concat(
+                monitoring is null
+                    ? []
+                    : [Secret(MetricsPassword, SecretKind.Password, "HAPOSTGRES_METRICS_PASSWORD", [ServiceRole.HAProxy, .. prometheus])]
+            )
             .Concat(prometheus.Length > 0 ? Prometheus() : [])
             .Concat(
                 roles
@@ -83,6 +97,8 @@ internal static class SecretFiles
 
         IEnumerable<SecretFile> Prometheus()
         {
+            ServiceRole[] users = [ServiceRole.HAProxy, .. prometheus, .. grafana];
+            yield return Secret(PrometheusPassword, SecretKind.Password, "HAPOSTGRES_PROMETHEUS_PASSWORD", users);
             yield return Secret("prometheus.crt", SecretKind.Certificate, "", prometheus);
             yield return Secret("prometheus.key", SecretKind.PrivateKey, "", prometheus);
             if (grafana.Length > 0)

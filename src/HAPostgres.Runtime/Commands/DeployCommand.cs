@@ -3,6 +3,7 @@ using Docker.DotNet.Models;
 using HAPostgres.Runtime.Cli;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Commands.Rotation;
+using HAPostgres.Runtime.Commands.Setup;
 using HAPostgres.Runtime.Hosts;
 using HAPostgres.Runtime.Membership;
 using HAPostgres.Runtime.Patroni;
@@ -188,6 +189,7 @@ internal static class DeployCommand
         // What a rollback returns to has run.
         if (NewImages.IsNeeded(plan) && !options.Rollback)
             await context.Report.StepAsync("check images", () => NewImages.CheckAsync(context, plan, cancel));
+        await MonitoringPasswords.CreateMissingAsync(context, cancel);
         DeploymentRecord record = await records.BeginAsync(desired, options.Rollback, cancel);
         TaskWatch watch = await TaskWatch.BeginAsync(context, desired, cancel);
         ReadinessWatch readiness = new(context, desired, watch);

@@ -14,7 +14,7 @@ internal static class ServeCommand
         return Wait.UntilCancelledAsync(
             async () =>
             {
-                using StatusServer server = new(feed, context.Report, port);
+                using StatusServer server = new(new LivePage(feed), context.Report, port);
                 context.Report.Good("status", $"{server.Address} shows {context.Topology.Name} until Ctrl-C");
                 await Wait.FirstAsync(cancel, feed.WatchAsync, feed.ExamineAsync, server.RunAsync);
             },

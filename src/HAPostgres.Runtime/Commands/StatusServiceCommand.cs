@@ -10,21 +10,27 @@ using HAPostgres.Runtime.Swarm;
 
 namespace HAPostgres.Runtime.Commands;
 
-/// <summary>What runs in the container of <see cref="StatusService"/>; nobody types it.</summary>
+/// <summary>The hidden commands that <see cref="StatusCollectorService"/> and <see cref="StatusService"/> run.</summary>
 internal static class StatusServiceCommand
 {
-    public static Command Build()
+    private static readonly TimeSpan s_heartbeat = TimeSpan.FromSeconds(10);
+
+    public static Command Collector() => Build(StatusCollectorService.Command, CollectAsync);
+
+    public static Command Server() => Build(StatusService.Command, static (_, report, cancel) => ServeAsync(report, cancel));
+
+    private static Command Build(string name, Func<RunOptions, Reporter, CancellationToken, Task> run)
     {
-        Command command = new(StatusService.Command) { Hidden = true };
+        Command command = new(name) { Hidden = true };
         command.SetAction(
-            static (parsed, cancel) =>
+            (parsed, cancel) =>
             {
                 Reporter report = new(json: false);
                 return FailureReport.GuardAsync(
-                    StatusService.Command,
+                    name,
                     report,
                     verbose: true,
-                    () => RunAsync(GlobalOptions.Read(parsed), report, cancel),
+                    () => Wait.UntilCancelledAsync(() => run(GlobalOptions.Read(parsed), report, cancel), cancel),
                     cancel
                 );
             }
@@ -32,27 +38,37 @@ internal static class StatusServiceCommand
         return command;
     }
 
-    private static async Task<ExitCode> RunAsync(RunOptions run, Reporter report, CancellationToken cancel)
+    private static async Task CollectAsync(RunOptions run, Reporter report, CancellationToken cancel)
     {
-        ArtifactsDirectory mounted = new(Path.GetDirectoryName(StatusService.Topology)!);
-        ClusterTopology topology = TopologyJson.Read(await File.ReadAllTextAsync(StatusService.Topology, cancel), known: null);
+        ArtifactsDirectory mounted = new(Path.GetDirectoryName(StatusCollectorService.Topology)!);
+        ClusterTopology topology = TopologyJson.Read(await File.ReadAllTextAsync(StatusCollectorService.Topology, cancel), known: null);
         var secrets = SecretsDirectory.Find(null, topology.Name, mounted.FullPath, Environment.GetEnvironmentVariable);
         using SwarmClient swarm = await SwarmClient.ConnectAsync(null, cancel);
         using CommandContext context = new(topology, mounted, secrets, swarm, report, run);
         // Without what it logs in with it would show nothing but gaps.
         _ = context.Observer;
         StatusFeed feed = new(context, inSwarm: true);
-        using StatusServer server = new(feed, report, StatusService.Port);
-        return await Wait.UntilCancelledAsync(
-            () =>
-                Wait.FirstAsync(
-                    cancel,
-                    feed.WhileShownAsync,
-                    server.RunAsync,
-                    static end => SocketRelay.RunAsync(StatusService.Socket, StatusService.Port, end),
-                    end => DeploymentMetrics.KeepAsync(context, StatusService.Metrics, end)
-                ),
-            cancel
+        await Wait.FirstAsync(
+            cancel,
+            end => new PageFiles(StatusCollectorService.Directory, context.Clock).PublishAsync(new LivePage(feed), end),
+            feed.WhileShownAsync,
+            end => DeploymentMetrics.KeepAsync(context, StatusCollectorService.Metrics, end),
+            BeatAsync
         );
+    }
+
+    private static async Task BeatAsync(CancellationToken cancel)
+    {
+        while (true)
+        {
+            await File.WriteAllTextAsync(StatusCollectorService.Heartbeat, "\n", cancel);
+            await Task.Delay(s_heartbeat, cancel);
+        }
+    }
+
+    private static async Task ServeAsync(Reporter report, CancellationToken cancel)
+    {
+        using StatusServer server = new(new PageFiles(StatusCollectorService.Directory, TimeProvider.System), report, StatusService.Port);
+        await Wait.FirstAsync(cancel, server.RunAsync, static end => SocketRelay.RunAsync(StatusService.Socket, StatusService.Port, end));
     }
 }

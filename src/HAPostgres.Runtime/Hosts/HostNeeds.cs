@@ -51,6 +51,7 @@ internal static class HostNeeds
     public static IReadOnlyList<string> WorkVolumes(ClusterTopology topology, string stack) =>
         [
             $"{stack}_{ServiceNames.ProxySocketVolume}",
+            $"{stack}_{ServiceNames.StatusVolume}",
             .. (topology.Backup?.Repositories ?? []).Select(static r => r.Volume).OfType<string>().Select(v => $"{stack}_{v}"),
         ];
 

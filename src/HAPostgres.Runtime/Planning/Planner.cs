@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Docker.DotNet.Models;
 using HAPostgres.Artifacts.Stack;
+using HAPostgres.Resolving;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Etcd;
 using HAPostgres.Runtime.Hosts;
@@ -21,7 +22,7 @@ internal static class Planner
         [
             .. Networks(topology, desired, basis),
             .. Configs(desired, basis),
-            .. Secrets(desired, basis),
+            .. Secrets(topology, desired, basis),
             .. Labels(topology, basis),
             .. Services(topology, desired, basis, Restart),
             .. EtcdSteps(basis).Select(static s => new Change(Subject.Member, s.Member, s.Describe(), null, null, Effect.Nothing)),
@@ -164,11 +165,14 @@ internal static class Planner
             yield return new Change(Subject.Config, extra, "", "used by nothing", null, Effect.Nothing);
     }
 
-    private static IEnumerable<Change> Secrets(DesiredState desired, PlanBasis basis) =>
+    private static IEnumerable<Change> Secrets(ClusterTopology topology, DesiredState desired, PlanBasis basis) =>
         desired
             .Secrets.Where(s => !basis.Secrets.Contains(s))
             .Order(StringComparer.Ordinal)
-            .Select(static s => new Change(Subject.Secret, s, "", null, "made by 'setup'", Effect.Nothing));
+            .Select(s => new Change(Subject.Secret, s, "", null, $"made by '{CreatorOf(topology, s)}'", Effect.Nothing));
+
+    private static string CreatorOf(ClusterTopology topology, string secret) =>
+        topology.Secrets.Any(s => s.Name == secret && SecretFiles.IsCreatedByDeploy(s)) ? "deploy" : "setup";
 
     private static IEnumerable<Change> Labels(ClusterTopology topology, PlanBasis basis)
     {
@@ -254,8 +258,12 @@ internal static class Planner
     /// <summary>Whether a service mounts what outlives it.</summary>
     public static bool HoldsData(ClusterTopology topology, ServiceSpec service) =>
         (service.TaskTemplate?.ContainerSpec?.Mounts ?? []).Any(m =>
-            m is { Type: "bind", Source: not StatusService.Engine }
-            || (m.Type == "volume" && m.Source != $"{topology.Name}_{ServiceNames.ProxySocketVolume}")
+            m is { Type: "bind", Source: not StatusCollectorService.Engine }
+            || (
+                m.Type == "volume"
+                && m.Source != $"{topology.Name}_{ServiceNames.ProxySocketVolume}"
+                && m.Source != $"{topology.Name}_{ServiceNames.StatusVolume}"
+            )
         );
 
     private static bool BelongsTo(ClusterTopology topology, IDictionary<string, string>? labels) =>

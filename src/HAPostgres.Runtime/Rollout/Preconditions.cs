@@ -1,5 +1,6 @@
 using System.Globalization;
 using Docker.DotNet.Models;
+using HAPostgres.Resolving;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Hosts;
 using HAPostgres.Runtime.Swarm;
@@ -21,7 +22,11 @@ internal static class Preconditions
             context.Report.Warn("swarm", $"{history.What}. {history.Remedy}");
         List<string> missing = [.. MissingLabels(topology, nodes)];
         IReadOnlySet<string> secrets = (await SwarmSecrets.ReadAsync(context.Swarm, cancel)).Names;
-        missing.AddRange(topology.Secrets.Where(s => !secrets.Contains(s.Name)).Select(static s => $"secret {s.Name}"));
+        missing.AddRange(
+            topology
+                .Secrets.Where(s => !secrets.Contains(s.Name) && !SecretFiles.IsCreatedByDeploy(s))
+                .Select(static s => $"secret {s.Name}")
+        );
         if (await context.Swarm.FindNetworkAsync(topology.Networks.Application, cancel) is null)
             missing.Add($"network {topology.Networks.Application}");
         if (missing.Count > 0)

@@ -18,7 +18,7 @@ internal enum ServiceKind
 
     Grafana,
 
-    /// <summary>The status page.</summary>
+    /// <summary>The status page's server or its collector.</summary>
     Status,
 
     /// <summary>Not of the manifest: somebody else's, or a member that left.</summary>
@@ -37,6 +37,7 @@ internal static class ServiceKinds
             ServiceNames.Prometheus when topology.Monitoring?.Prometheus is not null => ServiceKind.Prometheus,
             ServiceNames.Grafana when topology.Monitoring?.Prometheus?.Grafana is not null => ServiceKind.Grafana,
             ServiceNames.Status when topology.Monitoring?.StatusPage is not null => ServiceKind.Status,
+            ServiceNames.StatusCollector when topology.Monitoring?.StatusCollector is not null => ServiceKind.Status,
             string key when topology.Patroni.Members.Any(m => m.Name == key) => ServiceKind.Patroni,
             string key when topology.Etcd.Members.Any(m => m.Name == key) => ServiceKind.Etcd,
             string key when topology.Backup?.Repositories.Any(r => r.Name == key) == true => ServiceKind.Backup,

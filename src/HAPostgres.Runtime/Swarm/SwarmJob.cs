@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Security.Cryptography;
 using Docker.DotNet;
 using Docker.DotNet.Models;
+using HAPostgres.Artifacts.Shared;
 using SwarmPlacement = Docker.DotNet.Models.Placement;
 using SwarmTaskStatus = Docker.DotNet.Models.TaskStatus;
 
@@ -296,7 +297,7 @@ internal sealed class SwarmJobRunner(SwarmClient swarm, string cluster)
                     Image = job.Image,
                     User = job.User,
                     Command = ["/bin/bash", "-c", SwarmJobLog.Framed(job.Script)],
-                    Env = [.. job.Environment.Select(static e => $"{e.Key}={e.Value}")],
+                    Env = [.. job.Environment.Select(static e => $"{e.Key}={GoTemplate.Literal(e.Value)}")],
                     // A script's files, with passwords among them, are in memory only.
                     ReadOnly = true,
                     Mounts =

@@ -18,6 +18,10 @@ public sealed record MonitoringTopology
     /// <summary>The program as a service, on each manager that has a proxy; null where the stack has none.</summary>
     [AddedLater]
     public ServiceTopology? StatusPage { get; init; }
+
+    /// <summary>The service that reads the swarm for <see cref="StatusPage"/>; null if there is no status page.</summary>
+    [AddedLater]
+    public ServiceTopology? StatusCollector { get; init; }
 }
 
 /// <summary>A service that keeps nothing.</summary>

@@ -52,6 +52,10 @@ public sealed record NetworkTopology
     [AddedLater]
     public string? PrometheusEgressSubnet { get; init; }
 
+    /// <summary>The subnet of <see cref="ServiceNames.StatusNetwork"/>.</summary>
+    [AddedLater]
+    public string? StatusEgressSubnet { get; init; }
+
     /// <summary>Of the network between the hosts; null for Docker's own, 1500.</summary>
     [AddedLater]
     public int? Mtu { get; init; }

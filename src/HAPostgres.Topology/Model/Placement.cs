@@ -34,6 +34,8 @@ public static class Placement
             // Any of them may be a manager.
             foreach (string host in monitoring.StatusPage is null ? [] : topology.HAProxy.Hosts.Distinct())
                 yield return (host, new(ServiceRole.Status, ServiceNames.Status, monitoring.StatusPage!.Resources));
+            foreach (string host in monitoring.StatusCollector is null ? [] : topology.HAProxy.Hosts.Distinct())
+                yield return (host, new(ServiceRole.StatusCollector, ServiceNames.StatusCollector, monitoring.StatusCollector!.Resources));
         }
         foreach (BackupRepository repository in topology.Backup?.Repositories ?? [])
         {

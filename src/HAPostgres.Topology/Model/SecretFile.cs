@@ -75,4 +75,7 @@ public enum ServiceRole
 
     /// <summary>The status page.</summary>
     Status,
+
+    /// <summary>The service that reads the swarm for the status page.</summary>
+    StatusCollector,
 }

@@ -21,6 +21,15 @@ public static class ServiceNames
     /// <summary>The status page, where the stack has it.</summary>
     public const string Status = "status";
 
+    /// <summary>The service that reads the swarm for the status page.</summary>
+    public const string StatusCollector = "status-collector";
+
+    /// <summary>The network, inside the stack, through which the status collector reaches the hosts' proxies.</summary>
+    public const string StatusNetwork = "status-egress";
+
+    /// <summary>The named volume, on each host, in which the status collector writes its files.</summary>
+    public const string StatusVolume = "status-files";
+
     /// <summary>What the certificate of etcd's and Patroni's clients is for, below the cluster's domain; no service has the name.</summary>
     public const string InternalClient = "internal-client";
 

@@ -1,4 +1,13 @@
 ARG DEBIAN=trixie
+FROM debian:${DEBIAN}-slim AS files
+
+# From build.sh: the .NET runtime of the machine that builds the image, and the program. Their modes depend on the builder's umask.
+COPY dotnet /files/dotnet
+COPY program /files/program
+RUN find /files -type d -exec chmod 0755 {} + \
+ && find /files -type f -exec chmod 0644 {} + \
+ && chmod 0755 /files/dotnet/dotnet
+
 FROM debian:${DEBIAN}-slim
 
 # OpenSSL signs certificates; psql is what the command of that name starts.
@@ -7,9 +16,8 @@ RUN apt-get update \
  && DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends ca-certificates libssl3t64 libstdc++6 postgresql-client \
  && rm -rf /var/lib/apt/lists/* /var/cache/debconf/*-old /var/cache/ldconfig/aux-cache /var/log/apt /var/log/*.log
 
-# From build.sh: the .NET runtime of the machine that builds the image, and the program.
-COPY dotnet /usr/share/dotnet
-COPY program /usr/lib/hapg
+COPY --from=files /files/dotnet /usr/share/dotnet
+COPY --from=files /files/program /usr/lib/hapg
 
 # For the status page's service: the first image that mounts the volume of the proxy's sockets gives it owner and mode.
 RUN install --directory --owner=999 --group=999 --mode=0770 /run/hapg
@@ -22,5 +30,8 @@ ENV LANG=C.UTF-8 DOTNET_EnableDiagnostics=0 DOTNET_NOLOGO=1
 
 # scripts/hapg.sh gives it the caller's uid, so that files that it writes are the caller's.
 USER 999:999
+
+# Fails the build if the copied runtime cannot run in this image.
+RUN ["/usr/share/dotnet/dotnet", "/usr/lib/hapg/hapg.dll", "--version"]
 
 ENTRYPOINT ["/usr/share/dotnet/dotnet", "/usr/lib/hapg/hapg.dll"]

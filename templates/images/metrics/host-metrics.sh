@@ -21,8 +21,8 @@ while :; do
   {
     cat /etc/hapostgres/cluster.prom
     echo "$certificates"
-    # Of the status page's service, where this host has one that still writes it.
-    find /run/hapg -maxdepth 1 -name deployment.prom -mmin -3 -exec cat {} +
+    # The status collector writes this file, if the host has one.
+    [[ ! -d /run/hapg-status ]] || find /run/hapg-status -maxdepth 1 -name deployment.prom -mmin -3 -exec cat {} +
     # This volume is where etcd's is.
     if read -r free size block < <(stat --file-system --format='%a %b %S' /run/hapg); then
       printf '# HELP hapostgres_disk_%s\n# TYPE hapostgres_disk_%s gauge\nhapostgres_disk_%s{disk="docker"} %s\n' \

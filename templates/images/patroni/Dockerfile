@@ -38,9 +38,16 @@ RUN install --directory /etc/postgresql-common/createcluster.d \
  && rm -rf /etc/patroni/* /etc/ssl/private/ssl-cert-snakeoil.key /etc/ssl/certs/ssl-cert-snakeoil.pem \
       /var/lib/apt/lists/* /var/cache/debconf/*-old /var/cache/ldconfig/aux-cache /var/log/apt /var/log/*.log
 
+# pgBackRest verifies S3 services with these certificates. Before PostgreSQL 17 no other package depends on them.
+RUN apt-get update \
+ && DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends ca-certificates \
+ && rm -rf /var/lib/apt/lists/* /var/cache/debconf/*-old /var/cache/ldconfig/aux-cache /var/log/apt /var/log/*.log
+
 COPY patroni/patches/*.py /usr/lib/python3/dist-packages/
 COPY patroni/patches/*.sh /tmp/patches/
-RUN bash /tmp/patches/patch-patroni.sh /usr/lib/python3/dist-packages && rm -r /tmp/patches
+RUN chmod 0644 /usr/lib/python3/dist-packages/hapostgres_*.py \
+ && bash /tmp/patches/patch-patroni.sh /usr/lib/python3/dist-packages \
+ && rm -r /tmp/patches
 
 COPY shared/hold-directory.sh /usr/local/bin/hold-directory
 COPY patroni/backups/hapostgres_*.py /usr/lib/python3/dist-packages/
@@ -83,7 +90,8 @@ RUN chmod 0755 /usr/local/bin/entrypoint /usr/local/bin/healthcheck /usr/local/b
 
 # For the extensions and locales of one cluster that PostgreSQL's own package lacks.
 COPY patroni/packages /usr/local/share/hapostgres/packages
-RUN if grep --invert-match '^#' /usr/local/share/hapostgres/packages >/tmp/packages; then \
+RUN chmod 0644 /usr/local/share/hapostgres/packages \
+ && if grep --invert-match '^#' /usr/local/share/hapostgres/packages >/tmp/packages; then \
       apt-get update \
       && xargs env DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends </tmp/packages \
       && rm -rf /var/lib/apt/lists/* /var/cache/debconf/*-old /var/cache/ldconfig/aux-cache /var/log/apt /var/log/*.log; \

@@ -5,9 +5,11 @@ FROM debian:${DEBIAN}-slim
 RUN groupadd --system --gid 999 prometheus \
  && useradd --system --uid 999 --gid prometheus --home-dir /nonexistent --no-create-home --shell /usr/sbin/nologin prometheus
 
+# Alertmanager verifies HTTPS and STARTTLS receivers with ca-certificates.
 RUN apt-get update \
  && DEBIAN_FRONTEND=noninteractive apt-get upgrade --yes \
  && DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends \
+      ca-certificates \
       curl \
       prometheus \
       prometheus-alertmanager \
@@ -22,7 +24,7 @@ COPY shared/own-name.sh /usr/local/bin/own-name
 RUN chmod 0755 /usr/local/bin/entrypoint /usr/local/bin/healthcheck \
  && chmod 0644 /usr/local/bin/own-name \
  && ln -s /run/secrets/ca.crt /etc/prometheus/ca.crt \
- && ln -s /run/secrets/haproxy_stats_password /etc/prometheus/password \
+ && ln -s /run/secrets/metrics_password /etc/prometheus/password \
  && printf 'alertmanager.url: https://localhost:9093/alertmanager\nhttp.config.file: /tmp/login.yml\n' >/etc/prometheus/amtool.yml \
  && install --directory --owner=999 --group=999 --mode=0700 /var/lib/prometheus
 

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Starts Prometheus, and Alertmanager beside it; or runs the command given.
 #
-# Both ask for the login of the proxies' status page: HAPG_USER and its password. HAPG_URL is where proxies show that page, and these two below
+# Both require the login HAPG_USER with the secret prometheus_password. HAPG_URL is the address at which the proxies show them, below
 # /prometheus and /alertmanager. HAPG_RETENTION and HAPG_MAX_SIZE say how much Prometheus keeps.
 set -euo pipefail
 
@@ -16,7 +16,7 @@ fail() {
   exit 1
 }
 
-for file in "$config"/{prometheus.yml,rules.yml,alertmanager.yml} "$secrets"/{haproxy_stats_password,ca.crt,prometheus.crt,prometheus.key}; do
+for file in "$config"/{prometheus.yml,rules.yml,alertmanager.yml} "$secrets"/{metrics_password,prometheus_password,ca.crt,prometheus.crt,prometheus.key}; do
   [[ -r $file && -s $file ]] || fail "$file is missing, empty or not readable by uid $(id -u)"
 done
 # Its receivers' credentials make it a secret.
@@ -25,7 +25,7 @@ alerts=$config/alertmanager.yml
 
 umask 077
 mkdir -p "$data"
-password=$(<"$secrets/haproxy_stats_password")
+password=$(<"$secrets/prometheus_password")
 # Both take the password as bcrypt alone. By standard input, since a process list shows arguments.
 hash=$(perl -e '
   open my $random, "<", "/dev/urandom" or die;
@@ -42,7 +42,7 @@ basic_auth_users:
 END
 password=${password//\\/\\\\}
 printf 'tls_config: { ca_file: %s }\nbasic_auth: { username: %s, password_file: %s }\n' \
-  "$secrets/ca.crt" "$HAPG_USER" "$secrets/haproxy_stats_password" >/tmp/login.yml
+  "$secrets/ca.crt" "$HAPG_USER" "$secrets/prometheus_password" >/tmp/login.yml
 printf 'cacert = "%s"\nuser = "%s:%s"\n' "$secrets/ca.crt" "$HAPG_USER" "${password//\"/\\\"}" >/tmp/curl
 unset password hash
 problem=$(amtool check-config "$alerts" 2>&1) || fail "Alertmanager does not take $alerts: $problem"

@@ -25,7 +25,7 @@ public class PrometheusServiceTests
         Assert.Equal(["node.labels.orders.prometheus == c"], service.Scalars("deploy/placement/constraints"));
         Assert.Null(service.At("ports"));
         Assert.Equal(
-            ["ca.crt", "haproxy_stats_password", "prometheus.crt", "prometheus.key"],
+            ["ca.crt", "metrics_password", "prometheus.crt", "prometheus.key", "prometheus_password"],
             Targets(service, "secrets").Order(StringComparer.Ordinal)
         );
         Assert.Equal([s_with.Networks.Backend, "prometheus-egress"], service.At("networks")!.Keys());

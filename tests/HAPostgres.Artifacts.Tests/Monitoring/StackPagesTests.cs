@@ -16,10 +16,10 @@ public class StackPagesTests
     private static readonly ClusterTopology s_topology = Example.Compile(Manifest);
 
     [Fact]
-    public void No_service_but_the_status_page_has_an_engines_socket_and_only_where_it_is_asked_for()
+    public void No_service_but_the_status_collector_has_an_engines_socket_and_only_where_it_is_asked_for()
     {
         Assert.Equal(
-            ["status"],
+            ["status-collector"],
             Example
                 .Services(s_topology)
                 .Where(static s => Targets(s.Service, "volumes").Contains("/run/docker.sock"))
@@ -33,7 +33,7 @@ public class StackPagesTests
     [Fact]
     public void Only_what_watches_the_cluster_has_its_health_checked_less_often() =>
         Assert.Equal(
-            ["grafana", "metrics", "prometheus", "status"],
+            ["grafana", "metrics", "prometheus", "status", "status-collector"],
             Example
                 .Services(s_topology)
                 .Where(static s => $"{s.Service.At("healthcheck/interval")}" != "10s")
@@ -41,14 +41,29 @@ public class StackPagesTests
                 .Order(StringComparer.Ordinal)
         );
 
-    [Fact]
-    public void The_status_page_runs_on_managers_with_a_proxy_and_publishes_nothing()
+    [Theory]
+    [InlineData("status", new string[0])]
+    [InlineData("status-collector", new[] { "ca.crt", "haproxy_stats_password", "monitor_password" })]
+    public void The_status_services_run_on_managers_with_a_proxy_and_publish_nothing(string name, string[] secrets)
     {
-        YamlNode service = Example.Stack(s_topology).At("services/status")!;
+        YamlNode service = Example.Stack(s_topology).At($"services/{name}")!;
 
         Assert.Equal(["node.labels.orders.haproxy == true", "node.role == manager"], service.Scalars("deploy/placement/constraints"));
         Assert.Null(service.At("ports"));
-        Assert.Equal(["ca.crt", "haproxy_stats_password", "monitor_password"], Targets(service, "secrets").Order(StringComparer.Ordinal));
+        Assert.Equal(secrets, Targets(service, "secrets").Order(StringComparer.Ordinal));
+    }
+
+    [Fact]
+    public void The_service_with_the_docker_socket_shares_no_network_and_no_socket_directory()
+    {
+        var services = Example.Services(s_topology).ToList();
+        YamlNode collector = services.Single(static s => Targets(s.Service, "volumes").Contains("/run/docker.sock")).Service;
+
+        string network = Assert.Single(collector.At("networks")!.Keys());
+        Assert.Single(services, s => s.Service.At($"networks/{network}") is not null);
+        Assert.Equal("false", Example.Stack(s_topology).Scalar($"networks/{network}/attachable"));
+        Assert.Equal(["/run/docker.sock", "/run/hapg-status", "/tmp"], Targets(collector, "volumes"));
+        Assert.Null(Example.Stack(s_topology).At("services/status/user"));
     }
 
     [Fact]

@@ -4,7 +4,7 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace HAPostgres.Artifacts.Tests.Tools;
 
-/// <summary>The certificates that setup signs, as files below /run/secrets.</summary>
+/// <summary>The certificates that setup signs and the monitoring passwords, as files below /run/secrets.</summary>
 internal static class Certificates
 {
     private static readonly string[] s_pairs =
@@ -34,6 +34,8 @@ internal static class Certificates
             Dictionary<string, string> files = topology
                 .Secrets.Where(static s => !s.Given && s.Variable.Length == 0)
                 .ToDictionary(static s => $"/run/secrets/{s.Target}", s => File.ReadAllText(Path.Combine(directory, s.Key)));
+            files["/run/secrets/metrics_password"] = "metricsSecret";
+            files["/run/secrets/prometheus_password"] = "prometheusSecret";
             foreach ((string pair, string name) in others)
             {
                 (string certificate, string key) = Sign(directory, $"{name}.{topology.Domain}");

@@ -199,7 +199,7 @@ public class ToolTests
             .Replace("15s", "1s", StringComparison.Ordinal);
         files["/etc/prometheus/rules.yml"] = Regex.Replace(Example.Text("monitoring/rules.yml", topology), "for: .*", "for: 0s");
         files["/etc/prometheus/alertmanager.yml"] = Example.Text("monitoring/alertmanager.example.yml", topology);
-        files["/run/secrets/haproxy_stats_password"] = "se\\cr\"et";
+        files["/run/secrets/prometheus_password"] = "se\\cr\"et";
         const string Script = """
             entrypoint >/tmp/log 2>&1 &
             for try in {1..300}; do healthcheck 2>/dev/null && break; sleep 0.1; done

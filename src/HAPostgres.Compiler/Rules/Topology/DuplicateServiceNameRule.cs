@@ -15,7 +15,7 @@ internal sealed class DuplicateServiceNameRule : Rule
         if (topology.Monitoring?.Prometheus?.Grafana is not null)
             taken.Add(ServiceNames.Grafana);
         if (topology.Monitoring?.StatusPage is not null)
-            taken.Add(ServiceNames.Status);
+            taken.UnionWith([ServiceNames.Status, ServiceNames.StatusCollector]);
         if (topology.StandbyOf?.Repository is { } upstream)
             taken.Add(upstream.Source.Name);
         for (int i = 0; i < topology.Etcd.Members.Count; i++)

@@ -138,21 +138,28 @@ internal sealed class SecretStore(SwarmClient swarm, ClusterTopology topology, S
     {
         EnvFile env = secrets.ReadEnv();
         foreach (SecretFile secret in missing)
+            await CreateAsync(secret, Value(secret, env), cancel);
+    }
+
+    /// <summary>Creates a password in the swarm without storing it on this machine.</summary>
+    public Task CreateRandomAsync(SecretFile secret, CancellationToken cancel) =>
+        CreateAsync(secret, Encoding.ASCII.GetBytes(EnvFile.NewPassword()), cancel);
+
+    private async Task CreateAsync(SecretFile secret, byte[] value, CancellationToken cancel)
+    {
+        SwarmSecretSpec spec = new()
         {
-            SwarmSecretSpec spec = new()
-            {
-                Name = secret.Name,
-                Labels = new Dictionary<string, string> { [ClusterLabel] = topology.Name },
-                Data = Value(secret, env),
-            };
-            try
-            {
-                await swarm.Api.Secrets.CreateAsync(spec, cancel);
-            }
-            catch (DockerApiException e) when (e.StatusCode == System.Net.HttpStatusCode.Conflict)
-            {
-                // Somebody else made it since we looked; a secret that is there is kept.
-            }
+            Name = secret.Name,
+            Labels = new Dictionary<string, string> { [ClusterLabel] = topology.Name },
+            Data = value,
+        };
+        try
+        {
+            await swarm.Api.Secrets.CreateAsync(spec, cancel);
+        }
+        catch (DockerApiException e) when (e.StatusCode == System.Net.HttpStatusCode.Conflict)
+        {
+            // Somebody else made it since we looked; a secret that is there is kept.
         }
     }
 

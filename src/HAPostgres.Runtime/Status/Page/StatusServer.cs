@@ -1,7 +1,6 @@
 using System.Net;
 using System.Security.Cryptography;
 using System.Text;
-using System.Text.Json;
 using HAPostgres.Runtime.Output;
 
 namespace HAPostgres.Runtime.Status.Page;
@@ -19,19 +18,17 @@ internal sealed class StatusServer : IDisposable
     /// <summary>In the page, where the value of this one answer stands.</summary>
     private const string NonceMark = "@NONCE@";
 
-    private static readonly JsonSerializerOptions s_json = new(JsonSerializerDefaults.Web);
-
     private static readonly string s_page = ReadPage();
 
     private readonly HttpListener _listener = new();
-    private readonly StatusFeed _feed;
+    private readonly IPageSource _source;
     private readonly Reporter _report;
 
     /// <param name="port">Of the loopback interface.</param>
     /// <exception cref="DeployException">The port is taken, or not this user's to take.</exception>
-    public StatusServer(StatusFeed feed, Reporter report, int port)
+    public StatusServer(IPageSource source, Reporter report, int port)
     {
-        (_feed, _report) = (feed, report);
+        (_source, _report) = (source, report);
         Address = $"http://localhost:{port}/";
         _listener.Prefixes.Add(Address);
         // Windows gives other names than localhost to administrators only.
@@ -107,7 +104,7 @@ internal sealed class StatusServer : IDisposable
                         response,
                         "image/svg+xml",
                         "default-src 'none'; style-src 'unsafe-inline'",
-                        Drawing(_feed.State, stacked: request.Request.QueryString["stacked"] is not null),
+                        _source.Drawing(stacked: request.Request.QueryString["stacked"] is not null),
                         cancel
                     );
                     break;
@@ -133,24 +130,13 @@ internal sealed class StatusServer : IDisposable
         }
     }
 
-    private string Drawing(PageState state, bool stacked) =>
-        TopologyDrawing.Render(_feed.Topology, PageDrawing.Of(_feed.Topology, state), stacked);
-
     /// <summary>Server-Sent Events: the whole state after every look, and which drawing belongs to it.</summary>
     private async Task StreamAsync(HttpListenerResponse response, CancellationToken cancel)
     {
         response.ContentType = "text/event-stream";
         response.SendChunked = true;
-        await foreach (PageState state in _feed.StatesAsync(cancel))
-        {
-            string drawing = Convert.ToHexString(SHA256.HashData(Encoding.UTF8.GetBytes(Drawing(state, stacked: false))));
-            await response.OutputStream.WriteAsync(
-                Encoding.UTF8.GetBytes(
-                    $"data: {JsonSerializer.Serialize(new { drawing, hosts = _feed.Topology.Hosts.Count, state }, s_json)}\n\n"
-                ),
-                cancel
-            );
-        }
+        await foreach (string state in _source.EventsAsync(cancel))
+            await response.OutputStream.WriteAsync(Encoding.UTF8.GetBytes($"data: {state}\n\n"), cancel);
     }
 
     private static async Task WriteAsync(HttpListenerResponse response, string type, string policy, string text, CancellationToken cancel)
