@@ -36,9 +36,9 @@ internal static class CommandRun
     /// <summary>Runs a command with its guard, as the program does.</summary>
     /// <param name="arguments">What follows the command's name.</param>
     public static Task<CommandAnswer> RunAsync(this InMemoryCluster cluster, CommandDefinition command, params string[] arguments) =>
-        cluster.RunAsync(command, arguments, CancellationToken.None);
+        cluster.RunUntilAsync(command, arguments, CancellationToken.None);
 
-    public static async Task<CommandAnswer> RunAsync(
+    public static async Task<CommandAnswer> RunUntilAsync(
         this InMemoryCluster cluster,
         CommandDefinition command,
         string[] arguments,

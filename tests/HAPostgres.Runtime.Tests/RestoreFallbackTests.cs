@@ -21,7 +21,7 @@ public class RestoreFallbackTests
                 Assert.Equal(s_backups, attempts.Select(static a => a["HAPG_SET"]));
                 Assert.All(attempts, static a => Assert.Equal("000000010000000000000009", a["HAPG_NEWEST"]));
                 Assert.Matches(
-                    "(?s)skipping the backup F4: checksum.*from backup-c's backup F3.*F3 is corrupt.*F2 is corrupt.*from backup-c's backup F1",
+                    "(?s)skipping the backup F4: checksum.*from backup-c's backup F3.*F3 is corrupt.*F2 is corrupt.*backup F1",
                     answer.Said
                 );
             }

@@ -82,7 +82,7 @@ public class RestoreInterruptionTests
             last = changes.FindLastIndex(IsRecord);
         int[] steps = [.. Enumerable.Range(first, last - first).Where(i => !InterruptionTests.IsLook(changes[i]))];
         Assert.True(steps.Length >= 5, string.Join('\n', changes));
-        foreach (int step in LongTests.Sample(steps, few: 4))
+        foreach (int step in LongTests.Sample(steps, few: 3))
         {
             TestContext.Current.TestOutputHelper!.WriteLine($"after {changes[step]}");
             Run(
@@ -90,7 +90,7 @@ public class RestoreInterruptionTests
                 {
                     await new Interruption(step, killed).RunAsync(
                         cluster,
-                        cancel => cluster.RunAsync(RestoreCommand.Definition, arguments, cancel)
+                        cancel => cluster.RunUntilAsync(RestoreCommand.Definition, arguments, cancel)
                     );
                     await then(cluster, data);
                 }

@@ -91,7 +91,7 @@ public class UnfinishedRestoreTests
                 };
                 await StatusCommand.RunAsync(context, CancellationToken.None);
                 Assert.Contains("a restore of orders to the restore point P", text.ToString(), StringComparison.Ordinal);
-                Assert.Contains("is unfinished", await DoctorAsync(cluster), StringComparison.Ordinal);
+                Assert.Equal("restore", (await DoctorAsync(cluster))[0].GetProperty("where").GetString());
             }
         );
 
@@ -111,7 +111,7 @@ public class UnfinishedRestoreTests
                 status.Strings("gaps"),
                 static g => g!.StartsWith("the record of unfinished restores", StringComparison.Ordinal)
             );
-            Assert.Contains("the record of unfinished restores", await DoctorAsync(cluster), StringComparison.Ordinal);
+            Assert.Contains("the record of unfinished restores", $"{await DoctorAsync(cluster)}", StringComparison.Ordinal);
         });
 
     [Fact]
@@ -168,6 +168,34 @@ public class UnfinishedRestoreTests
                 cluster.Repository.Faults.Clear();
                 CommandAnswer done = await cluster.RunAsync(RestoreCommand.Definition, "--member", "patroni-b", "--confirm", "orders");
                 Assert.Equal(("the restore point Q", "patroni-b"), (done.Text("restored"), cluster.Patroni.Leader));
+            }
+        );
+
+    [Fact]
+    public void If_the_record_was_deleted_a_failed_restore_starts_no_member() =>
+        Killed(
+            Swapped,
+            static async cluster =>
+            {
+                cluster.Swarm.Objects.RemoveConfig(
+                    cluster
+                        .Swarm.Objects.ListConfigs()
+                        .Single(static c => c.Spec!.Name!.StartsWith("orders_restore_", StringComparison.Ordinal))
+                        .ID!
+                );
+                cluster.Repository.Faults["restore"] = "PostgreSQL did not recover";
+                await cluster.RefusesAsync(
+                    ExitCode.Failed,
+                    "did not recover",
+                    RestoreCommand.Definition,
+                    "--member",
+                    "patroni-b",
+                    "--maintenance-unseen",
+                    "--confirm",
+                    "orders"
+                );
+                cluster.Settle();
+                Assert.Empty(cluster.Patroni.Running);
             }
         );
 
@@ -277,10 +305,10 @@ public class UnfinishedRestoreTests
             await test(cluster);
         });
 
-    private static async Task<string> DoctorAsync(InMemoryCluster cluster)
+    private static async Task<JsonElement> DoctorAsync(InMemoryCluster cluster)
     {
         CommandAnswer doctor = await cluster.RunAsync(DoctorCommand.Definition);
         Assert.Equal(ExitCode.Failed, doctor.ExitCode);
-        return doctor.Json.ToString();
+        return doctor.Json;
     }
 }

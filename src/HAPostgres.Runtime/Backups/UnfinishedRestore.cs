@@ -21,7 +21,7 @@ internal enum RestoreStage
 /// <param name="Id">Part of the name of the directory that keeps each member's previous data.</param>
 /// <param name="From">The cluster whose backups are restored.</param>
 /// <param name="Member">The member that is restored first and becomes the leader.</param>
-/// <param name="Replaces">Whether it replaced another unfinished restore, so that the members no longer have the same previous data.</param>
+/// <param name="Replaces">Whether it replaced another unfinished restore, so that the members may have different data.</param>
 internal sealed record UnfinishedRestore(
     [property: JsonRequired] string Id,
     [property: JsonRequired] DateTimeOffset Started,

@@ -217,11 +217,11 @@ internal static class RestoreCommand
         UnfinishedRestore restore = await workflow.PlanAsync(request, source, cancel);
         ArchiveOwnership archives = new(context);
         string others = await archives.LookAsync(cancel);
-        context.Report.ConfirmTyped(
+        workflow.Confirm(
+            restore,
             $"All members of {topology.Name} are stopped, and the cluster goes back to {restore.Target.Text}, from "
                 + $"{Origin(restore.Path)}. What was written after that is gone from it. The current data is put aside on each host. "
                 + $"{restore.Member} is restored first and leads afterwards.{others}{archives.Unseen}",
-            topology.Name,
             request.Confirm
         );
         await archives.LeaveAsync(cancel);

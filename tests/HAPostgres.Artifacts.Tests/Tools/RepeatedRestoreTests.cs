@@ -21,7 +21,8 @@ public class RepeatedRestoreTests
 
             # The script is killed when it starts the copy.
             mkdir /tmp/bin
-            printf '#!/bin/bash\n[[ ${*: -1} != restore ]] || { kill -KILL $PPID; exit; }\nexec /usr/bin/pgbackrest "$@"\n' >/tmp/bin/pgbackrest
+            printf '#!/bin/bash\n[[ ${*: -1} != restore ]] || { kill -KILL $PPID; exit; }\nexec /usr/bin/pgbackrest "$@"\n' \
+              >/tmp/bin/pgbackrest
             chmod +x /tmp/bin/pgbackrest
             ! PATH=/tmp/bin:$PATH restore 1 time "$target" || die "not killed"
             listed 'data data.restoring one one.before-1' "after the kill"
@@ -61,7 +62,8 @@ public class RepeatedRestoreTests
             stop
             backups=/var/lib/pgbackrest/backup/orders
             read -r old full differential < <(cd $backups && echo 2*)
-            python3 -c 'import sys; f = open(sys.argv[1], "r+b"); f.seek(1000000); b = f.read(1)[0]; f.seek(-1, 1); f.write(bytes([b ^ 255]))' \
+            python3 -c 'import sys
+            f = open(sys.argv[1], "r+b"); f.seek(1000000); b = f.read(1)[0]; f.seek(-1, 1); f.write(bytes([b ^ 255]))' \
               "$backups/$full/bundle/1" || die "no byte was flipped"
             # Otherwise pgBackRest waits 15 s before it reads the file again.
             export PGBACKREST_JOB_RETRY=0

@@ -219,7 +219,7 @@ internal sealed class InPlaceRestore(CommandContext context)
                 $"{member.Name}: {BackupProbe.Shortened(result.Error.Length > 0 ? result.Error : result.Output)}.",
                 result.Started
                     ? "Nothing of that member was changed."
-                    : "'status' shows whether a restore is unfinished, and how to continue. To restore another member first, use --member NAME."
+                    : "'status' shows whether a restore is unfinished, and how to continue. --member NAME restores another member first."
             );
     }
 

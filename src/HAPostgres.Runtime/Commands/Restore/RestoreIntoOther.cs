@@ -40,10 +40,10 @@ internal static class RestoreIntoOther
         // A timeline with the number of one that an earlier restore began would never be archived.
         foreach (BackupRepository repository in context.Topology.Backup?.Repositories ?? [])
             path = path with { LastTimeline = Math.Max(path.LastTimeline, await LastTimelineAsync(context, repository, cancel)) };
-        context.Report.ConfirmTyped(
+        workflow.Confirm(
+            restore,
             $"All members of {to} are stopped, and its data is replaced by that of {from} as of {restore.Target.Text}, from "
                 + $"{RestoreCommand.Origin(path)}. The current data is put aside on each host. {from} is not touched.",
-            to,
             request.Confirm
         );
         restore = await workflow.RunAsync(

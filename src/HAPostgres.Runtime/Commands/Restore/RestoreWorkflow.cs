@@ -49,9 +49,22 @@ internal sealed class RestoreWorkflow(CommandContext context)
             await _steps.FindPathAsync(wanted, source, first, [], cancel),
             first,
             RestoreStage.Recovering,
-            Replaces: previous is not null
+            // Fenced members without a record: the record was deleted manually.
+            Replaces: previous is not null || (await MemberFence.MembersAsync(context, cancel)).Any(MemberFence.IsFenced)
         );
     }
+
+    /// <summary>Requires the cluster's name to be typed.</summary>
+    /// <param name="warning">What the restore does from its start.</param>
+    public void Confirm(UnfinishedRestore restore, string warning, string? confirm) =>
+        context.Report.ConfirmTyped(
+            restore.Stage == RestoreStage.Restored
+                ? $"{restore.Member} already has the data of {restore.From} as of {restore.Target.Text}. Members of {Cluster} that "
+                    + "still have the previous data put it aside and copy the restored data."
+                : warning,
+            Cluster,
+            confirm
+        );
 
     /// <param name="connectArchive">Makes the repositories accept the restored cluster's WAL.</param>
     /// <returns>The restore with the backup that was finally used.</returns>

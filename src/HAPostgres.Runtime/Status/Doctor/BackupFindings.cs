@@ -21,16 +21,11 @@ internal static class BackupFindings
 
     public static IEnumerable<Finding> Of(ClusterTopology topology, Snapshot snapshot) =>
         topology.Backup is { } backup
-            ?
-            [
-                .. Restores(topology, snapshot),
-                .. Repositories(topology, backup, snapshot.State, snapshot.At),
-                .. Archive(topology, snapshot.State),
-            ]
-            : Restores(topology, snapshot);
+            ? [.. Repositories(topology, backup, snapshot.State, snapshot.At), .. Archive(topology, snapshot.State)]
+            : [];
 
     /// <summary>A cluster without backups can be the target of a restore, too.</summary>
-    private static IEnumerable<Finding> Restores(ClusterTopology topology, Snapshot snapshot) =>
+    public static IEnumerable<Finding> Restores(ClusterTopology topology, Snapshot snapshot) =>
         snapshot.Restores.IsSeen(out IReadOnlyList<UnfinishedRestore>? restores, out _)
             ? restores.Select(r => new Finding(Severity.Problem, "restore", r.Describe(topology.Name), r.Remedy(topology.Name)))
             : [];
