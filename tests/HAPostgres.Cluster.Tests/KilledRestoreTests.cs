@@ -7,6 +7,8 @@ namespace HAPostgres.Cluster;
 [Trait("Category", "Cluster")]
 public class KilledRestoreTests
 {
+    private const string Why = "takes a swarm of its own and some minutes";
+
     private const string Manifest = BackupTests.Manifest;
 
     private static readonly string[] s_hosts = ["node1", "node2", "node3"];
@@ -14,16 +16,9 @@ public class KilledRestoreTests
     [Fact]
     public async Task A_restore_that_is_killed_after_the_first_swap_is_not_undone_and_the_next_run_finishes_it()
     {
-        ClusterTests.SkipUnlessLongWanted("takes a swarm of its own and some minutes");
+        ClusterTests.SkipUnlessLongWanted(Why);
         await using ManifestSwarm swarm = await ManifestSwarm.Boot(3);
-        (await swarm.Run(Manifest, "up", "--yes")).Succeeded();
-        await DeployedCluster.Until(async () => (await BackupTests.Backups(swarm, Manifest)).Length > 0, "no first backup was taken");
-        string leader = swarm.ConnectionString(5000, s_hosts);
-        await BackupTests.Execute(leader, "CREATE TABLE kept AS SELECT g FROM generate_series(1, 1000) g");
-        (await swarm.Run(Manifest, "restore-point", "P")).Succeeded();
-        await BackupTests.Execute(leader, "INSERT INTO kept SELECT g FROM generate_series(1001, 2000) g");
-        (await swarm.Run(Manifest, "backup", "check")).Succeeded();
-        await KillAfterSwapAsync(swarm, await swarm.LeaderHost(s_hosts));
+        string leader = await DeployAndKillRestoreAsync(swarm);
 
         foreach (string host in s_hosts)
             (await swarm.Lab.Docker("node1", "service", "scale", "--detach", $"orders_patroni-{host}=1")).Succeeded();
@@ -40,6 +35,33 @@ public class KilledRestoreTests
         Assert.Equal("1000", await BackupTests.Ask(leader, "SELECT count(*) FROM kept"));
         (await swarm.Run(Manifest, "verify")).Succeeded();
         (await swarm.Run(Manifest, "backups")).Succeeded();
+    }
+
+    [Fact]
+    public async Task A_restore_that_is_abandoned_after_the_first_swap_leaves_a_healthy_cluster_with_all_rows()
+    {
+        ClusterTests.SkipUnlessLongWanted(Why);
+        await using ManifestSwarm swarm = await ManifestSwarm.Boot(3);
+        string leader = await DeployAndKillRestoreAsync(swarm);
+        (await swarm.Run(Manifest, "restore", "--abandon", "--confirm", "orders")).Succeeded();
+        Assert.Equal("2000", await BackupTests.Ask(leader, "SELECT count(*) FROM kept"));
+        (await swarm.Run(Manifest, "verify")).Succeeded();
+        (await swarm.Run(Manifest, "backups")).Succeeded();
+    }
+
+    /// <summary>The table has 1000 rows at the restore point P, and 2000 rows when the restore starts.</summary>
+    /// <returns>The connection string of the leader.</returns>
+    private static async Task<string> DeployAndKillRestoreAsync(ManifestSwarm swarm)
+    {
+        (await swarm.Run(Manifest, "up", "--yes")).Succeeded();
+        await DeployedCluster.Until(async () => (await BackupTests.Backups(swarm, Manifest)).Length > 0, "no first backup was taken");
+        string leader = swarm.ConnectionString(5000, s_hosts);
+        await BackupTests.Execute(leader, "CREATE TABLE kept AS SELECT g FROM generate_series(1, 1000) g");
+        (await swarm.Run(Manifest, "restore-point", "P")).Succeeded();
+        await BackupTests.Execute(leader, "INSERT INTO kept SELECT g FROM generate_series(1001, 2000) g");
+        (await swarm.Run(Manifest, "backup", "check")).Succeeded();
+        await KillAfterSwapAsync(swarm, await swarm.LeaderHost(s_hosts));
+        return leader;
     }
 
     private static async Task KillAfterSwapAsync(ManifestSwarm swarm, string host)
