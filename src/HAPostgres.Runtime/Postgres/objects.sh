@@ -14,7 +14,8 @@ if [[ -n ${HAPG_SQL-} ]]; then
     name=${name//[^a-zA-Z0-9_]/_}
     export "HAPG_${name^^}=$(<"$file")"
   done
-  psql --no-psqlrc --quiet --dbname="host=$host $server dbname=postgres" <<<"$HAPG_SQL" >&2
+  # The SQL starts each session by setting a safe search path. The script of postgis_tiger_geocoder resets it, and then needs public.
+  PGOPTIONS="$PGOPTIONS -c search_path=public" psql --no-psqlrc --quiet --dbname="host=$host $server dbname=postgres" <<<"$HAPG_SQL" >&2
 fi
 
 ask() { # DATABASE: SQL on standard input
