@@ -11,7 +11,7 @@ namespace HAPostgres;
 public sealed record SqlFiles(IReadOnlyDictionary<string, string> Texts, IReadOnlyList<ManifestDiagnostic> Errors)
 {
     /// <summary>A file reaches the servers as a config of Docker Swarm, which holds less than 1000 KiB.</summary>
-    private const int Limit = 1000 * 1024;
+    private const int Limit = BuildRules.ConfigLimit;
 
     private static readonly UTF8Encoding s_strict = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
 

@@ -104,8 +104,7 @@ public sealed class PrivilegeTests(DeployedCluster cluster)
             );
         }
         string[] arguments = command.Split(' ');
-        // A variant's program appends an option of its own, which psql would receive.
-        ShellResult result = await (arguments[0] == "psql" ? cluster.Swarm.Deploy(arguments) : cluster.Swarm.Run(variant, arguments));
+        ShellResult result = await (arguments[0] == "psql" ? Psql(arguments) : cluster.Swarm.Run(variant, arguments));
         TestContext.Current.SendDiagnosticMessage($"{command}: exit code {result.ExitCode}");
 
         Assert.True(result.ExitCode == 0 != s_refused.Contains(command), $"{command}: {result.Output}");
@@ -116,6 +115,19 @@ public sealed class PrivilegeTests(DeployedCluster cluster)
         foreach (string database in new[] { Declared, Created })
             Assert.False((bool)(await AsTenant(database, "SELECT is_called FROM trap.sprung"))!, $"{command} ran a trap in {database}");
     }
+
+    /// <summary>The session belongs to the operator, who protects it as docs/security.md describes.</summary>
+    private Task<ShellResult> Psql(string[] arguments) =>
+        Shell.Run(
+            "dotnet",
+            [ExampleSwarm.Program, .. arguments],
+            s_bound,
+            new Dictionary<string, string>(ExampleSwarm.Environment(cluster.Swarm.Lab.EngineOf("node1")))
+            {
+                ["PGOPTIONS"] =
+                    "-c search_path=pg_catalog -c role=none -c statement_timeout=0 -c transaction_timeout=0 -c idle_session_timeout=0",
+            }
+        );
 
     private async Task<object?> AsTenant(string database, string sql, int? port = null)
     {

@@ -1,3 +1,4 @@
+using System.Text;
 using Docker.DotNet.Models;
 using HAPostgres.Objects;
 using HAPostgres.Runtime.Cluster;
@@ -20,6 +21,7 @@ internal static class SqlFileRun
         DatabaseTopology database = topology.Postgres.Databases.First(d => d.Name == step.Key.Name);
         byte[] text = context.Artifacts.ReadSqlFile(file);
         string sum = DatabaseFiles.SumOf(text);
+        UnwrappedFile unwrapped = UnwrappedFile.Of(Encoding.UTF8.GetString(text));
         bool asSuperuser = database.Owner == topology.Postgres.Superuser;
         IReadOnlyList<string> members = await MemberServices.PatroniNamesAsync(context, cancel);
         SwarmJobResult result = await InternalJob.RunAsync(
@@ -38,11 +40,11 @@ internal static class SqlFileRun
                     ["HAPG_OWNER"] = database.Owner,
                     ["HAPG_FILE"] = file,
                     ["HAPG_SUM"] = sum,
-                    ["HAPG_BEGIN"] = "BEGIN;",
+                    ["HAPG_BEGIN"] = unwrapped.Begin,
                     ["HAPG_OVERLOAD_CHECK"] = ObjectScript.OverloadCheck,
                 },
                 Networks = [$"{topology.Name}_{topology.Networks.Internal}"],
-                Configs = [await ConfigAsync(context, file, text, sum, cancel)],
+                Configs = [await ConfigAsync(context, file, Encoding.UTF8.GetBytes(unwrapped.Body), cancel)],
                 Limit = s_limit,
             },
             [.. InternalJob.Superuser, .. asSuperuser ? [] : new[] { $"role_{database.Owner}_password" }],
@@ -71,15 +73,9 @@ internal static class SqlFileRun
     }
 
     /// <summary>The deployment's end removes configs that no service mounts.</summary>
-    private static async Task<SwarmConfigReference> ConfigAsync(
-        CommandContext context,
-        string file,
-        byte[] text,
-        string sum,
-        CancellationToken cancel
-    )
+    private static async Task<SwarmConfigReference> ConfigAsync(CommandContext context, string file, byte[] text, CancellationToken cancel)
     {
-        string name = $"{context.Topology.Name}_sql_{sum[..16]}";
+        string name = $"{context.Topology.Name}_sql_{DatabaseFiles.SumOf(text)[..16]}";
         IList<SwarmConfig> there = await context.Swarm.Api.Configs.ListConfigsAsync(cancel);
         string? id = there.FirstOrDefault(c => c.Spec?.Name == name)?.ID;
         if (id is null)

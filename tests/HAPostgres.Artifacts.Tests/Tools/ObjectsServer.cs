@@ -1,6 +1,7 @@
 using System.Text;
 using HAPostgres.Objects;
 using HAPostgres.Runtime.Postgres;
+using HAPostgres.Runtime.Rollout;
 using HAPostgres.Runtime.Swarm;
 
 namespace HAPostgres.Artifacts.Tests.Tools;
@@ -60,7 +61,7 @@ internal sealed class ObjectsServer : IAsyncDisposable
         ClusterTopology[] earlier = deployed is null ? [] : [deployed];
         IReadOnlyList<ObjectStep> steps = (await Look(topology)).Steps(topology, earlier);
         if (steps.Count > 0)
-            Assert.Empty((await Look(topology, Script(steps))).Steps(topology, earlier).Where(static s => !DatabaseFiles.IsFile(s.Key)));
+            Assert.DoesNotContain((await Look(topology, Script(steps))).Steps(topology, earlier), static s => !DatabaseFiles.IsFile(s.Key));
         return steps;
     }
 
@@ -83,11 +84,11 @@ internal sealed class ObjectsServer : IAsyncDisposable
             export HAPG_OWNER={topology.Postgres.Databases[0].Owner} HAPG_FILE={file} HAPG_SUM={DatabaseFiles.SumOf(
                 Encoding.UTF8.GetBytes(text)
             )}
-            export HAPG_BEGIN='BEGIN;' HAPG_OVERLOAD_CHECK=$(</etc/hapostgres/sql)
+            export HAPG_BEGIN='{UnwrappedFile.Of(text).Begin}' HAPG_OVERLOAD_CHECK=$(</etc/hapostgres/sql)
             bash /etc/hapostgres/run-file.sh || true
             """,
             ObjectScript.OverloadCheck,
-            new() { [$"/etc/hapostgres/{file}"] = text }
+            new() { [$"/etc/hapostgres/{file}"] = UnwrappedFile.Of(text).Body }
         );
 
     /// <returns>What is there afterwards, or why nothing was dropped.</returns>

@@ -41,7 +41,32 @@ public class SqlFileTests
         );
     }
 
+    [Fact]
+    public async Task A_file_may_be_wrapped_in_a_transaction_and_gets_its_isolation_level()
+    {
+        (string Before, string After, string Level)[] files =
+        [
+            ("BEGIN;", "COMMIT;", "read committed"),
+            ("-- Größe; COMMIT;\n\\set ON_ERROR_STOP on\nbegin work;", "end /* done */", "read committed"),
+            ("START TRANSACTION\n  ISOLATION LEVEL SERIALIZABLE, READ WRITE;", "COMMIT WORK; -- done", "serializable"),
+            ("BEGIN; SET TRANSACTION ISOLATION LEVEL REPEATABLE READ;", "COMMIT;", "repeatable read"),
+        ];
+        ClusterTopology topology = Topology(""" "sqlFiles": ["0.sql", "1.sql", "2.sql", "3.sql"] """);
+        await using ObjectsServer server = await ObjectsServer.Start(topology);
+
+        foreach ((int i, (string before, string after, string level)) in files.Index())
+        {
+            string body = $"DO $$ BEGIN CREATE TABLE t{i} AS SELECT current_setting('transaction_isolation'); END $$;";
+            Assert.Equal("", await server.RunFile(topology, $"{i}.sql", $"{before}\n{body}\n{after}\n"));
+            Assert.Equal($"{level}\n", await server.Query($"TABLE t{i}", "shop"));
+        }
+
+        Assert.Empty(await Due(server, topology));
+    }
+
     [Theory]
+    [InlineData("BEGIN\n;\nCREATE TABLE a ();\nSELECT 1 / 0;\nCOMMIT;\n", "tables.sql:4: ERROR:  division by zero")]
+    [InlineData("BEGIN;\nCREATE TABLE a ();\nCOMMIT;\nBEGIN;\nCREATE TABLE b ();\nCOMMIT;\n", "and may not end it")]
     [InlineData("CREATE TABLE a ();\nSELECT 1 / 0;\n", "tables.sql:2: ERROR:  division by zero")]
     [InlineData("CREATE TABLE a ();\nCOMMIT;\nCREATE TABLE b ();\n", "the file runs in one transaction, and may not end it")]
     [InlineData("CREATE TABLE a ();\nROLLBACK;\nCREATE TABLE b ();\n", "relation \"pg_temp.hapg_end\" does not exist")]
