@@ -71,7 +71,9 @@ public sealed class PrivilegeTests(DeployedCluster cluster)
         ClusterTests.SkipUnlessLongWanted("takes three deployments, and PrivilegeTests of the artifacts run the same scripts");
         await cluster.WaitUntilHealthy(s_bound);
         using ArtifactsVariant granted = Variant(""" "grants": ["readers"] """),
-            revoked = Variant(""" "schemas": ["sales"], "extensions": ["citext", "pg_buffercache"] """);
+            revoked = Variant(
+                """ "schemas": ["sales"], "extensions": ["citext", "pg_buffercache"], "settings": { "app.grid": "{{1,2}}" } """
+            );
         (await cluster.Swarm.Run(granted, "deploy", "--yes")).Succeeded();
         await AsTenant("postgres", $"CREATE DATABASE \"{Created}\"");
         try
