@@ -29,7 +29,8 @@ public class ObjectSettingTests
     [InlineData("HAPG3034", "'auto_explain.log_min_duration': '1s'")]
     [InlineData("HAPG3070", "'default_text_search_config': 'pg_catalog.germann'")]
     [InlineData("HAPG3094", "'pg_stat_statements.max': 1000")]
-    [InlineData("HAPG3094", "'search_path': 'pubilc'")]
+    [InlineData("HAPG3094", "'transaction_read_only': 'on'")]
+    [InlineData("HAPG3098", "'search_path': 'pubilc'")]
     public void Parameter_rules_report_a_setting_of_a_role_or_database_at_its_value(string id, string settings)
     {
         foreach (string list in new[] { "roles", "databases" })
@@ -148,6 +149,36 @@ public class ObjectSettingTests
     )]
     [InlineData("HAPG3042", "poolSize of \"app\" to 10", "'postgres': { 'roles': [{ 'name': 'app', 'connectionLimit': 30 }] }")]
     [InlineData("HAPG3042", "poolSize of \"app\" to 10", "'postgres': { 'databases': [{ 'name': 'd', 'connectionLimit': 30 }] }")]
+    [InlineData(
+        "HAPG3094",
+        "inherit createDatabase",
+        "'postgres': { 'roles': ['app', { 'name': 'g', 'login': false, 'createDatabase': true }] }"
+    )]
+    [InlineData(
+        "HAPG3094",
+        "minPoolSize",
+        "'pgbouncer': { 'minPoolSize': 5 }, 'postgres': { 'roles': [{ 'name': 'app', 'poolSize': 2 }] }"
+    )]
+    [InlineData(
+        "HAPG3095",
+        "owns the schema",
+        "'postgres': { 'roles': ['app', 'r'], 'databases': [{ 'name': 'a', 'owner': 'r' }, { 'name': 'b', 'schemas': [{ 'name': "
+            + "'s', 'owner': 'r' }] }] }"
+    )]
+    [InlineData("HAPG3096", "pgaudit.role", "'postgres': { 'audit': ['ddl'], 'parameters': { 'pgaudit.role': 'auditor' } }")]
+    [InlineData("HAPG3096", "the proxy closes", "'postgres': { 'slowQueries': '1d' }")]
+    [InlineData(
+        "HAPG3097",
+        "1.7, 1.8",
+        Custom + ", 'postgres': { 'databases': [{ 'name': 'd', 'extensions': [{ 'name': 'hstore', 'version': '9' }] }] }"
+    )]
+    [InlineData(
+        "HAPG3098",
+        "no privileges",
+        "'postgres': { 'roles': ['app', { 'name': 'r', 'settings': { 'search_path': 'sales' } }], 'databases': [{ 'name': 'd', "
+            + "'schemas': ['sales'], 'grants': ['r'] }] }"
+    )]
+    [InlineData("HAPG1016", "Swarm assigns", "'networks': { 'backend': { 'subnet': '10.0.1.0/24' } }")]
     [InlineData("HAPG1016", "docker0", "'networks': { 'backend': { 'subnet': '172.16.0.0/12' } }")]
     [InlineData("HAPG1016", "public", "'networks': { 'backend': { 'subnet': '192.169.0.0/24' } }")]
     [InlineData(
@@ -205,6 +236,15 @@ public class ObjectSettingTests
         "'objectives': { 'dataLoss': 'some' }, 'postgres': { 'databases': [{ 'name': 'd', 'settings': { 'synchronous_commit': 'off' } }] }"
     )]
     public void A_legitimate_use_is_not_reported(string settings) => Assert.Empty(Samples.Compile(Text(settings)).Diagnostics);
+
+    [Fact]
+    public void Metrics_count_toward_the_disk_of_their_host()
+    {
+        string text = Text("'monitoring': { 'prometheus': { 'host': 'b', 'maxSize': '38GB' } }")
+            .Replace("\"b\", \"c\"", """{ "name": "b", "disk": "50GB" }, "c" """, StringComparison.Ordinal);
+
+        Assert.Contains(Samples.Compile(text).Diagnostics, static d => d.Rule.Id == "HAPG7042");
+    }
 
     [Fact]
     public void A_number_may_have_an_exponent_or_a_zero_fraction()

@@ -41,6 +41,30 @@ public class SlowInputTests
     [Fact]
     public void Unclosed_comments_are_read_once() => Assert.NotNull(Assert.Single(SqlStatement.Split(Repeat("/* "))).Unclosed);
 
+    /// <summary>Counted in allocated bytes, which do not depend on the machine.</summary>
+    [Theory]
+    [InlineData("roles", """{ "name": "r#", "memberOf": ["rNEXT"] }""")]
+    [InlineData("roles", """{ "name": "role_#", "memberOf": ["role_x#"] }""")]
+    [InlineData("hba", "\"hostssl d# r# samenet reject\"")]
+    public void A_list_of_double_length_costs_about_twice_as_much(string list, string item)
+    {
+        Cost(10);
+        (long one, long two) = (Cost(1000), Cost(2000));
+
+        Assert.True(two < 2.5 * one, $"{one} bytes, then {two}");
+
+        long Cost(int count)
+        {
+            IEnumerable<string> items = Enumerable
+                .Range(0, count)
+                .Select(i => item.Replace("#", $"{i}", StringComparison.Ordinal).Replace("NEXT", $"{i + 1}", StringComparison.Ordinal));
+            string text = $$"""{ "name": "orders", "hosts": ["a", "b", "c"], "postgres": { "{{list}}": [{{string.Join(',', items)}}] } }""";
+            long before = GC.GetAllocatedBytesForCurrentThread();
+            Samples.Compile(text);
+            return GC.GetAllocatedBytesForCurrentThread() - before;
+        }
+    }
+
     [Fact]
     public void Every_regular_expression_has_a_timeout_or_cannot_backtrack()
     {

@@ -1,4 +1,3 @@
-using HAPostgres.Manifests;
 using Xunit;
 
 namespace HAPostgres;
@@ -17,6 +16,7 @@ public sealed class SqlFileTests : IDisposable
     [InlineData("CREATE DATABASE d;", "postgres.databases")]
     [InlineData("ALTER SYSTEM SET work_mem = '8MB';", "postgres.parameters")]
     [InlineData("COMMIT; SELECT 1;", "COMMIT ends the transaction")]
+    [InlineData("CREATE TABLE u (a int; SELECT 1;", "parentheses")]
     [InlineData("ROLLBACK;", "ROLLBACK ends the transaction")]
     [InlineData("\\c other\nSELECT 1;", "\\connect")]
     [InlineData("'open; SELECT 1;", "never closed")]
@@ -31,6 +31,9 @@ public sealed class SqlFileTests : IDisposable
 
     [Theory]
     [InlineData("CREATE USER bob PASSWORD 'x';", "password")]
+    [InlineData("DO $$ BEGIN PERFORM 1; COMMIT; END $$;", "cannot commit")]
+    [InlineData("ALTER ROLE app SUPERUSER;", "superuser")]
+    [InlineData("SET ROLE postgres;", "superuser")]
     [InlineData("CREATE ROLE readers;", "cannot create roles")]
     [InlineData("CREATE EXTENSION IF NOT EXISTS postgis;", "superuser")]
     [InlineData("CREATE EXTENSION hstore;", "already exists")]
@@ -50,6 +53,7 @@ public sealed class SqlFileTests : IDisposable
 
     [Theory]
     [InlineData("-- a\nBEGIN;\nCREATE TABLE t (a int);\nCOMMIT;\n-- b\n")]
+    [InlineData("BEGIN; SELECT 1 AS case; DO $$ BEGIN CREATE TEMP TABLE u () ON COMMIT DROP; END $$; COMMIT;")]
     [InlineData("START TRANSACTION; SAVEPOINT s; ROLLBACK TO SAVEPOINT s; END;")]
     [InlineData("CREATE PROCEDURE p() LANGUAGE plpgsql AS $b$ BEGIN PERFORM $$;$$; COMMIT; END; $b$;")]
     [InlineData("CREATE FUNCTION f() RETURNS int BEGIN ATOMIC SELECT CASE WHEN true THEN 1 END; END; SELECT 1;")]

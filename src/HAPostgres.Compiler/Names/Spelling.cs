@@ -7,7 +7,14 @@ namespace HAPostgres.Names;
 /// <param name="candidates">The words, of which the earlier wins where two are as near.</param>
 internal sealed class Spelling(IEnumerable<string> candidates)
 {
+    /// <summary>How many candidates all searches together compare. Further unknown names get no suggestion.</summary>
+    private const int Budget = 50_000;
+
     private readonly EditDistance _distance = new();
+
+    private readonly Dictionary<string, string?> _found = new(StringComparer.Ordinal);
+
+    private int _compared;
     private (string Word, string Lower, CharacterMask CharacterMask)[]? _candidates;
 
     /// <returns>The candidate that is fewest edits away, if it is near enough to be a slip and not another word.</returns>
@@ -16,7 +23,15 @@ internal sealed class Spelling(IEnumerable<string> candidates)
     /// <inheritdoc cref="Nearest(string, IEnumerable{string})"/>
     public string? Nearest(string text)
     {
+        if (!_found.TryGetValue(text, out string? nearest) && _compared < Budget)
+            _found.Add(text, nearest = Search(text));
+        return nearest;
+    }
+
+    private string? Search(string text)
+    {
         _candidates ??= [.. candidates.Select(static c => (c, c.ToLowerInvariant(), new CharacterMask(c.ToLowerInvariant())))];
+        _compared += _candidates.Length;
         string lower = text.ToLowerInvariant();
         var letters = new CharacterMask(lower);
         string? best = null;

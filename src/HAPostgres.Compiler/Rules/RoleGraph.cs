@@ -25,16 +25,24 @@ internal sealed class RoleGraph(ClusterTopology topology)
     public IEnumerable<string> DatabasesOf(string role) => _owned[role].Concat(_grants[role].Select(static g => g.Database));
 
     /// <summary>The roles, and all roles that they are direct or indirect members of.</summary>
-    public HashSet<string> WithGroups(params IEnumerable<string> roles)
+    public HashSet<string> WithGroups(params IEnumerable<string> roles) => Closure(roles, role => Find(role)?.MemberOf ?? []);
+
+    /// <summary>The roles, and all their direct and indirect members.</summary>
+    public HashSet<string> WithMembers(IEnumerable<string> roles)
+    {
+        ILookup<string, string> members = topology
+            .Postgres.Roles.SelectMany(static r => r.MemberOf.Select(g => (Group: g, r.Name)))
+            .ToLookup(static m => m.Group, static m => m.Name);
+        return Closure(roles, role => members[role]);
+    }
+
+    private static HashSet<string> Closure(IEnumerable<string> roles, Func<string, IEnumerable<string>> next)
     {
         HashSet<string> found = [.. roles];
         for (var open = new Stack<string>(found); open.Count > 0; )
         {
-            foreach (string group in Find(open.Pop())?.MemberOf ?? [])
-            {
-                if (found.Add(group))
-                    open.Push(group);
-            }
+            foreach (string role in next(open.Pop()).Where(found.Add))
+                open.Push(role);
         }
         return found;
     }

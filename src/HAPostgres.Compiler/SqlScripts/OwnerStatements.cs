@@ -45,6 +45,13 @@ internal sealed class OwnerStatements(PostgresTopology postgres, DatabaseTopolog
             ),
             ["ALTER", .., "OWNER", "TO", var name] => OfRole(name),
             ["GRANT", .., "TO", var name] => OfRole(name),
+            ["SET", "ROLE", var name] when Name(name) == postgres.Superuser => NeedsSuperuser($"SET ROLE {Name(name)}"),
+            ["ALTER", "ROLE" or "USER", ..]
+                when statement.Words.Skip(3).FirstOrDefault(static w => w is "SUPERUSER" or "BYPASSRLS") is { } attribute => NeedsSuperuser(
+                attribute
+            ),
+            ["DO", .., ['$', ..] body] when Commits(body) =>
+                "a DO block cannot commit, because deploy runs the whole file in one transaction. Remove COMMIT from the block",
             ["CREATE", "EVENT", "TRIGGER", ..] => NeedsSuperuser("CREATE EVENT TRIGGER"),
             ["CREATE", "PUBLICATION", _, "FOR", "ALL", "TABLES", ..] => NeedsSuperuser("CREATE PUBLICATION FOR ALL TABLES"),
             ["COPY", ..] when !statement.Has("FROM", "STDIN") && !statement.Has("TO", "STDOUT") => NeedsSuperuser(
@@ -68,6 +75,12 @@ internal sealed class OwnerStatements(PostgresTopology postgres, DatabaseTopolog
 
     private static string Exists(string kind, string word) =>
         $"the {kind} \"{Name(word)}\" already exists when the file runs. Add IF NOT EXISTS, or remove the statement";
+
+    /// <param name="body">With its dollar quotes.</param>
+    private static bool Commits(string body) =>
+        SqlStatement
+            .Split(body.Substring(body.IndexOf('$', 1) + 1))
+            .Any(static s => s.Words is ["COMMIT"] or [.., "BEGIN" or "THEN" or "LOOP", "COMMIT"]);
 
     private static bool HasPassword(string[] words) => words.Skip(1).Where((word, i) => word[0] == '\'' && words[i] == "PASSWORD").Any();
 

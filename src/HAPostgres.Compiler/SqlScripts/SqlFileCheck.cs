@@ -50,6 +50,8 @@ internal static class SqlFileCheck
                     + "BEGIN at the start and one COMMIT at the end are allowed",
             ["\\c" or "\\connect", ..] => "\\connect ends the transaction in which deploy runs the whole file. Remove it, and list the "
                 + "file in the sqlFiles of the database that it is for",
+            var words when !statement.IsMetaCommand && words.Count(static w => w == "(") != words.Count(static w => w == ")") =>
+                "the parentheses of this statement do not match. Add the missing one",
             _ when OutsideTransaction(statement) is var (name, remedy) =>
                 $"{name} cannot run inside a transaction, and deploy runs the whole file in one. {remedy}",
             _ => null,

@@ -14,7 +14,8 @@ internal sealed record SqlStatement(int Start, int End, string[] Words, SqlToken
     {
         List<string> words = [];
         int start = 0,
-            depth = 0,
+            parentheses = 0,
+            blocks = 0,
             at = 0;
         while (SqlToken.Next(text, at) is { } token)
         {
@@ -27,13 +28,21 @@ internal sealed record SqlStatement(int Start, int End, string[] Words, SqlToken
             }
             SqlStatement? command = token.Text == "\\" ? MetaCommand(text, token.Start) : null;
             // \g, \gset and \gexec send the statement.
-            bool ends = command is null ? token.Text == ";" && depth <= 0 : command.Words[0] is "\\g" or "\\gx" or "\\gset" or "\\gexec";
+            bool ends = command is null
+                ? token.Text == ";" && parentheses <= 0 && blocks == 0
+                : command.Words[0] is "\\g" or "\\gx" or "\\gset" or "\\gexec";
             SqlStatement? statement = ends && words.Count > 0 ? new(start, at, [.. words]) : null;
             if (ends)
-                (words, depth) = ([], 0);
+                (words, parentheses, blocks) = ([], 0, 0);
             else if (command is null)
             {
-                depth += DepthChange(words, token.Text, depth);
+                parentheses += token.Text switch
+                {
+                    "(" => 1,
+                    ")" => -1,
+                    _ => 0,
+                };
+                blocks += BlockChange(words, token.Text, blocks);
                 words.Add(token.Text);
             }
             foreach (SqlStatement found in new[] { statement, command }.OfType<SqlStatement>())
@@ -54,14 +63,13 @@ internal sealed record SqlStatement(int Start, int End, string[] Words, SqlToken
             ? (first, last)
             : null;
 
-    private static int DepthChange(List<string> before, string word, int depth) =>
+    /// <summary>Within BEGIN ATOMIC, END also closes CASE.</summary>
+    private static int BlockChange(List<string> before, string word, int blocks) =>
         word switch
         {
-            "(" => 1,
-            ")" => -1,
             "ATOMIC" when before is [.., "BEGIN"] => 1,
-            "CASE" => 1,
-            "END" when depth > 0 => -1,
+            "CASE" when blocks > 0 => 1,
+            "END" when blocks > 0 => -1,
             _ => 0,
         };
 

@@ -14,6 +14,26 @@ internal sealed class DefeatedLoggingRule : Rule
             Report(context, "postgres.audit", OfAudit(postgres, audit).Concat(OfLevel(context, "pgaudit.log_level")));
         if (postgres.SlowQueries is { } slow)
             Report(context, "postgres.slowQueries", OfSlowQueries(context, slow).Concat(OfLevel(context, "auto_explain.log_level")));
+        if (postgres.SlowQueries >= context.Topology.HAProxy.ServerTimeout)
+            context.Report(
+                Descriptor,
+                $"postgres.slowQueries is {postgres.SlowQueries}, but the proxy closes a connection that is silent for "
+                    + $"{context.Topology.HAProxy.ServerTimeout}. Write the duration from which a statement is slow, such as \"500ms\"",
+                "postgres.slowQueries",
+                "haproxy.serverTimeout"
+            );
+        if (
+            context.Parameters.TryGetValue("pgaudit.role", out string? auditor)
+            && auditor.Length > 0
+            && context.Roles.Find(auditor) is null
+            && !postgres.Roles.Any(static r => r.CreateRole)
+        )
+            context.Report(
+                Descriptor,
+                $"pgaudit.role is \"{auditor}\", and pgaudit logs no object while that role does not exist; "
+                    + $"{context.Roles.Remedy(auditor)}",
+                "postgres.parameters.pgaudit.role"
+            );
         if (context.Topology.Logging.Logins && context.States("logging.logins") && postgres.Setting("log_connections") is "off" or "")
             Report(context, "logging.logins", [("log_connections", "PostgreSQL logs no logins")]);
     }

@@ -22,7 +22,11 @@ internal sealed class ExtensionOptionsRule : Rule
                 string path = $"postgres.databases[{i}].extensions[{j}]";
                 if (custom)
                     CheckName(context, extensions[j].Name!, path);
-                else if (extensions[j].Version is { } version)
+                // Every image of a major version has the same versions of PostgreSQL's own extensions.
+                if (
+                    extensions[j].Version is { } version
+                    && (!custom || ImageInventory.Of(postgres.Version)?.HasExtension(extensions[j].Name!) == true)
+                )
                     CheckVersion(context, extensions[j].Name!, version, $"{path}.version");
                 if (extensions[j].Schema is { } schema)
                     CheckSchema(context, extensions[j].Name!, schema, $"{path}.schema");

@@ -12,10 +12,11 @@ internal sealed class IneffectiveRoleOptionRule : Rule
     public override void Check(RuleContext context)
     {
         List<RoleSettings> roles = context.Manifest.Postgres.Roles ?? [];
-        HashSet<string> impersonated = Impersonated(context);
+        HashSet<string> impersonated = Impersonated(context),
+            assumed = [.. roles.Select(static r => r.Settings.TryGetValue("role", out string? name) ? name : "")];
         for (int i = 0; i < roles.Count; i++)
         {
-            foreach ((string option, string fault) in Faults(context, roles[i], impersonated))
+            foreach ((string option, string fault) in Faults(context, roles[i], impersonated, assumed))
                 context.Report(Descriptor, $"role \"{roles[i].Name}\": {fault}", $"postgres.roles[{i}].{option}");
         }
         EquatableArray<DatabaseTopology> databases = context.Topology.Postgres.Databases;
@@ -23,7 +24,12 @@ internal sealed class IneffectiveRoleOptionRule : Rule
             CheckGrants(context, databases[i], $"postgres.databases[{i}]");
     }
 
-    private static IEnumerable<(string Option, string Fault)> Faults(RuleContext context, RoleSettings role, HashSet<string> impersonated)
+    private static IEnumerable<(string Option, string Fault)> Faults(
+        RuleContext context,
+        RoleSettings role,
+        HashSet<string> impersonated,
+        HashSet<string> assumed
+    )
     {
         string? poolOption =
             role.PoolMode is not null ? "poolMode"
@@ -36,13 +42,18 @@ internal sealed class IneffectiveRoleOptionRule : Rule
                 : role.ValidUntil is not null ? "validUntil"
                 : role.ConnectionLimit is not null ? "connectionLimit"
                 : role.Replication ? "replication"
+                : role.CreateDatabase && !assumed.Contains(role.Name!) ? "createDatabase"
+                : role.CreateRole && !assumed.Contains(role.Name!) ? "createRole"
                 : poolOption;
             if (option is not null)
                 yield return (
                     option,
-                    $"PostgreSQL applies {option} only to the role that logs in. This role has \"login\": false, and its members do not "
-                        + $"inherit {option}. Set it on the members"
-                        + (option == "settings" ? ", or suppress this warning if an application applies the settings after SET ROLE" : "")
+                    $"the role has \"login\": false, and its members do not inherit {option}. Set it on the members"
+                        + (
+                            option is "settings" or "createDatabase" or "createRole"
+                                ? ", or suppress this warning if an application uses it after SET ROLE"
+                                : ""
+                        )
                 );
             yield break;
         }
@@ -52,6 +63,13 @@ internal sealed class IneffectiveRoleOptionRule : Rule
                 $"{poolOption} has no effect, because PgBouncer rejects a role with "
                     + $"{(role.Replication ? "replication" : "disablePassword")}. "
                     + $"Remove {poolOption}"
+            );
+        else if (role.PoolSize < context.Topology.PgBouncer.MinPoolSize)
+            yield return (
+                "poolSize",
+                $"poolSize is {role.PoolSize}, so its pools never reach pgbouncer.minPoolSize "
+                    + $"{context.Topology.PgBouncer.MinPoolSize}. Raise "
+                    + "poolSize, or lower minPoolSize"
             );
         if (role is { DisablePassword: true, ValidUntil: not null })
             yield return ("validUntil", "validUntil expires only a password, and the role has disablePassword. Remove validUntil");

@@ -17,22 +17,15 @@ internal sealed class RoleAccessRule : Rule
         [
             .. HbaLines.Of(context.Manifest).Select(static l => l.Line).Where(static l => l.Type is "host" or "hostssl" && !l.IsLoopback),
         ];
-        // SQL files can grant CONNECT, and databases that a role creates are open to every role. Other rules report undeclared owners.
-        bool grantsAreKnown =
-            postgres.Databases.Count > 0
-            && postgres.Databases.All(d =>
-                d.SqlFiles.Count == 0
-                && context.Roles.Find(d.Owner) is not null
-                && d.Grants.All(g => context.Roles.Find(g.Role) is not null)
-            )
-            && !postgres.Roles.Any(static r => r.CreateDatabase);
+        HashSet<string>? connecting = Connecting(context);
+        bool rejects = lines.Any(static l => l.Method == "reject" && l.Roles.Any(static r => r.Is("all")));
         for (int i = 0; i < postgres.Roles.Count; i++)
         {
             if (
                 !postgres.Roles[i].IsGroup
                 && !context.Topology.OwnRoles.Contains(postgres.Roles[i].Name)
                 && !RoleGraph.IsReserved(postgres.Roles[i].Name)
-                && Fault(context, postgres.Roles[i], lines, grantsAreKnown) is var (option, fault)
+                && Fault(context, postgres.Roles[i], lines, rejects, connecting) is var (option, fault)
             )
                 context.Report(
                     Descriptor,
@@ -41,19 +34,45 @@ internal sealed class RoleAccessRule : Rule
                     option == "name" ? "postgres.databases" : "postgres.hba"
                 );
         }
-        CheckDatabases(context);
+        CheckDatabases(context, connecting);
     }
 
-    private static (string Option, string Text)? Fault(RuleContext context, RoleTopology role, HbaLine[] lines, bool grantsAreKnown)
+    /// <returns>The roles that can use some database; null if the manifest does not determine them.</returns>
+    private static HashSet<string>? Connecting(RuleContext context)
+    {
+        PostgresTopology postgres = context.Topology.Postgres;
+        string[] direct = [.. postgres.Databases.SelectMany(static d => d.Grants.Select(static g => g.Role).Append(d.Owner))];
+        // SQL files can grant CONNECT, and databases that a role creates are open to every role. Other rules report undeclared roles.
+        if (
+            direct.Length == 0
+            || direct.Any(r => context.Roles.Find(r) is null)
+            || postgres.Databases.Any(static d => d.SqlFiles.Count > 0)
+            || postgres.Roles.Any(static r => r.CreateDatabase)
+        )
+            return null;
+        // Monitoring and administration work in the database "postgres".
+        IEnumerable<RoleTopology> administrators = postgres.Roles.Where(r =>
+            r.CreateRole
+            || r.Replication
+            || r.MemberOf.Any(g => context.Roles.Find(g) is null && g is not ("pg_read_all_data" or "pg_write_all_data" or "pg_maintain"))
+        );
+        return context.Roles.WithMembers(direct.Concat(administrators.Select(static r => r.Name)));
+    }
+
+    private static (string Option, string Text)? Fault(
+        RuleContext context,
+        RoleTopology role,
+        HbaLine[] lines,
+        bool rejects,
+        HashSet<string>? connecting
+    )
     {
         if (role.HasPassword && role.ValidUntil is { } day && string.CompareOrdinal(day, FirstDay) < 0)
             return (
                 "validUntil",
                 $"cannot log in: its password expired on {day}. Write a later day, or \"login\": false to disable the role"
             );
-        HashSet<string> groups = context.Roles.WithGroups(role.Name);
-        HashSet<string> databases = [.. groups.SelectMany(context.Roles.DatabasesOf)];
-        if (!CanAuthenticate(role, groups, databases, lines))
+        if ((role.DisablePassword || rejects) && !CanAuthenticate(context.Roles, role, lines))
             return role.DisablePassword
                 ? (
                     "disablePassword",
@@ -65,16 +84,7 @@ internal sealed class RoleAccessRule : Rule
                     "cannot log in: a line of postgres.hba rejects all roles before any line accepts this one. Add "
                         + $"\"hostssl all {role.Name} samenet scram-sha-256\" above that line"
                 );
-        // Monitoring and administration work in the database "postgres".
-        bool administers =
-            role.CreateRole
-            || role.Replication
-            || groups.Any(static g => RoleGraph.IsReserved(g) && g is not ("pg_read_all_data" or "pg_write_all_data" or "pg_maintain"));
-        return
-            grantsAreKnown
-            && databases.Count == 0
-            && !administers
-            && groups.All(g => RoleGraph.IsReserved(g) || context.Roles.Find(g) is not null)
+        return connecting?.Contains(role.Name) == false
             ? (
                 "name",
                 "cannot connect to any declared database: only the owner and the roles in \"grants\" may. Add it to the grants of a "
@@ -84,10 +94,11 @@ internal sealed class RoleAccessRule : Rule
     }
 
     /// <summary>PostgreSQL uses the first line that matches. After the manifest's lines, every role may log in with its password.</summary>
-    /// <param name="databases">Empty if the role's databases are not known.</param>
-    private static bool CanAuthenticate(RoleTopology role, HashSet<string> groups, HashSet<string> databases, HbaLine[] lines)
+    private static bool CanAuthenticate(RoleGraph roles, RoleTopology role, HbaLine[] lines)
     {
-        HashSet<string> open = [.. databases];
+        HashSet<string> groups = roles.WithGroups(role.Name),
+            databases = [.. groups.SelectMany(roles.DatabasesOf)],
+            open = [.. databases];
         foreach (HbaLine line in lines)
         {
             bool named = line.Roles.Any(r =>
@@ -117,7 +128,7 @@ internal sealed class RoleAccessRule : Rule
     private static bool IsPattern(HbaToken word) =>
         word.Text is ['/' or '@', ..] || word.Is("sameuser") || word.Is("samerole") || word.Is("replication");
 
-    private void CheckDatabases(RuleContext context)
+    private void CheckDatabases(RuleContext context, HashSet<string>? connecting)
     {
         PostgresTopology postgres = context.Topology.Postgres;
         HashSet<string> usable = context.Roles.WithGroups(postgres.Roles.Where(static r => !r.IsGroup).Select(static r => r.Name));
@@ -139,6 +150,22 @@ internal sealed class RoleAccessRule : Rule
                     $"postgres.databases[{i}].owner",
                     $"postgres.databases[{i}].name"
                 );
+            HashSet<string> admitted = [database.Owner, .. database.Grants.Select(static g => g.Role)];
+            for (int j = 0; j < database.Schemas.Count; j++)
+            {
+                (string schema, string owner) = database.Schemas[j];
+                // A role that cannot connect anywhere is reported above.
+                if (
+                    connecting?.Contains(owner) == true
+                    && !admitted.Contains(owner)
+                    && context.Roles.Find(owner) is { IsGroup: false, MemberOf.Count: 0 }
+                )
+                    context.Report(
+                        Descriptor,
+                        $"role \"{owner}\" owns the schema \"{schema}\" but cannot connect to \"{database.Name}\". Add it to the grants",
+                        $"postgres.databases[{i}].schemas[{j}].owner"
+                    );
+            }
         }
     }
 }

@@ -27,7 +27,12 @@ internal sealed class SecretInParameterRule : Rule
 
     /// <summary>Such as app.jwt_secret. Short values are switches and numbers.</summary>
     private static bool IsSecretOfApplication(KeyValuePair<string, string> parameter) =>
-        parameter.Key.Contains('.') && Manifests.SecretNames.LooksLikeSecret(parameter.Key) && parameter.Value.Length > "false".Length;
+        parameter.Key.Contains('.') && s_secretName.IsMatch(parameter.Key) && parameter.Value.Length > "false".Length;
+
+    private static readonly Regex s_secretName = Patterns.Create(
+        @"(password|passwd|secret|token|(api|private|secret|encryption)_?key)\z",
+        RegexOptions.IgnoreCase
+    );
 
     /// <summary>"password=…" as libpq takes it, and "//user:password@" as in a URI.</summary>
     private static readonly Regex s_password = Patterns.Create("password\\s*=|://[^/@\\s:]+:[^/@\\s]+@", RegexOptions.IgnoreCase);

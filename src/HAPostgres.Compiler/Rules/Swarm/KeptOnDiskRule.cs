@@ -13,11 +13,11 @@ internal sealed class KeptOnDiskRule : Rule
             return;
         // Where all of it fits the smallest disk, it fits each.
         int most = context.PlacedByHost.Max(static h => h.Count());
-        if (Total(Parts(context, most, etcd: true)) < topology.Hosts.Min(static h => h.Disk)!.Value / 6 * 5)
+        if (Total(Parts(context, most, etcd: true, metrics: true)) < topology.Hosts.Min(static h => h.Disk)!.Value / 6 * 5)
             return;
         var members = new HashSet<string>(topology.Patroni.Members.Select(static m => m.Host), StringComparer.Ordinal);
         // Most hosts are alike.
-        var seen = new HashSet<(ByteSize, int, bool)>();
+        var seen = new HashSet<(ByteSize, int, bool, bool)>();
         for (int i = 0; i < topology.Hosts.Count; i++)
         {
             HostTopology host = topology.Hosts[i];
@@ -25,9 +25,12 @@ internal sealed class KeptOnDiskRule : Rule
                 continue;
             int containers = context.PlacedByHost[host.Name].Count();
             bool etcd = topology.Etcd.Members.Any(m => m.Host == host.Name);
-            if (!seen.Add((disk, containers, etcd)) || WalOnDiskRule.Fills(topology, disk))
+            // HAPG7047 reports metrics that fill the disk by themselves.
+            bool metrics =
+                topology.Monitoring?.Prometheus is { } prometheus && prometheus.Host == host.Name && prometheus.MaxSize < disk / 6 * 5;
+            if (!seen.Add((disk, containers, etcd, metrics)) || WalOnDiskRule.Fills(topology, disk))
                 continue;
-            (string Path, Func<string> Text, ByteSize Size)[] parts = [.. Parts(context, containers, etcd)];
+            (string Path, Func<string> Text, ByteSize Size)[] parts = [.. Parts(context, containers, etcd, metrics)];
             ByteSize total = Total(parts);
             // Some of it is for the data.
             if (total < disk / 6 * 5)
@@ -48,7 +51,12 @@ internal sealed class KeptOnDiskRule : Rule
     private static ByteSize Total(IEnumerable<(string Path, Func<string> Text, ByteSize Size)> parts) =>
         parts.Aggregate(default(ByteSize), static (sum, p) => sum + p.Size);
 
-    private static IEnumerable<(string Path, Func<string> Text, ByteSize Size)> Parts(RuleContext context, int containers, bool etcd)
+    private static IEnumerable<(string Path, Func<string> Text, ByteSize Size)> Parts(
+        RuleContext context,
+        int containers,
+        bool etcd,
+        bool metrics
+    )
     {
         ClusterTopology topology = context.Topology;
         (string keeper, ByteSize kept) = WalOnDiskRule.Kept(topology);
@@ -66,6 +74,8 @@ internal sealed class KeptOnDiskRule : Rule
             yield return ("postgres.parameters.temp_file_limit", () => "temporary files of one session (temp_file_limit)", temporary);
         if (etcd && context.States("etcd.quotaBackend"))
             yield return ("etcd.quotaBackend", () => "etcd's quotaBackend", topology.Etcd.QuotaBackend);
+        if (metrics && topology.Monitoring?.Prometheus is { } prometheus && context.States("monitoring.prometheus.maxSize"))
+            yield return ("monitoring.prometheus.maxSize", () => "Prometheus's maxSize", prometheus.MaxSize);
     }
 
     private static readonly string[] s_sizes =
@@ -78,5 +88,6 @@ internal sealed class KeptOnDiskRule : Rule
         "postgres.parameters.wal_keep_size",
         "postgres.parameters.temp_file_limit",
         "etcd.quotaBackend",
+        "monitoring.prometheus.maxSize",
     ];
 }

@@ -54,6 +54,12 @@ internal sealed class IneffectiveSettingRule : Rule
                 "that network exists only if the stack runs Prometheus",
                 "monitoring.prometheus"
             ),
+            (
+                topology.Monitoring?.StatusCollector is null,
+                "networks.statusEgress.subnet",
+                "that network exists only with the status page",
+                "monitoring.statusPage"
+            ),
             (manifest.PgBouncer is { Published: false, Port: not 6432 }, "pgbouncer.port", Unpublished, "pgbouncer.published"),
             (proxy is { Published: false, PrimaryPort: not 5000 }, "haproxy.primaryPort", Unpublished, "haproxy.published"),
             (proxy is { Published: false, ReplicasPort: not 5001 }, "haproxy.replicasPort", Unpublished, "haproxy.published"),

@@ -35,6 +35,8 @@ internal sealed class SubnetInUseRule : Rule
             if (Subnet.Parse(range).Overlaps(subnet))
                 return ($"{range}, {use}", null);
         }
+        if (Subnet.Parse("10.0.0.0/22").Overlaps(subnet) && OverlayNetwork.Of(topology).Any(static n => n.Subnet is null))
+            return ("10.0.0.0/22, the first addresses that Swarm assigns to the networks without a subnet", null);
         return s_private.Select(Subnet.Parse).Any(p => p.Overlaps(subnet) && p.Length <= subnet.Length) ? null : ("public addresses", null);
     }
 
