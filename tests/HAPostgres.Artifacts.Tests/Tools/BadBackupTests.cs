@@ -105,6 +105,9 @@ public class BadBackupTests
             byte "$(wal_of "$first")" 20 'corrupt'
             ! verify || die "verified"
             expect_bad "$first bad-wal"
+            # pgBackRest 2.45 cannot verify the other backup by itself.
+            verify || [[ {{version}} == 15 && $(cat $home/verified.json) == *"did not check $second"*'"conclusive": false'* ]] ||
+              die "not verified"
             echo done
             """
         );

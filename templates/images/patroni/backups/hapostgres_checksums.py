@@ -104,6 +104,7 @@ def verify(report: Report, deadline: float, *options: str) -> int:
 
 def verify_separately(report: Report, held: Holdings, deadline: float) -> None:
     """`pgbackrest verify` stops if the oldest WAL file is corrupt, because it reads the segment size from that file."""
+    stopped, report.unknown = report.unknown, ''
     for name in repository.archived_files(held):
         if segment := WAL_FILE.search(name):
             answer = fetch(deadline, repository.archive_path(held) + name)
@@ -112,10 +113,13 @@ def verify_separately(report: Report, held: Holdings, deadline: float) -> None:
                 report.wal.add(segment[1])
             elif answer.returncode > 1:
                 report.incomplete(f'WAL {segment[1]} could not be read')
+    if not report.wal:
+        report.incomplete(stopped)
     # Before 2.55 pgBackRest cannot verify a single backup.
-    if b'--set' in pgbackrest(deadline, 'help', 'verify').stdout:
+    elif b'--set' in pgbackrest(deadline, 'help', 'verify').stdout:
         for backup in held.backups:
-            verify(report, deadline, f'--set={backup.label}')
+            if backup.wal[0] not in report.wal:
+                verify(report, deadline, f'--set={backup.label}')
 
 
 def digest(compressed: bytes) -> str:
@@ -152,7 +156,7 @@ def check(seconds: float) -> Outcome:
     before = findings.read()
     report = Report()
     try:
-        if verify(report, deadline) in CORRUPT:
+        if verify(report, deadline) != 0:
             verify_separately(report, before, deadline)
         elif not report.unknown:
             for backup in before.backups:
@@ -165,12 +169,11 @@ def check(seconds: float) -> Outcome:
     remaining = {b.label for b in findings.read().backups}
     faults: dict[str, dict[str, str]] = {}
     for backup in (b for b in before.backups if b.label in remaining):
-        if backup.label not in report.checked and backup.label not in report.files:
+        reasons = faults[backup.label] = {BAD_WAL: wal_fault(backup, archived, report.wal) if backup.database == before.current else ''}
+        if backup.label in report.checked or backup.label in report.files:
+            reasons[BAD_FILES] = report.files.get(backup.label, '')
+        elif not reasons[BAD_WAL]:
             report.incomplete(f'pgbackrest verify did not check {backup.label}')
-        faults[backup.label] = {
-            BAD_FILES: report.files.get(backup.label, ''),
-            BAD_WAL: wal_fault(backup, archived, report.wal) if backup.database == before.current else '',
-        }
     if report.unknown:
         faults = {label: {key: reason for key, reason in reasons.items() if reason} for label, reasons in faults.items()}
     return Outcome(faults, report.wal, report.unknown)
