@@ -25,7 +25,9 @@ public class BadBackupTests
         expect_bad() { [[ $(bad) == "$1" ]] || die "expected '$1' to be bad, found '$(bad)'"; }
         says() { grep -Eq "$1" $home/verified.json || die "the result is $(cat $home/verified.json)"; }
         newest() { backups | tail -n 1 | cut -d' ' -f1; }
-        facts() { HAPG_FULL='' HAPG_DIFFERENTIAL='' HAPG_INCREMENTAL='' HAPG_VERIFY='' beside python3 /usr/local/bin/backup-schedule --facts; }
+        facts() {
+          HAPG_FULL='' HAPG_DIFFERENTIAL='' HAPG_INCREMENTAL='' HAPG_VERIFY='' beside python3 /usr/local/bin/backup-schedule --facts
+        }
         two() {
           full
           first=$(newest)
@@ -142,8 +144,8 @@ public class BadBackupTests
             full
             verify || die "not verified"
             mkdir /tmp/bin
-            printf '%s\n' '#!/bin/bash' '[[ $1 != archive-get ]] || { touch /tmp/hangs; exec sleep 3600; }' 'exec /usr/bin/pgbackrest "$@"' \
-              >/tmp/bin/pgbackrest
+            printf '%s\n' '#!/bin/bash' '[[ $1 != archive-get ]] || { touch /tmp/hangs; exec sleep 3600; }' \
+              'exec /usr/bin/pgbackrest "$@"' >/tmp/bin/pgbackrest
             chmod +x /tmp/bin/pgbackrest
             HAPG_SUPERUSER=postgres PATH=/tmp/bin:$PATH look 1 verify || die "no verification"
             within 30 test -e /tmp/hangs || die "it does not hang"
