@@ -116,8 +116,11 @@ class Budget:
         limits = {role.name: min(targets[role.name], max(1, claims[role.name])) for role in roles}
         limits |= dict.fromkeys(unlisted, min((limits[name] for name in unlisted), default=1))
 
+        stuck = {role.name for role in roles if role.blocked and limits[role.name] <= role.held}
+        # If a role cannot get its target, other roles hold the difference. That includes the first connection of a role without a share.
+        withheld = any(limits[name] < targets[name] for name in stuck)
         close_idle = any(
-            exceeded or role.held > targets[role.name] or (role.blocked and role.held == targets[role.name])
+            exceeded or withheld or role.name in stuck or role.held > targets[role.name]
             for role in roles
             if any(pool.idle for pool in role.pools)
         )

@@ -29,6 +29,12 @@ class Shares(unittest.TestCase):
         role = Role('a', 10, 10, [pool(idle=10), pool(waiting=1)])
         self.assertEqual(({'a': 10}, True), Budget(10, {'a': 10}).decide([role]))
 
+    def test_idle_connections_are_closed_if_a_role_without_a_share_holds_the_last_connection(self):
+        monitor = Role('monitor', 150, 1, [pool(idle=1)])
+        for first in (pool(idle=149), pool(active=149, capacity=149)):
+            tenants = Role('a', 150, 149, [first, pool(waiting=1)])
+            self.assertEqual(({'a': 149, 'monitor': 1}, True), Budget(150, {'a': 150}).decide([tenants, monitor]))
+
     def test_busy_pools_get_equal_sizes_and_small_pools_keep_theirs(self):
         role = Role('a', 20, 20, [pool(active=2), pool(active=18, waiting=9), pool(waiting=30), pool()])
         self.assertEqual([1, 9, None], [pool_cap(role, limit) for limit in (2, 20, 52)])

@@ -36,7 +36,7 @@ internal sealed class RoleConnectionLimitRule : Rule
             if (limit < (long)poolers * each)
                 context.Report(
                     Descriptor,
-                    $"{subject} may have {limit} connections, but the pools of \"{pooled!.Name}\" are sized for {poolers} poolers x {each} = "
+                    $"{subject} may have {limit} connections, but the pools of \"{pooled!.Name}\" need up to {poolers} poolers x {each} = "
                         + $"{(long)poolers * each} in one database. Under load the pools stay below that size, and can use the whole "
                         + "limit, so that PostgreSQL rejects further connections. "
                         + (
