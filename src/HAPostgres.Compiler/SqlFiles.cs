@@ -30,6 +30,7 @@ public sealed record SqlFiles(IReadOnlyDictionary<string, string> Texts, IReadOn
         EquatableArray<DatabaseTopology> databases = topology.Postgres.Databases;
         for (int d = 0; d < databases.Count; d++)
         {
+            var check = new Lazy<SqlFileCheck>(() => new(topology.Postgres, databases[d]));
             for (int f = 0; f < databases[d].SqlFiles.Count; f++)
             {
                 string file = databases[d].SqlFiles[f];
@@ -45,7 +46,7 @@ public sealed record SqlFiles(IReadOnlyDictionary<string, string> Texts, IReadOn
                 {
                     texts[file] = text;
                     var source = new SourceText(Path.Combine(Path.GetDirectoryName(manifest.Path) ?? "", file), text);
-                    found.AddRange(SqlFileCheck.Run(source, topology.Postgres, databases[d]));
+                    found.AddRange(check.Value.Run(source));
                 }
             }
         }

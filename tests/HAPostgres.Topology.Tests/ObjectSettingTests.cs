@@ -10,6 +10,8 @@ public class ObjectSettingTests
     [Theory]
     [InlineData("HAPG3093", "'synchronous_commit': 'off'")]
     [InlineData("HAPG3093", "'session_replication_role': 'replica'")]
+    [InlineData("HAPG3099", "'local_preload_libraries': ''")]
+    [InlineData("HAPG3093", "'local_preload_libraries': 'auto_explain'")]
     [InlineData("HAPG3093", "'password_encryption': 'md5'")]
     [InlineData("HAPG3093", "'app.api_key': 'not-a-real-key'")]
     [InlineData("HAPG3093", "'session_preload_libraries': 'auto_explian'")]
@@ -102,6 +104,29 @@ public class ObjectSettingTests
         "HAPG3095",
         "any declared database",
         "'postgres': { 'roles': ['app', { 'name': 'bi', 'memberOf': ['pg_read_all_data'] }] }"
+    )]
+    [InlineData("HAPG3094", "ignores this grant", "'postgres': { 'databases': [{ 'name': 'd', 'grants': ['app'] }] }")]
+    [InlineData(
+        "HAPG3086",
+        "before SQL files",
+        "'postgres': { 'databases': [{ 'name': 'd', 'sqlFiles': ['a.sql'], 'grants': [{ 'role': 'app', 'schema': 's' }] }] }"
+    )]
+    [InlineData(
+        "HAPG3097",
+        "such as orafce",
+        "'postgres': { 'databases': [{ 'name': 'd', 'extensions': ['orafce'], 'grants': [{ 'role': 'app', 'schema': 'oracle' }] }] }"
+    )]
+    [InlineData("HAPG1019", "SSH", "'pgbouncer': { 'port': 22 }")]
+    [InlineData("HAPG3099", "omits", $"{Custom}, 'postgres': {{ 'parameters': {{ 'local_preload_libraries': 'mine' }} }}")]
+    [InlineData(
+        "HAPG3095",
+        "Write +g",
+        "'postgres': { 'roles': ['app', { 'name': 'g', 'login': false }], 'hba': ['hostssl all g all cert'] }"
+    )]
+    [InlineData(
+        "HAPG3086",
+        "remove the schema",
+        "'postgres': { 'databases': [{ 'name': 'd', 'extensions': [{ 'name': 'postgis_topology', 'schema': 'topology' }] }] }"
     )]
     [InlineData("HAPG3095", "expired", "'postgres': { 'roles': [{ 'name': 'app', 'validUntil': '2024-12-31' }] }")]
     [InlineData(
@@ -235,7 +260,54 @@ public class ObjectSettingTests
     [InlineData(
         "'objectives': { 'dataLoss': 'some' }, 'postgres': { 'databases': [{ 'name': 'd', 'settings': { 'synchronous_commit': 'off' } }] }"
     )]
+    [InlineData("'pgbouncer': { 'published': false }, 'haproxy': { 'primaryPort': 6432 }")]
+    [InlineData("'haproxy': { 'published': false }, 'pgbouncer': { 'port': 5000 }")]
+    [InlineData("'postgres': { 'parameters': { 'local_preload_libraries': '$libdir/plugins/hapostgres_commit' } }")]
+    [InlineData("'postgres': { 'roles': [{ 'name': 'app', 'settings': { 'local_preload_libraries': 'hapostgres_commit' } }] }")]
+    [InlineData(
+        "'objectives': { 'dataLoss': 'some' }, 'patroni': { 'allowCommitCancellation': true }, "
+            + "'postgres': { 'parameters': { 'local_preload_libraries': '' } }"
+    )]
     public void A_legitimate_use_is_not_reported(string settings) => Assert.Empty(Samples.Compile(Text(settings)).Diagnostics);
+
+    [Theory]
+    [InlineData("{ 'name': 'd', 'extensions': ['postgis_topology']", "topology")]
+    [InlineData("{ 'name': 'base', 'schemas': [{ 'name': 's', 'owner': 'postgres' }] }, { 'name': 'd', 'template': 'base'", "s")]
+    public void The_database_owner_gets_a_grant_on_the_schema_of_an_extension_or_template(string databases, string schema)
+    {
+        CompilationResult result = Samples.Compile(
+            Text($"'postgres': {{ 'databases': [{databases}, 'grants': [{{ 'role': 'app', 'schema': '{schema}' }}] }}] }}")
+        );
+
+        Assert.Empty(result.Diagnostics);
+        string script = new Objects.ObjectScript(isFirstStart: true).All(result.Topology!);
+        Assert.Contains($"GRANT USAGE ON SCHEMA \"{schema}\" TO \"app\";", script, StringComparison.Ordinal);
+        Assert.Contains($"FOR ROLE \"postgres\" IN SCHEMA \"{schema}\" GRANT SELECT", script, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("", true)]
+    [InlineData("'cdc'", false)]
+    public void A_role_with_replication_needs_access_to_the_database_of_a_slot(string grants, bool reported)
+    {
+        string text = Text(
+            "'patroni': { 'slots': [{ 'name': 's', 'database': 'd' }] }, 'postgres': { 'parameters': { 'wal_level': 'logical' }, "
+                + $"'roles': ['app', {{ 'name': 'cdc', 'replication': true }}], 'databases': [{{ 'name': 'd', 'grants': [{grants}] }}] }}"
+        );
+
+        Assert.Equal(reported, Samples.Compile(text).Diagnostics.Any(static d => d.Rule.Id == "HAPG3095"));
+    }
+
+    [Fact]
+    public void A_grant_to_the_owner_adds_no_statement()
+    {
+        Assert.Equal(Script(""), Script("'app'"));
+
+        static string Script(string grants) =>
+            new Objects.ObjectScript(isFirstStart: true).All(
+                Samples.Compile(Text($"'postgres': {{ 'databases': [{{ 'name': 'd', 'grants': [{grants}] }}] }}")).Topology!
+            );
+    }
 
     [Fact]
     public void Metrics_count_toward_the_disk_of_their_host()

@@ -42,6 +42,32 @@ public sealed class SqlFileTests : IDisposable
     [InlineData("GRANT SELECT ON t TO reader;", "no role \"reader\"")]
     [InlineData("COPY t FROM '/tmp/t.csv';", "superuser")]
     [InlineData("\\i other.sql", "another file")]
+    [InlineData("USE shop;", "no command USE")]
+    [InlineData("CREATE TABLE `t` (a int);", "backticks")]
+    [InlineData("CREATE TABLE t (a int AUTO_INCREMENT);", "IDENTITY")]
+    [InlineData("CREATE TABLE t (a int,);", "comma")]
+    [InlineData("CREATE TABLE t (a int) CREATE TABLE u (a int);", "semicolon")]
+    [InlineData("CREATE TYPE IF NOT EXISTS e AS ENUM ('a');", "no IF NOT EXISTS")]
+    [InlineData("CREATE TABLE ${prefix}_t (a int);", "placeholders")]
+    [InlineData("CREATE TABLE hr.t (a int); CREATE VIEW hr.v AS SELECT 1;", "schema \"hr\"")]
+    [InlineData("CREATE TABLE admin.t (a int);", "cannot create objects")]
+    [InlineData("CREATE TABLE t (a int, e vector(3));", "extension \"vector\"")]
+    [InlineData("CREATE TABLE t (a uuid DEFAULT uuid_generate_v4());", "\"uuid-ossp\"")]
+    [InlineData("CREATE TABLE t (a int); CREATE TABLE T (b int);", "already creates")]
+    [InlineData("CREATE TABLE t (a int REFERENCES u); CREATE TABLE u (a int PRIMARY KEY);", "before it exists")]
+    [InlineData("ALTER DEFAULT PRIVILEGES FOR ROLE postgres GRANT SELECT ON TABLES TO app;", "not a member")]
+    [InlineData("ALTER ROLE postgres SET work_mem = '8MB';", "alter another role")]
+    [InlineData("GRANT pg_read_all_data TO app;", "grant a role")]
+    [InlineData("GRANT SELECT ON t TO app, reader WITH GRANT OPTION;", "no role \"reader\"")]
+    [InlineData("CREATE POLICY p ON t TO tenant USING (true);", "no role \"tenant\"")]
+    [InlineData("CREATE FUNCTION f() RETURNS int LANGUAGE plpython3u AS 'return 1';", "untrusted")]
+    [InlineData("COMMENT ON EXTENSION hstore IS 'a';", "superuser")]
+    [InlineData("SET LOCAL session_replication_role = replica;", "superuser")]
+    [InlineData("SET shared_buffers TO '1GB';", "postgres.parameters")]
+    [InlineData("SET foreign_key_checks = 0;", "no parameter")]
+    [InlineData("CREATE SCHEMA public;", "already exists")]
+    [InlineData("CREATE TABLE t (a datetime);", "timestamptz")]
+    [InlineData("SELECT cron.schedule('0 1 * * *', 'ANALYZE');", "pg_cron")]
     public void A_statement_that_is_likely_to_fail_is_a_warning_that_can_be_suppressed(string sql, string message)
     {
         SqlFiles files = Read(sql);
@@ -62,6 +88,15 @@ public sealed class SqlFileTests : IDisposable
     [InlineData("\\if :never\nVACUUM;\n\\endif\nSELECT 1 AS a \\gset\nREFRESH MATERIALIZED VIEW CONCURRENTLY v;")]
     [InlineData("CREATE EXTENSION pgcrypto; CREATE EXTENSION IF NOT EXISTS hstore; CREATE SCHEMA IF NOT EXISTS sales;")]
     [InlineData("GRANT SELECT ON t TO PUBLIC; ALTER TABLE t OWNER TO app; CREATE TEMP TABLE u (a int) ON COMMIT DROP;")]
+    [InlineData("CREATE SCHEMA hr; CREATE TABLE hr.t (a hstore, vector text, auto_increment int); CREATE TABLE sales.t (a int);")]
+    [InlineData("DO $$ BEGIN CREATE SCHEMA hr; END $$; CREATE TABLE hr.t (a int);")]
+    [InlineData("\\if :x\nCREATE SCHEMA hr;\n\\endif\nCREATE TABLE hr.t (a int);")]
+    [InlineData("CREATE DOMAIN vector AS real[]; CREATE EXTENSION citext; CREATE TABLE t (a vector, b citext);")]
+    [InlineData("CREATE TABLE t (a int PRIMARY KEY, b int REFERENCES t); DROP TABLE t; CREATE TABLE t (a int);")]
+    [InlineData("WITH a AS (SELECT '{1,}') INSERT INTO t SELECT * FROM a; (SELECT 1);")]
+    [InlineData("SET TimeZone = 'UTC'; SET app.a = 1; SET ROLE NONE; ALTER ROLE app SET work_mem = '8MB';")]
+    [InlineData("CREATE POLICY p ON t USING (a SIMILAR TO b); GRANT SELECT (a, b) ON t TO app, :reader;")]
+    [InlineData("DROP SCHEMA public CASCADE; CREATE SCHEMA public; ALTER SCHEMA public OWNER TO pg_database_owner;")]
     public void A_valid_file_has_no_finding(string sql)
     {
         SqlFiles files = Read(sql);
@@ -69,14 +104,26 @@ public sealed class SqlFileTests : IDisposable
         Assert.Empty(files.Errors.Concat(files.Warnings));
     }
 
-    private SqlFiles Read(string sql, string suppress = "")
+    [Fact]
+    public void A_file_is_checked_against_the_files_before_it()
+    {
+        SqlFiles files = Read("CREATE SCHEMA hr; INSERT INTO hr.t VALUES (1);", second: "CREATE TABLE hr.t (a int);");
+
+        ManifestDiagnostic found = Assert.Single(files.Warnings);
+        Assert.Equal($"{Path.Combine(_directory, "b.sql")}(1,1)", found.Location.ToString());
+        Assert.Contains("order", found.Message, StringComparison.Ordinal);
+    }
+
+    private SqlFiles Read(string sql, string suppress = "", string second = "ANALYZE;")
     {
         File.WriteAllText(Path.Combine(_directory, "a.sql"), sql);
+        File.WriteAllText(Path.Combine(_directory, "b.sql"), second);
         var manifest = new ManifestFile(
             Path.Combine(_directory, "cluster.hapg.json"),
             $$"""
             { "name": "orders", "hosts": ["a", "b", "c"], "suppress": [{ "rule": "HAPG9104", "reason": "a test" }{{suppress}}],
-              "postgres": { "databases": [{ "name": "shop", "schemas": ["sales"], "extensions": ["hstore"], "sqlFiles": ["a.sql"] }] } }
+              "postgres": { "databases": [{ "name": "shop", "schemas": ["sales", { "name": "admin", "owner": "postgres" }],
+                "extensions": ["hstore"], "sqlFiles": ["a.sql", "b.sql"] }] } }
             """
         );
         CompilationResult result = ManifestCompiler.Compile(manifest);

@@ -12,9 +12,14 @@ internal static class DeclaredGrants
     );
     private static readonly (string Kind, string All, string Relations) s_sequences = ("SEQUENCE", "SEQUENCES", "relkind = 'S'");
 
-    public static IEnumerable<DeclaredItem> Of(DatabaseTopology database, GrantTopology grant)
+    public static IEnumerable<DeclaredItem> Of(PostgresTopology postgres, DatabaseTopology database, GrantTopology grant)
     {
-        string role = Name(grant.Role),
+        var contents = new DatabaseContents(postgres, database);
+        // The catalogue query omits an owner's privileges, so every plan would repeat such a grant.
+        if (contents.IsRedundant(grant))
+            yield break;
+        string schemaOwner = contents.OwnerOf(grant.Schema),
+            role = Name(grant.Role),
             schema = Name(grant.Schema),
             roleId = RoleId(grant.Role),
             schemaId = $"{Literal(schema)}::regnamespace";
@@ -29,7 +34,7 @@ internal static class DeclaredGrants
                 Name(database.Name),
                 "SELECT quote_ident(datname), datdba, datacl FROM pg_database WHERE datname = current_database()"
             );
-        if (grant.Role != database.OwnerOf(grant.Schema))
+        if (grant.Role != schemaOwner)
             yield return One(
                 there,
                 "USAGE",
@@ -37,7 +42,7 @@ internal static class DeclaredGrants
                 schema,
                 $"SELECT oid::regnamespace, nspowner, nspacl FROM pg_namespace WHERE oid = {schemaId}"
             );
-        string[] makers = [.. new[] { database.OwnerOf(grant.Schema), database.Owner }.Distinct().Where(o => o != grant.Role)];
+        string[] makers = [.. new[] { schemaOwner, database.Owner }.Distinct().Where(o => o != grant.Role)];
         foreach (string privilege in grant.Privileges)
         {
             List<(string Right, (string Kind, string All, string Relations) On)> rights = [(privilege, s_tables)];

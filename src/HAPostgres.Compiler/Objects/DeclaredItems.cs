@@ -15,18 +15,18 @@ internal static class DeclaredItems
             // A role may be a member of a later one.
             .Concat(postgres.Roles.SelectMany(r => DeclaredSettings.Of(new(ItemKey.Role, r.Name, ""), r.Settings, postgres.Version)))
             .Concat(postgres.Roles.SelectMany(Memberships))
-            .Concat(OfDatabases([.. postgres.Databases.Where(d => !IsCopy(d))], postgres.Version))
+            .Concat(OfDatabases([.. postgres.Databases.Where(d => !IsCopy(d))], postgres))
             // What they copy has to be complete.
-            .Concat(postgres.Databases.Where(IsCopy).SelectMany(d => OfDatabases([d], postgres.Version)));
+            .Concat(postgres.Databases.Where(IsCopy).SelectMany(d => OfDatabases([d], postgres)));
 
         bool IsCopy(DatabaseTopology database) => postgres.Databases.Any(d => d.Name == database.Template);
     }
 
-    private static IEnumerable<DeclaredItem> OfDatabases(IReadOnlyList<DatabaseTopology> databases, int version) =>
+    private static IEnumerable<DeclaredItem> OfDatabases(IReadOnlyList<DatabaseTopology> databases, PostgresTopology postgres) =>
         databases
             .SelectMany(OfDatabase)
-            .Concat(databases.SelectMany(d => DeclaredSettings.Of(new(ItemKey.Database, d.Name, ""), d.Settings, version)))
-            .Concat(databases.SelectMany(InDatabase));
+            .Concat(databases.SelectMany(d => DeclaredSettings.Of(new(ItemKey.Database, d.Name, ""), d.Settings, postgres.Version)))
+            .Concat(databases.SelectMany(d => InDatabase(d, postgres)));
 
     private static IEnumerable<DeclaredItem> OfRole(RoleTopology role, int limit)
     {
@@ -109,7 +109,7 @@ internal static class DeclaredItems
             };
     }
 
-    private static IEnumerable<DeclaredItem> InDatabase(DatabaseTopology database)
+    private static IEnumerable<DeclaredItem> InDatabase(DatabaseTopology database, PostgresTopology postgres)
     {
         var key = new ItemKey(ItemKey.Database, database.Name, "");
         return database
@@ -123,7 +123,7 @@ internal static class DeclaredItems
             ))
             .Concat(database.Extensions.SelectMany(e => OfExtension(database, e)))
             .Append(new(key with { What = "table hapostgres.outcome" }, "", OutcomesOf(database.Owner)))
-            .Concat(database.Grants.SelectMany(g => DeclaredGrants.Of(database, g)))
+            .Concat(database.Grants.SelectMany(g => DeclaredGrants.Of(postgres, database, g)))
             .GroupBy(static i => i.Key)
             .Select(g => g.First() with { Database = database.Name });
     }

@@ -1,3 +1,6 @@
+using HAPostgres.Parameters;
+using static HAPostgres.SqlScripts.SqlStatement;
+
 namespace HAPostgres.SqlScripts;
 
 /// <summary>Statements that probably fail when the owner of a database runs them, or that put a password into the file.</summary>
@@ -9,7 +12,9 @@ internal sealed class OwnerStatements(PostgresTopology postgres, DatabaseTopolog
 
     private readonly HashSet<string> _extensions = [.. database.Extensions, "plpgsql"];
 
-    private readonly HashSet<string> _schemas = [.. database.Schemas.Select(static s => s.Name)];
+    private readonly HashSet<string> _schemas = [.. database.Schemas.Select(static s => s.Name), "public"];
+
+    private readonly bool _hasGroups = postgres.Roles.Any(r => r.Name == database.Owner && r.MemberOf.Count > 0);
 
     private readonly HashSet<string> _roles =
     [
@@ -21,7 +26,14 @@ internal sealed class OwnerStatements(PostgresTopology postgres, DatabaseTopolog
         "session_user",
     ];
 
-    public string? Warning(SqlStatement statement) =>
+    public string? Warning(SqlStatement statement)
+    {
+        if (statement.Words is ["DROP", "SCHEMA", ..])
+            _schemas.ExceptWith(statement.Words.Select(Name));
+        return Fault(statement);
+    }
+
+    private string? Fault(SqlStatement statement) =>
         statement.Words switch
         {
             ["CREATE" or "ALTER", "ROLE" or "USER" or "SERVER", ..] when HasPassword(statement.Words) =>
@@ -32,6 +44,7 @@ internal sealed class OwnerStatements(PostgresTopology postgres, DatabaseTopolog
                 : OfExtension(Name(name)),
             ["CREATE", "EXTENSION", var name, ..] => _extensions.Contains(Name(name)) ? Exists("extension", name) : OfExtension(Name(name)),
             ["CREATE", "SCHEMA", var name, ..] when _schemas.Contains(Name(name)) => Exists("schema", name),
+            ["CREATE", "SCHEMA", .., "AUTHORIZATION", var name] => OfRole(name) ?? ActsAs(name),
             ["CREATE", "ROLE" or "USER" or "GROUP", not "MAPPING" and var name, ..] when _roles.Contains(Name(name)) =>
                 $"the role \"{Name(name)}\" already exists when the file runs, because the manifest declares it. Remove the statement",
             ["CREATE", "ROLE" or "USER" or "GROUP", not "MAPPING", ..] when !_createsRoles && !_superuser =>
@@ -43,13 +56,24 @@ internal sealed class OwnerStatements(PostgresTopology postgres, DatabaseTopolog
             ["ALTER", .., "OWNER", "TO", var name] when !_superuser && Name(name) == postgres.Superuser => NeedsSuperuser(
                 $"OWNER TO {Name(name)}"
             ),
-            ["ALTER", .., "OWNER", "TO", var name] => OfRole(name),
-            ["GRANT", .., "TO", var name] => OfRole(name),
+            ["ALTER", .., "OWNER", "TO", var name] => OfRole(name) ?? ActsAs(name),
+            ["ALTER", "DEFAULT", "PRIVILEGES", "FOR", _, var name, ..] when (OfRole(name) ?? ActsAs(name)) is { } fault => fault,
+            ["GRANT", _, "TO", ..] => NeedsCreateRole("grant a role"),
+            ["GRANT", ..] or ["CREATE", "POLICY", ..] or ["ALTER", "DEFAULT", "PRIVILEGES", ..] => Grantees(statement.Words)
+                .Select(OfRole)
+                .FirstOrDefault(static fault => fault is not null),
             ["SET", "ROLE", var name] when Name(name) == postgres.Superuser => NeedsSuperuser($"SET ROLE {Name(name)}"),
+            ["SET", "ROLE", not ("NONE" or "TO" or "=" or ['\'', ..]) and var name] => OfRole(name) ?? ActsAs(name),
+            ["SET", var name, "=" or "TO", ..] => OfParameter(Name(name)),
+            ["SET", "LOCAL" or "SESSION", var name, "=" or "TO", ..] => OfParameter(Name(name)),
             ["ALTER", "ROLE" or "USER", ..]
                 when statement.Words.Skip(3).FirstOrDefault(static w => w is "SUPERUSER" or "BYPASSRLS") is { } attribute => NeedsSuperuser(
                 attribute
             ),
+            ["ALTER", "ROLE" or "USER", not "MAPPING" and var name, ..] when IsOther(name) => NeedsCreateRole("alter another role"),
+            ["COMMENT", "ON", "EXTENSION", var name, ..] when _extensions.Contains(Name(name)) => NeedsSuperuser("COMMENT ON EXTENSION"),
+            ["CREATE", ..] when statement.Created is ("FUNCTION" or "PROCEDURE", _) && s_untrusted.Any(l => statement.Has("LANGUAGE", l)) =>
+                NeedsSuperuser("a function in an untrusted language"),
             ["DO", .., ['$', ..] body] when Commits(body) =>
                 "a DO block cannot commit, because deploy runs the whole file in one transaction. Remove COMMIT from the block",
             ["CREATE", "EVENT", "TRIGGER", ..] => NeedsSuperuser("CREATE EVENT TRIGGER"),
@@ -66,9 +90,42 @@ internal sealed class OwnerStatements(PostgresTopology postgres, DatabaseTopolog
             : $"the file runs as \"{database.Owner}\", and most extensions need a superuser. Add \"{name}\" to the database's extensions";
 
     private string? OfRole(string word) =>
-        _createsRoles || _superuser || _roles.Contains(Name(word)) || Name(word).StartsWith("pg_", StringComparison.Ordinal)
+        _createsRoles || _superuser || word == ":" || _roles.Contains(Name(word)) || Name(word).StartsWith("pg_", StringComparison.Ordinal)
             ? null
             : $"the manifest declares no role \"{Name(word)}\", so the statement fails on a new cluster. Add it to postgres.roles";
+
+    /// <summary>For statements that need membership in the role.</summary>
+    private string? ActsAs(string word) =>
+        _createsRoles || _superuser || _hasGroups || !IsOther(word)
+            ? null
+            : $"the file runs as \"{database.Owner}\", which is not a member of \"{Name(word)}\". Add that role to its memberOf, or run "
+                + "the statement with psql";
+
+    private bool IsOther(string word) =>
+        word is not ("CURRENT_USER" or "CURRENT_ROLE" or "SESSION_USER" or "PG_DATABASE_OWNER" or ":") && Name(word) != database.Owner;
+
+    private string? NeedsCreateRole(string action) =>
+        _createsRoles || _superuser ? null : $"the file runs as \"{database.Owner}\", which cannot {action}. Use postgres.roles instead";
+
+    private string? OfParameter(string name) =>
+        name is "role" or "seed" or "session_authorization" || ParameterCatalog.Of(postgres.Version) is not { } catalog
+            ? null
+            : catalog.Find(name)?.Context switch
+            {
+                ParameterContext.User => null,
+                ParameterContext.Superuser => NeedsSuperuser($"SET {name}"),
+                null => $"PostgreSQL {postgres.Version} has no parameter {name}. Correct or remove the statement",
+                _ => $"a session cannot set {name}. Set it in postgres.parameters",
+            };
+
+    /// <summary>The comma-separated names after the first TO.</summary>
+    private static IEnumerable<string> Grantees(string[] words)
+    {
+        // In a policy without TO, the word can occur in the expression.
+        int to = Array.FindIndex(words, static w => w is "TO" or "USING" or "CHECK");
+        for (int at = to; at >= 0 && at + 1 < words.Length && words[at] == (at == to ? "TO" : ",") && words[at + 1] != "GROUP"; at += 2)
+            yield return words[at + 1];
+    }
 
     private string? NeedsSuperuser(string what) =>
         _superuser ? null : $"{what} needs a superuser, and the file runs as \"{database.Owner}\". Remove it, or run it with psql";
@@ -78,13 +135,12 @@ internal sealed class OwnerStatements(PostgresTopology postgres, DatabaseTopolog
 
     /// <param name="body">With its dollar quotes.</param>
     private static bool Commits(string body) =>
-        SqlStatement
-            .Split(body.Substring(body.IndexOf('$', 1) + 1))
+        Split(body.Substring(body.IndexOf('$', 1) + 1))
             .Any(static s => s.Words is ["COMMIT"] or [.., "BEGIN" or "THEN" or "LOOP", "COMMIT"]);
 
     private static bool HasPassword(string[] words) => words.Skip(1).Where((word, i) => word[0] == '\'' && words[i] == "PASSWORD").Any();
 
-    private static string Name(string word) => word[0] == '"' ? word.Trim('"') : word.ToLowerInvariant();
+    private static readonly string[] s_untrusted = ["C", "INTERNAL", "PLPERLU", "PLPYTHON3U", "PLTCLU"];
 
     /// <summary>PostgreSQL manual, "Additional Supplied Modules and Extensions": a database owner can create these.</summary>
     private static readonly string[] s_trusted = (

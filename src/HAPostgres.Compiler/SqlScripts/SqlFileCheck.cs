@@ -1,16 +1,25 @@
 namespace HAPostgres.SqlScripts;
 
 /// <summary>Finds the statements of an SQL file that fail when <c>deploy</c> runs the file in one transaction.</summary>
-internal static class SqlFileCheck
+internal sealed class SqlFileCheck(PostgresTopology postgres, DatabaseTopology database)
 {
-    public static IEnumerable<ManifestDiagnostic> Run(SourceText file, PostgresTopology postgres, DatabaseTopology database)
+    private readonly OwnerStatements _owner = new(postgres, database);
+
+    private readonly MissingObjects _missing = new(postgres, database);
+
+    private readonly TableOrder _tables = new();
+
+    /// <summary>Call this for each file of the database, in the order in which they run.</summary>
+    public IEnumerable<ManifestDiagnostic> Run(SourceText file)
     {
         SqlStatement[] all = [.. Unconditional(SqlStatement.Split(file.Text))];
         SqlStatement? closing = SqlStatement.Wrapper(all)?.Commit;
-        var owner = new OwnerStatements(postgres, database);
         foreach (SqlStatement statement in all)
         {
             var span = new SourceSpan(file, statement.Start, statement.End);
+            // These two have to see every statement.
+            string? missing = _missing.Warning(statement),
+                order = _tables.Warning(statement);
             if (statement.Unclosed is { } open)
                 yield return new(
                     BuildRules.SqlStatement,
@@ -19,7 +28,7 @@ internal static class SqlFileCheck
                 );
             else if (!ReferenceEquals(statement, closing) && Error(statement) is { } error)
                 yield return new(BuildRules.SqlStatement, error, span.ToLocation());
-            else if (owner.Warning(statement) is { } warning)
+            else if ((SqlSyntax.Warning(statement) ?? _owner.Warning(statement) ?? missing ?? order) is { } warning)
                 yield return new(BuildRules.SqlPrivilege, warning, span.ToLocation());
         }
     }
@@ -31,7 +40,10 @@ internal static class SqlFileCheck
         foreach (SqlStatement statement in statements)
         {
             if (statement.Words is ["\\if", ..])
+            {
                 conditions++;
+                yield return statement;
+            }
             else if (statement.Words is ["\\endif", ..])
                 conditions--;
             else if (statement.Words is ["\\q" or "\\quit", ..] or ["SET", .., "STANDARD_CONFORMING_STRINGS", _, not ("ON" or "'on'")])

@@ -9,6 +9,17 @@ internal sealed record SqlStatement(int Start, int End, string[] Words, SqlToken
 
     public bool Has(string first, string second) => Words.Skip(1).Where((word, i) => word == second && Words[i] == first).Any();
 
+    /// <summary>The name that a quoted or unquoted word stands for.</summary>
+    public static string Name(string word) => word[0] == '"' ? word.Trim('"') : word.ToLowerInvariant();
+
+    /// <summary>For a CREATE statement, the kind of object and the words from its name on; otherwise null.</summary>
+    public (string Kind, string[] FromName)? Created =>
+        Words is ["CREATE", ..]
+        && Words.Skip(1).SkipWhile(static w => w is "OR" or "REPLACE" or "UNLOGGED" or "MATERIALIZED" or "UNIQUE").ToArray()
+            is [var kind, ..] rest
+            ? (kind, [.. rest.Skip(rest is [_, "IF", "NOT", "EXISTS", ..] ? 4 : 1)])
+            : null;
+
     /// <summary>Splits a file as psql does: at semicolons outside parentheses and function bodies. Skips the rows of COPY.</summary>
     public static IEnumerable<SqlStatement> Split(string text)
     {

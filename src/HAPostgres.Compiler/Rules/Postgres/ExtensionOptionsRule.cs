@@ -5,8 +5,13 @@ namespace HAPostgres.Rules;
 /// <summary>A warning, because Debian's packages change, and a database may already have the extension from an older image.</summary>
 internal sealed class ExtensionOptionsRule : Rule
 {
-    public override RuleDescriptor Descriptor { get; } =
-        new("HAPG3097", "The image probably has no such extension version, schema or name", RuleSeverity.Warning);
+    public static readonly RuleDescriptor Finding = new(
+        "HAPG3097",
+        "The image probably has no such extension version, schema or name",
+        RuleSeverity.Warning
+    );
+
+    public override RuleDescriptor Descriptor => Finding;
 
     public override void Check(RuleContext context)
     {

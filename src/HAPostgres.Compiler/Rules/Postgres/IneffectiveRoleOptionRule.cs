@@ -1,4 +1,5 @@
 using HAPostgres.Manifests;
+using HAPostgres.Objects;
 using HAPostgres.Parameters;
 
 namespace HAPostgres.Rules;
@@ -108,10 +109,19 @@ internal sealed class IneffectiveRoleOptionRule : Rule
         [
             .. database.Grants.Where(static g => g.Privileges.Contains("SELECT")).Select(static g => (g.Role, g.Schema)),
         ];
+        var contents = new DatabaseContents(context.Topology.Postgres, database);
         for (int i = 0; i < database.Grants.Count; i++)
         {
             GrantTopology grant = database.Grants[i];
-            if (
+            if (contents.IsRedundant(grant))
+                context.Report(
+                    Descriptor,
+                    $"role \"{grant.Role}\" owns {database.Name} and its schema \"{grant.Schema}\", so deploy ignores this grant. A grant "
+                        + "cannot restrict an owner. Remove it, or give the database another owner",
+                    $"{path}.grants[{i}].role",
+                    $"{path}.owner"
+                );
+            else if (
                 grant.Privileges.FirstOrDefault(static p => p is "UPDATE" or "DELETE") is { } privilege
                 && !readers.Contains((grant.Role, grant.Schema))
                 && context.Roles.Find(grant.Role) is { IsGroup: false, MemberOf.Count: 0 }

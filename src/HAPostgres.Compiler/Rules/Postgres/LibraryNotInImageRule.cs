@@ -24,11 +24,13 @@ internal sealed class LibraryNotInImageRule : Rule
             // Without archiving nothing loads it, which HAPG3016 reports.
             if (parameter == "archive_library" && postgres.Setting("archive_mode") == "off")
                 continue;
-            if (parameter == "local_preload_libraries")
-                context.Report(
+            if (parameter == CommitModule.Parameter && library == CommitModule.Library)
+                continue;
+            if (parameter == CommitModule.Parameter)
+                context.ReportUnusable(
                     Descriptor,
-                    $"local_preload_libraries names \"{library}\", which PostgreSQL looks for in $libdir/plugins, and HAPostgres's own "
-                        + "image has no such directory: no session would start. Use session_preload_libraries",
+                    $"{parameter} lists \"{library}\", but $libdir/plugins in the HAPostgres image contains only {CommitModule.Library}: "
+                        + "no session would start. Use session_preload_libraries",
                     $"postgres.parameters.{parameter}"
                 );
             else if (!image.HasLibrary(library))

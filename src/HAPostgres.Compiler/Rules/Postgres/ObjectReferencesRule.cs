@@ -1,5 +1,6 @@
 using System.Globalization;
 using HAPostgres.Names;
+using HAPostgres.Objects;
 
 namespace HAPostgres.Rules;
 
@@ -44,12 +45,14 @@ internal sealed class ObjectReferencesRule : Rule
 
         void CheckDatabase(DatabaseTopology database, string path)
         {
-            HashSet<string> schemas = [.. database.Schemas.Select(static s => s.Name)],
+            var contents = new DatabaseContents(postgres, database);
+            HashSet<string> available = [.. contents.Schemas],
+                declared = [.. contents.DeclaredSchemas],
                 files = [],
                 listed = [];
             foreach ((string extension, _, string? home) in database.ExtensionOptions)
             {
-                if (home is not (null or "public" or "pg_catalog") && !schemas.Contains(home))
+                if (home is not (null or "pg_catalog") && !declared.Contains(home))
                     Report(
                         $"the extension \"{extension}\" is to be in the schema \"{home}\", which "
                             + $"\"{database.Name}\" lacks; "
@@ -82,7 +85,7 @@ internal sealed class ObjectReferencesRule : Rule
                         $"the schema \"{schema.Name}\" is to belong to \"{schema.Owner}\", and {Missing(schema.Owner)}",
                         $"{path}.schemas[{i}].owner"
                     );
-                if (schema.Name is "information_schema" or "hapostgres" || schema.Name.StartsWith("pg_", StringComparison.Ordinal))
+                if (IsReserved(schema.Name))
                     Report($"the name of the schema \"{schema.Name}\" is taken; choose another one", $"{path}.schemas[{i}].name");
                 else if (!listed.Add(schema.Name))
                     Report($"the schema \"{schema.Name}\" is listed twice; remove one", $"{path}.schemas[{i}].name");
@@ -92,22 +95,35 @@ internal sealed class ObjectReferencesRule : Rule
                 GrantTopology grant = database.Grants[i];
                 if (!names.Contains(grant.Role))
                     Report($"rights are to go to \"{grant.Role}\", and {Missing(grant.Role)}", $"{path}.grants[{i}].role");
-                else if (grant.Role == database.Owner && grant.Role == database.OwnerOf(grant.Schema))
-                    Report(
-                        $"\"{grant.Role}\" owns {database.Name} and its schema \"{grant.Schema}\", and so has all rights there. Remove "
-                            + "the grant",
-                        $"{path}.grants[{i}].role",
-                        $"{path}.owner"
-                    );
-                if (grant.Schema != "public" && !schemas.Contains(grant.Schema))
-                    Report(
-                        $"{database.Name} has no schema \"{grant.Schema}\" in which \"{grant.Role}\" could have rights; add it to "
-                            + $"{path}.schemas",
-                        $"{path}.grants[{i}].schema"
-                    );
+                if (!available.Contains(grant.Schema))
+                    ReportSchema(database, contents, grant, $"{path}.grants[{i}].schema");
             }
         }
+
+        void ReportSchema(DatabaseTopology database, DatabaseContents contents, GrantTopology grant, string path)
+        {
+            string fault = $"the grant to \"{grant.Role}\" is for the schema \"{grant.Schema}\", which {database.Name} does not declare";
+            if (contents.UnknownExtension is { } extension && !IsReserved(grant.Schema))
+                context.Report(
+                    ExtensionOptionsRule.Finding,
+                    $"{fault}. Add it to schemas, or suppress this warning if an extension such as {extension} creates it",
+                    path
+                );
+            else
+                Report(
+                    $"{fault}. Add it to schemas"
+                        + (
+                            database.SqlFiles.Count > 0
+                                ? ". Grants are applied before SQL files, so a file that also creates the schema needs IF NOT EXISTS"
+                                : ""
+                        ),
+                    path
+                );
+        }
     }
+
+    private static bool IsReserved(string schema) =>
+        schema is "information_schema" or "hapostgres" || schema.StartsWith("pg_", StringComparison.Ordinal);
 
     private static string OfPredefined(string group, int version) =>
         s_likeSuperuser.Contains(group) ? "who is one can become superuser. Remove it"

@@ -35,6 +35,40 @@ internal sealed class RoleAccessRule : Rule
                 );
         }
         CheckDatabases(context, connecting);
+        CheckSlots(context);
+        CheckGroupLines(context);
+    }
+
+    /// <summary>Logical replication connects to the slot's database, and REPLICATION does not imply CONNECT.</summary>
+    private void CheckSlots(RuleContext context)
+    {
+        PostgresTopology postgres = context.Topology.Postgres;
+        string[] consumers = [.. postgres.Roles.Where(static r => r is { Replication: true, IsGroup: false }).Select(static r => r.Name)];
+        HashSet<string> closed = [.. postgres.Databases.Where(static d => d.SqlFiles.Count == 0).Select(static d => d.Name)];
+        closed.ExceptWith(context.Roles.WithGroups(consumers).SelectMany(context.Roles.DatabasesOf));
+        for (int i = 0; i < context.Topology.Patroni.Slots.Count && consumers.Length > 0; i++)
+        {
+            if (context.Topology.Patroni.Slots[i] is { Database: { } database } slot && closed.Contains(database))
+                context.Report(
+                    Descriptor,
+                    $"no role with replication can connect to \"{database}\" to read the slot \"{slot.Name}\". Add one, such as "
+                        + $"\"{consumers[0]}\", to the grants of that database",
+                    $"patroni.slots[{i}].database"
+                );
+        }
+    }
+
+    private void CheckGroupLines(RuleContext context)
+    {
+        foreach ((string path, HbaLine line) in HbaLines.Of(context.Manifest))
+        {
+            if (line.Roles.Select(r => context.Roles.Find(r.Text)).FirstOrDefault(static r => r is { IsGroup: true }) is { } group)
+                context.Report(
+                    Descriptor,
+                    $"the line matches no login of \"{group.Name}\", which has \"login\": false. Write +{group.Name} to match its members",
+                    path
+                );
+        }
     }
 
     /// <returns>The roles that can use some database; null if the manifest does not determine them.</returns>

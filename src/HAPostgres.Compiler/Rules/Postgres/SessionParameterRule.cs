@@ -72,6 +72,7 @@ internal sealed class SessionParameterRule : Rule
         new LibraryNotLoadedRule(),
         new LibraryLoadedLateRule(),
         new LibraryNotInImageRule(),
+        new CommitModuleRule(),
         new QueryIdentifiersOffRule(),
         new IdleParameterRule(),
     ];

@@ -6,15 +6,7 @@ internal sealed class PortCollisionRule : Rule
 
     public override void Check(RuleContext context)
     {
-        ClusterTopology topology = context.Topology;
-        (string Path, int Port)[] ports =
-        [
-            ("pgbouncer.port", topology.PgBouncer.Port),
-            ("haproxy.primaryPort", topology.HAProxy.PrimaryPort),
-            ("haproxy.replicasPort", topology.HAProxy.ReplicasPort),
-            ("haproxy.statsPort", topology.HAProxy.StatsPort),
-            .. topology.Etcd.HostPort is int etcd ? [("etcd.hostPort", etcd)] : Array.Empty<(string, int)>(),
-        ];
+        (string Path, int Port)[] ports = [.. Published(context.Topology)];
         for (int i = 0; i < ports.Length; i++)
         {
             (string path, int port) = ports[i];
@@ -33,6 +25,20 @@ internal sealed class PortCollisionRule : Rule
                     ports[other].Path
                 );
         }
+    }
+
+    public static IEnumerable<(string Path, int Port)> Published(ClusterTopology topology)
+    {
+        if (!topology.PgBouncer.Unpublished)
+            yield return ("pgbouncer.port", topology.PgBouncer.Port);
+        if (!topology.HAProxy.Unpublished)
+        {
+            yield return ("haproxy.primaryPort", topology.HAProxy.PrimaryPort);
+            yield return ("haproxy.replicasPort", topology.HAProxy.ReplicasPort);
+        }
+        yield return ("haproxy.statsPort", topology.HAProxy.StatsPort);
+        if (topology.Etcd.HostPort is int etcd)
+            yield return ("etcd.hostPort", etcd);
     }
 
     /// <summary>Docker manual, "Swarm mode: open protocols and ports between the hosts".</summary>

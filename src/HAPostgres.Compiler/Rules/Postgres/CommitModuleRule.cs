@@ -1,0 +1,24 @@
+using HAPostgres.Parameters;
+
+namespace HAPostgres.Rules;
+
+internal sealed class CommitModuleRule : Rule
+{
+    public override RuleDescriptor Descriptor { get; } = new("HAPG3099", "Sessions do not load the commit module", RuleSeverity.Warning);
+
+    public override void Check(RuleContext context)
+    {
+        PostgresTopology postgres = context.Topology.Postgres;
+        if (
+            CommitModule.IsNeeded(context.Topology)
+            && postgres.FindParameter(CommitModule.Parameter) is { } libraries
+            && !CommitModule.IsIn(libraries.Value, postgres.Version)
+        )
+            context.Report(
+                Descriptor,
+                $"{CommitModule.Parameter} replaces the image's value and omits {CommitModule.Library}: {CommitModule.Risk}. Add "
+                    + $"{CommitModule.Library} to the list, or remove the parameter",
+                $"postgres.parameters.{CommitModule.Parameter}"
+            );
+    }
+}
