@@ -30,7 +30,6 @@ internal sealed class StatementClient : IAsyncDisposable
     private readonly TaskCompletionSource _end = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     private NpgsqlConnection? _connection;
-    private bool _unconfirmed;
 
     private StatementClient(string connectionString, ClientOptions options, Func<NpgsqlConnection, long, int> statement)
     {
@@ -122,16 +121,12 @@ internal sealed class StatementClient : IAsyncDisposable
                 if (_options.Namespace is { } path)
                     NetworkNamespace.Enter(path);
                 _connection = new NpgsqlConnection(_connectionString);
-                _connection.Notice += OnNotice;
                 _connection.Open();
                 begun = Ledger.Now;
             }
             sent = true;
-            _unconfirmed = false;
             int timeline = _statement(_connection, id);
-            Attempt answered = _unconfirmed
-                ? new(id, begun, Ledger.Now, Outcome.Unknown, timeline, Warning)
-                : new(id, begun, Ledger.Now, Outcome.Acknowledged, timeline);
+            Attempt answered = new(id, begun, Ledger.Now, Outcome.Acknowledged, timeline);
             if (!_options.KeepsConnection)
                 Close();
             return answered;
@@ -153,14 +148,6 @@ internal sealed class StatementClient : IAsyncDisposable
             return failed;
         }
     }
-
-    /// <summary>
-    /// A commit that waits for a replica when the client's time is up, and is cancelled, succeeds with this warning: "The transaction has
-    /// already committed locally, but might not have been replicated". It is no acknowledgement.
-    /// </summary>
-    private const string Warning = "01000";
-
-    private void OnNotice(object sender, NpgsqlNoticeEventArgs notice) => _unconfirmed |= notice.Notice.SqlState == Warning;
 
     /// <summary>An error of the statement itself: what is fatal, or of the connection (08), may have come after the commit.</summary>
     private static bool RollsBack(Exception exception) =>

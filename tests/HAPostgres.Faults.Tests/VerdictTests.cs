@@ -46,7 +46,7 @@ public class VerdictTests
         );
 
     [Fact]
-    public void Entity_Framework_on_the_client_is_held_to_the_same_and_applications_without_it_are_not()
+    public void Only_applications_without_the_client_may_see_exceptions_and_duplicates()
     {
         UnitsOfWork seen = new(9, ["timeout"], 1, 2, 1);
         Says(
@@ -60,12 +60,24 @@ public class VerdictTests
         {
             Others = new Dictionary<ApplicationKind, UnitsOfWork>
             {
-                [ApplicationKind.Npgsql] = seen,
-                [ApplicationKind.EntityFramework] = seen,
+                [ApplicationKind.Npgsql] = seen with { Lost = 0 },
+                [ApplicationKind.EntityFramework] = seen with { Lost = 0 },
             },
         };
         Assert.Empty(Verdict.Of(Sample.Result(others)));
     }
+
+    [Theory]
+    [InlineData(nameof(ApplicationKind.Npgsql))]
+    [InlineData(nameof(ApplicationKind.EntityFramework))]
+    public void A_row_that_a_plain_driver_acknowledged_and_lost_fails_the_run(string driver) =>
+        Says(
+            $"plain {driver} lost 2 acknowledged rows",
+            Sample.Run() with
+            {
+                Others = new Dictionary<ApplicationKind, UnitsOfWork> { [Enum.Parse<ApplicationKind>(driver)] = new(9, [], 2, 0, 1) },
+            }
+        );
 
     [Fact]
     public void Two_servers_on_one_directory_are_said() =>

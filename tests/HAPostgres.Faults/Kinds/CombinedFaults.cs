@@ -46,9 +46,9 @@ internal static class CombinedFaults
             Name = "commit-cancelled",
             What = "the applications' commits are cancelled while no replica is reached, and then the leader's host is cut off",
             Explanation =
-                "As by a command's time-out or an aborted request. PostgreSQL answers such a `COMMIT` with success and a warning, and the "
-                + "next leader does not have it. An application that ignores the warning has lost the row; HAPostgres.Client asks the next "
-                + "leader, and writes it again.",
+                "A command timeout or an aborted request has the same effect. The commit keeps waiting, so the application gets a "
+                + "connection error and no acknowledgement. HAPostgres.Client checks the outcome on the next leader and repeats the "
+                + "transaction.",
             Inject = static async scene =>
             {
                 await scene.Separate(scene.Leader, scene.PatroniContainers(scene.Synchronous, scene.Other));

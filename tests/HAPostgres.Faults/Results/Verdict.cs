@@ -35,6 +35,11 @@ internal static class Verdict
             foreach (UnitsOfWork units in ours.OfType<UnitsOfWork>().Where(static u => !u.IsWhole))
                 yield return $"{name}: an application on HAPostgres.Client lost {units.Lost} rows, doubled {units.Doubled}, and met "
                     + (units.Exceptions is [] ? "no exception" : string.Join(", ", units.Exceptions.Distinct()));
+            foreach (ApplicationKind plain in new[] { ApplicationKind.Npgsql, ApplicationKind.EntityFramework })
+            {
+                if (run.Others.GetValueOrDefault(plain) is { Lost: > 0 } units)
+                    yield return $"{name}: an application on plain {plain} lost {units.Lost} acknowledged rows";
+            }
             foreach (string fault in run.DirectoryFaults.Concat(run.ArchiveFaults))
                 yield return $"{name}: {fault}";
             if (result.WorstCase is double worst && run.Gaps[result.Compared] > worst)
