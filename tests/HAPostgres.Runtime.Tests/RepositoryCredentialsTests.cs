@@ -88,7 +88,10 @@ public sealed class RepositoryCredentialsTests : IDisposable
     public void Any_host_may_run_the_service_of_a_repository_that_is_away_from_the_swarm()
     {
         Assert.Equal("true", NodeLabels.Of(s_topology, "a")["orders.repository"]);
-        Assert.Equal(["orders_proxy-socket", "orders_backup-s3", "orders_backup-sftp"], HostNeeds.WorkVolumes(s_topology, "orders"));
+        Assert.Equal(
+            ["orders_proxy-socket", "orders_status-files", "orders_backup-s3", "orders_backup-sftp"],
+            HostNeeds.WorkVolumes(s_topology, "orders")
+        );
         Assert.DoesNotContain(HostNeeds.Directories(s_topology, "a"), static d => d.Member.StartsWith("backup", StringComparison.Ordinal));
         Assert.DoesNotContain("orders.repository", NodeLabels.Of(Topology("""{ "host": "c" }"""), "a").Keys);
     }
