@@ -90,6 +90,7 @@ if [[ $what == units ]]; then
 else
   echo "== scripts and images"
   git ls-files -z '*.sh' .ci/run | xargs -0 shellcheck
+  build/check-python.sh
   if ! wait "$making"; then
     cat "$images"
     exit 1

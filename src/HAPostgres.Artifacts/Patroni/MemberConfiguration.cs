@@ -129,7 +129,7 @@ internal static class MemberConfiguration
         return map;
     }
 
-    /// <summary>Local parameters override both the dynamic configuration and the file with which the image loads the commit module.</summary>
+    /// <summary>These override the dynamic configuration, and the image's file that loads the commit module.</summary>
     private static YamlMap LocalParameters(ClusterTopology topology)
     {
         YamlMap parameters = new() { ["unix_socket_directories"] = "/run/postgresql" };

@@ -9,7 +9,7 @@ namespace HAPostgres.Runtime.Hosts;
 /// <param name="Versions">Of its programs, by their names.</param>
 internal sealed record ImageContents(IReadOnlyList<string> Lacks, IReadOnlyList<(string Program, string Version)> Versions)
 {
-    /// <summary>Whether it has PostgreSQL without the commit module. The cluster runs with such an image, but with a weaker guarantee.</summary>
+    /// <summary>Whether it has PostgreSQL without the commit module. Such an image runs, but with a weaker guarantee.</summary>
     public bool LacksCommitModule { get; init; }
 
     /// <summary>The kinds of services whose image a manifest can name, each with that image.</summary>

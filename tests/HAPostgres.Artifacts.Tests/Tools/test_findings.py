@@ -8,7 +8,14 @@ from unittest import mock
 import backup_schedule
 import hapostgres_checksums as checksums
 import hapostgres_findings as findings
-from hapostgres_repository import BAD_FILES, BAD_WAL, Backup, Database, Holdings, Unreadable
+from hapostgres_repository import (
+    BAD_FILES,
+    BAD_WAL,
+    Backup,
+    Database,
+    Holdings,
+    Unreadable,
+)
 
 LABEL = '20261227-104500F'
 WAL = '000000010000000000000002'
