@@ -61,7 +61,7 @@ public sealed class TenantDatabaseTests(DeployedCluster cluster)
                     + $"median {_waits.Order().ElementAtOrDefault(_waits.Count / 2).TotalSeconds:0.0} s, "
                     + $"longest {_waits.DefaultIfEmpty().Max().TotalSeconds:0.0} s"
             );
-            Assert.Empty(_errors);
+            Assert.True(_errors.IsEmpty, string.Join(Environment.NewLine, _errors.Distinct()));
             Assert.Contains("database=tenant_200", log, StringComparison.Ordinal);
             Assert.DoesNotMatch("remaining connection slots|too many (clients|connections)", log);
         }

@@ -40,7 +40,8 @@ internal sealed class TrustWatch : IDisposable
                 .SelectMany(s =>
                     cluster
                         .Swarm.ListTasks(new() { Filters = Filters.Of("service", s.ID!) })
-                        .Where(static t => t.Status!.State == TaskState.Running)
+                        // The status page's server has no secrets and makes no TLS connections.
+                        .Where(static t => t.Status!.State == TaskState.Running && t.Spec!.ContainerSpec!.Secrets is { Count: > 0 })
                         .Select(t => (s.Spec!.Name!, cluster.Swarm.Objects.MountedBy(t.Spec!.ContainerSpec!)))
                 ),
         ];
