@@ -7,11 +7,18 @@ internal sealed class PoolerSettings(ClusterTopology topology)
 {
     private readonly PoolerLimits _limits = new(topology);
 
-    /// <summary>The lines of the section [users]: the role that runs auth_query, and each role that has a password.</summary>
+    /// <summary>
+    /// The lines of the section [users]: the role that runs auth_query, and each role with settings for the pooler. Other roles are
+    /// omitted, because a change of the file restarts the poolers.
+    /// </summary>
     public string[] Users =>
         [
             Invariant($"{topology.PgBouncer.AuthUser} = {Size(PoolerLimits.Lookups)} max_user_connections={PoolerLimits.Lookups}"),
-            .. topology.Postgres.Roles.Where(static r => r.HasPassword).Select(r => $"{r.Name} = {string.Join(" ", Of(r))}"),
+            .. from role in topology.Postgres.Roles
+            where role.HasPassword
+            where
+                role.PoolMode is not null || role.ConnectionLimit is not null || topology.PgBouncer.RolePools.Any(p => p.Role == role.Name)
+            select $"{role.Name} = {string.Join(" ", Of(role))}",
         ];
 
     /// <summary>For each declared database, in order: the setting that limits its server connections, or an empty string.</summary>

@@ -10,7 +10,7 @@ public class DerivedPoolerLimitTests
     public void The_example_role_can_use_all_expected_pools()
     {
         Assert.Equal(150, Total(Example.Topology));
-        Assert.Contains("\nodoo = max_user_connections=150\n", Example.Text("pgbouncer/pgbouncer.ini"), StringComparison.Ordinal);
+        Assert.Contains("\nmax_user_connections = 150\n", Example.Text("pgbouncer/pgbouncer.ini"), StringComparison.Ordinal);
     }
 
     [Theory]
@@ -28,11 +28,26 @@ public class DerivedPoolerLimitTests
 
         Assert.Equal(total, Total(topology));
         Assert.Contains(
-            $"\napp = max_user_connections={ofRole}\n",
+            topology.Postgres.Roles[0].ConnectionLimit is null
+                ? $"\nmax_user_connections = {ofRole}\n"
+                : $"\napp = max_user_connections={ofRole}\n",
             Example.Text("pgbouncer/pgbouncer.ini", topology),
             StringComparison.Ordinal
         );
         Assert.InRange(3 * total, budget.Pooled, budget.Available);
+    }
+
+    [Fact]
+    public void A_new_role_does_not_change_the_pooler_service()
+    {
+        static string Pooler(string roles)
+        {
+            ClusterTopology topology = Compile($$""" "postgres": { "roles": [{{roles}}] } """);
+            return $"{Example.Stack(topology)["services"]["pgbouncer"]}{Example.Text("pgbouncer/pgbouncer.ini", topology)}";
+        }
+
+        Assert.Equal(Pooler("\"app\""), Pooler("\"app\", \"reports\""));
+        Assert.NotEqual(Pooler("\"app\""), Pooler("""{ "name": "app", "connectionLimit": 90 }"""));
     }
 
     [Fact]

@@ -62,13 +62,12 @@ internal static class SizingPage
             ## Server connections
 
             Each pooler has a total of server connections for all roles and databases. If the total is in use, clients wait
-            ([connecting.md](connecting.md#many-databases-or-roles)). The compiler derives these limits, and `deploy` applies them.
+            ([connecting.md](connecting.md#many-databases-or-roles)). The compiler derives these limits. If they change, `deploy` restarts the poolers.
 
             | limit on each pooler | derived as | default manifest | `cluster.hapg.json` of the repository |
             |---|---|---|---|
             | all roles together | the expected pools, plus a share of the connections that direct clients can spare | 48 | 150 |
-            | one declared role | its `connectionLimit` / poolers, at most the total and `maxUserConnections` | 39 | 150 |
-            | one undeclared role | the total, at most `maxUserConnections` | 48 | 150 |
+            | one role | its `connectionLimit` / poolers, at most the total and `maxUserConnections`; an undeclared role gets the default | 39 | 150 |
             | one database | `maxDatabaseConnections`, at most its `connectionLimit` / poolers | 100 | 100 |
             | password lookups | fixed, in addition to the total | 2 | 2 |
 

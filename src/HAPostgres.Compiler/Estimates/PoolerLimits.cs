@@ -31,16 +31,18 @@ internal sealed class PoolerLimits(ClusterTopology topology)
         }
     }
 
-    /// <summary>Server connections of a role that the manifest does not declare.</summary>
-    public int OfAnyRole => topology.PgBouncer.MaxUserConnections is > 0 and int stated ? Math.Min(stated, Total) : Total;
+    /// <summary>Server connections of a role without a configured connection limit, whether or not the manifest declares it.</summary>
+    public int OfAnyRole => OfRole(_budget.PerRole, _budget.Pooled);
 
     /// <summary>Server connections of a declared role. All poolers together stay within the role's connection limit.</summary>
-    public int Of(RoleTopology role)
+    public int Of(RoleTopology role) =>
+        role.ConnectionLimit is int limit ? OfRole(limit, Poolers * topology.PgBouncer.PoolConnectionsOf(role.Name)) : OfAnyRole;
+
+    /// <param name="pooled">The pools for which the limit was sized. They have priority over the role's direct connections.</param>
+    private int OfRole(int limit, int pooled)
     {
-        int limit = _budget.LimitOf(role);
-        // The pools for which the limit was sized have priority over the role's direct connections.
-        int pooled = role.ConnectionLimit is null ? _budget.Pooled : Poolers * topology.PgBouncer.PoolConnectionsOf(role.Name);
-        return Math.Min(OfAnyRole, Share(Math.Max(limit - KeptOfRole, Math.Min(limit, pooled))));
+        int most = topology.PgBouncer.MaxUserConnections is > 0 and int stated ? Math.Min(stated, Total) : Total;
+        return Math.Min(most, Share(Math.Max(limit - KeptOfRole, Math.Min(limit, pooled))));
     }
 
     /// <summary>A database's share of its connection limit, or null if <c>maxDatabaseConnections</c> is stricter.</summary>

@@ -62,7 +62,8 @@ public class PoolerLimitTests
             await Run(
                 """
                 "pgbouncer": { "hosts": ["a"], "defaultPoolSize": 12, "reservePoolSize": 0 },
-                "postgres": { "parameters": { "max_connections": 40 }, "roles": ["app", "jobs", "reports"] }
+                "postgres": { "parameters": { "max_connections": 40 }, "roles": [{ "name": "app", "connectionLimit": 22 },
+                  { "name": "jobs", "connectionLimit": 22 }, { "name": "reports", "connectionLimit": 22 }] }
                 """,
                 """
                 # An equal share is 4. The other two roles keep one connection each.
