@@ -19,7 +19,9 @@ public class ImageContentsTests
         foreach ((ServiceKind kind, string image) in ImageContents.Named(topology))
         {
             ImageContents found = await Look(
-                kind == ServiceKind.Patroni ? s_patroni : $"{image.Split(':')[0]}:{ProductVersion.Text}",
+                kind == ServiceKind.Patroni
+                    ? s_patroni
+                    : $"{image[image.IndexOf("hapostgres/", StringComparison.Ordinal)..image.LastIndexOf(':')]}:{ProductVersion.Text}",
                 topology,
                 kind
             );
