@@ -42,7 +42,7 @@ base_image() { # SUITE
     echo "Pulled $image." >&2
     return
   fi
-  echo "No registry gives $image." >&2
+  echo "Could not pull $image from a registry." >&2
   tarball=$("$here/debian-root.sh" "$1")
   docker import --change 'CMD ["bash"]' "$tarball" "$image" >/dev/null
   echo "Imported $image." >&2

@@ -10,7 +10,7 @@ root=$PWD what=${1-everything}
 case $what in
   everything | compiler | builds) ;;
   *)
-    echo "benchmarks.sh: no such part: $what; there are compiler and builds" >&2
+    echo "benchmarks.sh: unknown benchmark '$what'. Use compiler or builds." >&2
     exit 1
     ;;
 esac
@@ -24,14 +24,14 @@ compare() { # FOLDER-WITHOUT FOLDER-WITH
       { time dotnet build --no-restore "$folder" --verbosity quiet >/dev/null; } 2>>"$log"
     done
   done
-  awk '{ wall[NR] = $1; processor[NR] = $2 + $3 }
+  awk '{ wall[NR] = $1; cpu[NR] = $2 + $3 }
     function report(what, seconds, i, d, sum, squares, n, without) {
       for (i = 1; i < NR; i += 2) {
         d = seconds[i + 1] - seconds[i]; n++; sum += d; squares += d * d; without += seconds[i]
       }
       printf "%s: %.3f s without HAPostgres, %+.3f s with it (mean of %d pairs, standard error %.3f s)\n", what, without / n, sum / n, n, sqrt((squares - sum * sum / n) / (n - 1) / n)
     }
-    END { report("from start to end", wall); report("of the processor", processor) }' "$log"
+    END { report("elapsed time", wall); report("CPU time", cpu) }' "$log"
   rm -f "$log"
 }
 
@@ -54,7 +54,7 @@ END
 }
 
 builds() {
-  local folder use seconds TIMEFORMAT='%R s, %U + %S s of the processor'
+  local folder use seconds TIMEFORMAT='%R s, %U + %S s of CPU time'
   folder=$(mktemp -d)
   # shellcheck disable=SC2064 # The current folder.
   trap "rm -rf '$folder'" EXIT
@@ -74,7 +74,7 @@ builds() {
     echo "{ \"name\": \"orders$i\", \"hosts\": [\"a$i\", \"b$i\", \"c$i\"] }" >"$folder/ten/orders$i.hapg.json"
   done
 
-  echo "== a build that has nothing to do"
+  echo "== an up-to-date build"
   for app in without with; do
     dotnet build "$folder/$app" --verbosity quiet >/dev/null
   done

@@ -32,7 +32,7 @@ find_mirrors() {
     security=$(targets Debian-Security)
   fi
   mirror=${mirror%/}
-  [[ -n $mirror ]] || die "no Debian archive in this machine's apt sources; name one: HAPG_DEBIAN_MIRROR=URL"
+  [[ -n $mirror ]] || die "no Debian archive in this machine's apt sources. Set HAPG_DEBIAN_MIRROR=URL"
   [[ -n $security ]] || security=$mirror-security
 }
 
@@ -95,9 +95,9 @@ make_tarball() { # SUITE FILE
   root=$(mktemp -d "$cache/root.XXXXXX")
   # shellcheck disable=SC2064 # the directory of this run
   trap "rm -rf '$root' '$2.part'" EXIT
-  echo "Making a minimal Debian $1 with debootstrap (about a minute, once)." >&2
+  echo "Creating a minimal Debian $1 with debootstrap (about a minute, once)." >&2
   debootstrap "${options[@]}" "$1" "$root" "$mirror" "$script" >"$cache/debootstrap-$1.log" 2>&1 ||
-    { tail -n 10 "$cache/debootstrap-$1.log" >&2 && die "debootstrap failed; its whole output is in $cache/debootstrap-$1.log"; }
+    { tail -n 10 "$cache/debootstrap-$1.log" >&2 && die "debootstrap failed. The full log is in $cache/debootstrap-$1.log"; }
   make_slim "$1" "$root"
   tar -C "$root" --numeric-owner -c . >"$2.part"
   mv "$2.part" "$2"
@@ -107,7 +107,7 @@ make_tarball() { # SUITE FILE
 tarball=$cache/debian-$1.tar
 if [[ ! -e $tarball ]]; then
   ((EUID == 0)) || die "debootstrap needs root"
-  "$here/packages.sh" --why "debootstrap makes a Debian system where no registry answers" debootstrap wget
+  "$here/packages.sh" --why "to create a Debian base system without a registry" debootstrap wget
   mkdir -p "$cache"
   exec 9>"$cache/debian-$1.lock"
   flock 9

@@ -34,41 +34,41 @@ deploy() { # ARGUMENTS...
 }
 
 up() {
-  command -v dotnet >/dev/null || die "the .NET SDK is missing (global.json says which); https://dotnet.microsoft.com/download"
-  ((EUID == 0)) || die "run as root: the lab's hosts need network namespaces and mounts of their own"
+  command -v dotnet >/dev/null || die "the .NET SDK is missing (see global.json for the version): https://dotnet.microsoft.com/download"
+  ((EUID == 0)) || die "run this script as root, because the lab creates network namespaces and mounts"
 
-  step "an engine to build images with, and the images"
+  step "Build the images"
   # A variable of its own: the exit status of a substitution inside eval is lost.
   local engine
   engine=$(build/engine.sh up)
   eval "$engine"
   build/images.sh 17
 
-  step "a swarm of three hosts"
+  step "Start a swarm of three hosts"
   "$lab" up 3
 
-  step "dotnet build: check the manifest, generate the topology, render artifacts/$cluster"
+  step "Compile the manifest and render artifacts/$cluster"
   dotnet build src/Deploy
   mapfile -t names < <(images)
   "$lab" load "${names[@]}"
 
   eval "$("$lab" env)"
-  step "roll out and verify"
+  step "Deploy and verify the cluster"
   # The swarm of an earlier demo is gone.
   deploy up --yes --new-swarm
 
-  step "kill the leader's container while an application writes through port 6432"
+  step "Kill the leader's container while an application writes through port 6432"
   tests/lab/kill-leader.sh "$cluster" "$HAPOSTGRES_SECRETS"
 
-  step "back up, and restore the backup beside the repository to prove it"
+  step "Take a backup and verify it with a test restore"
   deploy backup
   deploy restore --verify
 
-  step "ready"
+  step "Show the status"
   deploy status
   cat <<TEXT
 
-The cluster is running. Passwords are in $HAPOSTGRES_SECRETS/.env. To talk to it from here:
+The cluster is running. Passwords are in $HAPOSTGRES_SECRETS/.env. To connect:
   export HAPOSTGRES_SECRETS=$HAPOSTGRES_SECRETS HAPostgresEnvironment=lab
   eval "\$($lab env)" && dotnet run --project src/Deploy -- status
   PGPASSWORD=\$(sed -n 's/^ROLE_ODOO_PASSWORD=//p' $HAPOSTGRES_SECRETS/.env) \\

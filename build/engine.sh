@@ -57,13 +57,13 @@ install_engine() {
   if ! command -v docker >/dev/null && apt-cache show docker-cli >/dev/null 2>&1; then
     packages+=(docker-cli)
   fi
-  "$here/packages.sh" --why "no Docker Engine answers, and building images needs one" "${packages[@]}"
+  "$here/packages.sh" --why "to build images, because no Docker Engine is running" "${packages[@]}"
   command -v docker >/dev/null || "$here/packages.sh" --why "the docker command" docker-cli
 }
 
 # Builds use `--network host`: no bridge and no packet filter rules, so nothing of this machine's network changes.
 start_engine() {
-  ((EUID == 0)) || die "no Docker Engine answers; run as root to start one, or set DOCKER_HOST"
+  ((EUID == 0)) || die "no Docker Engine is reachable. Run as root to start one, or set DOCKER_HOST"
   if ! command -v dockerd >/dev/null || ! command -v docker >/dev/null; then
     install_engine
   fi
@@ -79,7 +79,7 @@ start_engine() {
   done
   kill "$dockerd" 2>/dev/null || true
   tail -n 20 "$log" >&2
-  die "dockerd did not start; its whole output is in $log"
+  die "dockerd did not start. The full log is in $log"
 }
 
 up() {
@@ -108,7 +108,7 @@ remove_run() {
 down() {
   local pid tries
   if ! pid=$(our_pid); then
-    echo "No engine of ours is running." >&2
+    echo "No engine started by this script is running." >&2
     return
   fi
   kill "$pid"
@@ -116,7 +116,7 @@ down() {
     [[ -d /proc/$pid ]] || break
     sleep 0.5
   done
-  [[ ! -d /proc/$pid ]] || die "dockerd (pid $pid) did not end within 20 s; see $log"
+  [[ ! -d /proc/$pid ]] || die "dockerd (pid $pid) did not exit within 20 s; see $log"
   remove_run
 }
 
@@ -124,7 +124,7 @@ status() {
   local host pid
   host=$(find_engine) || die "no Docker Engine answers; 'build/engine.sh up' starts one"
   pid=$(our_pid) || pid=""
-  echo "$host, engine $(DOCKER_HOST=$host docker version --format '{{.Server.Version}}')${pid:+, started by us as pid $pid}"
+  echo "$host, engine $(DOCKER_HOST=$host docker version --format '{{.Server.Version}}')${pid:+, started by this script as pid $pid}"
 }
 
 case "${1-}" in

@@ -63,7 +63,7 @@ for version; do
     15) suite=bookworm ;;
     17) suite=trixie ;;
     18) suite=forky ;;
-    *) echo "extension-packages.sh: no image of PostgreSQL $version; there are 15, 17 and 18" >&2 && exit 1 ;;
+    *) echo "extension-packages.sh: no image for PostgreSQL $version. Use 15, 17 or 18." >&2 && exit 1 ;;
   esac
   build/base-image.sh "$suite"
   file=src/HAPostgres.Compiler/Parameters/packages-$version.tsv

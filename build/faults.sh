@@ -1,18 +1,18 @@
 #!/usr/bin/env bash
-# Breaks a cluster on the lab in one way after the other, and measures what its clients see; docs/reliability.md says how.
+# Injects faults into a lab cluster and measures what its clients see. docs/reliability.md describes the method.
 #
-#   build/faults.sh [FAULT...] [--runs N=1] [--version 15|17|18]     all faults where none is named
-#                     [--transaction-pooling]                        in place of the example's session pooling
-#                     [--during-rotation]                            while `secrets rotate` is half done
-#   build/faults.sh --random SEED [--minutes N=10]                   faults at random, one after the other; a seed repeats their order
-#                     [--runs N=1]                                   as many seeds, from this one on
-#                     [--etcd-host-port]                             with etcd.hostPort in the manifest
-#   build/faults.sh --hand-written [FAULT...] [--runs N=1]           the hand-written stack, to compare with
-#   build/faults.sh --list                                           their names
-#   build/faults.sh --page                                           makes the page anew of the figures that are there
+#   build/faults.sh [FAULT...] [--runs N=1] [--version 15|17|18]     run the given faults, or all faults
+#                     [--transaction-pooling]                        use transaction pooling instead of session pooling
+#                     [--during-rotation]                            inject faults during an incomplete password rotation
+#   build/faults.sh --random SEED [--minutes N=10]                   run a series of random faults; the seed determines their order
+#                     [--runs N=1]                                   run N series with consecutive seeds
+#                     [--etcd-host-port]                             set etcd.hostPort in the manifest
+#   build/faults.sh --hand-written [FAULT...] [--runs N=1]           measure the baseline: unpatched Patroni with default timeouts
+#   build/faults.sh --list                                           list the faults
+#   build/faults.sh --page                                           regenerate the pages from the stored results
 #
-# Fails when rows were lost, or appeared that nobody wrote, when two primaries took writes, when a gap exceeds the computed worst case, and when a run
-# could not be judged. Results go to docs/reliability.json and docs/reliability.md. Ends everything that it started.
+# Fails on lost or unexpected rows, split-brain, downtime above the computed worst case, or an inconclusive run.
+# Writes benchmarks/results/reliability.{json,md} and docs/reliability.md. Stops everything that it started.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
@@ -21,7 +21,7 @@ die() {
   exit 1
 }
 
-command -v dotnet >/dev/null || die "the .NET SDK is missing (global.json says which); https://dotnet.microsoft.com/download"
+command -v dotnet >/dev/null || die "the .NET SDK was not found. Install the version in global.json from https://dotnet.microsoft.com/download"
 
 images=(17)
 for ((i = 1; i <= $#; i++)); do
@@ -37,7 +37,7 @@ if [[ ${1-} == --list || ${1-} == --page ]]; then
   exec dotnet "$program" "$1"
 fi
 dotnet "$program" --check "$@"
-((EUID == 0)) || die "run as root: the lab's hosts need network namespaces and mounts of their own"
+((EUID == 0)) || die "run as root: the lab's hosts need separate network namespaces and mounts"
 
 child=
 engine_was_there=1

@@ -11,7 +11,7 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
 count=1000000 seed=1 sample=0
 fail() { echo "fuzz.sh: $1" >&2; exit 1; }
-number() { [[ $2 =~ ^[0-9]{1,9}$ ]] || fail "$1 is '$2', but takes a number"; echo "$2"; }
+number() { [[ $2 =~ ^[0-9]{1,9}$ ]] || fail "$1 is '$2', but must be a number"; echo "$2"; }
 while (($#)); do
   case $1 in
     --seed | --sample)
@@ -20,7 +20,7 @@ while (($#)); do
       if [[ $1 == --seed ]]; then seed=$value; else sample=$value; fi
       shift 2
       ;;
-    -*) fail "no such option: $1; there are --seed and --sample" ;;
+    -*) fail "unknown option $1. Use --seed or --sample." ;;
     *)
       count=$(number COUNT "$1")
       shift

@@ -18,7 +18,7 @@ suite_of() { # MAJOR
     17) echo trixie ;;
     18) echo forky ;;
     *)
-      echo "images.sh: no image of PostgreSQL $1; there are 15, 17 and 18" >&2
+      echo "images.sh: no image for PostgreSQL $1. Use 15, 17 or 18." >&2
       exit 1
       ;;
   esac
@@ -47,7 +47,7 @@ for what in "${@:-17}"; do
     build --program "$program" cli
   elif [[ $what == backup-servers ]]; then
     servers=$here/../tests/lab/backup-servers
-    command -v npm >/dev/null || "$here/packages.sh" --why "the S3 server of the tests is a package of npm" npm
+    command -v npm >/dev/null || "$here/packages.sh" --why "to install the tests' S3 server" npm
     npm ci --prefix "$servers" --no-audit --no-fund --loglevel=error
     docker build --quiet --network host --tag hapostgres/test-backup-servers "$servers"
   elif [[ $what == hand-written ]]; then

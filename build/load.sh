@@ -20,17 +20,17 @@ case $#,${1-} in
   1,hops | 1,ways | 1,commits | 1,archiving | 1,monitoring | 1,backups | 1,crowd | 1,logins) ;;
   1,units | 1,lost-host) exec dotnet run --configuration Release --project tests/HAPostgres.Load -- "$1" ;;
   *)
-    echo "load.sh: say what to measure: hops, ways, commits, archiving, monitoring, backups, crowd, logins, lost-host or units" >&2
+    echo "load.sh: specify a benchmark: hops, ways, commits, archiving, monitoring, backups, crowd, logins, lost-host or units" >&2
     exit 1
     ;;
 esac
 ((EUID == 0)) || {
-  echo "load.sh: run as root: the lab's hosts need network namespaces and mounts of their own" >&2
+  echo "load.sh: run this script as root, because the lab creates network namespaces and mounts" >&2
   exit 1
 }
 # It is ended afterwards.
 if tests/lab/lab.sh status >/dev/null 2>&1; then
-  echo "load.sh: a lab is up already, perhaps that of build/demo.sh; 'tests/lab/lab.sh down' ends it" >&2
+  echo "load.sh: a lab is already running, possibly from build/demo.sh. Remove it with 'tests/lab/lab.sh down'." >&2
   exit 1
 fi
 engine_was_there=1

@@ -38,7 +38,7 @@ install() {
   if ! { apt-get -o DPkg::Lock::Timeout=300 update &&
     apt-get -o DPkg::Lock::Timeout=300 install --yes --no-install-recommends "${names[@]}"; } >"$log" 2>&1; then
     tail -n 20 "$log" >&2
-    die "could not install ${names[*]}; apt's whole output is in $log"
+    die "could not install ${names[*]}. The full log is in $log"
   fi
   rm -f "$log"
 }
@@ -52,7 +52,7 @@ fi
 
 mapfile -t names < <(missing "$@")
 ((${#names[@]})) || exit 0
-command -v apt-get >/dev/null || die "needs ${names[*]} ($why), and this machine has no apt-get; install them in its own way"
+command -v apt-get >/dev/null || die "needs ${names[*]} ($why), and this machine has no apt-get. Install them manually."
 ((EUID == 0)) || die "needs ${names[*]} ($why); run as root, or: sudo apt-get install ${names[*]}"
 
 mkdir -p /run/hapostgres

@@ -10,13 +10,13 @@ set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
 command -v dotnet >/dev/null || {
-  echo "test.sh: the .NET SDK is missing (global.json says which); https://dotnet.microsoft.com/download" >&2
+  echo "test.sh: the .NET SDK is missing (see global.json for the version): https://dotnet.microsoft.com/download" >&2
   exit 1
 }
 
 what=${1-everything}
 if [[ $# -gt 1 || ! $what =~ ^(everything|long|units)$ ]]; then
-  echo "test.sh: no such part of the tests: $*. There are long and units; without a word everything runs." >&2
+  echo "test.sh: unknown argument '$*'. Use long, units, or no argument for the default tests." >&2
   exit 1
 fi
 # Compilers and tests are over before profile-guided optimization has paid for itself.
@@ -61,14 +61,14 @@ echo "== format"
 dotnet tool restore
 if ! dotnet csharpier check .; then
   status=1
-  echo "files that are not formatted: dotnet csharpier check . names them, dotnet csharpier format . formats them" >>"$failures"
+  echo "Some files are not formatted. Run 'dotnet csharpier format .'" >>"$failures"
 fi
 
 if [[ $what != units ]]; then
   echo "== engine and images"
   build/packages.sh --why "the tests check every script with it" shellcheck
   build/packages.sh --why "the client's tests have two servers, and the tutorial uses psql and curl" postgresql curl
-  build/packages.sh --why "its promtool tries the alerts" prometheus
+  build/packages.sh --why "to test the alerts with promtool" prometheus
   # A variable of its own: the exit status of a substitution inside eval is lost.
   engine=$(build/engine.sh up)
   eval "$engine"
@@ -112,7 +112,7 @@ else
 
     # No part of the solution: the driver of the browser takes 900 MB.
     echo "== the status page in a browser"
-    build/packages.sh --why "the tests look at the status page with it" chromium
+    build/packages.sh --why "to test the status page" chromium
     dotnet build tests/HAPostgres.Browser.Tests
     HAPOSTGRES_CLUSTER_TESTS=1 run --project tests/HAPostgres.Browser.Tests
   fi
@@ -120,7 +120,7 @@ else
   echo "== a real swarm of three hosts"
   HAPOSTGRES_CLUSTER_TESTS=1 run --project tests/HAPostgres.Cluster.Tests
   if [[ -e TestResults/measured.txt ]]; then
-    echo "== measured (figures of this machine, no verdict)"
+    echo "== measurements on this machine (informational)"
     cat TestResults/measured.txt
   fi
 fi

@@ -52,7 +52,7 @@ public sealed class RenderArtifacts : Microsoft.Build.Utilities.Task
             foreach (string change in new RenderedFiles(ListFile).Write(clusters))
                 Log.LogMessage(MessageImportance.Low, "HAPostgres: {0}", change);
             foreach (string file in edited)
-                Log.LogWarning("HAPostgres: {0} was edited since it was rendered, and is written again as the manifest has it.", file);
+                Log.LogWarning("HAPostgres: {0} was edited manually and has been regenerated from the manifest.", file);
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {

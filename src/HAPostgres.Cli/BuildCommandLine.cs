@@ -14,7 +14,7 @@ internal static class BuildCommandLine
 {
     private static readonly Option<string?> s_output = new("--output")
     {
-        Description = "The directory that gets a directory for each cluster. Default: artifacts beside each manifest.",
+        Description = "Output directory, with one subdirectory per cluster. Default: artifacts/ next to each manifest.",
         HelpName = "directory",
     };
 
@@ -22,15 +22,15 @@ internal static class BuildCommandLine
     {
         DetailedCommand command = new(
             "build",
-            "Compile the manifest and render its artifacts. Writes nothing where it finds an error. Needs no engine.",
+            "Compile the manifest and render the artifacts. Writes nothing if there are errors. Does not require Docker.",
             """
             Examples:
-              build                                the nearest manifest
-              build --environment production       with the overlay of an environment
+              build                                build the nearest manifest
+              build --environment production       apply the production overlay
               build --manifest a.hapg.json --manifest b.hapg.json
 
-            Exit codes: 0 rendered; 1 errors in a manifest; 3 bad usage, or a manifest that cannot be read;
-            7 a file cannot be written.
+            Exit codes: 0 success; 1 manifest errors; 3 invalid usage or unreadable
+            manifest; 7 a file could not be written.
             """
         );
         foreach (Option option in ManifestOptions.All.Append(s_output))
@@ -69,8 +69,8 @@ internal static class BuildCommandLine
         if (clusters.GroupBy(static c => c.Directory).FirstOrDefault(static g => g.Skip(1).Any()) is { } same)
             throw new DeployException(
                 ExitCode.BadUsage,
-                $"Two manifests have a cluster {same.First().Topology.Name}, and both would be rendered to {same.Key}.",
-                "Render them one by one, each with an --output of its own."
+                $"Two manifests define the cluster {same.First().Topology.Name}, and both would be rendered to {same.Key}.",
+                "Build them separately, each with a different --output."
             );
         foreach (((string directory, ClusterTopology topology), SqlFiles files) in clusters.Zip(check.Files))
         {
@@ -78,9 +78,9 @@ internal static class BuildCommandLine
             IReadOnlyList<Artifact> rendered = await Task.Run(() => ArtifactRenderer.Render(topology, files.Texts), cancel)
                 .WaitAsync(cancel);
             foreach (string file in Artifacts.Writing.ArtifactSums.Edited(directory))
-                report.Warn("artifacts", $"{Path.Combine(directory, file)} was edited since it was rendered, and is written again");
+                report.Warn("artifacts", $"overwriting {Path.Combine(directory, file)}, which was edited after it was rendered");
             WriteResult result = ArtifactWriter.Write(directory, rendered);
-            report.Good("artifacts", $"{directory}: {result.Written.Count} files written, {result.Deleted.Count} deleted");
+            report.Good("artifacts", $"{directory}: {Plural.Of(result.Written.Count, "file")} written, {result.Deleted.Count} deleted");
         }
         return ExitCode.Success;
     }

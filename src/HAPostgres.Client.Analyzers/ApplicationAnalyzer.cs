@@ -29,6 +29,7 @@ public sealed class ApplicationAnalyzer : DiagnosticAnalyzer
             Services services = new(routes, dataSource);
             SqlCheck sql = new(routes, services, reports);
             RetryCheck retries = new(services, reports);
+            ContextCheck contexts = new(new(start.Compilation), services, reports);
 
             start.RegisterOperationAction(
                 operation =>
@@ -36,6 +37,7 @@ public sealed class ApplicationAnalyzer : DiagnosticAnalyzer
                     var call = (IInvocationOperation)operation.Operation;
                     sql.Call(operation, call.TargetMethod, call.Arguments, call.Instance);
                     retries.Call(operation, call);
+                    contexts.Call(operation, call);
                     services.Call(call, operation.ContainingSymbol);
                 },
                 OperationKind.Invocation
@@ -46,6 +48,7 @@ public sealed class ApplicationAnalyzer : DiagnosticAnalyzer
                     var creation = (IObjectCreationOperation)operation.Operation;
                     if (creation.Constructor is { } constructor)
                         sql.Call(operation, constructor, creation.Arguments, creation);
+                    contexts.Creation(operation, creation);
                 },
                 OperationKind.ObjectCreation
             );

@@ -11,9 +11,9 @@ public static class ApplicationRules
 
     public static readonly DiagnosticDescriptor Listen = new(
         "HAPG4501",
-        "LISTEN through a pool that keeps no session",
-        "The pool gives the next transaction another session, so that no notification arrives; LISTEN on the leader's own port, with "
-            + "Leader or Endpoints.Primary",
+        "LISTEN requires a dedicated session",
+        "LISTEN does not receive notifications in transaction or statement pooling mode. Connect without PgBouncer, using "
+            + "Leader or Endpoints.Primary.",
         Category,
         DiagnosticSeverity.Warning,
         isEnabledByDefault: true
@@ -21,8 +21,8 @@ public static class ApplicationRules
 
     public static readonly DiagnosticDescriptor Setting = new(
         "HAPG4502",
-        "A setting outlives its transaction in the pool",
-        "The setting {0} stays in the pool's session, which other clients use next; {1}",
+        "Session setting on a pooled connection",
+        "The setting {0} remains on the pooled server connection and affects other clients. Instead, {1}.",
         Category,
         DiagnosticSeverity.Warning,
         isEnabledByDefault: true
@@ -30,8 +30,9 @@ public static class ApplicationRules
 
     public static readonly DiagnosticDescriptor AdvisoryLock = new(
         "HAPG4503",
-        "A session's advisory lock through a pool that keeps no session",
-        "The lock of {0} stays in the pool's session, and its unlock may go to another one; {1}",
+        "Session-level advisory lock on a pooled connection",
+        "The lock acquired by {0} remains on the pooled server connection, and the unlock can run on a different connection. "
+            + "Instead, {1}.",
         Category,
         DiagnosticSeverity.Warning,
         isEnabledByDefault: true
@@ -39,8 +40,8 @@ public static class ApplicationRules
 
     public static readonly DiagnosticDescriptor TemporaryTable = new(
         "HAPG4504",
-        "A temporary table outlives its transaction in the pool",
-        "The temporary table {0} stays in the pool's session, which other clients use next; {1}",
+        "Temporary table on a pooled connection",
+        "The temporary table {0} remains on the pooled server connection and is visible to other clients. Instead, {1}.",
         Category,
         DiagnosticSeverity.Warning,
         isEnabledByDefault: true
@@ -48,8 +49,8 @@ public static class ApplicationRules
 
     public static readonly DiagnosticDescriptor Prepare = new(
         "HAPG4505",
-        "PREPARE in SQL through a pool that keeps no session",
-        "The statement {0} is prepared in the pool's session, and EXECUTE may go to another one; {1}",
+        "SQL PREPARE on a pooled connection",
+        "The statement {0} is prepared on one pooled server connection, but EXECUTE can run on a different connection. " + "Instead, {1}.",
         Category,
         DiagnosticSeverity.Warning,
         isEnabledByDefault: true
@@ -57,8 +58,8 @@ public static class ApplicationRules
 
     public static readonly DiagnosticDescriptor Cursor = new(
         "HAPG4506",
-        "A cursor outlives its transaction in the pool",
-        "The cursor {0} stays in the pool's session, and FETCH may go to another one; {1}",
+        "WITH HOLD cursor on a pooled connection",
+        "The cursor {0} remains on one pooled server connection, but FETCH can run on a different connection. Instead, {1}.",
         Category,
         DiagnosticSeverity.Warning,
         isEnabledByDefault: true
@@ -66,8 +67,8 @@ public static class ApplicationRules
 
     public static readonly DiagnosticDescriptor ReplicaWrite = new(
         "HAPG5501",
-        "A write through the replicas' port",
-        "A replica refuses {0}; write through the pool, with RunAsync, or on the leader",
+        "Write on a replica connection",
+        "{0} fails on a read-only replica. Use RunAsync, Pool or Leader for writes.",
         Category,
         DiagnosticSeverity.Warning,
         isEnabledByDefault: true
@@ -75,8 +76,8 @@ public static class ApplicationRules
 
     public static readonly DiagnosticDescriptor EntityFrameworkRetry = new(
         "HAPG9501",
-        "EnableRetryOnFailure writes rows twice",
-        "When the answer to COMMIT is lost, EnableRetryOnFailure writes again what may have committed; {0}",
+        "EnableRetryOnFailure is not suited to a failover",
+        "EnableRetryOnFailure {0}",
         Category,
         DiagnosticSeverity.Warning,
         isEnabledByDefault: true
@@ -84,19 +85,39 @@ public static class ApplicationRules
 
     public static readonly DiagnosticDescriptor CommitRetry = new(
         "HAPG9502",
-        "A retry around COMMIT writes rows twice",
-        "When the answer to COMMIT is lost, this retry of {0} writes again what may have committed; {1}",
+        "Retrying a commit can write rows twice",
+        "If the response to COMMIT is lost, retrying {0} can repeat a committed transaction. Instead, {1}.",
         Category,
         DiagnosticSeverity.Warning,
         isEnabledByDefault: true
     );
 
-    public static readonly DiagnosticDescriptor RepeatedWrite = new(
+    public static readonly DiagnosticDescriptor WriteInRead = new(
         "HAPG9503",
-        "ReadAsync repeats a write",
-        "ReadAsync runs {0} again after a failover, though it may have committed; write in RunAsync",
+        "Write inside ReadAsync",
+        "{0} inside ReadAsync {1}; use RunAsync",
         Category,
         DiagnosticSeverity.Warning,
+        isEnabledByDefault: true
+    );
+
+    public static readonly DiagnosticDescriptor WritingQuery = new(
+        "HAPG9504",
+        "Data-modifying query outside RunAsync",
+        "The {0} in {1} is sent as a query, which is not protected against a failover; run it inside context.RunAsync, which commits "
+            + "exactly once",
+        Category,
+        DiagnosticSeverity.Info,
+        isEnabledByDefault: true
+    );
+
+    public static readonly DiagnosticDescriptor ExplicitTransaction = new(
+        "HAPG9505",
+        "An explicit transaction is not retried after a failover",
+        "A transaction that is started with {0} is not retried after a failover; use context.RunAsync, which retries and commits "
+            + "exactly once",
+        Category,
+        DiagnosticSeverity.Info,
         isEnabledByDefault: true
     );
 
@@ -105,5 +126,5 @@ public static class ApplicationRules
     [Listen, Setting, AdvisoryLock, TemporaryTable, Prepare, Cursor];
 
     public static IReadOnlyList<DiagnosticDescriptor> All { get; } =
-    [.. OfSessions, ReplicaWrite, EntityFrameworkRetry, CommitRetry, RepeatedWrite];
+    [.. OfSessions, ReplicaWrite, EntityFrameworkRetry, CommitRetry, WriteInRead, WritingQuery, ExplicitTransaction];
 }

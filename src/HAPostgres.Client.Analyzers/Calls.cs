@@ -7,6 +7,7 @@ namespace HAPostgres.Client.Analyzers;
 internal static class Calls
 {
     public const string DataSource = "HAPostgresDataSource";
+    public const string EntityFrameworkClient = "HAPostgres.Client.EntityFrameworkCore";
 
     /// <returns>The call that a lambda expression is handed to; null where it goes somewhere else.</returns>
     public static IInvocationOperation? TakingWork(IAnonymousFunctionOperation work) =>

@@ -12,24 +12,25 @@ internal sealed record Commit(string[] Unanswered, string Instead)
 {
     private static readonly Commit s_transaction = new(
         ["NpgsqlException", "DbException", "ExternalException", "SystemException", "Exception", "Object"],
-        "run the transaction with HAPostgresDataSource.RunAsync, which finds out first"
+        "use HAPostgresDataSource.RunAsync, which checks the outcome before it retries"
     );
 
     private static readonly Commit s_client = new(
         ["CommitOutcomeUnknownException", "Exception", "Object"],
-        "let CommitOutcomeUnknownException pass, and ask ResolveAsync"
+        "exclude CommitOutcomeUnknownException from the retry and call ResolveAsync"
     );
 
     private static readonly Commit s_context = new(
         ["Exception", "Object"],
-        "connect with UseHAPostgres, which finds out first, and let CommitOutcomeUnknownException pass"
+        "connect with UseHAPostgres, which checks the outcome, and exclude CommitOutcomeUnknownException from the retry"
     );
 
     public static Commit? Of(IMethodSymbol method) =>
         (method.ContainingType.Name, method.Name) switch
         {
             ("NpgsqlTransaction", "Commit" or "CommitAsync") => s_transaction,
-            (Calls.DataSource or "HAPostgresDbContextExtensions", "RunAsync") => s_client,
+            (Calls.DataSource, "RunAsync") => s_client,
+            (_, "RunAsync") when method.ContainingAssembly.Name == Calls.EntityFrameworkClient => s_client,
             (_, "SaveChanges" or "SaveChangesAsync") when Services.IsContext(method.ContainingType) => s_context,
             _ => null,
         };

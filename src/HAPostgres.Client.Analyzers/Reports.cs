@@ -7,7 +7,9 @@ namespace HAPostgres.Client.Analyzers;
 /// <param name="pages">The folder of the rules' pages; empty where the build does not say.</param>
 internal sealed class Reports(string pages)
 {
-    public const string WithoutPool = "connect to the leader's own port, with Leader or Endpoints.Primary";
+    public const string WithoutPool = "connect without PgBouncer, using Leader or Endpoints.Primary";
+    public const string Repeated = "runs again after a failover, although it may have committed";
+    public const string ReadOnly = "fails, because the transaction is read-only";
 
     private readonly ConcurrentDictionary<string, DiagnosticDescriptor> _linked = new();
 

@@ -33,8 +33,8 @@ internal sealed class RetryCheck(Services services, Reports reports)
             ApplicationRules.EntityFrameworkRetry,
             call,
             use.TargetMethod.Name == "UseHAPostgres"
-                ? "leave it out, since UseHAPostgres finds out first"
-                : "connect with UseHAPostgres, which finds out first"
+                ? "replaces the retries of UseHAPostgres and can give up before a failover completes; remove the call"
+                : "writes rows twice if the response to COMMIT is lost; connect with UseHAPostgres, which checks the outcome first"
         );
         switch (services.RouteOf(use).Port)
         {

@@ -6,9 +6,20 @@ namespace HAPostgres.Client.Analyzers;
 
 /// <summary>Where a connection leads.</summary>
 /// <param name="Pool">Null where its mode is not known.</param>
-/// <param name="Repeats">Whether <c>ReadAsync</c> sends the statements again after a failover.</param>
 /// <param name="Said">The code that names the port; null where none does.</param>
-internal readonly record struct Route(Port Port, Pool? Pool = null, bool Repeats = false, SyntaxNode? Said = null);
+internal readonly record struct Route(Port Port, Pool? Pool = null, Read Read = Read.None, SyntaxNode? Said = null);
+
+/// <summary>The form of <c>ReadAsync</c> that supplied a connection.</summary>
+internal enum Read
+{
+    None,
+
+    /// <summary>Each statement commits separately, and all of them run again after a failover.</summary>
+    Repeated,
+
+    /// <summary>A read-only transaction.</summary>
+    Only,
+}
 
 internal enum Port
 {
@@ -46,6 +57,7 @@ internal sealed class Routes(Compilation compilation)
             (Calls.DataSource, "Pool") => OfClient with { Said = property.Syntax },
             (Calls.DataSource, "Leader") => new(Port.Leader),
             (Calls.DataSource, "Replicas") => new(Port.Replicas, Said: property.Syntax),
+            ("HostsDataSource", "DataSource") => Of(property.Instance),
             (_, "BatchCommands" or "Connection") when IsOf("Npgsql", property.Property.ContainingType) => Of(property.Instance),
             _ => default,
         };
@@ -110,7 +122,10 @@ internal sealed class Routes(Compilation compilation)
                 return Calls.TakingWork(work) is { TargetMethod: { ContainingType.Name: Calls.DataSource } method }
                     ? OfClient with
                     {
-                        Repeats = method.Name == "ReadAsync",
+                        Read =
+                            method.Name != "ReadAsync" ? Read.None
+                            : method.Parameters[0].Type.Name == "IsolationLevel" ? Read.Only
+                            : Read.Repeated,
                     }
                     : default;
         }

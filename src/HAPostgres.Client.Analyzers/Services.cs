@@ -15,6 +15,7 @@ internal sealed class Services(Routes routes, INamedTypeSymbol dataSource)
     private readonly ConcurrentBag<(INamedTypeSymbol Service, Action<Route, Action<Diagnostic>> Check)> _waiting = [];
     private readonly ConcurrentDictionary<INamedTypeSymbol, bool> _saved = new(SymbolEqualityComparer.Default);
     private readonly ConcurrentBag<(INamedTypeSymbol Context, Diagnostic Found)> _unsafeIfSaved = [];
+    private volatile bool _registersPool;
 
     /// <summary>Calls back with the way to the database, once it is known.</summary>
     public void WhenConnected(INamedTypeSymbol service, Action<Route, Action<Diagnostic>> check) => _waiting.Add((service, check));
@@ -47,6 +48,9 @@ internal sealed class Services(Routes routes, INamedTypeSymbol dataSource)
             case "AddNpgsqlDataSource" or "AddNpgsqlSlimDataSource" or "AddMultiHostNpgsqlDataSource":
                 _connected.Add((dataSource, RouteOf(call)));
                 break;
+            case "AddHAPostgres" or "AddKeyedHAPostgres":
+                _registersPool = true;
+                break;
             case "Create" or "Build" or "BuildMultiHost" when IsSame(call.Type, dataSource) || IsSame(call.Type?.BaseType, dataSource):
                 _connected.Add((dataSource, routes.Of(call)));
                 break;
@@ -73,7 +77,8 @@ internal sealed class Services(Routes routes, INamedTypeSymbol dataSource)
                     .Select(static c => c.Route with { Said = null })
                     .Distinct(),
             ];
-            if (ways is [var way])
+            // The client registers an NpgsqlDataSource for the pool, so a data source with another route is not the only one.
+            if (ways is [var way] && !(_registersPool && IsSame(service, dataSource) && way.Port != Port.Pool))
                 check(way, end.ReportDiagnostic);
         }
         foreach ((INamedTypeSymbol context, Diagnostic found) in _unsafeIfSaved)

@@ -20,13 +20,13 @@ internal sealed record SessionNeed(DiagnosticDescriptor Rule, string Subject, st
             ["PREPARE", not "TRANSACTION", ..] => new(
                 ApplicationRules.Prepare,
                 words[1],
-                "prepare it with NpgsqlCommand.PrepareAsync, which the pool knows how to follow",
+                "use NpgsqlCommand.PrepareAsync, which PgBouncer supports",
                 $"DEALLOCATE[^;]{{0,2000}}({Regex.Escape(words[1])}|ALL)"
             ),
             ["DECLARE", var cursor, ..] when Follows(words, "WITH", "HOLD") => new(
                 ApplicationRules.Cursor,
                 cursor,
-                "read it in one transaction, without WITH HOLD",
+                "remove WITH HOLD and read the cursor in one transaction",
                 $"CLOSE\\s+({Regex.Escape(cursor)}|ALL)"
             ),
             ["CREATE", ..] => OfTable(words),
@@ -39,7 +39,7 @@ internal sealed record SessionNeed(DiagnosticDescriptor Rule, string Subject, st
             : new(
                 ApplicationRules.Setting,
                 name,
-                "write SET LOCAL in a transaction",
+                "use SET LOCAL in a transaction",
                 $"RESET\\s+({Regex.Escape(name)}|ALL)|SET\\s+{Regex.Escape(name)}\\s*((=|TO)\\s*)?(DEFAULT|NONE)"
             );
 
@@ -71,7 +71,7 @@ internal sealed record SessionNeed(DiagnosticDescriptor Rule, string Subject, st
             : new(
                 ApplicationRules.TemporaryTable,
                 name.ToLowerInvariant(),
-                "end it with the transaction by ON COMMIT DROP",
+                "create the table with ON COMMIT DROP",
                 $"DROP\\s+TABLE[^;]{{0,2000}}{Regex.Escape(name)}"
             );
     }
@@ -88,14 +88,14 @@ internal sealed record SessionNeed(DiagnosticDescriptor Rule, string Subject, st
                 return new(
                     ApplicationRules.AdvisoryLock,
                     function,
-                    $"write {function.Replace("advisory", "advisory_xact")} in a transaction"
+                    $"use {function.Replace("advisory", "advisory_xact")} in a transaction"
                 );
             }
             if (words[i] == "SET_CONFIG" && IsForSession(words.Skip(i + 2)) && words[i + 2].StartsWith("'", StringComparison.Ordinal))
                 return OfSetting(words[i + 2].Trim('\'')) is { } need
                     ? need with
                     {
-                        Instead = "give set_config true as its third argument, in a transaction",
+                        Instead = "call set_config in a transaction, with true as the third argument",
                     }
                     : null;
         }

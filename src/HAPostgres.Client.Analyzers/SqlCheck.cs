@@ -67,8 +67,10 @@ internal sealed class SqlCheck(Routes routes, Services services, Reports reports
             {
                 if (write is not null && route.Port == Port.Replicas)
                     report(reports.Of(ApplicationRules.ReplicaWrite, sql, route.Said, write));
-                else if (write is "INSERT" or "UPDATE" or "DELETE" or "MERGE" && route.Repeats && !IsSaidAround(sql, "TEMP(ORARY)?"))
-                    report(reports.Of(ApplicationRules.RepeatedWrite, sql, write));
+                else if (write is not null && IsWrongInRead(write, route.Read, sql))
+                    report(
+                        reports.Of(ApplicationRules.WriteInRead, sql, write, route.Read == Read.Only ? Reports.ReadOnly : Reports.Repeated)
+                    );
                 if (need is not null && IsLost(need, route) && !(need.Undo is { } undo && IsSaidAround(sql, undo)))
                     report(
                         reports.Of(
@@ -82,6 +84,10 @@ internal sealed class SqlCheck(Routes routes, Services services, Reports reports
             }
         }
     }
+
+    /// <summary>Rows of a temporary table may change in both forms of <c>ReadAsync</c>.</summary>
+    private static bool IsWrongInRead(string write, Read read, IOperation sql) =>
+        write is "INSERT" or "UPDATE" or "DELETE" or "MERGE" ? read != Read.None && !IsSaidAround(sql, "TEMP(ORARY)?") : read == Read.Only;
 
     private static bool IsLost(SessionNeed need, Route route) =>
         route is { Port: Port.Pool, Pool: { Mode: not PoolMode.Session } pool }

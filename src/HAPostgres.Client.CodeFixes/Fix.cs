@@ -11,7 +11,7 @@ internal sealed record Fix(string Title, SyntaxNode Fixed)
 {
     /// <summary>Those with an edit for some of their findings.</summary>
     public static DiagnosticDescriptor[] Rules { get; } =
-    [.. ApplicationRules.OfSessions, ApplicationRules.ReplicaWrite, ApplicationRules.EntityFrameworkRetry, ApplicationRules.RepeatedWrite];
+    [.. ApplicationRules.OfSessions, ApplicationRules.ReplicaWrite, ApplicationRules.EntityFrameworkRetry, ApplicationRules.WriteInRead];
 
     /// <returns>Null where it takes more than one edit, or a decision.</returns>
     public static Fix? Of(Diagnostic found, SyntaxNode root)
@@ -19,7 +19,7 @@ internal sealed record Fix(string Title, SyntaxNode Fixed)
         SyntaxNode place = root.FindNode(found.Location.SourceSpan, getInnermostNodeForTie: true);
         if (found.Id == ApplicationRules.EntityFrameworkRetry.Id)
             return WithoutStrategy(place, root);
-        if (found.Id == ApplicationRules.RepeatedWrite.Id)
+        if (found.Id == ApplicationRules.WriteInRead.Id)
             return InRunAsync(place, root);
         return found.AdditionalLocations is [var said] && said.SourceTree?.FilePath == found.Location.SourceTree?.FilePath
             ? ThroughPort(root.FindNode(said.SourceSpan, getInnermostNodeForTie: true), found.Id == ApplicationRules.ReplicaWrite.Id, root)
@@ -70,7 +70,7 @@ internal sealed record Fix(string Title, SyntaxNode Fixed)
             ),
             _ => null,
         };
-        return changed is null ? null : new("Leave the retry to UseHAPostgres", changed);
+        return changed is null ? null : new("Remove EnableRetryOnFailure", changed);
     }
 
     private static SyntaxNode Renamed(SimpleNameSyntax name, string text, SyntaxNode root) =>

@@ -3,27 +3,58 @@ using Microsoft.EntityFrameworkCore.Storage;
 
 namespace HAPostgres.Client;
 
-/// <summary>Runs a unit of work again after a failure that passes, on a new connection, for as long as a failover may last.</summary>
+/// <summary>Retries an operation after a transient failure, for as long as a failover may last.</summary>
+/// <remarks>
+/// Unlike other strategies, it also retries inside the delegate of another strategy. <see cref="GuardedStrategy"/> calls it only outside a
+/// transaction, where repeating one operation is safer than repeating the whole delegate.
+/// </remarks>
 internal sealed class FailoverStrategy(ExecutionStrategyDependencies dependencies, HAPostgresDataSource database)
     : ExecutionStrategy(dependencies, int.MaxValue, TimeSpan.FromSeconds(1))
 {
-    private Retries _retries = database.NewRetries();
+    private Retries? _retries;
 
-    protected override void OnFirstExecution()
+    public override bool RetriesOnFailure => true;
+
+    public override TResult Execute<TState, TResult>(
+        TState state,
+        Func<DbContext, TState, TResult> operation,
+        Func<DbContext, TState, ExecutionResult<TResult>>? verifySucceeded
+    )
     {
-        base.OnFirstExecution();
-        _retries = database.NewRetries();
+        (ExecutionStrategy? outer, Retries? outerRetries) = (Current, _retries);
+        (Current, _retries) = (null, null);
+        try
+        {
+            return base.Execute(state, operation, verifySucceeded);
+        }
+        finally
+        {
+            (Current, _retries) = (outer, outerRetries);
+        }
     }
 
-    /// <summary>By time and not by count.</summary>
-    protected override TimeSpan? GetNextDelay(Exception lastException) => _retries.Next(lastException);
-
-    protected override void OnRetry()
+    public override async Task<TResult> ExecuteAsync<TState, TResult>(
+        TState state,
+        Func<DbContext, TState, CancellationToken, Task<TResult>> operation,
+        Func<DbContext, TState, CancellationToken, Task<ExecutionResult<TResult>>>? verifySucceeded,
+        CancellationToken cancellationToken = default
+    )
     {
-        base.OnRetry();
-        // The connection of before leads through one host, which may be the one that is lost.
-        Dependencies.CurrentContext.Context.Database.SetDbConnection(database.Pool.CreateConnection(), contextOwnsConnection: true);
+        Retries? outerRetries = _retries;
+        (Current, _retries) = (null, null);
+        try
+        {
+            return await base.ExecuteAsync(state, operation, verifySucceeded, cancellationToken).ConfigureAwait(false);
+        }
+        finally
+        {
+            _retries = outerRetries;
+        }
     }
 
-    protected override bool ShouldRetryOn(Exception exception) => Failures.MayPass(exception);
+    /// <summary>The limit is a time, not a number of attempts.</summary>
+    protected override TimeSpan? GetNextDelay(Exception lastException) => (_retries ??= database.NewRetries()).Next(lastException);
+
+    protected override bool ShouldRetryOn(Exception exception) =>
+        exception is not RetryLimitExceededException && Failures.MayPass(exception);
 }

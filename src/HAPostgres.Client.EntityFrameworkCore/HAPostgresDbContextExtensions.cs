@@ -1,5 +1,6 @@
+using System.Data;
 using Microsoft.EntityFrameworkCore;
-using Microsoft.EntityFrameworkCore.Storage;
+using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.Extensions.DependencyInjection;
 using Npgsql.EntityFrameworkCore.PostgreSQL.Infrastructure;
 
@@ -9,12 +10,12 @@ namespace HAPostgres.Client;
 public static class HAPostgresDbContextExtensions
 {
     /// <summary>
-    /// Uses the database that was added by <c>AddHAPostgres</c>. Queries and <c>SaveChanges</c> wait a failover out, and what is saved is
+    /// Uses the database that was added by <c>AddHAPostgres</c>. Queries and <c>SaveChanges</c> wait for a failover, and changes are
     /// committed exactly once.
     /// </summary>
     /// <param name="options">The options of the context.</param>
     /// <param name="services">The application's services.</param>
-    /// <param name="name">The database's name, where an application has several.</param>
+    /// <param name="name">The name or key of the database, if the application has several.</param>
     /// <param name="configure">As for <c>UseNpgsql</c>.</param>
     public static DbContextOptionsBuilder UseHAPostgres(
         this DbContextOptionsBuilder options,
@@ -34,47 +35,76 @@ public static class HAPostgresDbContextExtensions
         this DbContextOptionsBuilder options,
         HAPostgresDataSource database,
         Action<NpgsqlDbContextOptionsBuilder>? configure = null
-    ) =>
-        options
-            .UseNpgsql(
-                database.Pool,
-                npgsql =>
-                {
-                    npgsql.ExecutionStrategy(dependencies => new FailoverStrategy(dependencies, database));
-                    configure?.Invoke(npgsql);
-                }
-            )
-            .AddInterceptors(new CommitInterceptor(database), new EnsureCreatedInterceptor());
+    )
+    {
+        // All tenants pass the same data source, because providers 8 and 9 build an internal service provider for each one.
+        options.UseNpgsql(
+            database.Root.Pool.DataSource,
+            npgsql =>
+            {
+                npgsql.ExecutionStrategy(dependencies => new FailoverStrategy(dependencies, database));
+                configure?.Invoke(npgsql);
+                if (RelationalOptionsExtension.Extract(options.Options).ExecutionStrategyFactory is { } create)
+                    npgsql.ExecutionStrategy(dependencies => GuardedStrategy.Around(create(dependencies), dependencies));
+            }
+        );
+        if (options.Options.FindExtension<HAPostgresOptionsExtension>() is null)
+            options.AddInterceptors(OrderedInterceptors.Own);
+        ((IDbContextOptionsBuilderInfrastructure)options).AddOrUpdateExtension(new HAPostgresOptionsExtension(database));
+        return options;
+    }
 
     /// <summary>
-    /// Runs several steps as one transaction that commits exactly once. After a failover they run again, with nothing tracked: load inside
-    /// what they change.
+    /// Runs several steps in one transaction that commits exactly once. After a transient failure, the change tracker is restored to its
+    /// state before the call and the steps run again. If the context already has a transaction, the steps join it.
     /// </summary>
+    /// <exception cref="CommitOutcomeUnknownException">The transaction may have committed, and the cluster did not respond in time.</exception>
     public static Task<T> RunAsync<T>(
         this DbContext context,
         Func<CancellationToken, Task<T>> work,
         CancellationToken cancellationToken = default
-    )
-    {
-        if (context.ChangeTracker.HasChanges())
-            throw new InvalidOperationException(
-                "Changes from before RunAsync would be lost when it runs again: make them inside, or save them first."
-            );
-        return context
-            .Database.CreateExecutionStrategy()
-            .ExecuteAsync(
-                async cancel =>
-                {
-                    context.ChangeTracker.Clear();
-                    IDbContextTransaction transaction = await context.Database.BeginTransactionAsync(cancel).ConfigureAwait(false);
-                    await using (transaction.ConfigureAwait(false))
-                    {
-                        T result = await work(cancel).ConfigureAwait(false);
-                        await transaction.CommitAsync(cancel).ConfigureAwait(false);
-                        return result;
-                    }
-                },
-                cancellationToken
-            );
-    }
+    ) => context.RunAsync(IsolationLevel.Unspecified, work, cancellationToken);
+
+    /// <inheritdoc cref="RunAsync{T}(DbContext, Func{CancellationToken, Task{T}}, CancellationToken)"/>
+    public static Task<T> RunAsync<T>(
+        this DbContext context,
+        IsolationLevel isolationLevel,
+        Func<CancellationToken, Task<T>> work,
+        CancellationToken cancellationToken = default
+    ) => ContextUnit.RunAsync(context, isolationLevel, readOnly: false, work, cancellationToken);
+
+    /// <inheritdoc cref="RunAsync{T}(DbContext, Func{CancellationToken, Task{T}}, CancellationToken)"/>
+    public static Task RunAsync(
+        this DbContext context,
+        Func<CancellationToken, Task> work,
+        CancellationToken cancellationToken = default
+    ) => context.RunAsync(IsolationLevel.Unspecified, work, cancellationToken);
+
+    /// <inheritdoc cref="RunAsync{T}(DbContext, Func{CancellationToken, Task{T}}, CancellationToken)"/>
+    public static Task RunAsync(
+        this DbContext context,
+        IsolationLevel isolationLevel,
+        Func<CancellationToken, Task> work,
+        CancellationToken cancellationToken = default
+    ) =>
+        context.RunAsync(
+            isolationLevel,
+            async cancel =>
+            {
+                await work(cancel).ConfigureAwait(false);
+                return true;
+            },
+            cancellationToken
+        );
+
+    /// <summary>
+    /// Runs several queries in one <c>READ ONLY</c> transaction, and runs them again after a transient failure. If the context already has
+    /// a transaction, the queries join it.
+    /// </summary>
+    public static Task<T> ReadAsync<T>(
+        this DbContext context,
+        IsolationLevel isolationLevel,
+        Func<CancellationToken, Task<T>> read,
+        CancellationToken cancellationToken = default
+    ) => ContextUnit.RunAsync(context, isolationLevel, readOnly: true, read, cancellationToken);
 }

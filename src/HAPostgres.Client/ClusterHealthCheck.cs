@@ -29,7 +29,7 @@ internal sealed class ClusterHealthCheck(HAPostgresDataSource database) : IHealt
         {
             TimeSpan since = Stopwatch.GetElapsedTime(_failing ??= Stopwatch.GetTimestamp());
             TimeSpan longest = database.Database.LongestFailover.TimeSpan;
-            string text = $"The leader has not answered for {since.TotalSeconds:0} s; a failover may take {longest.TotalSeconds:0} s.";
+            string text = $"The leader has not responded for {since.TotalSeconds:0} s. A failover can take {longest.TotalSeconds:0} s.";
             return since < longest ? HealthCheckResult.Degraded(text, e) : new(context.Registration.FailureStatus, text, e);
         }
     }

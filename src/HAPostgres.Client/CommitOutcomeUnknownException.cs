@@ -1,10 +1,10 @@
 namespace HAPostgres.Client;
 
-/// <summary>A transaction may have committed, and nobody could tell in time.</summary>
-/// <param name="token">To ask again with <see cref="HAPostgresDataSource.ResolveAsync"/>, within an hour.</param>
-/// <param name="innerException">Why it could not be found out.</param>
+/// <summary>A transaction may have committed, and its outcome could not be determined.</summary>
+/// <param name="token">Pass it to <see cref="HAPostgresDataSource.ResolveAsync"/> within 55 minutes.</param>
+/// <param name="innerException">The reason why the outcome could not be determined.</param>
 public sealed class CommitOutcomeUnknownException(Guid token, Exception innerException)
-    : Exception($"Whether the transaction {token} has committed is not known: the cluster did not answer in time.", innerException)
+    : Exception($"The outcome of transaction {token} is unknown. {innerException?.Message}", innerException)
 {
     public Guid Token => token;
 }

@@ -4,26 +4,60 @@ using Npgsql;
 
 namespace HAPostgres.Client;
 
-/// <summary>From the manifest and the options to a data source for each port of the cluster.</summary>
+/// <summary>Derives a data source for each port of the cluster from the manifest and the options.</summary>
 internal sealed class Endpoints(ClusterDatabase database, HAPostgresOptions options, Action<NpgsqlDataSourceBuilder>? configure)
 {
-    private const string Secrets = "/run/secrets";
+    private readonly Secrets _secrets = new(database, options);
+
+    private readonly string? _hosts =
+        options.ConnectionString is null && options.Hosts?.Contains(':') == true
+            ? throw new ArgumentException(
+                $"HAPostgres:{database.Cluster.Name}:Hosts is '{options.Hosts}'. List the hosts without ports, because the manifest "
+                    + "sets the ports. For a server with another port, set ConnectionString."
+            )
+            : options.Hosts;
+
+    public ClusterDatabase Database => database;
+
+    public TimeSpan MaxWait => options.MaxWait ?? (1.5 * database.LongestFailover.TimeSpan);
+
+    /// <summary>
+    /// If Npgsql resets a session that has prepared statements, the reset costs as much as preparing saves. An application's own
+    /// connection string may name a pooler that does not support them.
+    /// </summary>
+    public bool KeepsPreparedStatements =>
+        SharesSessions && Cluster.PgBouncer.MaxPreparedStatements > 0 && options.ConnectionString is null;
+
+    /// <summary>Whether a name resolves to a container on one of this container's networks.</summary>
+    public Func<string, bool> IsBeside { get; init; } = Resolves;
+
+    /// <summary>Whether the database replaces the one in the application's connection string.</summary>
+    private bool IsTenant { get; init; }
 
     private ClusterTopology Cluster => database.Cluster;
 
-    public HostsDataSource Pool(Log log)
-    {
-        PgBouncerTopology pool = Cluster.PgBouncer;
-        return Source(
+    private bool SharesSessions => Cluster.PoolModeOf(database.Role.Name) != PoolMode.Session;
+
+    public Endpoints ForDatabase(string name) => new(database with { Name = name }, options, configure) { IsTenant = true };
+
+    public HostsDataSource Pool(Log log) =>
+        Source(
             log,
-            ServiceNames.PgBouncer,
-            pool.Unpublished ? null : pool.Hosts,
-            pool.Port,
-            ContainerPorts.Pool,
-            Cluster.ClientPoolSizeOf(database.Role.Name),
-            Cluster.PoolModeOf(database.Role.Name) != PoolMode.Session
+            () =>
+            {
+                PgBouncerTopology pool = Cluster.PgBouncer;
+                NpgsqlConnectionStringBuilder text = FromManifest(
+                    ServiceNames.PgBouncer,
+                    pool.Unpublished ? null : pool.Hosts,
+                    pool.Port,
+                    ContainerPorts.Pool
+                );
+                text.MaxPoolSize = Cluster.ClientPoolSizeOf(database.Role.Name);
+                // A client cannot reset a session that the pooler shares.
+                text.NoResetOnClose = SharesSessions;
+                return text;
+            }
         );
-    }
 
     public HostsDataSource Leader(Log log) => Proxy(log, Cluster.HAProxy.PrimaryPort, ContainerPorts.Primary);
 
@@ -32,84 +66,73 @@ internal sealed class Endpoints(ClusterDatabase database, HAPostgresOptions opti
     private HostsDataSource Proxy(Log log, int published, int inside) =>
         Source(
             log,
-            ServiceNames.HAProxy,
-            Cluster.HAProxy.Unpublished ? null : Cluster.HAProxy.Hosts,
-            published,
-            inside,
-            Cluster.HAProxy.ClientPoolSize,
-            sharesSessions: false
+            () =>
+            {
+                HAProxyTopology proxy = Cluster.HAProxy;
+                NpgsqlConnectionStringBuilder text = FromManifest(
+                    ServiceNames.HAProxy,
+                    proxy.Unpublished ? null : proxy.Hosts,
+                    published,
+                    inside
+                );
+                text.MaxPoolSize = proxy.ClientPoolSize;
+                return text;
+            }
         );
 
-    /// <param name="hosts">Null where none publishes the port.</param>
-    private HostsDataSource Source(
-        Log log,
-        string service,
-        IEnumerable<string>? hosts,
-        int published,
-        int inside,
-        int connections,
-        bool sharesSessions
-    )
+    private HostsDataSource Source(Log log, Func<NpgsqlConnectionStringBuilder> fromManifest)
     {
-        NpgsqlConnectionStringBuilder text = options.ConnectionString is { } own
-            ? new(own)
-            : new()
-            {
-                Host = Stated ?? InSwarm(service, inside, hosts is null) ?? string.Join(',', hosts!),
-                Port = published,
-                Database = database.Name,
-                Username = database.Role.Name,
-                SslMode = SslMode.VerifyFull,
-                RootCertificate = options.RootCertificate ?? Secret("ca.crt", nameof(HAPostgresOptions.RootCertificate)),
-                MaxPoolSize = connections,
-                ConnectionIdleLifetime = 15,
-                ConnectionPruningInterval = 5,
-                // Resetting a session is the pooler's business where a session is not the client's for long.
-                NoResetOnClose = sharesSessions,
-            };
-        // Another host is tried after it.
-        text.Timeout = Math.Min(text.Timeout, 3);
-        text.CancellationTimeout = 1000;
-        return new([.. text.Host!.Split(',', StringSplitOptions.TrimEntries).Select(host => Of(text, host, log))], MaxWait, log);
+        Lazy<string> text = new(() => (options.ConnectionString is { } own ? FromApplication(own) : fromManifest()).ConnectionString);
+        return new(new(() => Builder(text.Value), configure, options, MaxWait, _secrets.Explain), log);
     }
 
-    public TimeSpan MaxWait => options.MaxWait ?? (1.5 * database.LongestFailover.TimeSpan);
-
-    private string? Stated =>
-        options.Hosts?.Contains(':') == true
-            ? throw new ArgumentException(
-                $"HAPostgres:{Cluster.Name}:Hosts is '{options.Hosts}': name hosts only, without ports. Those are the manifest's; a server "
-                    + "with another port needs a ConnectionString."
-            )
-            : options.Hosts;
-
-    private Host Of(NpgsqlConnectionStringBuilder common, string host, Log log)
+    private NpgsqlDataSourceBuilder Builder(string connectionString)
     {
-        NpgsqlDataSourceBuilder builder = new(common.ConnectionString);
-        int port = host.LastIndexOf(':');
-        bool hasPort = port > 0 && host.IndexOf(':') == port;
-        builder.ConnectionStringBuilder.Host = hasPort ? host[..port] : host;
-        if (hasPort)
-            builder.ConnectionStringBuilder.Port = int.Parse(host[(port + 1)..], System.Globalization.CultureInfo.InvariantCulture);
-        if (common.Password is null && options.ConnectionString is null)
-            builder.UsePasswordProvider(_ => Password(), (_, _) => ValueTask.FromResult(Password()));
-        configure?.Invoke(builder);
-        Sockets.KeepAlive(builder.ConnectionStringBuilder);
-        return new(builder.Build(), builder.ConnectionStringBuilder.Host, builder.ConnectionStringBuilder.Port, log);
+        NpgsqlDataSourceBuilder builder = new(connectionString);
+        bool hasPassword = options.ConnectionString is null || (options.Password ?? options.PasswordFile) is not null;
+        if (hasPassword && builder.ConnectionStringBuilder is { Password: null, Passfile: null })
+            builder.UsePasswordProvider(_ => _secrets.Password(), (_, _) => ValueTask.FromResult(_secrets.Password()));
+        return builder;
     }
 
-    /// <summary>Whether a name leads to a container of a network that this one is on, too.</summary>
-    public Func<string, bool> IsBeside { get; init; } = Resolves;
-
-    /// <summary>
-    /// The service's own name and port, where the application runs in the swarm and on the cluster's application network. Nothing is
-    /// translated there: the port is the container's, whatever the hosts publish it as.
-    /// </summary>
-    /// <param name="only">Whether there is no other way.</param>
-    private string? InSwarm(string service, int port, bool only)
+    /// <param name="service">The service's name in the stack.</param>
+    /// <param name="hosts">The hosts that publish the port, or null if it is not published.</param>
+    /// <param name="published">The port on the hosts.</param>
+    /// <param name="inside">The port on the application network.</param>
+    private NpgsqlConnectionStringBuilder FromManifest(string service, IEnumerable<string>? hosts, int published, int inside)
     {
         string name = $"{service}.{Cluster.Domain}";
-        return only || IsBeside(name) ? FormattableString.Invariant($"{name}:{port}") : null;
+        bool inSwarm = _hosts is null && (hosts is null || IsBeside(name));
+        return new()
+        {
+            Host = inSwarm ? name : _hosts ?? string.Join(',', hosts!),
+            Port = inSwarm ? inside : published,
+            Database = database.Name,
+            Username = database.Role.Name,
+            SslMode = SslMode.VerifyFull,
+            RootCertificate = _secrets.RootCertificate,
+            LoadBalanceHosts = true,
+            Timeout = 5,
+            HostRecheckSeconds = 1,
+            CancellationTimeout = 1000,
+            ConnectionIdleLifetime = 15,
+            ConnectionPruningInterval = 5,
+        };
+    }
+
+    private NpgsqlConnectionStringBuilder FromApplication(string connectionString)
+    {
+        NpgsqlConnectionStringBuilder text = new(connectionString);
+        if (IsTenant)
+            text.Database = database.Name;
+        if (text.Host?.Contains(',') != true)
+            return text;
+        // The defaults of Npgsql would use only the first host, and would wait 15 s for a lost one.
+        if (!text.ShouldSerialize("Load Balance Hosts"))
+            text.LoadBalanceHosts = true;
+        if (!text.ShouldSerialize(nameof(text.Timeout)))
+            text.Timeout = 5;
+        return text;
     }
 
     private static bool Resolves(string name)
@@ -122,28 +145,8 @@ internal sealed class Endpoints(ClusterDatabase database, HAPostgresOptions opti
         }
         catch (SocketException)
         {
-            // The published ports lead to the same place, also from inside of the swarm.
+            // The published ports are also reachable from inside the swarm.
             return false;
         }
-    }
-
-    private string Password() =>
-        options.Password
-        ?? File.ReadAllText(options.PasswordFile ?? Secret(PasswordTarget, nameof(HAPostgresOptions.PasswordFile))).TrimEnd('\r', '\n');
-
-    private string PasswordTarget => $"role_{database.Role.Name}_password";
-
-    /// <summary>
-    /// A secret of the cluster that the application's service mounts, by its own name or as the cluster's containers see it.
-    /// </summary>
-    private string Secret(string target, string setting)
-    {
-        string[] names = [target, .. Cluster.Secrets.Where(s => s.Target == target).Select(static s => s.Name)];
-        string[] files = [.. names.Distinct().Select(static name => $"{Secrets}/{name}")];
-        return Array.Find(files, File.Exists)
-            ?? throw new InvalidOperationException(
-                $"The cluster '{Cluster.Name}' needs a file that is not there: {string.Join(" or ", files)}. "
-                    + $"Mount the secret, or name another file with HAPostgres:{Cluster.Name}:{setting} in the configuration."
-            );
     }
 }

@@ -1,6 +1,7 @@
 using System.Data.Common;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Npgsql;
@@ -11,21 +12,17 @@ namespace HAPostgres.Client;
 public static class HAPostgresExtensions
 {
     /// <summary>
-    /// Adds a database of a cluster: <see cref="HAPostgresDataSource"/>, for code that knows only ADO.NET <see cref="DbDataSource"/>, and a
-    /// health check. Of several databases each has its name as the key, and the first one is there without a key, too.
+    /// Registers a database as <see cref="HAPostgresDataSource"/>, <see cref="DbDataSource"/> and <see cref="NpgsqlDataSource"/>, and adds
+    /// a health check. The service key is the database's name. The first database is also registered without a key.
     /// </summary>
-    /// <param name="builder">Its configuration may have <see cref="HAPostgresOptions"/> below <c>HAPostgres:&lt;cluster&gt;</c>.</param>
-    /// <param name="database">Of the class that was generated for the cluster, such as <c>Orders.Databases.Shop</c>.</param>
-    /// <param name="configure">Sets up Npgsql's data sources: mapped types, JSON, tracing.</param>
+    /// <param name="builder">Its configuration can have <see cref="HAPostgresOptions"/> below <c>HAPostgres:&lt;cluster&gt;</c>.</param>
+    /// <param name="database">A database of the class that was generated for the cluster, such as <c>Orders.Databases.Shop</c>.</param>
+    /// <param name="configure">Configures Npgsql's data sources, for example their type mappings.</param>
     public static IHostApplicationBuilder AddHAPostgres(
         this IHostApplicationBuilder builder,
         ClusterDatabase database,
         Action<NpgsqlDataSourceBuilder>? configure = null
-    )
-    {
-        builder.Services.AddHAPostgres(database, builder.Configuration, configure);
-        return builder;
-    }
+    ) => builder.AddKeyedHAPostgres(database.Name, database, configure);
 
     /// <inheritdoc cref="AddHAPostgres(IHostApplicationBuilder, ClusterDatabase, Action{NpgsqlDataSourceBuilder}?)"/>
     public static IServiceCollection AddHAPostgres(
@@ -33,39 +30,66 @@ public static class HAPostgresExtensions
         ClusterDatabase database,
         IConfiguration configuration,
         Action<NpgsqlDataSourceBuilder>? configure = null
+    ) => services.AddKeyedHAPostgres(database.Name, database, configuration, configure);
+
+    /// <summary>Like <c>AddHAPostgres</c>, with another service key. Use it to register a database name a second time.</summary>
+    public static IHostApplicationBuilder AddKeyedHAPostgres(
+        this IHostApplicationBuilder builder,
+        string key,
+        ClusterDatabase database,
+        Action<NpgsqlDataSourceBuilder>? configure = null
     )
     {
-        if (services.Any(s => s.ServiceType == typeof(HAPostgresDataSource) && database.Name.Equals(s.ServiceKey)))
+        builder.Services.AddKeyedHAPostgres(key, database, builder.Configuration, configure);
+        return builder;
+    }
+
+    /// <inheritdoc cref="AddKeyedHAPostgres(IHostApplicationBuilder, string, ClusterDatabase, Action{NpgsqlDataSourceBuilder}?)"/>
+    public static IServiceCollection AddKeyedHAPostgres(
+        this IServiceCollection services,
+        string key,
+        ClusterDatabase database,
+        IConfiguration configuration,
+        Action<NpgsqlDataSourceBuilder>? configure = null
+    )
+    {
+        if (services.Any(s => s.ServiceType == typeof(HAPostgresDataSource) && key.Equals(s.ServiceKey)))
             throw new InvalidOperationException(
-                $"A database '{database.Name}' was added already, and this one (cluster "
-                    + $"{database.Cluster.Name}, role {database.Role.Name}) "
-                    + "would take its place. Give it a key of your own: AddKeyedSingleton(key, new "
-                    + "HAPostgresDataSource(database, options))."
+                $"A database with the key '{key}' is already registered. Register this one (cluster {database.Cluster.Name}, "
+                    + $"role {database.Role.Name}) with AddKeyedHAPostgres and another key."
             );
         bool isFirst = services.All(static s => s.ServiceType != typeof(HAPostgresDataSource));
+        services.AddSingleton(new Registration(database));
         services.AddKeyedSingleton(
-            database.Name,
+            key,
             (provider, _) =>
-                new HAPostgresDataSource(
-                    database,
-                    HAPostgresOptions.Of(configuration.GetSection($"HAPostgres:{database.Cluster.Name}")),
-                    provider.GetService<ILogger<HAPostgresDataSource>>(),
-                    configure
-                )
+            {
+                ClusterDatabase[] registered =
+                [
+                    .. provider
+                        .GetServices<Registration>()
+                        .Select(static r => r.Database)
+                        .Where(d => d.Cluster.Name == database.Cluster.Name),
+                ];
+                HAPostgresOptions options = new Settings(configuration, database).Read(registered);
+                return new HAPostgresDataSource(database, options, provider.GetService<ILogger<HAPostgresDataSource>>(), configure);
+            }
         );
-        services.AddKeyedSingleton<DbDataSource>(database.Name, static (provider, name) => Of(provider, name).Pool);
+        services.AddKeyedSingleton<DbDataSource>(key, static (provider, name) => Of(provider, name).Pool);
+        services.TryAddKeyedSingleton(key, static (provider, name) => Of(provider, name).Pool.DataSource);
         if (isFirst)
         {
-            services.AddSingleton(provider => Of(provider, database.Name));
-            services.AddSingleton<DbDataSource>(provider => Of(provider, database.Name).Pool);
+            services.AddSingleton(provider => Of(provider, key));
+            services.AddSingleton<DbDataSource>(provider => Of(provider, key).Pool);
+            services.TryAddSingleton(provider => Unshadowed(services, Of(provider, key)));
         }
-        services.AddKeyedSingleton(database.Name, static (provider, name) => new ClusterHealthCheck(Of(provider, name)));
+        services.AddKeyedSingleton(key, static (provider, name) => new ClusterHealthCheck(Of(provider, name)));
         services
             .AddHealthChecks()
             .Add(
                 new(
-                    $"postgres-{database.Name}",
-                    provider => provider.GetRequiredKeyedService<ClusterHealthCheck>(database.Name),
+                    $"postgres-{key}",
+                    provider => provider.GetRequiredKeyedService<ClusterHealthCheck>(key),
                     failureStatus: null,
                     tags: ["ready"]
                 )
@@ -73,6 +97,24 @@ public static class HAPostgresExtensions
         return services;
     }
 
-    private static HAPostgresDataSource Of(IServiceProvider provider, object? name) =>
-        provider.GetRequiredKeyedService<HAPostgresDataSource>(name);
+    private static HAPostgresDataSource Of(IServiceProvider provider, object? key) =>
+        provider.GetRequiredKeyedService<HAPostgresDataSource>(key);
+
+    /// <summary>
+    /// A later <c>AddNpgsqlDataSource</c> registers its connection but not its data source, because one already exists. Its users would
+    /// then write to the cluster's database instead of their own.
+    /// </summary>
+    private static NpgsqlDataSource Unshadowed(IServiceCollection services, HAPostgresDataSource database) =>
+        services.Any(static s =>
+            s.ServiceType == typeof(NpgsqlConnection)
+            && !s.IsKeyedService
+            && s.ImplementationFactory?.Target?.GetType().Assembly.GetName().Name == "Npgsql.DependencyInjection"
+        )
+            ? throw new InvalidOperationException(
+                "AddNpgsqlDataSource has no effect after AddHAPostgres, which also registers an NpgsqlDataSource. Call AddNpgsqlDataSource "
+                    + "first if it is for another database. Otherwise, remove the call."
+            )
+            : database.Pool.DataSource;
+
+    private sealed record Registration(ClusterDatabase Database);
 }

@@ -1,52 +1,42 @@
-using System.Globalization;
 using Microsoft.Extensions.Configuration;
 
 namespace HAPostgres.Client;
 
 /// <summary>
-/// What differs between environments. Each value can stand in the configuration, below <c>HAPostgres:&lt;cluster&gt;</c>; what is null
-/// comes from the manifest, or lies where Docker mounts secrets.
+/// The settings that differ between environments. <c>AddHAPostgres</c> reads them from the configuration below
+/// <c>HAPostgres:&lt;cluster&gt;</c>. A null value selects the manifest's value or the mounted Docker secret.
 /// </summary>
 public sealed class HAPostgresOptions
 {
-    private IConfiguration? _section;
-
-    /// <summary>Hosts in place of the manifest's, such as "a,b,c": another cluster that was made from the same manifest.</summary>
+    /// <summary>Hosts that replace the manifest's, such as "a,b,c", for another cluster that was deployed from the same manifest.</summary>
     public string? Hosts { get; set; }
 
-    /// <summary>A connection string of Npgsql in place of all that the manifest says, such as for a server on a laptop.</summary>
+    /// <summary>An Npgsql connection string that replaces the manifest's settings, for example for a local server.</summary>
     public string? ConnectionString { get; set; }
 
-    /// <summary>The role's password. One of the configuration is read for each new connection.</summary>
+    /// <summary>The role's password. A password in the configuration is read again for each new connection.</summary>
     public string? Password
     {
-        get => field ?? _section?[nameof(Password)];
+        get => field ?? PasswordSection?.Invoke()?[nameof(Password)];
         set;
     }
 
-    /// <summary>
-    /// The file that holds the role's password. It is read for each new connection, so that a changed password needs no restart.
-    /// </summary>
+    /// <summary>The file that contains the role's password. It is read for each new connection, so a rotation needs no restart.</summary>
     public string? PasswordFile { get; set; }
 
-    /// <summary>The file of the cluster's authority, <c>ca.crt</c>.</summary>
+    /// <summary>The file that contains the cluster's CA certificate, <c>ca.crt</c>.</summary>
     public string? RootCertificate { get; set; }
 
     /// <summary>
-    /// How long a unit of work is tried again after its first failure. Null is the longest failover that the compiler worked out, and half
-    /// of it more.
+    /// How long an operation is retried after its first failure. The default is 1.5 times the calculated longest failover.
     /// </summary>
     public TimeSpan? MaxWait { get; set; }
 
-    /// <summary>By hand: binding by reflection would be lost when the application is trimmed.</summary>
-    internal static HAPostgresOptions Of(IConfiguration section) =>
-        new()
-        {
-            Hosts = section[nameof(Hosts)],
-            ConnectionString = section[nameof(ConnectionString)],
-            _section = section,
-            PasswordFile = section[nameof(PasswordFile)],
-            RootCertificate = section[nameof(RootCertificate)],
-            MaxWait = section[nameof(MaxWait)] is { } text ? TimeSpan.Parse(text, CultureInfo.InvariantCulture) : null,
-        };
+    /// <summary>
+    /// How long a host may leave packets unacknowledged before its connections are closed (Linux only). The default is 4 seconds. Zero
+    /// turns the check off.
+    /// </summary>
+    public TimeSpan? SilenceTimeout { get; set; }
+
+    internal Func<IConfiguration?>? PasswordSection { get; init; }
 }

@@ -1,107 +1,85 @@
-using System.Data;
+using System.Diagnostics;
 using System.Net.Sockets;
 using Npgsql;
 
 namespace HAPostgres.Client;
 
-/// <summary>A host of the cluster that publishes a port, and the connections to it.</summary>
-internal sealed class Host : IAsyncDisposable, IDisposable
+/// <summary>
+/// Tracks whether a host is silent, that is, whether a connection attempt would wait for its timeout. A host that refuses connections is
+/// not silent: Npgsql skips it without delay.
+/// </summary>
+/// <param name="address">The entry of the connection string's host list.</param>
+/// <param name="probe">Creates an unpooled connection to this host.</param>
+/// <param name="changed">Is called after <see cref="IsSilent"/> has changed.</param>
+/// <param name="disposed">Stops the probes.</param>
+internal sealed class Host(string address, Func<NpgsqlConnection> probe, Action changed, CancellationToken disposed)
 {
-    private static readonly TimeSpan s_second = TimeSpan.FromSeconds(1);
+    public const int ProbeSeconds = 3;
 
-    private readonly object _gate = new();
-    private readonly NpgsqlDataSource _source;
-    private readonly string _name;
-    private readonly int _port;
-    private readonly StateChangeEventHandler _changed;
-    private volatile bool _isDisposed;
+    private int _isProbing;
+    private volatile bool _isSilent;
 
-    public Host(NpgsqlDataSource source, string name, int port, Log log)
-    {
-        (_source, _name, _port) = (source, name, port);
-        Sockets sockets = new(Leave, log);
-        _changed = (connection, change) =>
-        {
-            if (change.CurrentState == ConnectionState.Open)
-                sockets.Add((NpgsqlConnection)connection);
-        };
-    }
+    public string Address => address;
 
-    /// <summary>Without a password.</summary>
-    public string ConnectionString => _source.ConnectionString;
+    public bool IsSilent => _isSilent;
 
-    /// <summary>Whether no connection could be made or one has become silent, and no query has been answered there since.</summary>
-    public bool IsAway { get; private set; }
-
-    public bool Is(string? name, int port) => (_name, _port) == (name, port);
-
-    /// <summary>A connection that is not open yet, and breaks when the host is cut off.</summary>
-    public NpgsqlConnection Connect()
-    {
-        NpgsqlConnection connection = _source.CreateConnection();
-        connection.StateChange += _changed;
-        return connection;
-    }
-
-    /// <summary>Leaves the host to others until it answers a query again: nobody has to wait for it meanwhile.</summary>
+    /// <summary>Marks the host as silent until it responds to a query.</summary>
     public void Leave()
     {
-        lock (_gate)
-        {
-            if (IsAway)
-                return;
-            IsAway = true;
-        }
-        // Without the caller's execution context: its TransactionScope would take in the connection that asks.
-        ThreadPool.UnsafeQueueUserWorkItem(static host => _ = host.ReturnAsync(), this, preferLocal: false);
+        Set(isSilent: true);
+        Check();
     }
 
-    private async Task ReturnAsync()
+    /// <summary>Probes the host in the background, unless a probe is running.</summary>
+    public void Check()
+    {
+        if (Interlocked.Exchange(ref _isProbing, 1) == 0)
+            Execution.InBackground(ProbeAsync);
+    }
+
+    private async Task ProbeAsync()
     {
         try
         {
-            do await Task.Delay(s_second).ConfigureAwait(false);
-            while (!_isDisposed && !await AnswersAsync().ConfigureAwait(false));
+            long start = Stopwatch.GetTimestamp();
+            // A query is not required here, because it can wait for a busy pool.
+            if (!IsSilent && !await RespondsAsync(query: false).ConfigureAwait(false) && Stopwatch.GetElapsedTime(start).TotalSeconds > 2)
+                Set(isSilent: true);
+            do await Task.Delay(TimeSpan.FromSeconds(1), disposed).ConfigureAwait(false);
+            while (IsSilent && !await RespondsAsync(query: true).ConfigureAwait(false));
         }
         finally
         {
-            // Also after an error that is not the host's, such as a missing password: the application has to meet it.
-            lock (_gate)
-                IsAway = false;
+            Volatile.Write(ref _isProbing, 0);
+            // Also after an error that is not caused by the host, such as a missing password: the application must see that error.
+            Set(isSilent: false);
         }
     }
 
-    /// <summary>Listening is not enough: a pooler does that also while it is frozen, or waits for a leader that only others find.</summary>
-    private async Task<bool> AnswersAsync()
+    private void Set(bool isSilent)
+    {
+        _isSilent = isSilent;
+        changed();
+    }
+
+    /// <param name="query">Whether a login is not enough. A pooler also accepts logins while it cannot reach the leader.</param>
+    private async Task<bool> RespondsAsync(bool query)
     {
         try
         {
-            await using NpgsqlConnection connection = Connect();
-            await connection.OpenAsync().ConfigureAwait(false);
-            // One from Npgsql's pool opens without a packet.
-            await using NpgsqlCommand command = new("SELECT 1", connection) { CommandTimeout = 3 };
-            await command.ExecuteNonQueryAsync().ConfigureAwait(false);
+            await using NpgsqlConnection connection = probe();
+            await connection.OpenAsync(disposed).ConfigureAwait(false);
+            if (query)
+                await connection.ScalarAsync("SELECT 1", async: true, disposed).ConfigureAwait(false);
             return true;
         }
         catch (NpgsqlException e)
         {
             return !Failures.MayPass(e);
         }
-        catch (Exception e) when (e is SocketException or ObjectDisposedException)
+        catch (Exception e) when (e is SocketException or TimeoutException)
         {
             return false;
         }
-    }
-
-    public void Dispose()
-    {
-        _isDisposed = true;
-        _source.Dispose();
-    }
-
-    public ValueTask DisposeAsync()
-    {
-        _isDisposed = true;
-        return _source.DisposeAsync();
     }
 }

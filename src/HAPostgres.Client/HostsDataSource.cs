@@ -1,99 +1,243 @@
+using System.Data;
 using System.Data.Common;
+using System.Net.Sockets;
+using System.Transactions;
 using Npgsql;
 
 namespace HAPostgres.Client;
 
-/// <summary>
-/// Connections to one port of the cluster, whatever host is lost and whoever leads. A connection that cannot be opened is tried again
-/// for as long as a failover may last.
-/// </summary>
+/// <summary>Connections to one port of the cluster. Opening a connection skips lost hosts and waits for a failover to finish.</summary>
 public sealed class HostsDataSource : DbDataSource
 {
-    private readonly Host[] _hosts;
-    private readonly TimeSpan _maxWait;
+    private static readonly TimeSpan s_slowOpen = TimeSpan.FromSeconds(1);
+
+    private readonly Endpoint _endpoint;
     private readonly Log _log;
-    private int _turn = Random.Shared.Next(1024);
+    private readonly Lazy<Sources> _sources;
+    private readonly TypeCaches _types = new();
+    private readonly Sockets _sockets;
+    private readonly StateChangeEventHandler _stateChanged;
+    private volatile bool _isDisposed;
+    private volatile bool _hasOpened;
 
-    internal HostsDataSource(Host[] hosts, TimeSpan maxWait, Log log) => (_hosts, _maxWait, _log) = (hosts, maxWait, log);
+    /// <summary>The socket of the connection that was opened last, or null if a connection has failed since then.</summary>
+    private volatile Socket? _latest;
 
-    /// <summary>Without a password.</summary>
-    public override string ConnectionString => _hosts[0].ConnectionString;
+    internal HostsDataSource(Endpoint endpoint, Log log)
+    {
+        (_endpoint, _log, _stateChanged) = (endpoint, log, OnStateChange);
+        _sources = new(() => new(NewBuilder));
+        _sockets = new(endpoint.SilenceTimeout, (host, port) => _sources.Value.Leave(host, port), log);
+    }
+
+    /// <summary>
+    /// Npgsql's data source with all hosts, for libraries that require one. It skips lost hosts, but does not wait for a failover. Do not
+    /// dispose it.
+    /// </summary>
+    public NpgsqlDataSource DataSource => Sources.All;
+
+    /// <summary>The connection string, without the password.</summary>
+    public override string ConnectionString => DataSource.ConnectionString;
+
+    internal bool IsForReads { get; set; }
+
+    private Sources Sources
+    {
+        get
+        {
+            ObjectDisposedException.ThrowIf(_isDisposed, this);
+            return _sources.Value;
+        }
+    }
+
+    /// <inheritdoc cref="DbDataSource.OpenConnection"/>
+    public new NpgsqlConnection OpenConnection() => OpenForCallerAsync(async: false, default).GetAwaiter().GetResult();
 
     /// <inheritdoc cref="DbDataSource.OpenConnectionAsync"/>
-    public new async ValueTask<NpgsqlConnection> OpenConnectionAsync(CancellationToken cancellationToken = default)
-    {
-        Session session = await OpenAsync(new(_maxWait, _log), cancellationToken).ConfigureAwait(false);
-        return session.Connection;
-    }
+    public new ValueTask<NpgsqlConnection> OpenConnectionAsync(CancellationToken cancellationToken = default) =>
+        new(OpenForCallerAsync(async: true, cancellationToken));
+
+    protected override DbConnection OpenDbConnection() => OpenConnection();
 
     protected override async ValueTask<DbConnection> OpenDbConnectionAsync(CancellationToken cancellationToken = default) =>
         await OpenConnectionAsync(cancellationToken).ConfigureAwait(false);
 
-    /// <summary>To a host that is there, as far as is known; opening it is the caller's business.</summary>
-    protected override DbConnection CreateDbConnection() => InTurn().First().Connect();
+    protected override DbCommand CreateDbCommand(string? commandText = null) => new SourceCommand(this, new(commandText));
 
-    /// <summary>Through which host a connection leads, open or not. Entity Framework makes copies with other settings.</summary>
-    internal Host HostOf(NpgsqlConnection connection)
+    protected override DbBatch CreateDbBatch() => new SourceBatch(this);
+
+    /// <summary>
+    /// Returns a closed <see cref="NpgsqlConnection"/>. Npgsql cannot wait for a failover in <see cref="NpgsqlConnection.Open()"/>, so
+    /// this method blocks until a host accepts a login, unless the previous connection is still alive.
+    /// </summary>
+    protected override DbConnection CreateDbConnection()
     {
-        NpgsqlConnectionStringBuilder text = new(connection.ConnectionString);
-        return _hosts.First(h => h.Is(text.Host, text.Port));
+        NoteUnobservedUse();
+        if (_latest is { } socket && Sockets.IsQuiet(socket))
+            return NewConnection();
+        Sources.ForgetHostStates();
+        try
+        {
+            using IDisposable unenlisted = Execution.WithoutAmbientTransaction();
+            OpenConnection().Dispose();
+        }
+        catch (NpgsqlException)
+        {
+            // The caller's Open() reports the error, as it does with Npgsql's data source.
+        }
+        return NewConnection();
     }
 
-    internal async Task<Session> OpenAsync(Retries retries, CancellationToken cancel)
+    private Task<NpgsqlConnection> OpenForCallerAsync(bool async, CancellationToken cancel)
+    {
+        NoteUnobservedUse();
+        return OpenAsync(NewRetries(), validates: true, async, cancel);
+    }
+
+    /// <summary>The client does not see the commits of a connection that it hands out, so a surrounding unit of work cannot be retried.</summary>
+    private void NoteUnobservedUse()
+    {
+        if (!IsForReads)
+            Attempt.NoteCommit();
+    }
+
+    /// <summary>Returns a closed connection without any I/O.</summary>
+    internal NpgsqlConnection NewConnection() => Connect(Sources.WithSilentHostsLast);
+
+    internal bool Owns(NpgsqlConnection connection) => Sources.Owns(connection);
+
+    /// <summary>Opens the given connection, which may belong to another data source.</summary>
+    internal Task OpenAsync(NpgsqlConnection connection, bool async, CancellationToken cancel) =>
+        OpenAsync(NewRetries(), validates: true, async, cancel, connection);
+
+    /// <param name="retries">Limits the wait.</param>
+    /// <param name="validates">Whether to replace a pooled connection that the server has closed. A caller that retries need not.</param>
+    /// <param name="async">Whether to use asynchronous I/O.</param>
+    /// <param name="cancel">Ends the wait.</param>
+    /// <param name="given">The connection to open, or null for a new one.</param>
+    internal async Task<NpgsqlConnection> OpenAsync(
+        Retries retries,
+        bool validates,
+        bool async,
+        CancellationToken cancel,
+        NpgsqlConnection? given = null
+    )
     {
         while (true)
         {
+            NpgsqlConnection connection = given ?? Connect(Sources.WithoutSilentHosts);
             try
             {
-                return await OpenAnyAsync(cancel).ConfigureAwait(false);
+                await OpenOnceAsync(connection, validates, async, cancel).ConfigureAwait(false);
+                return connection;
             }
-            catch (NpgsqlException e) when (Failures.MayPass(e))
+            catch (NpgsqlException e)
             {
-                await retries.WaitAsync(e, cancel).ConfigureAwait(false);
+                await connection.CloseAsync(async).ConfigureAwait(false);
+                // A multi-host data source of Npgsql 8 reports a cancellation as the failure of each host.
+                cancel.ThrowIfCancellationRequested();
+                if (Owns(connection) && _endpoint.MissingSecret(e) is { } missing)
+                    throw missing;
+                if (!Failures.IsPoolExhausted(e))
+                    _latest = null;
+                else if (!_endpoint.WaitsForFreeConnection)
+                    Failures.MarkFinal(e);
+                if (!Failures.MayPass(e))
+                    throw;
+                await retries.WaitAsync(e, async, cancel).ConfigureAwait(false);
             }
         }
     }
 
-    private async Task<Session> OpenAnyAsync(CancellationToken cancel)
+    private async Task OpenOnceAsync(NpgsqlConnection connection, bool validates, bool async, CancellationToken cancel)
     {
-        NpgsqlException? last = null;
-        foreach (Host host in InTurn())
+        // Npgsql does not report which host delays an open.
+        using Timer? slow = Sources.HasSeveralHosts
+            ? new(static sources => ((Sources)sources!).CheckHosts(), Sources, s_slowOpen, Timeout.InfiniteTimeSpan)
+            : null;
+        try
         {
-            NpgsqlConnection connection = host.Connect();
-            try
-            {
-                await connection.OpenAsync(cancel).ConfigureAwait(false);
-                return new(connection);
-            }
-            catch (NpgsqlException e) when (e is not PostgresException)
-            {
-                host.Leave();
-                last = e;
-            }
+            await connection.OpenAsync(async, cancel).ConfigureAwait(false);
         }
-        throw last!;
+        catch (NpgsqlException e) when (Failures.IsEveryHostSkipped(e))
+        {
+            Sources.ForgetHostStates();
+            await connection.OpenAsync(async, cancel).ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is SocketException or TimeoutException)
+        {
+            // Npgsql 8 does not wrap a failed name lookup.
+            throw new NpgsqlException($"Failed to connect to {connection.DataSource}: {e.Message}", e);
+        }
+        // An enlisted connection cannot be replaced.
+        if (validates && Transaction.Current is null && _sockets.Of(connection) is { } socket && !Sockets.IsQuiet(socket))
+            await connection.ScalarAsync("SELECT 1", async, cancel).ConfigureAwait(false);
     }
 
-    /// <summary>Hosts that are away come last: nobody waits for one while another is there.</summary>
-    private IEnumerable<Host> InTurn()
+    /// <returns>False if the application's own connection initializer prevents the reload.</returns>
+    internal async Task<bool> ReloadTypesAsync(bool async, CancellationToken cancel)
     {
-        int first = (Interlocked.Increment(ref _turn) & int.MaxValue) % _hosts.Length;
-        return Enumerable.Range(0, _hosts.Length).Select(i => _hosts[(first + i) % _hosts.Length]).OrderBy(static h => h.IsAway);
+        if (_types.IsAttached)
+        {
+            await _types.ReloadAsync(async, cancel).ConfigureAwait(false);
+        }
+        else if (_hasOpened)
+        {
+            if (Sources.HasSeveralHosts)
+                return false;
+            using NpgsqlConnection connection = await OpenAsync(NewRetries(), validates: true, async, cancel).ConfigureAwait(false);
+            await connection.ReloadTypesAsync(async).ConfigureAwait(false);
+        }
+        return true;
     }
 
-    protected override async ValueTask DisposeAsyncCore()
+    private Retries NewRetries() => new(_endpoint.MaxWait, _log);
+
+    private NpgsqlDataSourceBuilder NewBuilder()
     {
-        foreach (Host host in _hosts)
-            await host.DisposeAsync().ConfigureAwait(false);
-        await base.DisposeAsyncCore().ConfigureAwait(false);
+        NpgsqlDataSourceBuilder builder = _endpoint.Defaults();
+        _types.Attach(builder);
+        _endpoint.Configure?.Invoke(builder);
+        Sockets.KeepAlive(builder.ConnectionStringBuilder, _endpoint.SilenceTimeout);
+        return builder;
+    }
+
+    /// <summary>The connections of an ambient transaction share a session only if they come from the same data source.</summary>
+    private NpgsqlConnection Connect(NpgsqlDataSource preferred)
+    {
+        NpgsqlConnection connection = (preferred == DataSource || Transaction.Current is null ? preferred : DataSource).CreateConnection();
+        connection.StateChange += _stateChanged;
+        return connection;
+    }
+
+    private void OnStateChange(object sender, StateChangeEventArgs change)
+    {
+        var connection = (NpgsqlConnection)sender;
+        if (change.CurrentState == ConnectionState.Open)
+        {
+            _hasOpened = true;
+            if ((_latest = _sockets.Of(connection)) is { } socket)
+                _sockets.Watch(socket, connection.Host!, connection.Port);
+        }
+        else if (connection.FullState == ConnectionState.Broken)
+        {
+            _latest = null;
+        }
+    }
+
+    protected override ValueTask DisposeAsyncCore()
+    {
+        Dispose(disposing: true);
+        return base.DisposeAsyncCore();
     }
 
     protected override void Dispose(bool disposing)
     {
-        if (disposing)
+        if (disposing && !_isDisposed)
         {
-            foreach (Host host in _hosts)
-                host.Dispose();
+            _isDisposed = true;
+            if (_sources.IsValueCreated)
+                _sources.Value.Dispose();
         }
         base.Dispose(disposing);
     }

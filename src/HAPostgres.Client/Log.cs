@@ -4,9 +4,13 @@ using Npgsql;
 
 namespace HAPostgres.Client;
 
-/// <summary>Says what happened in one line, and to the trace that it happened in.</summary>
+/// <summary>Writes the client's log messages and trace events.</summary>
 internal sealed partial class Log(ILogger logger, string cluster)
 {
+    public const string CannotReloadTypes =
+        "Npgsql's types cannot be reloaded for several hosts if the application calls UsePhysicalConnectionInitializer. "
+        + "Restart the application after creating a type, or remove the initializer.";
+
     public void Retry(Exception error, bool isFirst)
     {
         string reason = Reason(error);
@@ -17,16 +21,20 @@ internal sealed partial class Log(ILogger logger, string cluster)
 
     public void Resolved(Guid token, bool committed)
     {
-        Resolved(logger, cluster, token, committed ? "committed" : "not committed, and is run again");
+        Resolved(logger, cluster, token, committed ? "committed" : "not committed");
         Trace("hapostgres.resolved", new() { ["hapostgres.token"] = token.ToString(), ["hapostgres.committed"] = committed });
     }
 
-    /// <summary>Names the remedy of an error that goes to the application, where that is a command of the cluster.</summary>
+    /// <summary>Logs the cluster command that fixes an error, if there is one.</summary>
     public void Advise(Exception error)
     {
         if (error is PostgresException { SqlState: PostgresErrorCodes.FeatureNotSupported, Routine: "RevalidateCachedQuery" })
             StaleStatement(logger, cluster);
     }
+
+    public void NotRepeated(Exception error) => NotRepeated(logger, cluster, Reason(error));
+
+    public void TypesNotReloaded() => TypesNotReloaded(logger, cluster);
 
     public void Kept(Exception error) => Kept(logger, cluster, Reason(error));
 
@@ -48,7 +56,7 @@ internal sealed partial class Log(ILogger logger, string cluster)
     [LoggerMessage(1, LogLevel.Warning, "Cluster {Cluster}: {Reason}. Trying again.")]
     private static partial void FirstFailure(ILogger logger, string cluster, string reason);
 
-    [LoggerMessage(2, LogLevel.Information, "Cluster {Cluster}: the transaction {Token}, whose COMMIT had no answer, is {Outcome}.")]
+    [LoggerMessage(2, LogLevel.Information, "Cluster {Cluster}: the response to COMMIT was lost. Transaction {Token} is {Outcome}.")]
     private static partial void Resolved(ILogger logger, string cluster, Guid token, string outcome);
 
     [LoggerMessage(3, LogLevel.Warning, "Cluster {Cluster}: old rows of hapostgres.outcome could not be deleted: {Reason}.")]
@@ -57,8 +65,7 @@ internal sealed partial class Log(ILogger logger, string cluster)
     [LoggerMessage(
         4,
         LogLevel.Warning,
-        "Cluster {Cluster}: what waits for a host that is cut off will wait for the command's time-out with this version of Npgsql: "
-            + "{Reason}"
+        "Cluster {Cluster}: with this version of Npgsql, a command on an unreachable host waits for its timeout: {Reason}"
     )]
     private static partial void Deaf(ILogger logger, string cluster, string reason);
 
@@ -68,4 +75,14 @@ internal sealed partial class Log(ILogger logger, string cluster)
         "Cluster {Cluster}: a statement was prepared before its table changed. Run 'restart --poolers' of the deployment after a migration."
     )]
     private static partial void StaleStatement(ILogger logger, string cluster);
+
+    [LoggerMessage(
+        6,
+        LogLevel.Warning,
+        "Cluster {Cluster}: {Reason}. The unit of work is not retried, because another unit or connection inside it may have committed."
+    )]
+    private static partial void NotRepeated(ILogger logger, string cluster, string reason);
+
+    [LoggerMessage(7, LogLevel.Warning, "Cluster {Cluster}: " + CannotReloadTypes)]
+    private static partial void TypesNotReloaded(ILogger logger, string cluster);
 }

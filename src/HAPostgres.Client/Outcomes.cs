@@ -1,226 +1,248 @@
-using System.Buffers.Binary;
 using System.Data;
 using System.Runtime.ExceptionServices;
 using Npgsql;
-using NpgsqlTypes;
 
 namespace HAPostgres.Client;
 
 /// <summary>
-/// The table by which a lost answer to COMMIT is found out. Each transaction writes a row with a token of its own; who asks later writes a
-/// row of the same token that says "not committed". Only one of the two can be there, so the answer is final: a COMMIT that arrives late
-/// fails.
+/// Commits transactions so that a lost response to COMMIT can be resolved. Each transaction inserts a row with its own token. To resolve
+/// it, the client inserts a row with the same token that means "not committed". Only one of the two rows can exist, so the result is
+/// final: a COMMIT that arrives later fails.
 /// </summary>
-internal sealed class Outcomes(HostsDataSource pool, TimeSpan maxWait, Log log)
+/// <param name="pool">Opens the connections that resolve a commit.</param>
+/// <param name="maxWait">Limits the wait for a commit, and for its resolution.</param>
+/// <param name="prepares">Whether prepared statements outlive the use of a connection.</param>
+/// <param name="log">Reports resolutions.</param>
+internal sealed class Outcomes(HostsDataSource pool, TimeSpan maxWait, bool prepares, Log log)
 {
-    private const string Write = "INSERT INTO hapostgres.outcome (token, committed) VALUES ($1, true)";
-
-    private const string Ask = """
-        INSERT INTO hapostgres.outcome (token, committed) VALUES ($1, false)
-        ON CONFLICT (token) DO UPDATE SET at = now() RETURNING committed
+    /// <summary>Always true. Makes sure that the transaction receives the warning about a canceled wait for a replica.</summary>
+    private const string ShowsWarnings = """
+        (pg_catalog.current_setting('client_min_messages') <> 'error'
+          OR pg_catalog.set_config('client_min_messages', 'warning', true) IS NOT NULL)
         """;
 
-    /// <summary>
-    /// What the cluster makes in the databases of its manifest. In others, and in those of an earlier release, it is the first role that
-    /// commits with a token and may do it: the database's owner may.
-    /// </summary>
-    private static string Make
-    {
-        get
-        {
-            using StreamReader text = new(typeof(Outcomes).Assembly.GetManifestResourceStream("outcomes.sql")!);
-            return text.ReadToEnd();
-        }
-    }
+    private const string Insert = "INSERT INTO hapostgres.outcome (token, committed, at) VALUES";
+    private const string Now = "pg_catalog.clock_timestamp()";
+    private const string Write = $"{Insert} ($1, {ShowsWarnings}, {Now})";
+    private const string Ask =
+        $"{Insert} ($1, NOT {ShowsWarnings}, {Now}) ON CONFLICT (token) DO UPDATE SET at = {Now} RETURNING committed";
+    private const string AskExpired = $"UPDATE hapostgres.outcome SET at = {Now} WHERE token = $1 AND {ShowsWarnings} RETURNING committed";
 
-    private static readonly TimeSpan s_pause = TimeSpan.FromMinutes(10);
-
-    /// <summary>When old rows are deleted next: some time after the first commit, not at once by every process that starts.</summary>
-    private long _forgetAt = Environment.TickCount64 + (long)(s_pause * Random.Shared.NextDouble()).TotalMilliseconds;
+    private readonly OutcomeTable _table = new(log);
+    private bool _prepares = prepares;
 
     private int Seconds => (int)Math.Ceiling(maxWait.TotalSeconds);
 
-    private bool _isThere;
+    /// <inheritdoc cref="OutcomeTable.EnsureAsync"/>
+    public Task PrepareAsync(NpgsqlConnection connection, bool async, CancellationToken cancel) =>
+        _table.EnsureAsync(connection, async, cancel);
 
-    /// <summary>Makes the table where it is missing, once.</summary>
-    /// <param name="connection">The caller's, before its transaction begins: the pool may have no other one left.</param>
-    /// <param name="cancel">Ends the look for it.</param>
-    public async Task PrepareAsync(NpgsqlConnection connection, CancellationToken cancel)
+    /// <summary>Commits the connection's transaction. If the response is lost, closes the connection and resolves the outcome.</summary>
+    /// <exception cref="NpgsqlException">The transaction did not commit, and can be run again.</exception>
+    /// <exception cref="PostgresException">PostgreSQL rejected the commit.</exception>
+    /// <exception cref="CommitOutcomeUnknownException">The outcome could not be determined in time.</exception>
+    public async Task CommitAsync(NpgsqlConnection connection, bool async)
     {
-        if (_isThere)
-            return;
-        await using NpgsqlCommand command = new("SELECT to_regclass('hapostgres.outcome') IS NOT NULL", connection);
-        if (!(bool)(await command.ExecuteScalarAsync(cancel).ConfigureAwait(false))!)
-            await MakeAsync(connection).ConfigureAwait(false);
-        _isThere = true;
-    }
-
-    /// <summary>Commits the transaction of a connection, and finds out whether it took place where that was not said.</summary>
-    /// <exception cref="NpgsqlException">It is known not to have taken place, through no fault of its own.</exception>
-    /// <exception cref="PostgresException">PostgreSQL refuses it.</exception>
-    /// <exception cref="CommitOutcomeUnknownException">Nobody could tell in time.</exception>
-    public async Task CommitAsync(NpgsqlConnection connection)
-    {
-        // It broke within the work, which did not say so.
+        // The connection broke earlier, and the application caught the exception.
         if (connection.State != ConnectionState.Open)
-            throw NotCommitted(null);
-        Guid token = NewToken();
+            throw Failures.NotCommitted(null);
+        Guid token = Token.New(DateTimeOffset.UtcNow);
         Exception? error = null;
         try
         {
-            using Warnings warnings = new(connection);
-            // Both in one message. No token of the caller's: a COMMIT that is cancelled while it waits for a replica is answered as if it
-            // were safe.
-            await using (NpgsqlBatch batch = new(connection) { Timeout = Seconds, BatchCommands = { With(token), new("COMMIT") } })
-                await batch.ExecuteNonQueryAsync(CancellationToken.None).ConfigureAwait(false);
-            if (!warnings.Any)
+            if (await SendAsync(connection, token, async).ConfigureAwait(false))
             {
-                ForgetInTime();
+                Attempt.NoteCommit();
+                if (_table.TakesCleanup(connection))
+                    CleanUp(Template(connection));
                 return;
             }
         }
-        catch (PostgresException e) when (Failures.IsMissing(e) && e.MessageText.Contains("hapostgres", StringComparison.Ordinal))
+        catch (PostgresException e) when (Failures.RefusesCommit(e))
         {
-            // Since the last look: the database was restored, or made anew.
-            _isThere = false;
-            throw NotCommitted(e);
+            await ExplainAsync(connection, e, async).ConfigureAwait(false);
+            throw;
         }
-        catch (Exception e) when (e is not PostgresException refused || !Failures.RefusesCommit(refused))
+        catch (Exception e) when (e is not NpgsqlOperationInProgressException)
         {
             error = e;
         }
-        // The question needs a connection, and each one of the pool may be at this point. One that breaks meanwhile is given back, too.
-        await connection.CloseAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        bool committed = await ResolveAsync(token, CancellationToken.None).ConfigureAwait(false);
-        // Such as that of a deferred trigger, which every other attempt would meet, too.
-        if (!committed && error is PostgresException { InvariantSeverity: "ERROR" } && !Failures.MayPass(error))
-            ExceptionDispatchInfo.Throw(error);
-        log.Resolved(token, committed);
-        if (!committed)
-            throw NotCommitted(error);
+        await SettleAsync(connection, token, error, async).ConfigureAwait(false);
     }
 
-    private static NpgsqlException NotCommitted(Exception? reason) => new("The transaction was not committed", reason);
+    /// <returns>False if PostgreSQL stopped waiting for a replica, so that a failover can still lose the transaction.</returns>
+    private async Task<bool> SendAsync(NpgsqlConnection connection, Guid token, bool async)
+    {
+        using CanceledWait canceled = new(connection);
+        using NpgsqlBatch batch = new(connection)
+        {
+            Timeout = Seconds,
+            BatchCommands =
+            {
+                new(Write) { Parameters = { Token.Parameter(token) } },
+                new("COMMIT"),
+            },
+        };
+        if (_prepares && pool.Owns(connection))
+            await batch.PrepareAsync(async).ConfigureAwait(false);
+        // The caller's cancellation token is not used: canceling a COMMIT only makes its outcome unknown.
+        await batch.ExecuteAsync(async).ConfigureAwait(false);
+        return !canceled.Occurred;
+    }
 
-    /// <summary>Whether the transaction with the token has committed; if it has not, it never will.</summary>
-    public async Task<bool> ResolveAsync(Guid token, CancellationToken cancel)
+    /// <summary>Throws a more useful exception if the outcome statement, not the application's transaction, caused the error.</summary>
+    private async Task ExplainAsync(NpgsqlConnection connection, PostgresException error, bool async)
+    {
+        if (Failures.IsMissing(error) && error.MessageText.Contains("hapostgres", StringComparison.Ordinal))
+        {
+            _table.Invalidate();
+            throw Failures.NotCommitted(error);
+        }
+        if (_prepares && error.SqlState is PostgresErrorCodes.InvalidSqlStatementName or PostgresErrorCodes.DuplicatePreparedStatement)
+        {
+            // The pooler does not track prepared statements, or the application has deallocated them.
+            _prepares = false;
+            throw Failures.NotCommitted(error);
+        }
+        // Npgsql's own Commit reports success for such a transaction, although PostgreSQL rolls it back.
+        if (error.SqlState == PostgresErrorCodes.InFailedSqlTransaction)
+            throw new PostgresException(
+                "The transaction was rolled back, because one of its statements failed. To continue after an error, use a savepoint.",
+                error.Severity,
+                error.InvariantSeverity,
+                error.SqlState
+            );
+        if (error.SqlState != PostgresErrorCodes.ReadOnlySqlTransaction)
+            return;
+        await Failures.InspectAsync(connection, error, async, rollsBack: true).ConfigureAwait(false);
+        if (!Failures.MayPass(error))
+            throw new InvalidOperationException(
+                "The transaction is read-only, so it cannot record its commit in hapostgres.outcome. It was rolled back. "
+                    + "Use ReadAsync(isolationLevel, ...) for a read-only transaction.",
+                error
+            );
+    }
+
+    private async Task SettleAsync(NpgsqlConnection connection, Guid token, Exception? error, bool async)
+    {
+        NpgsqlConnection? template = Template(connection);
+        try
+        {
+            // Resolving needs a connection, and every connection of the pool may be at this point.
+            await connection.CloseAsync(async).ConfigureAwait(false);
+        }
+        catch (NpgsqlException)
+        {
+            // A connection that breaks while it closes is also released.
+        }
+        bool? committed = null;
+        try
+        {
+            committed = await ResolveAsync(token, async, CancellationToken.None, template).ConfigureAwait(false);
+        }
+        finally
+        {
+            if (committed != false)
+                Attempt.NoteCommit();
+        }
+        // For example, the error of a deferred trigger, which another attempt would repeat.
+        if (committed == false && error is PostgresException { InvariantSeverity: "ERROR" } && !Failures.MayPass(error))
+            ExceptionDispatchInfo.Throw(error);
+        log.Resolved(token, committed.Value);
+        if (committed == false)
+            throw Failures.NotCommitted(error);
+    }
+
+    /// <summary>Returns whether the transaction has committed. If it has not, it never will.</summary>
+    /// <param name="token">Identifies the transaction.</param>
+    /// <param name="async">Whether to use asynchronous I/O.</param>
+    /// <param name="cancel">Ends the wait.</param>
+    /// <param name="template">A connection to the transaction's database, or null for the pool's database.</param>
+    public async Task<bool> ResolveAsync(Guid token, bool async, CancellationToken cancel, NpgsqlConnection? template = null)
     {
         Retries retries = new(maxWait, log);
         while (true)
         {
-            Exception reason;
             try
             {
-                await using Session session = await pool.OpenAsync(retries, cancel).ConfigureAwait(false);
-                await PrepareAsync(session.Connection, cancel).ConfigureAwait(false);
-                using Warnings warnings = new(session.Connection);
-                await using NpgsqlCommand command = new(Ask, session.Connection)
-                {
-                    CommandTimeout = Seconds,
-                    Parameters = { Token(token) },
-                };
-                object? committed = await command.ExecuteScalarAsync(cancel).ConfigureAwait(false);
-                // It waits for a replica like every commit, and so proves that the earlier one is there, too.
-                if (!warnings.Any)
-                    return (bool)committed!;
-                reason = new TimeoutException("PostgreSQL stopped to wait for a replica.");
+                return await AskAsync(token, await OpenAsync(template, retries, async, cancel).ConfigureAwait(false), async, cancel)
+                    .ConfigureAwait(false);
             }
-            catch (Exception e) when (!cancel.IsCancellationRequested)
+            catch (Exception e) when (e is not CommitOutcomeUnknownException && !cancel.IsCancellationRequested)
             {
-                reason = e;
-                _isThere &= !(e is PostgresException asked && Failures.IsMissing(asked));
+                bool isMissing = e is PostgresException asked && Failures.IsMissing(asked);
+                if (isMissing)
+                    _table.Invalidate();
+                // Any other exception could make the application run the transaction again.
+                if (!(isMissing || Failures.MayPass(e)) || retries.Next(e) is not { } pause)
+                    throw new CommitOutcomeUnknownException(token, e);
+                await Execution.DelayAsync(pause, async, cancel).ConfigureAwait(false);
             }
-            // Never with another exception: after that the work would run again, here or in the application.
-            bool mayPass = !_isThere || reason is TimeoutException || Failures.MayPass(reason);
-            if (!mayPass || retries.Next(reason) is not { } pause)
-                throw new CommitOutcomeUnknownException(token, reason);
-            await Task.Delay(pause, cancel).ConfigureAwait(false);
         }
     }
 
-    private static async Task MakeAsync(NpgsqlConnection connection)
+    private async Task<bool> AskAsync(Guid token, NpgsqlConnection opened, bool async, CancellationToken cancel)
     {
-        await using NpgsqlTransaction transaction = await connection.BeginTransactionAsync().ConfigureAwait(false);
-        await using NpgsqlCommand command = new(Make, connection);
+        using NpgsqlConnection connection = opened;
+        using CanceledWait canceled = new(connection);
+        using NpgsqlCommand command = new(Token.IsExpired(token) ? AskExpired : Ask, connection)
+        {
+            CommandTimeout = Seconds,
+            Parameters = { Token.Parameter(token) },
+        };
+        object? committed;
         try
         {
-            await command.ExecuteNonQueryAsync().ConfigureAwait(false);
-            await transaction.CommitAsync().ConfigureAwait(false);
+            await _table.EnsureAsync(connection, async, cancel).ConfigureAwait(false);
+            // This statement waits for a replica like every commit, which shows that the replica also has the earlier commit.
+            committed = await command.ScalarAsync(async, cancel).ConfigureAwait(false);
         }
-        catch (PostgresException e) when (e.SqlState == PostgresErrorCodes.UniqueViolation)
+        catch (PostgresException e)
         {
-            // Another session has made it. Who waited for the lock meanwhile still has in its cache that the schema is missing.
+            await Failures.InspectAsync(connection, e, async).ConfigureAwait(false);
+            throw;
         }
-        catch (PostgresException e) when (e.SqlState == PostgresErrorCodes.InsufficientPrivilege)
-        {
-            throw new InvalidOperationException(
-                "The table hapostgres.outcome is not there, and this role may not make it. Run this once as the database's owner:\n" + Make,
-                e
+        if (canceled.Occurred)
+            throw new NpgsqlException("No replica confirmed the commit", new TimeoutException("PostgreSQL stopped waiting for a replica."));
+        return committed as bool?
+            ?? throw new CommitOutcomeUnknownException(
+                token,
+                new TimeoutException($"The token is older than {Token.Lifetime.TotalMinutes} minutes, and its row may have been deleted.")
             );
-        }
     }
 
-    /// <summary>Deletes old rows now and then, beside the work. Where nobody commits there is nothing to delete.</summary>
-    private void ForgetInTime()
+    /// <summary>Deletes the expired rows in the pool's database.</summary>
+    public Task ForgetAsync() => ForgetAsync(null);
+
+    private void CleanUp(NpgsqlConnection? template) => Execution.InBackground(() => ForgetAsync(template));
+
+    private Task ForgetAsync(NpgsqlConnection? template) =>
+        _table.CleanUpAsync(() => OpenAsync(template, new(maxWait, log), async: true, CancellationToken.None));
+
+    /// <summary>An application can give Entity Framework a connection to another database.</summary>
+    private NpgsqlConnection? Template(NpgsqlConnection connection) => pool.Owns(connection) ? null : connection.Copy();
+
+    /// <summary>The statement must commit by itself, so the connection does not join an ambient transaction.</summary>
+    private async Task<NpgsqlConnection> OpenAsync(NpgsqlConnection? template, Retries retries, bool async, CancellationToken cancel)
     {
-        long due = Volatile.Read(ref _forgetAt);
-        long next = Environment.TickCount64 + (long)s_pause.TotalMilliseconds;
-        if (Environment.TickCount64 >= due && Interlocked.CompareExchange(ref _forgetAt, next, due) == due)
-            _ = ForgetAsync();
+        using IDisposable unenlisted = Execution.WithoutAmbientTransaction();
+        return await pool.OpenAsync(retries, validates: false, async, cancel, template?.Copy()).ConfigureAwait(false);
     }
 
-    /// <summary>Deletes rows that nobody asks for any more.</summary>
-    public async Task ForgetAsync()
-    {
-        try
-        {
-            await using Session session = await pool.OpenAsync(new(maxWait, log), CancellationToken.None).ConfigureAwait(false);
-            await using NpgsqlCommand command = new("SELECT hapostgres.forget_outcomes()", session.Connection)
-            {
-                // Up to the next time: where Npgsql's 30 s are too short, the table would only grow.
-                CommandTimeout = (int)s_pause.TotalSeconds,
-            };
-            await command.ExecuteNonQueryAsync().ConfigureAwait(false);
-        }
-        catch (Exception e) when (e is NpgsqlException or ObjectDisposedException)
-        {
-            log.Kept(e);
-        }
-    }
-
-    /// <summary>
-    /// Random, behind the time (a UUID of version 7, which .NET 8 cannot make). So the rows of a moment are together in the index: after a
-    /// checkpoint PostgreSQL writes each page that changes to the WAL, and random tokens change another one each.
-    /// </summary>
-    private static Guid NewToken()
-    {
-        Span<byte> token = stackalloc byte[16];
-        Guid.NewGuid().TryWriteBytes(token, bigEndian: true, out _);
-        Span<byte> time = stackalloc byte[sizeof(long)];
-        BinaryPrimitives.WriteInt64BigEndian(time, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
-        time[2..].CopyTo(token);
-        token[6] = (byte)((token[6] & 0x0F) | 0x70);
-        return new(token, bigEndian: true);
-    }
-
-    private static NpgsqlBatchCommand With(Guid token) => new(Write) { Parameters = { Token(token) } };
-
-    private static NpgsqlParameter Token(Guid token) => new() { Value = token, NpgsqlDbType = NpgsqlDbType.Uuid };
-
-    /// <summary>What a connection was warned of: "canceling wait for synchronous replication" comes with a COMMIT that succeeded.</summary>
-    private sealed class Warnings : IDisposable
+    /// <summary>Detects the warning "canceling wait for synchronous replication", which accompanies a successful COMMIT.</summary>
+    private sealed class CanceledWait : IDisposable
     {
         private readonly NpgsqlConnection _connection;
 
-        public Warnings(NpgsqlConnection connection)
+        public CanceledWait(NpgsqlConnection connection)
         {
             _connection = connection;
             connection.Notice += Notice;
         }
 
-        public bool Any { get; private set; }
+        public bool Occurred { get; private set; }
 
-        private void Notice(object sender, NpgsqlNoticeEventArgs e) => Any |= e.Notice.InvariantSeverity == "WARNING";
+        private void Notice(object sender, NpgsqlNoticeEventArgs e) => Occurred |= e.Notice.Routine == "SyncRepWaitForLSN";
 
         public void Dispose() => _connection.Notice -= Notice;
     }

@@ -3,7 +3,7 @@ using System.Runtime.ExceptionServices;
 
 namespace HAPostgres.Client;
 
-/// <summary>Waits between attempts, a little longer each time, until the time for all of them is over.</summary>
+/// <summary>Exponential backoff with a time limit that starts at the first failure.</summary>
 internal sealed class Retries(TimeSpan maxWait, Log log)
 {
     private static readonly TimeSpan s_shortest = TimeSpan.FromMilliseconds(20);
@@ -12,26 +12,28 @@ internal sealed class Retries(TimeSpan maxWait, Log log)
     private readonly Stopwatch _since = new();
     private TimeSpan _pause = s_shortest;
 
-    public bool IsOver => _since.Elapsed >= maxWait;
-
-    /// <returns>How long to wait before the next attempt; null when it is too late for one.</returns>
+    /// <returns>The delay before the next attempt, or null if the time limit has passed.</returns>
     public TimeSpan? Next(Exception error)
     {
         _since.Start();
-        if (IsOver)
+        if (_since.Elapsed >= maxWait)
+        {
+            // An enclosing retry loop must not start the wait again.
+            Failures.MarkFinal(error);
             return null;
+        }
         log.Retry(error, isFirst: _pause == s_shortest);
         TimeSpan next = _pause * (0.5 + Random.Shared.NextDouble());
         _pause = _pause * 2 < s_longest ? _pause * 2 : s_longest;
         return next;
     }
 
-    /// <summary>Returns when it is time for the next attempt; throws the error once there is none.</summary>
-    public async Task WaitAsync(Exception error, CancellationToken cancel)
+    /// <summary>Waits for the next attempt, or throws the error if the time limit has passed.</summary>
+    public Task WaitAsync(Exception error, bool async, CancellationToken cancel)
     {
-        if (Next(error) is not { } pause)
+        TimeSpan? pause = Next(error);
+        if (pause is null)
             ExceptionDispatchInfo.Throw(error);
-        else
-            await Task.Delay(pause, cancel).ConfigureAwait(false);
+        return Execution.DelayAsync(pause.Value, async, cancel);
     }
 }

@@ -7,68 +7,99 @@ using Npgsql.Internal;
 namespace HAPostgres.Client;
 
 /// <summary>
-/// The sockets of the connections to a host. One whose other end has become silent is closed, so that what waits for an answer fails and
-/// goes on elsewhere. Npgsql itself would wait for the command's time-out, since it cancels nothing before BEGIN was answered, and Linux
-/// sends again for a quarter of an hour.
+/// Closes the sockets whose peer has stopped acknowledging packets, so that a waiting command fails and can be retried through another
+/// host. Npgsql alone waits for the command timeout, and Linux retransmits for about 15 minutes.
 /// </summary>
-/// <param name="silent">What to do when the host has become silent.</param>
-internal sealed class Sockets(Action silent, Log log)
+/// <param name="limit">How long a peer may be silent. Zero turns the check off.</param>
+/// <param name="silent">Receives the host and port of a silent peer.</param>
+/// <param name="log">Reports an incompatible version of Npgsql.</param>
+internal sealed class Sockets(TimeSpan limit, Action<string, int> silent, Log log)
 {
-    private static readonly TimeSpan s_second = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan s_longestSilence = TimeSpan.FromSeconds(4);
+    private readonly Dictionary<Socket, Peer> _open = [];
+    private bool _isAccessible = true;
 
-    private readonly HashSet<Socket> _open = [];
-
-    /// <summary>Whether silence can be measured: by what Linux knows of a connection.</summary>
-    private bool _hears = OperatingSystem.IsLinux();
-
-    /// <summary>Has the other end say every second that it is there, also while nobody asks it anything.</summary>
-    public static void KeepAlive(NpgsqlConnectionStringBuilder text) =>
-        (text.TcpKeepAlive, text.TcpKeepAliveTime, text.TcpKeepAliveInterval) = (true, s_second.Seconds, s_second.Seconds);
-
-    /// <param name="connection">An open one, whose socket may be known from its last use.</param>
-    public void Add(NpgsqlConnection connection)
+    /// <summary>Sends several keepalives within the limit, unless the application has configured them.</summary>
+    public static void KeepAlive(NpgsqlConnectionStringBuilder text, TimeSpan limit)
     {
-        if (!_hears)
+        if (limit <= TimeSpan.Zero || text.TcpKeepAliveTime > 0)
             return;
+        int seconds = (int)Math.Ceiling(limit.TotalSeconds / 4);
+        (text.TcpKeepAlive, text.TcpKeepAliveTime, text.TcpKeepAliveInterval) = (true, seconds, seconds);
+    }
+
+    /// <summary>Whether the socket is open and has received nothing. A server that ends an idle session sends an error or a FIN.</summary>
+    public static bool IsQuiet(Socket socket)
+    {
         try
         {
-            Socket socket = SocketOf(ConnectorOf(connection)!);
-            lock (_open)
-            {
-                if (_open.Add(socket) && _open.Count == 1)
-                    _ = ListenAsync();
-            }
+            return !socket.Poll(0, SelectMode.SelectRead);
         }
-        catch (MissingMemberException e)
+        catch (Exception e) when (e is SocketException or ObjectDisposedException)
         {
-            _hears = false;
-            log.Deaf(e);
+            return false;
         }
     }
 
-    private async Task ListenAsync()
+    /// <returns>The socket of an open connection, or null if it is not accessible.</returns>
+    public Socket? Of(NpgsqlConnection connection)
+    {
+        try
+        {
+            return _isAccessible && ConnectorOf(connection) is { } connector ? SocketOf(connector) : null;
+        }
+        catch (MissingMemberException e)
+        {
+            _isAccessible = false;
+            log.Deaf(e);
+            return null;
+        }
+    }
+
+    public void Watch(Socket socket, string host, int port)
+    {
+        if (!OperatingSystem.IsLinux() || limit <= TimeSpan.Zero)
+            return;
+        lock (_open)
+        {
+            if (_open.ContainsKey(socket))
+                return;
+            _open.Add(socket, new(host, port));
+            if (_open.Count == 1)
+                Execution.InBackground(CheckAsync);
+        }
+    }
+
+    private async Task CheckAsync()
     {
         bool isAnyLeft;
         do
         {
-            await Task.Delay(s_second).ConfigureAwait(false);
-            Socket[] lost;
+            await Task.Delay(TimeSpan.FromSeconds(1)).ConfigureAwait(false);
+            List<(Socket, Peer)> lost = [];
             lock (_open)
             {
-                _open.RemoveWhere(static s => !s.Connected);
+                foreach ((Socket socket, Peer peer) in _open)
+                {
+                    if (!socket.Connected)
+                        _open.Remove(socket);
+                    else if (peer.IsLost(SilenceOf(socket), limit))
+                        lost.Add((socket, peer));
+                }
                 isAnyLeft = _open.Count > 0;
-                lost = [.. _open.Where(static s => SilenceOf(s) > s_longestSilence)];
             }
-            if (lost.Length > 0)
-                silent();
-            foreach (Socket socket in lost)
+            foreach ((Socket socket, Peer peer) in lost)
+            {
+                silent(peer.Host, peer.Port);
                 socket.Dispose();
+            }
         } while (isAnyLeft);
     }
 
-    /// <summary>For how long nothing has come from the other end.</summary>
-    private static TimeSpan SilenceOf(Socket socket)
+    /// <summary>
+    /// The time since the last packet from the peer, or null if no packet awaits acknowledgement. While the peer's receive window is
+    /// closed, Linux sends probes up to two minutes apart, so the time alone does not indicate a failure.
+    /// </summary>
+    private static TimeSpan? SilenceOf(Socket socket)
     {
         const int IPPROTO_TCP = 6;
         const int TCP_INFO = 11;
@@ -80,16 +111,30 @@ internal sealed class Sockets(Action silent, Log log)
         }
         catch (Exception e) when (e is SocketException or ObjectDisposedException)
         {
-            // Npgsql has closed it meanwhile.
-            return TimeSpan.Zero;
+            // The socket has been closed, or is a Unix socket.
+            return null;
         }
-        // tcpi_state; tcpi_last_data_recv and tcpi_last_ack_recv, in milliseconds
-        return info[0] == TCP_ESTABLISHED
-            ? TimeSpan.FromMilliseconds(Math.Min(MemoryMarshal.Read<uint>(info[52..]), MemoryMarshal.Read<uint>(info[56..])))
-            : TimeSpan.Zero;
+        // Fields of struct tcp_info. Times are in milliseconds before now.
+        (byte state, byte probes, uint unacked) = (info[0], info[3], MemoryMarshal.Read<uint>(info[24..]));
+        uint sent = MemoryMarshal.Read<uint>(info[44..]);
+        uint received = Math.Min(MemoryMarshal.Read<uint>(info[52..]), MemoryMarshal.Read<uint>(info[56..]));
+        return state == TCP_ESTABLISHED && (probes > 0 || (unacked > 0 && sent < received)) ? TimeSpan.FromMilliseconds(received) : null;
     }
 
-    // Npgsql has no other way to its socket. These names are the same in its versions 8 to 10.
+    private sealed record Peer(string Host, int Port)
+    {
+        private bool _wasWaiting;
+
+        /// <summary>Requires two checks in a row, because one check can fall between a probe and its acknowledgement.</summary>
+        public bool IsLost(TimeSpan? silence, TimeSpan limit)
+        {
+            bool isLost = _wasWaiting && silence > limit;
+            _wasWaiting = silence is not null;
+            return isLost;
+        }
+    }
+
+    // Npgsql has no public access to its socket. These names are the same in versions 8 to 10.
 #pragma warning disable NPG9001
     [UnsafeAccessor(UnsafeAccessorKind.Method, Name = "get_Connector")]
     private static extern NpgsqlConnector? ConnectorOf(NpgsqlConnection connection);

@@ -52,7 +52,7 @@ public static class ManifestCompiler
                 sink.Report(
                     SyntaxRules.MissingValue,
                     new ManifestPaths(root).SpanOf("hosts"),
-                    "\"hosts\" is empty; name at least one host, and three for high availability: [\"a\", \"b\", \"c\"]"
+                    "\"hosts\" is empty; list at least one host, or three for high availability: [\"a\", \"b\", \"c\"]"
                 );
             return default;
         }

@@ -66,20 +66,20 @@ public sealed record SqlFiles(IReadOnlyDictionary<string, string> Texts, IReadOn
         try
         {
             if (new FileInfo(path) is { Exists: true, Length: >= Limit and long size })
-                return $"has {size} bytes, and Docker Swarm carries less than {Limit}. Make several files of it, "
-                    + "or load its data with psql";
+                return $"has {size} bytes, but a Docker Swarm config must be smaller than {Limit} bytes. Split the file, or load its "
+                    + "data with psql";
             byte[] content = File.ReadAllBytes(path);
             // The same on every machine, however git checks it out.
             text = s_strict.GetString(content).TrimStart('\uFEFF').Replace("\r\n", "\n");
-            return text.Trim().Length == 0 ? "is empty. Write its SQL, or take it out of the manifest" : null;
+            return text.Trim().Length == 0 ? "is empty. Add SQL statements, or remove the file from the manifest" : null;
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
-            return $"cannot be read: {exception.Message} Its path begins at the folder of the manifest";
+            return $"cannot be read: {exception.Message} The path is relative to the manifest's directory";
         }
         catch (ArgumentException)
         {
-            return "is not in UTF-8. Save it in that encoding";
+            return "is not valid UTF-8. Save it as UTF-8";
         }
     }
 }

@@ -33,7 +33,7 @@ public static class DeployProgram
             if (parsed.Action is ParseErrorAction mistake)
                 (mistake.ShowHelp, mistake.ShowTypoCorrections) = (false, true);
             await parsed.InvokeAsync(new InvocationConfiguration { Output = Console.Error, Error = Console.Error });
-            await Console.Error.WriteLineAsync("See --help, or --help after a command.");
+            await Console.Error.WriteLineAsync("Run 'hapg --help' or 'hapg <command> --help' for usage.");
             return (int)ExitCode.BadUsage;
         }
         Task<int> InvokeAsync() =>

@@ -112,9 +112,9 @@ internal static class Observation
     private static string Reason(Exception e) =>
         e switch
         {
-            DockerApiException refused => $"the engine refused: {EngineRefusal.Explain(refused)}",
+            DockerApiException refused => $"Docker rejected the request: {EngineRefusal.Explain(refused)}",
             DeployException known => known.Message.TrimEnd('.'),
-            OperationCanceledException => "no answer in time",
+            OperationCanceledException => "the request timed out",
             _ => e.GetBaseException().Message.TrimEnd('.'),
         };
 }

@@ -1,26 +1,27 @@
 #!/usr/bin/env bash
-# Builds the images of the cluster from the folders beside this file. Needs bash and the docker command.
+# Builds the cluster's images from the directories next to this script. Requires bash and docker.
 #
-#   build.sh [--pg MAJOR] [--tag TAG] [--registry PREFIX] [--network NETWORK] [--program DIR] [--push] [etcd|patroni|pgbouncer|haproxy|metrics|prometheus|cli]...
+#   build.sh [OPTION]... [etcd|patroni|pgbouncer|haproxy|metrics|prometheus|cli]...
 #
-#   --pg MAJOR          15, 17 or 18                                          (HAPG_PG_MAJOR, 17)
-#   --tag TAG           tag of all images, as images.tag in the manifest; Patroni's gets -pgMAJOR added
-#                                                                             (HAPG_TAG, what each image is made of)
-#   --registry PREFIX   put before the names, as in registry.example.org:5000 (HAPG_REGISTRY, 127.0.0.1:1)
-#   --network NETWORK   network of the build's steps                          (HAPG_BUILD_NETWORK, host)
-#   --program DIR       a published hapg for the image cli; without it the package HAPostgres.Cli is fetched as dotnet is
-#                       configured here                                       (HAPG_PROGRAM, none)
-#   --no-cache          take Debian's packages of today; needs a --tag that is new, since hosts keep what they have under a name
-#   --updates           build nothing, and name the packages of each image that have security updates; ends with 1 where there are some
-#   --push              push what was built: on a swarm of several hosts, each of them must be able to pull it
+# Options, with their environment variable and default:
+#   --pg MAJOR          PostgreSQL version: 15, 17 or 18                      (HAPG_PG_MAJOR, 17)
+#   --tag TAG           Tag for all images. Must match images.tag in the manifest. The patroni image gets the suffix -pgMAJOR.
+#                                                                             (HAPG_TAG, a hash of each image's sources)
+#   --registry PREFIX   Image name prefix, such as registry.example.org:5000  (HAPG_REGISTRY, 127.0.0.1:1)
+#   --network NETWORK   Docker network for the build steps                    (HAPG_BUILD_NETWORK, host)
+#   --program DIR       Directory of a published hapg for the cli image. If omitted, the package HAPostgres.Cli is downloaded from
+#                       the configured NuGet sources.                         (HAPG_PROGRAM, none)
+#   --no-cache          Install the current Debian packages. Requires a new --tag, because hosts reuse a cached image of the same name.
+#   --updates           List each image's packages that have security updates, without building. Exits with 1 if there are any.
+#   --push              Push the images to the registry. Every host of the swarm must be able to pull from it.
 #
 # No registry listens at 127.0.0.1:1, so a host can only use its local copy of such an image. Without --registry each image is also
 # tagged hapostgres/NAME:TAG, for Dockerfiles and scripts that use that name.
 #
-# The image cli is what scripts/*.sh run. It holds the program and the .NET runtime of this machine: it is built where the dotnet
-# command is, and left out, with a message, where it is not and nobody asks for it.
+# scripts/*.sh run the cli image, which contains hapg and this machine's .NET runtime. If dotnet is not installed and you specify no
+# images, the cli image is skipped with a message.
 #
-# Prints one line for each image: its name, its id and its size. Nothing is done twice: docker keeps the finished steps.
+# Prints the name, ID and size of each image. Unchanged steps are reused from Docker's build cache.
 set -euo pipefail
 
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
@@ -48,16 +49,16 @@ suite_of() { # MAJOR: the Debian release whose PostgreSQL this is
     15) echo bookworm ;;
     17) echo trixie ;;
     18) echo forky ;;
-    *) fail "PostgreSQL $1 is in no supported Debian release; there are 15, 17 and 18" ;;
+    *) fail "PostgreSQL $1 is not in a supported Debian release. Use 15, 17 or 18." ;;
   esac
 }
 
 base_image() { # SUITE
   local image=debian:$1-slim
   ! docker image inspect "$image" >/dev/null 2>&1 || return 0
-  docker pull --quiet "$image" >/dev/null 2>"$log" || fail "the base image $image is not here and cannot be pulled:
+  docker pull --quiet "$image" >/dev/null 2>"$log" || fail "the base image $image is not available locally and could not be pulled:
 $(tail -n 3 "$log")
-Let this engine reach a registry that has it, or make it from Debian's packages (as root, debootstrap installed):
+Give Docker access to a registry that has the image, or create it from Debian packages (requires root and debootstrap):
   debootstrap --variant=minbase $1 /tmp/$1 && tar -C /tmp/$1 -c . | docker import - $image"
 }
 
@@ -96,13 +97,13 @@ find_program() {
   local found
   if [[ -z $program ]]; then
     dotnet tool install HAPostgres.Cli --version "$version" --tool-path "$work/tool" >"$log" 2>&1 ||
-      fail "the package HAPostgres.Cli $version cannot be fetched; the end of dotnet's output:
+      fail "could not download the package HAPostgres.Cli $version. Last lines of the dotnet output:
 $(tail -n 5 "$log")
-Add the package's source to NuGet.config, or name a published hapg with --program."
+Add the package's source to NuGet.config, or pass the directory of a published hapg to --program."
     found=$(find "$work/tool" -name hapg.dll | head -n 1)
     program=${found%/*}
   fi
-  [[ -e $program/hapg.dll ]] || fail "$program holds no hapg.dll"
+  [[ -e $program/hapg.dll ]] || fail "$program does not contain hapg.dll"
 }
 
 # What the image is made of. The runtime is this machine's own, so that no other package source is needed than the program's.
@@ -115,7 +116,7 @@ stage_program() {
   major=$(grep -m 1 -A 1 "\"$name\"" "$program/hapg.runtimeconfig.json" | grep -o '"[0-9]*\.' | tr -d '".')
   # Microsoft.NETCore.App 10.0.0 [/usr/share/dotnet/shared/Microsoft.NETCore.App]
   framework=$(dotnet --list-runtimes | sed -n "s|^$name \($major\.[^ ]*\) \[\(.*\)\]\$|\2/\1|p" | tail -n 1)
-  [[ -n $framework ]] || fail "the program needs the .NET runtime $major, and dotnet --list-runtimes shows none"
+  [[ -n $framework ]] || fail "hapg requires the .NET $major runtime, but 'dotnet --list-runtimes' does not list it"
   base=${framework%/shared/*}
   mkdir -p "$work/context/dotnet/shared/$name"
   cp -R "$framework" "$work/context/dotnet/shared/$name/"
@@ -139,7 +140,7 @@ build() { # NAME
   fi
   base_image "$suite"
   docker build "${fresh[@]}" --network "$network" --build-arg "DEBIAN=$suite" "${arguments[@]}" --tag "$image" --file "$here/$1/Dockerfile" "$context" >"$log" 2>&1 ||
-    fail "$image could not be built; the end of docker's output:
+    fail "$image could not be built. Last lines of the docker output:
 $(tail -n 20 "$log")"
   [[ -n $registry ]] || docker tag "$image" "${image#"$no_registry/"}"
   if [[ $push == yes ]]; then
@@ -158,7 +159,7 @@ updates() { # NAME
   docker image inspect "$image" >/dev/null 2>&1 || image=${image#"$no_registry/"}
   [[ -n $registry ]] || pull=never
   found=$(docker run --rm --pull "$pull" --network "$network" --entrypoint bash "$image" -c "$(<"$here/security-updates.sh")" 2>"$log") ||
-    fail "whether $image has updates is not known:
+    fail "could not check $image for updates:
 $(tail -n 3 "$log")"
   printf '%-60s %s\n' "$image" "${found:+security updates: ${found//$'\n'/, }}"
   [[ -z $found ]] || status=1
@@ -167,7 +168,7 @@ $(tail -n 3 "$log")"
 while (($#)); do
   case $1 in
     --pg | --tag | --registry | --network | --program)
-      [[ -n ${2-} ]] || fail "$1 needs a value"
+      [[ -n ${2-} ]] || fail "$1 requires a value"
       case $1 in
         --pg) pg=$2 ;;
         --tag) tag=$2 ;;
@@ -197,25 +198,28 @@ while (($#)); do
       names+=("$1")
       shift
       ;;
-    *) fail "no such image or option: $1 (--help shows them)" ;;
+    *) fail "unknown image or option: $1 (see --help)" ;;
   esac
 done
 
 suite_of "$pg" >/dev/null
-[[ $push == no || -n $registry ]] || fail "--push needs --registry, as in --registry registry.example.org:5000, and the same images.registry in the manifest"
+[[ $push == no || -n $registry ]] ||
+  fail "--push requires --registry, for example --registry registry.example.org:5000. Set images.registry to the same value."
 ((${#fresh[@]} == 0)) || [[ -n $tag ]] ||
-  fail "--no-cache needs --tag, as in --tag $(date +%F), and the same images.tag in the manifest: hosts keep the image that they have under a name"
+  fail "--no-cache requires a new --tag, for example --tag $(date +%F), because hosts reuse a cached image of the same name." \
+    "Set images.tag to the same value."
 if ((${#names[@]} == 0)); then
   names=(etcd patroni pgbouncer haproxy metrics prometheus)
   if command -v dotnet >/dev/null; then
     names+=(cli)
   else
-    echo "build.sh: the image cli, which scripts/*.sh run, is left out: there is no dotnet command here. Build it where 'dotnet build' ran." >&2
+    echo "build.sh: skipping the cli image because dotnet is not installed." \
+      "scripts/*.sh need that image: build it where you ran 'dotnet build'." >&2
   fi
 fi
-[[ " ${names[*]} " != *" cli "* ]] || command -v dotnet >/dev/null || fail "the image cli is built where the dotnet command is: there is none here"
-command -v docker >/dev/null || fail "the docker command is missing"
-docker version >/dev/null 2>&1 || fail "no Docker Engine answers at ${DOCKER_HOST:-the default address}"
+[[ " ${names[*]} " != *" cli "* ]] || command -v dotnet >/dev/null || fail "building the cli image requires dotnet, which is not installed"
+command -v docker >/dev/null || fail "the docker command was not found"
+docker version >/dev/null 2>&1 || fail "could not connect to Docker Engine at ${DOCKER_HOST:-the default address}"
 
 work=$(mktemp -d)
 log=$work/log

@@ -11,10 +11,10 @@ fail() {
   exit 1
 }
 
-[[ $# == 1 && $1 != -* ]] || fail "one image is wanted, as in: bash sbom.sh 127.0.0.1:1/hapostgres/etcd:1.2 >etcd.cdx.json"
+[[ $# == 1 && $1 != -* ]] || fail "expected one image name, for example: bash sbom.sh 127.0.0.1:1/hapostgres/etcd:1.2 >etcd.cdx.json"
 image=$1
 created=$(docker image inspect --format '{{.Created}} {{.Id}}' "$image") ||
-  fail "the image $image is not here: build.sh builds it, docker pull gets it"
+  fail "the image $image was not found locally. Build it with build.sh, or run 'docker pull'."
 read -r created id <<<"$created"
 
 # The program's list of packages names them as in: "Spectre.Console/0.49.1": { "type": "package", …
@@ -30,7 +30,7 @@ found=$(docker run --rm --pull never --network none --user 0:0 --entrypoint bash
       runtime=${runtime#/usr/share/dotnet/shared/}
       echo "nuget ${runtime/\// }"
     done
-  fi') || fail "the packages of $image cannot be read"
+  fi') || fail "could not list the packages of $image"
 
 components=()
 add() { # TYPE NAME VERSION [PURL]: none of them has a quote or a backslash, in no package and no tag

@@ -1,5 +1,5 @@
--- By this table an application finds out whether a COMMIT without an answer took place. Roles other than its owner can add rows, and
--- cannot change what one says. Rows are needed for as long as somebody may ask; those of transactions that were given up keep out a late COMMIT.
+-- Clients use this table to resolve a COMMIT whose response was lost. Roles other than the owner can insert rows but cannot change an
+-- outcome. Rows are kept while a client may still query them. Rows of abandoned transactions block a late COMMIT.
 DO $$ BEGIN PERFORM pg_advisory_xact_lock(7453010320371871342); END $$;
 CREATE SCHEMA IF NOT EXISTS hapostgres;
 GRANT USAGE ON SCHEMA hapostgres TO PUBLIC;

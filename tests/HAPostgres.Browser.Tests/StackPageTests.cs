@@ -59,12 +59,12 @@ public sealed class StackPageTests(MonitoredSwarm swarm)
         foreach ((_, IPage page) in visits)
         {
             await Expect(page.Locator("#lost")).ToBeEmptyAsync();
-            await Expect(page.Locator("#summary")).ToContainTextAsync($"patroni-{lost} leads");
+            await Expect(page.Locator("#summary")).ToContainTextAsync($"patroni-{lost} is the leader");
         }
 
         await swarm.Swarm.Lab.Cut(lost);
         var clock = Stopwatch.StartNew();
-        string leads = $"/patroni-({string.Join('|', left)}) leads/.test(document.getElementById('summary').textContent)";
+        string leads = $"/patroni-({string.Join('|', left)}) is the leader/.test(document.getElementById('summary').textContent)";
         Task<double[]> shown = SecondsAsync(visits.Where(v => v.Host != lost), leads);
         Task<double[]> noticed = SecondsAsync(visits.Where(v => v.Host == lost), "document.getElementById('lost').textContent");
         await LabCluster.Until(() => TakesClientsAsync(left[0]), "no other member takes clients");

@@ -13,12 +13,12 @@ public class StatusPageTests
         StatusPage.Open(static async status =>
         {
             IPage page = await status.VisitAsync();
-            await Expect(page.Locator("#summary")).ToContainTextAsync("patroni-a leads");
+            await Expect(page.Locator("#summary")).ToContainTextAsync("patroni-a is the leader");
             string? before = await page.Locator("#drawing").GetAttributeAsync("src");
             await page.EvaluateAsync("window.loaded = 'once'");
             status.Cluster.Swarm.SetState("a", "down");
-            await Expect(page.Locator("#summary")).ToContainTextAsync("patroni-b leads");
-            await Expect(page.Locator("#events")).ToContainTextAsync("leads, on timeline 2");
+            await Expect(page.Locator("#summary")).ToContainTextAsync("patroni-b is the leader");
+            await Expect(page.Locator("#events")).ToContainTextAsync("leader on timeline 2");
             await Expect(page.Locator("#drawing")).Not.ToHaveAttributeAsync("src", before!);
             Assert.Equal("once", await page.EvaluateAsync<string>("window.loaded"));
             await ShootAsync(page, "failover", whole: false);
@@ -30,9 +30,9 @@ public class StatusPageTests
         {
             IPage page = await status.VisitAsync();
             status.Cluster.Patroni.Silent.UnionWith(["patroni-a", "patroni-b", "patroni-c"]);
-            await Expect(page.Locator("#summary")).ToHaveTextAsync("Who leads is not known");
+            await Expect(page.Locator("#summary")).ToContainTextAsync("leader is unknown");
             ILocator members = page.Locator("details", new() { Has = page.GetByRole(AriaRole.Heading, new() { Name = "PostgreSQL" }) });
-            await Expect(members.Locator(".mark")).ToContainTextAsync("Not seen since");
+            await Expect(members.Locator(".mark")).ToContainTextAsync("Not updated since");
             await Expect(members.Locator("tbody tr")).ToHaveCountAsync(3);
         });
 
@@ -45,7 +45,7 @@ public class StatusPageTests
             StatusPage other = status.At(port);
             IPage? page = null;
             await other.ServeAsync(async () => page = await other.VisitAsync());
-            await Expect(page!.Locator("#lost")).ToContainTextAsync("The connection to the program is lost");
+            await Expect(page!.Locator("#lost")).ToContainTextAsync("Reconnecting");
             await other.ServeAsync(async () => await Expect(page.Locator("#lost")).ToBeEmptyAsync());
         });
 

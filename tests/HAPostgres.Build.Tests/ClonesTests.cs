@@ -6,7 +6,7 @@ namespace HAPostgres.Build;
 [Trait("Category", "Build")]
 public class ClonesTests
 {
-    private const string Message = "which is more than ttl";
+    private const string Message = "which exceeds ttl";
 
     [LongFact]
     public void Each_clone_is_built_with_its_own_rules()

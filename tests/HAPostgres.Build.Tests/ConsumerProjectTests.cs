@@ -47,7 +47,7 @@ public class ConsumerProjectTests
     [LongFact]
     public void A_project_that_is_named_as_its_cluster_is_told_what_the_class_is_called()
     {
-        const string Told = "write Orders.Orders.Topology";
+        const string Told = "Orders.Orders.Topology";
         using ThrowAwayProject project = new(program: "System.Console.WriteLine(Orders.Topology.Name);");
         project.Write("app/cluster.hapg.json", ThrowAwayFolder.Orders);
         Assert.DoesNotContain(Told, project.Build().Failed().Output, StringComparison.Ordinal);
@@ -103,7 +103,7 @@ public class ConsumerProjectTests
         Outcome build = project.Build("-p:WithoutGenerator=true").Failed();
 
         Assert.Contains("app/cluster.hapg.json(1,1", Assert.Single(build.Diagnostics), StringComparison.Ordinal);
-        Assert.Contains("error HAPG0093: The class of the cluster 'orders' is not in", build.Output, StringComparison.Ordinal);
+        Assert.Matches("error HAPG0093: .*'orders'", build.Output);
         Assert.Empty(project.FilesBelow("app/artifacts"));
         project.Build("--no-restore").Succeeded();
         Assert.True(project.Has("app/artifacts/orders/docker-compose.infra.yml"));

@@ -5,11 +5,9 @@ namespace HAPostgres.Build;
 
 /// <summary>The real client: somebody else's project, which has the packages and a manifest of one line.</summary>
 [Trait("Category", "Build")]
-public sealed class PackageTests(PackedProjects packed) : IClassFixture<PackedProjects>
+[Collection(typeof(PackedProjects))]
+public sealed class PackageTests(PackedProjects packed)
 {
-    private const string Shop =
-        """{ "name": "orders", "hosts": ["a", "b", "c"], "backup": { "repositories": [{ "host": "c" }] }, "postgres": { "roles": ["shop"], "databases": [{ "name": "shop", "owner": "shop" }] } }""";
-
     private readonly ThrowAwayFolder _folder = packed.Folder;
     private readonly string _version = packed.Version;
 
@@ -20,7 +18,7 @@ public sealed class PackageTests(PackedProjects packed) : IClassFixture<PackedPr
     [LongFact]
     public void An_application_has_the_client_and_nothing_of_the_deployment()
     {
-        _folder.Write("infra/cluster.hapg.json", Shop);
+        _folder.Write("infra/cluster.hapg.json", ThrowAwayFolder.Shop);
         _folder.Write(
             "web/Directory.Packages.props",
             $"""
@@ -87,7 +85,7 @@ public sealed class PackageTests(PackedProjects packed) : IClassFixture<PackedPr
     [LongFact]
     public void A_project_of_tests_has_the_classes_of_a_library()
     {
-        _folder.Write("library/cluster.hapg.json", Shop);
+        _folder.Write("library/cluster.hapg.json", ThrowAwayFolder.Shop);
         _folder.Write(
             "library/library.csproj",
             $"""
@@ -147,7 +145,7 @@ public sealed class PackageTests(PackedProjects packed) : IClassFixture<PackedPr
     [InlineData("PublishTrimmed")]
     public void An_application_can_be_published_without_what_it_does_not_use(string way)
     {
-        _folder.Write($"{way}/cluster.hapg.json", Shop);
+        _folder.Write($"{way}/cluster.hapg.json", ThrowAwayFolder.Shop);
         _folder.Write(
             $"{way}/worker.csproj",
             $"""
@@ -232,7 +230,7 @@ public sealed class PackageTests(PackedProjects packed) : IClassFixture<PackedPr
 
         Assert.EndsWith("listener/Listener.cs(3,105): warning HAPG4501: ", Assert.Single(build.Diagnostics), StringComparison.Ordinal);
         string page = _folder
-            .FilesBelow("packages/hapostgres.build")
+            .FilesBelow($"packages/hapostgres.build/{_version}")
             .Single(static f => f.EndsWith("HAPG4501.md", StringComparison.Ordinal));
         Assert.Contains(new Uri(_folder.PathOf(page)).AbsoluteUri, _folder.Read("found.sarif"), StringComparison.Ordinal);
     }
@@ -240,12 +238,8 @@ public sealed class PackageTests(PackedProjects packed) : IClassFixture<PackedPr
     [Fact]
     public void Dotnet_new_makes_a_deployment_and_an_application_that_build()
     {
-        _folder.Environment["DOTNET_CLI_HOME"] = _folder.PathOf("home");
-        string templates = _folder.FilesBelow("feed").Single(static f => f.Contains("HAPostgres.Templates", StringComparison.Ordinal));
-        _folder.Run("new", "install", templates).Succeeded();
-
-        _folder.Run("new", "hapg", "--output", "deploy", "--cluster", "my-orders", "--hosts", "a, b,c").Succeeded();
-        _folder.Run("new", "hapg-app", "--output", "notes", "--cluster", "my-orders").Succeeded();
+        packed.New("hapg", "--output", "deploy", "--cluster", "my-orders", "--hosts", "a, b,c");
+        packed.New("hapg-app", "--output", "notes", "--cluster", "my-orders");
 
         foreach (string project in new[] { "deploy", "notes" })
             _folder.Run("build", project, "-warnaserror", $"-p:RestoreAdditionalProjectSources={_folder.PathOf("feed")}").Succeeded();
@@ -310,7 +304,7 @@ public sealed class PackageTests(PackedProjects packed) : IClassFixture<PackedPr
         // The files and the program fit; only an engine is missing.
         Outcome deploy = _folder.Run("app/bin/Debug/net10.0/app.dll", "deploy", "--host", "unix:///nonexistent/docker.sock");
         Assert.Equal(4, deploy.ExitCode);
-        Assert.Contains("No Docker Engine answers", deploy.Output, StringComparison.Ordinal);
+        Assert.Contains("/nonexistent/docker.sock", deploy.Output, StringComparison.Ordinal);
 
         Outcome second = _folder.Build("--no-restore").Succeeded();
         Assert.False(second.Compiled || second.Rendered, second.Output);
@@ -340,11 +334,8 @@ public sealed class PackageTests(PackedProjects packed) : IClassFixture<PackedPr
                 .Read("app/app.csproj")
                 .Replace($"\"HAPostgres\" Version=\"{_version}", $"\"HAPostgres\" Version=\"{other}", StringComparison.Ordinal)
         );
-        Assert.Contains(
-            $"The package HAPostgres is of version {other}, and HAPostgres.Build of version {_version}: give all packages of HAPostgres "
-                + "the same version.",
-            _folder.Build().Failed().Output,
-            StringComparison.Ordinal
-        );
+        string output = _folder.Build().Failed().Output;
+        Assert.Contains($"HAPostgres has version {other}", output, StringComparison.Ordinal);
+        Assert.Contains($"HAPostgres.Build has version {_version}", output, StringComparison.Ordinal);
     }
 }

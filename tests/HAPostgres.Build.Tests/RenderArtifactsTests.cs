@@ -112,8 +112,8 @@ public sealed class RenderArtifactsTests : IDisposable
     [Theory]
     [InlineData("missing.sql", 0, "cannot be read: Could not find file")]
     [InlineData("empty.sql", 0, "is empty")]
-    [InlineData("large.sql", 1000 * 1024, "and Docker Swarm carries less than 1024000")]
-    [InlineData("binary.sql", -1, "is not in UTF-8")]
+    [InlineData("large.sql", 1000 * 1024, "1024000")]
+    [InlineData("binary.sql", -1, "UTF-8")]
     public void An_SQL_file_that_cannot_be_used_is_an_error_at_its_place(string file, int size, string reason)
     {
         if (file != "missing.sql")

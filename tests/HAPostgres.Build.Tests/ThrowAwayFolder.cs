@@ -9,6 +9,9 @@ internal class ThrowAwayFolder : IDisposable
     public const string Orders =
         """{ "name": "orders", "hosts": ["a", "b", "c"], "suppress": [{ "rule": "HAPG9104", "reason": "test" }] }""";
 
+    public const string Shop =
+        """{ "name": "orders", "hosts": ["a", "b", "c"], "backup": { "repositories": [{ "host": "c" }] }, "postgres": { "roles": ["shop"], "databases": [{ "name": "shop", "owner": "shop" }] } }""";
+
     private readonly string _root = Directory.CreateTempSubdirectory("hapostgres-").FullName;
     private readonly DotNet _dotnet;
 

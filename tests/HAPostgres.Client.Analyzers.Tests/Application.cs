@@ -11,6 +11,7 @@ internal static class Application
 {
     private const string Around = """
         global using System;
+        global using System.Linq;
         global using System.Threading;
         global using System.Threading.Tasks;
         global using Acme;

@@ -16,10 +16,10 @@ public sealed class ApplicationRuleTests
         DiagnosticDescriptor rule = ApplicationRules.All.Single(r => r.Id == id);
         var page = RulePage.Of(id);
 
-        Assert.Equal((id, rule.Title.ToString(), "warning"), (page.Id, page.Title, page.Severity));
+        Assert.Equal((id, rule.Title.ToString(), rule.DefaultSeverity.ToString().ToLowerInvariant()), (page.Id, page.Title, page.Severity));
         Assert.Equal(rule.Title.ToString(), AnalyzerReleases.OfApplications(Repository.Find(AppContext.BaseDirectory))[id].Title);
-        Assert.Contains("\n## Why\n", page.Text, StringComparison.Ordinal);
-        Assert.Contains("\n## Instead\n", page.Text, StringComparison.Ordinal);
+        Assert.Contains("\n## Cause\n", page.Text, StringComparison.Ordinal);
+        Assert.Contains("\n## How to fix\n", page.Text, StringComparison.Ordinal);
         Assert.Single(page.Proofs);
     }
 

@@ -64,7 +64,7 @@ public sealed class FixTests
 
     private static string Connection(string port) => Open.Replace("{0}", port, StringComparison.Ordinal);
 
-    private static async Task Check(string code, string @fixed)
+    internal static async Task Check(string code, string @fixed)
     {
         Assert.Equal(@fixed, Assert.Single(await Offered(code)));
         Assert.Empty(Application.Check(@fixed));

@@ -7,11 +7,13 @@ namespace HAPostgres.Client;
 public sealed class CommitTests(Servers servers) : IClassFixture<Servers>
 {
     /// <summary>PostgreSQL answers such a COMMIT with success and a warning, and a failover loses it.</summary>
-    [Fact]
-    public async Task A_commit_that_no_replica_has_is_not_taken_for_done()
+    [Theory, InlineData("notice"), InlineData("error")]
+    public async Task A_commit_that_no_replica_has_is_not_taken_for_done(string clientMinMessages)
     {
-        await using HAPostgresDataSource shop = servers.Connect(TimeSpan.FromSeconds(2));
-        await shop.RunAsync("CREATE TABLE payments (id int)");
+        HAPostgresOptions options = servers.Options(TimeSpan.FromSeconds(2));
+        options.ConnectionString += $";Options=-c client_min_messages={clientMinMessages}";
+        await using HAPostgresDataSource shop = new(Servers.Shop, options);
+        await shop.RunAsync("CREATE TABLE IF NOT EXISTS payments (id int)");
         servers.StopReplication();
 
         CommitOutcomeUnknownException unknown = await Assert.ThrowsAsync<CommitOutcomeUnknownException>(() =>
@@ -209,6 +211,43 @@ public sealed class CommitTests(Servers servers) : IClassFixture<Servers>
                 "shop"
             )
         );
+    }
+
+    [Fact]
+    public async Task A_row_is_dated_by_its_commit()
+    {
+        await using HAPostgresDataSource shop = servers.Connect();
+
+        object? end = await shop.RunAsync("SELECT clock_timestamp()::text FROM pg_sleep(0.01)");
+
+        Assert.Equal("1", servers.LeadingServer.Sql($"SELECT count(*) FROM hapostgres.outcome WHERE at >= '{end}'", "shop"));
+    }
+
+    [Fact]
+    public async Task An_expired_token_is_unknown_unless_its_row_remains()
+    {
+        CancellationToken cancel = TestContext.Current.CancellationToken;
+        await using HAPostgresDataSource shop = servers.Connect();
+        (Guid kept, Guid deleted) = (Token.New(DateTimeOffset.UtcNow.AddHours(-2)), Token.New(DateTimeOffset.UtcNow.AddHours(-2)));
+        await shop.RunAsync($"INSERT INTO hapostgres.outcome VALUES ('{kept}', true)");
+
+        Assert.True(await shop.ResolveAsync(kept, cancel));
+        await Assert.ThrowsAsync<CommitOutcomeUnknownException>(() => shop.ResolveAsync(deleted, cancel));
+        Assert.False(await shop.ResolveAsync(Token.New(DateTimeOffset.UtcNow.AddMinutes(-50)), cancel));
+    }
+
+    [Theory, InlineData(PoolMode.Transaction, 1L), InlineData(PoolMode.Session, 0L)]
+    public async Task The_outcome_statement_is_prepared_in_transaction_pooling(PoolMode mode, long prepared)
+    {
+        await using HAPostgresDataSource shop = servers.ConnectByManifest(mode);
+        const string Count = "SELECT count(*) FROM pg_prepared_statements WHERE statement LIKE 'INSERT INTO hapostgres.outcome%'";
+        await shop.RunAsync("SELECT 1");
+
+        Assert.Equal(prepared, await shop.RunAsync(Count));
+
+        // The same error occurs behind a pooler that does not track prepared statements.
+        await shop.RunAsync("DEALLOCATE ALL");
+        Assert.Equal(0L, await shop.RunAsync(Count));
     }
 
     [Fact]

@@ -45,14 +45,46 @@ public sealed class CutOffTests(Servers servers) : IClassFixture<Servers>
     {
         await using HAPostgresDataSource shop = await ConnectAsync();
         await using DbContext context = new(new DbContextOptionsBuilder().UseHAPostgres(shop).OneOfMany().Options);
-        Relay cut = CutOff((NpgsqlConnection)context.Database.GetDbConnection());
+        Relay cut = servers.Hosts[0];
+        cut.CutOff();
 
         IQueryable<int> question = context.Database.SqlQuery<int>($"SELECT 42 AS \"Value\"");
-        int answer = await Task.Run(() => isAsync ? question.SingleAsync() : Task.FromResult(question.Single()))
-            .WaitAsync(s_patience, TestContext.Current.CancellationToken);
+        List<int> answers = [];
+        foreach (Relay _ in servers.Hosts)
+            answers.Add(
+                await Task.Run(() => isAsync ? question.SingleAsync() : Task.FromResult(question.Single()))
+                    .WaitAsync(s_patience, TestContext.Current.CancellationToken)
+            );
 
         cut.Return();
-        Assert.Equal(42, answer);
+        Assert.All(answers, static answer => Assert.Equal(42, answer));
+    }
+
+    /// <summary>The receive window closes, and Linux then probes it at growing intervals that exceed the limit.</summary>
+    [Fact]
+    public async Task A_large_write_that_the_server_reads_late_is_not_interrupted()
+    {
+        HAPostgresOptions options = servers.Options(maxWait: TimeSpan.Zero);
+        options.SilenceTimeout = TimeSpan.FromSeconds(1.5);
+        await using HAPostgresDataSource shop = new(Servers.Shop, options);
+
+        object? length = await shop.RunAsync(
+            static async (connection, cancel) =>
+            {
+                await using NpgsqlBatch batch = new(connection)
+                {
+                    BatchCommands =
+                    {
+                        new("DO $$ BEGIN PERFORM pg_sleep(12); END $$"),
+                        new("SELECT length($1)") { Parameters = { new() { Value = new byte[64_000_000] } } },
+                    },
+                };
+                return await batch.ExecuteScalarAsync(cancel);
+            },
+            TestContext.Current.CancellationToken
+        );
+
+        Assert.Equal(64_000_000, length);
     }
 
     [Fact]
@@ -84,7 +116,7 @@ public sealed class CutOffTests(Servers servers) : IClassFixture<Servers>
 
     private Relay CutOff(NpgsqlConnection connection)
     {
-        Relay host = servers.Hosts.Single(h => connection.DataSource.EndsWith($":{h.Port}", StringComparison.Ordinal));
+        Relay host = servers.Hosts.Single(h => h.Port == connection.Port);
         host.CutOff();
         return host;
     }

@@ -16,7 +16,7 @@ public sealed class EndpointTests
         await using HAPostgresDataSource shop = new(Servers.Shop, new() { Password = "x", RootCertificate = "/etc/ca.crt" });
 
         NpgsqlConnectionStringBuilder pool = new(shop.Pool.ConnectionString);
-        Assert.Contains(pool.Host!, "abc", StringComparison.Ordinal);
+        Assert.Equal(("a,b,c", true), (pool.Host, pool.LoadBalanceHosts));
         Assert.Equal(
             (6432, "shop", "shop", SslMode.VerifyFull, "/etc/ca.crt"),
             (pool.Port, pool.Database, pool.Username, pool.SslMode, pool.RootCertificate)
@@ -121,13 +121,20 @@ public sealed class EndpointTests
         );
 
     [Fact]
-    public void A_missing_secret_is_named_with_what_to_do()
+    public async Task A_missing_secret_is_reported_by_the_first_connection()
     {
-        InvalidOperationException missing = Assert.Throws<InvalidOperationException>(static () => new HAPostgresDataSource(Servers.Shop));
+        await using HAPostgresDataSource shop = new(
+            Servers.Shop,
+            new() { Hosts = "127.0.0.1" },
+            configure: static npgsql => npgsql.ConnectionStringBuilder.Port = 1
+        );
+        Assert.NotNull(shop.Pool.DataSource);
+
+        InvalidOperationException missing = await Assert.ThrowsAsync<InvalidOperationException>(() => shop.RunAsync("SELECT 1"));
 
         Assert.Equal(
-            "The cluster 'orders' needs a file that is not there: /run/secrets/ca.crt or /run/secrets/orders_ca.crt_v1. "
-                + "Mount the secret, or name another file with HAPostgres:orders:RootCertificate in the configuration.",
+            "Cannot connect to cluster 'orders': /run/secrets/ca.crt or /run/secrets/orders_ca.crt_v1 does not exist. Mount the secret, "
+                + "or set HAPostgres:orders:RootCertificate to another file. For a local server, set HAPostgres:orders:ConnectionString.",
             missing.Message
         );
     }

@@ -51,6 +51,8 @@ public sealed class FailoverTests(Servers servers) : IClassFixture<Servers>
                 await context
                     .Items.Where(i => i.Id == id)
                     .ExecuteUpdateAsync(static s => s.SetProperty(static i => i.Changes, static i => i.Changes + 1));
+                // ExecuteUpdate does not update the tracked entity.
+                context.ChangeTracker.Clear();
                 await context.RunAsync(async cancel =>
                 {
                     Item found = await context.Items.SingleAsync(i => i.Id == id, cancel);

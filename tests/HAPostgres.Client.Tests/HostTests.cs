@@ -1,4 +1,3 @@
-using System.Data.Common;
 using System.Net;
 using System.Net.Sockets;
 using System.Transactions;
@@ -53,9 +52,10 @@ public sealed class HostTests(Servers servers) : IClassFixture<Servers>
 
             // The login of one of those, and two by which the client looks whether the host is back.
             Task looked = HoldAsync(mute, connections: 3);
+            await UntilAsync(() => IsLeftOut(shop, stuck));
             while (!looked.IsCompleted)
             {
-                Assert.DoesNotContain(stuck.Port, NextPorts(shop));
+                Assert.True(IsLeftOut(shop, stuck));
                 await Task.Delay(50, TestContext.Current.CancellationToken);
             }
             await looked;
@@ -73,19 +73,19 @@ public sealed class HostTests(Servers servers) : IClassFixture<Servers>
     {
         await using HAPostgresDataSource shop = servers.Connect();
         Relay lost = servers.Hosts[0];
-        lost.Leader = 0;
+        lost.CutOff();
 
         using (TransactionScope scope = new(TransactionScopeOption.Required, TimeSpan.Zero, TransactionScopeAsyncFlowOption.Enabled))
         {
-            foreach (Relay _ in servers.Hosts)
-                await PortAsync(shop);
             await shop.ReadAsync(
                 static (connection, cancel) => connection.AskAsync("CREATE TABLE scoped ()", cancel),
                 TestContext.Current.CancellationToken
             );
-            lost.Leader = servers.LeadingServer.Port;
-            while (!NextPorts(shop).Contains(lost.Port))
-                await Task.Delay(50, TestContext.Current.CancellationToken);
+            await UntilAsync(() => IsLeftOut(shop, lost));
+            // The same session, although other connections now come from a data source without the lost host.
+            await PortAsync(shop);
+            lost.Return();
+            await UntilAsync(() => !IsLeftOut(shop, lost));
             scope.Complete();
         }
 
@@ -114,13 +114,20 @@ public sealed class HostTests(Servers servers) : IClassFixture<Servers>
     private static Task<int> PortAsync(HAPostgresDataSource shop) =>
         shop.ReadAsync(static (connection, _) => Task.FromResult(connection.Port), TestContext.Current.CancellationToken);
 
-    /// <summary>Where the next connections would lead, one for each host; none is opened.</summary>
-    private IEnumerable<int> NextPorts(HAPostgresDataSource shop) =>
-        servers.Hosts.Select(_ =>
-        {
-            using DbConnection next = shop.Pool.CreateConnection();
-            return new NpgsqlConnectionStringBuilder(next.ConnectionString).Port;
-        });
+    private static bool IsLeftOut(HAPostgresDataSource shop, Relay host)
+    {
+        using IDisposable unenlisted = Execution.WithoutAmbientTransaction();
+        using NpgsqlConnection next = shop.Pool.NewConnection();
+        NpgsqlConnectionStringBuilder text = new(next.ConnectionString);
+        return !text.LoadBalanceHosts && text.Host!.EndsWith($":{host.Port}", StringComparison.Ordinal);
+    }
+
+    private static async Task UntilAsync(Func<bool> condition)
+    {
+        using CancellationTokenSource hang = new(TimeSpan.FromMinutes(1));
+        while (!condition())
+            await Task.Delay(50, hang.Token);
+    }
 
     private static async Task UntilUsedAsync(HAPostgresDataSource shop, Relay host)
     {

@@ -49,6 +49,15 @@ internal sealed class Relay : IDisposable
     /// <summary>How many were lost.</summary>
     public int Lost { get; private set; }
 
+    /// <summary>
+    /// Receives everything that the server has sent on a connection since its session was last idle, as Latin-1 text. If it returns true,
+    /// the connection is closed and the client does not receive the latest part.
+    /// </summary>
+    public Predicate<string>? LosesResponse { get; init; }
+
+    /// <summary>The ReadyForQuery message of a session that is not in a transaction.</summary>
+    public const string Idle = "Z\0\0\0\u0005I";
+
     /// <summary>The leader's port, or 0 while there is none. Sessions to the one before end.</summary>
     public int Leader
     {
@@ -64,6 +73,9 @@ internal sealed class Relay : IDisposable
             }
         }
     }
+
+    /// <summary>Routes new sessions to another port, and keeps the existing ones.</summary>
+    public void Route(int port) => _leader = port;
 
     /// <summary>Packets from clients are dropped and nobody is told, as when a host loses its network.</summary>
     public void CutOff()
@@ -167,11 +179,22 @@ internal sealed class Relay : IDisposable
         server.Kill();
     }
 
-    private static async Task CopyAsync(NetworkStream from, NetworkStream to)
+    private async Task CopyAsync(NetworkStream from, NetworkStream to)
     {
         try
         {
-            await from.CopyToAsync(to);
+            byte[] buffer = new byte[65536];
+            string sent = "";
+            while (await from.ReadAsync(buffer) is > 0 and int length)
+            {
+                if (LosesResponse is not null)
+                {
+                    sent = (sent.EndsWith(Idle, StringComparison.Ordinal) ? "" : sent) + Encoding.Latin1.GetString(buffer, 0, length);
+                    if (LosesResponse(sent))
+                        return;
+                }
+                await to.WriteAsync(buffer.AsMemory(0, length));
+            }
         }
         catch (Exception e) when (e is IOException or ObjectDisposedException)
         {

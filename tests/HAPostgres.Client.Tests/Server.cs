@@ -72,21 +72,39 @@ internal sealed class Server(string folder, int port) : IDisposable
             Thread.Sleep(10);
     }
 
-    /// <summary>What the processes have used that serve clients, write or replicate now.</summary>
-    public TimeSpan ProcessorTime() =>
-        File.ReadAllText($"/proc/{Postmaster}/task/{Postmaster}/children")
-            .Split(' ', StringSplitOptions.RemoveEmptyEntries)
-            .Aggregate(TimeSpan.Zero, static (sum, id) => sum + Process.GetProcessById(int.Parse(id)).TotalProcessorTime);
+    /// <summary>The CPU time of the postmaster and its children, including those that have exited.</summary>
+    public TimeSpan ProcessorTime()
+    {
+        string list = $"/proc/{Postmaster}/task/{Postmaster}/children";
+        while (true)
+        {
+            string children = File.ReadAllText(list);
+            try
+            {
+                long ticks = $"{children} {Postmaster}".Split(' ', StringSplitOptions.RemoveEmptyEntries).Sum(ClockTicks);
+                if (children == File.ReadAllText(list))
+                    return TimeSpan.FromMilliseconds(ticks * 10);
+            }
+            catch (IOException) when (children != File.ReadAllText(list))
+            {
+                // A child has exited, and its time has moved to the postmaster.
+            }
+        }
+    }
+
+    /// <summary>The sum of utime, stime, cutime and cstime. See proc_pid_stat(5).</summary>
+    private static long ClockTicks(string process) =>
+        File.ReadAllText($"/proc/{process}/stat").Split(") ")[^1].Split(' ')[11..15].Sum(long.Parse);
 
     public string Sql(string statement, string database = "postgres") =>
         Run("psql", "-XAtq", $"--dbname={database}", $"--host={folder}", $"--port={port}", "--username=postgres", "--command", statement);
 
-    public void Until(string question, string answer)
+    public void Until(string question, string answer, string database = "postgres")
     {
-        for (var since = Stopwatch.StartNew(); Sql(question) != answer; Thread.Sleep(50))
+        for (var since = Stopwatch.StartNew(); Sql(question, database) != answer; Thread.Sleep(50))
         {
             if (since.Elapsed > TimeSpan.FromMinutes(1))
-                throw new TimeoutException($"{question} is {Sql(question)}, not {answer}");
+                throw new TimeoutException($"{question} is {Sql(question, database)}, not {answer}");
         }
     }
 

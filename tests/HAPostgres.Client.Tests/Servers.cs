@@ -24,6 +24,8 @@ public sealed class Servers : IDisposable
 
     internal Server LeadingServer { get; private set; }
 
+    internal int ReplicaPort => _replica.Port;
+
     internal Relay[] Hosts { get; } = [new(), new()];
 
     /// <summary>How many COMMITs were lost on their way.</summary>
@@ -45,6 +47,17 @@ public sealed class Servers : IDisposable
 
     /// <summary>As an application has it on its own machine.</summary>
     internal HAPostgresDataSource Connect(TimeSpan? maxWait = null) => new(Shop, Options(maxWait));
+
+    /// <summary>With the settings that the client derives for a pool mode, but directly to the leader and without TLS.</summary>
+    internal HAPostgresDataSource ConnectByManifest(PoolMode mode) =>
+        new(
+            Shop with
+            {
+                Cluster = Shop.Cluster with { PgBouncer = Shop.Cluster.PgBouncer with { PoolMode = mode, Port = LeadingServer.Port } },
+            },
+            new() { Hosts = "127.0.0.1", RootCertificate = "unused" },
+            configure: static npgsql => npgsql.ConnectionStringBuilder.SslMode = SslMode.Disable
+        );
 
     internal HAPostgresOptions Options(TimeSpan? maxWait = null) =>
         new()

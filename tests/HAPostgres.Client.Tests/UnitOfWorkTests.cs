@@ -47,10 +47,11 @@ public sealed class UnitOfWorkTests(Servers servers) : IClassFixture<Servers>
     }
 
     [Theory, InlineData(false), InlineData(true)]
-    public async Task A_COMMIT_with_a_warning_is_resolved_while_the_pool_has_no_other_connection(bool entityFramework)
+    public async Task A_lost_response_is_resolved_while_the_pool_has_no_other_connection(bool entityFramework)
     {
         await using HAPostgresDataSource shop = Connect(connections: 1);
-        await MakeAsync(shop, "RAISE WARNING 'as when the wait for a replica is cancelled'");
+        await MakeAsync(shop, "NULL");
+        servers.Hosts[0].Next = Loss.Answer;
 
         await WriteAsync(shop, entityFramework);
 

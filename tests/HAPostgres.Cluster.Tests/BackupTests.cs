@@ -97,7 +97,7 @@ public class BackupTests
         (await swarm.Run(Manifest, "deploy", "--yes")).Succeeded();
         // A new cluster has nothing to do with the backups of the old one, and says so.
         ShellResult other = await swarm.Run(Manifest, "doctor");
-        Assert.Contains("holds the backups of another cluster", other.Output, StringComparison.Ordinal);
+        Assert.Contains("belongs to another cluster", other.Output, StringComparison.Ordinal);
         ShellResult check = await swarm.Run(Manifest, "backup", "check");
         Assert.True(check.ExitCode == 1, check.Output);
 

@@ -16,7 +16,7 @@ public sealed class BadInputTests(EmptySwarm empty) : IAsyncLifetime
     public async Task No_engine()
     {
         ClusterTests.SkipUnlessWanted();
-        (await ExampleSwarm.DeployAt("unix:///nonexistent/docker.sock", "setup", "--yes")).Refused(4, "No Docker Engine answers", "--host");
+        (await ExampleSwarm.DeployAt("unix:///nonexistent/docker.sock", "setup", "--yes")).Refused(4, "/nonexistent/docker.sock", "--host");
     }
 
     [Fact]
@@ -154,7 +154,7 @@ public sealed class BadInputTests(EmptySwarm empty) : IAsyncLifetime
             "docker-compose.infra.yml",
             text => text.Replace(TopologyDigest.Of(Swarm.Topology), new string('0', 64), StringComparison.Ordinal)
         );
-        (await Swarm.Deploy("deploy", "--yes", "--artifacts", copy.Path)).Refused(6, "do not fit", "dotnet build");
+        (await Swarm.Deploy("deploy", "--yes", "--artifacts", copy.Path)).Refused(6, "do not match", "dotnet build");
     }
 
     [LongFact]

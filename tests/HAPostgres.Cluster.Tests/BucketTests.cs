@@ -21,7 +21,7 @@ public class BucketTests
 
         ShellResult refused = await swarm.Run(both, "up", "--yes");
         Assert.True(refused.ExitCode == (int)Runtime.ExitCode.PreconditionMissing, refused.Output);
-        Assert.Contains("write HAPOSTGRES_BACKUP_S3_KEY and HAPOSTGRES_BACKUP_S3_SECRET into", refused.Output, StringComparison.Ordinal);
+        Assert.Contains("HAPOSTGRES_BACKUP_S3_KEY and HAPOSTGRES_BACKUP_S3_SECRET", refused.Output, StringComparison.Ordinal);
         await bucket.WriteCredentials(ExampleSwarm.Secrets);
         (await swarm.Run(both, "up", "--yes")).Succeeded();
         await UntilBackedUp(swarm, both, "backup-node3");
@@ -45,7 +45,7 @@ public class BucketTests
         await UntilBackedUp(swarm, both, "backup-node3");
         ShellResult mixed = await swarm.Run(both, "restore", "--confirm", "orders");
         Assert.True(mixed.ExitCode == (int)Runtime.ExitCode.PreconditionMissing, mixed.Output);
-        Assert.Contains("hold backups of different clusters", mixed.Output, StringComparison.Ordinal);
+        Assert.Contains("different clusters", mixed.Output, StringComparison.Ordinal);
 
         (await swarm.Run(remaining, "deploy", "--yes")).Succeeded();
         Stopwatch clock = Stopwatch.StartNew();

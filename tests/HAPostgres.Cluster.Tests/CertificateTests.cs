@@ -129,7 +129,7 @@ public sealed class CertificateTests(DeployedCluster cluster)
         (await cluster.Swarm.Deploy("deploy", "--yes")).Succeeded();
         Assert.Equal(ending, await ServedAsync());
 
-        Assert.Contains("step 1: certificates are renewed", (await cluster.Swarm.Deploy("plan")).Output, StringComparison.Ordinal);
+        Assert.Contains("step 1: renew certificates", (await cluster.Swarm.Deploy("plan")).Output, StringComparison.Ordinal);
         TestContext.Current.TestOutputHelper!.WriteLine((await cluster.Swarm.Deploy("deploy", "--yes")).Succeeded().Output);
 
         Assert.NotEqual(ending, Issued());

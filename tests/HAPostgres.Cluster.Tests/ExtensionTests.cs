@@ -2,7 +2,7 @@ using Xunit;
 
 namespace HAPostgres.Cluster;
 
-/// <summary>The extensions that are asked for most come to a running cluster by the steps of docs/operations.md.</summary>
+/// <summary>The extensions that are asked for most come to a running cluster by the steps of docs/roles-and-databases.md.</summary>
 [Trait("Category", "Cluster")]
 [Collection(OnDeployedCluster.Name)]
 public sealed class ExtensionTests(DeployedCluster cluster)

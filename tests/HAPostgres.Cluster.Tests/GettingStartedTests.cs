@@ -4,10 +4,12 @@ using Xunit;
 
 namespace HAPostgres.Cluster;
 
-/// <summary>docs/getting-started.md, typed as it stands there into a new home directory.</summary>
+/// <summary>Runs the commands of the installation page and the quick start in a new home directory.</summary>
 [Trait("Category", "Cluster")]
 public partial class GettingStartedTests
 {
+    private const string Application = "http://127.0.0.1:5080";
+
     private static readonly TimeSpan s_bound = TimeSpan.FromMinutes(20);
 
     [Fact]
@@ -30,7 +32,9 @@ public partial class GettingStartedTests
             ShellResult run = await Shell.Run("bash", ["-s"], s_bound, environment, Script());
 
             Assert.True(run.ExitCode == 0, run.Output);
-            Assert.Contains("tea", run.Output, StringComparison.Ordinal);
+            Assert.Contains("1 | tea", run.Output, StringComparison.Ordinal);
+            Assert.Contains("""{"text":"tea"}""", run.Output, StringComparison.Ordinal);
+            TestContext.Current.TestOutputHelper?.WriteLine(run.Output);
         }
         finally
         {
@@ -52,16 +56,47 @@ public partial class GettingStartedTests
 
             """
         );
-        foreach (Match part in Part().Matches(File.ReadAllText(Path.Combine(Repository.Root, "docs", "getting-started.md"))))
+        foreach (Match part in Part().Matches(Page("installation.md") + Page("getting-started.md")))
         {
-            if (part.Groups["file"].Success)
-                script.Append($"cat >{part.Groups["file"].Value} <<'END OF FILE'\n{part.Groups["text"].Value}END OF FILE\n");
-            foreach (Capture command in part.Groups["command"].Captures)
-                script.Append($"cat <<'END OF COMMAND'\n$ {command.Value}\nEND OF COMMAND\n{command.Value}\n");
+            (string file, string text) = (part.Groups["file"].Value, part.Groups["text"].Value);
+            script.AppendJoin(
+                '\n',
+                part.Groups["language"].Value switch
+                {
+                    "console" => text.Split('\n').Where(static line => line.StartsWith('$')).Select(static line => Run(line[2..])),
+                    "diff" => [Insert(file, text.Split('\n'))],
+                    _ => [$"cat >{file} <<'END OF FILE'\n{text}END OF FILE"],
+                }
+            );
+            script.Append('\n');
         }
         return script.ToString();
     }
 
-    [GeneratedRegex(@"`(?<file>[\w./-]+)`:\n\n```\w+\n(?<text>.*?)```|```console\n(\$ (?<command>[^\n]*)\n)+```", RegexOptions.Singleline)]
+    private static string Page(string name) => File.ReadAllText(Path.Combine(Repository.Root, "docs", name));
+
+    /// <summary>Applies a diff that has one context line and one added line.</summary>
+    private static string Insert(string file, string[] diff) => $"sed -i '/{diff[0][1..]}/a {diff[1][1..]}' {file}";
+
+    /// <summary>Adds the waits and checks that the page leaves to its reader.</summary>
+    private static string Run(string command) =>
+        $"cat <<'END OF COMMAND'\n$ {command}\nEND OF COMMAND\n"
+        + command.Split(' ') switch
+        {
+            [.., "&"] => $"{command}\ncurl --silent --fail --retry 180 --retry-delay 1 --retry-connrefused {Application}/health",
+            [.., "plan"] => $"code=0; {command} || code=$?; test $code = 2",
+            [_, _, _, _, "--", "drill", ..] => $$"""
+                while [ ! -e drilled ]; do
+                  curl --silent --show-error --fail --json '{ "text": "coffee" }' --output /dev/null {{Application}}/notes
+                  sleep 0.05
+                done &
+                {{command}}
+                touch drilled
+                wait $!
+                """,
+            _ => command,
+        };
+
+    [GeneratedRegex(@"(`(?<file>[\w./-]+)`:\n\n)?```(?<language>\w+)\n(?<text>.*?)```", RegexOptions.Singleline)]
     private static partial Regex Part();
 }

@@ -19,7 +19,7 @@ public class MembershipTests
         await using MeasuringWriter writer = await MeasuringWriter.Start(swarm.ConnectionString(6432, "node1", "node2", "node3"));
 
         (await swarm.Run(Manifest(5), "setup", "--yes")).Succeeded();
-        ShellResult grown = (await swarm.Run(Manifest(5), "deploy", "--yes")).Succeeded();
+        ShellResult grown = (await swarm.Run(Manifest(5), "deploy", "--yes", "--verbose")).Succeeded();
         AssertOrder(grown, "_haproxy updated", "_patroni-node4 created");
         (await swarm.Run(Manifest(5), "verify")).Succeeded();
         Assert.Equal(5, Voters(await swarm.EtcdMembers("node5")));
@@ -41,10 +41,10 @@ public class MembershipTests
             "patroni-node5"
         );
         Assert.True(unconfirmed.ExitCode == 9, unconfirmed.Output);
-        Assert.DoesNotContain("changed in the running cluster", unconfirmed.Output, StringComparison.Ordinal);
+        Assert.DoesNotMatch(@"step \d+ of \d+", unconfirmed.Output);
         Assert.Equal(5, Voters(await swarm.EtcdMembers("node1")));
 
-        ShellResult shrunk = (await swarm.Run(Manifest(3), "deploy", "--yes", "--remove-members")).Succeeded();
+        ShellResult shrunk = (await swarm.Run(Manifest(3), "deploy", "--yes", "--remove-members", "--verbose")).Succeeded();
         AssertOrder(shrunk, "removed: patroni-node5", "_haproxy updated");
         (await swarm.Run(Manifest(3), "verify")).Succeeded();
         await Note(writer, "5 to 3 members");
@@ -53,7 +53,7 @@ public class MembershipTests
 
         await writer.Stop();
         Assert.Empty(await writer.LostRows(swarm.ConnectionString(5000, "node1", "node2", "node3")));
-        Assert.Contains("is promoted to a voting member", grown.Output, StringComparison.Ordinal);
+        Assert.Contains("promote to a voting member", grown.Output, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -67,12 +67,12 @@ public class MembershipTests
         await swarm.Lab.KillEngine("node3");
         await swarm.UntilNodeIsDown("node3");
         (await swarm.Run(Manifest(3), "setup", "--yes", "--map", "node3=node4")).Succeeded();
-        ShellResult replaced = (await swarm.Run(Manifest(3), "deploy", "--yes")).Succeeded();
+        ShellResult replaced = (await swarm.Run(Manifest(3), "deploy", "--yes", "--verbose")).Succeeded();
         (await swarm.Run(Manifest(3), "verify")).Succeeded();
         await Note(writer, "a lost host replaced");
 
         await writer.Stop();
-        Assert.Contains("its data is gone", replaced.Output, StringComparison.Ordinal);
+        Assert.Contains("lost its data", replaced.Output, StringComparison.Ordinal);
         Assert.Empty(await writer.LostRows(swarm.ConnectionString(5000, "node1", "node2", "node4")));
         await AssertNoTraceOf(swarm, "node3");
     }
@@ -88,8 +88,8 @@ public class MembershipTests
         string[] hosts = [.. ((string[])["node1", "node2", "node3", "node4"]).Where(h => h != leaving)];
 
         (await swarm.Run(Manifest(hosts), "setup", "--yes")).Succeeded();
-        ShellResult replaced = (await swarm.Run(Manifest(hosts), "deploy", "--yes", "--remove-members")).Succeeded();
-        AssertOrder(replaced, $"patroni-{leaving} hands over to", "_haproxy updated");
+        ShellResult replaced = (await swarm.Run(Manifest(hosts), "deploy", "--yes", "--remove-members", "--verbose")).Succeeded();
+        AssertOrder(replaced, $"switching over from patroni-{leaving}", "_haproxy updated");
         (await swarm.Run(Manifest(hosts), "verify")).Succeeded();
         await Note(writer, "the leader's host replaced");
         Assert.Equal(3, Voters(await swarm.EtcdMembers("node4")));
@@ -99,7 +99,7 @@ public class MembershipTests
         Assert.Empty(await writer.LostRows(swarm.ConnectionString(5000, hosts)));
     }
 
-    /// <summary>What docs/backup.md says to type, in its order.</summary>
+    /// <summary>What docs/disaster-recovery.md says to type, in its order.</summary>
     [Fact]
     public async Task Two_of_three_hosts_are_lost_for_good_and_the_third_leads_on()
     {

@@ -68,7 +68,7 @@ public sealed class NamelessTaskTests(DeployedCluster cluster)
 
         Measured.Note($"a member without a name was replaced after {(DateTime.UtcNow - released).TotalSeconds:0} s");
         string log = (await Lab.Docker(member.Host, "logs", nameless)).Succeeded().Output;
-        Assert.Contains("Swarm's DNS does not know this task", log, StringComparison.Ordinal);
+        Assert.Contains("not registered in Swarm DNS", log, StringComparison.Ordinal);
         await LabCluster.Until(() => KnowsItsName(member.Host, named), "the next task has no name either");
         await cluster.WaitUntilHealthy(s_bound);
         await cluster.WaitUntilHostsAreBack(s_bound);

@@ -90,7 +90,7 @@ public class OperationRefusalTests(DeployedCluster cluster)
             static d =>
             {
                 Assert.DoesNotContain("not found", d.Output, StringComparison.Ordinal);
-                Assert.DoesNotContain("The engine refused", d.Output, StringComparison.Ordinal);
+                Assert.DoesNotContain("Docker rejected", d.Output, StringComparison.Ordinal);
             }
         );
         await cluster.WaitUntilHealthy(s_bound);
@@ -103,9 +103,9 @@ public class OperationRefusalTests(DeployedCluster cluster)
         JsonElement[] members = [.. (await cluster.WaitUntilHealthy(s_bound)).EnumerateArray()];
         string Name(string role) => members.First(m => m.GetProperty("role").GetString() == role).GetProperty("name").GetString()!;
         (await cluster.Swarm.Deploy("switchover", "--to", "nobody", "--yes")).Refused(3, "no member 'nobody'", "Members:");
-        (await cluster.Swarm.Deploy("switchover", "--to", Name("leader"), "--yes")).Refused(3, "the leader already", "--to");
+        (await cluster.Swarm.Deploy("switchover", "--to", Name("leader"), "--yes")).Refused(3, "already the leader", "--to");
         (await cluster.Swarm.Deploy("switchover")).Refused(9, "Not confirmed", "--yes");
-        (await cluster.Swarm.Deploy("failover", "--yes")).Refused(1, "leads and runs", "switchover");
+        (await cluster.Swarm.Deploy("failover", "--yes")).Refused(1, $"{Name("leader")} is the leader", "switchover");
         (await cluster.Swarm.Deploy("reinit", Name("leader"))).Refused(3, "is the leader", "switchover");
         (await cluster.Swarm.Deploy("restart", "nobody", "--yes")).Refused(3, "no member 'nobody'", "Members:");
         (await cluster.Swarm.Deploy("logs", "nothing")).Refused(3, "no service 'nothing'", "Services:");

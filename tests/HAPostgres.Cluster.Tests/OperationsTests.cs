@@ -205,7 +205,7 @@ public class OperationsTests(DeployedCluster cluster)
         ShellResult psql = await cluster.Swarm.Deploy("psql", "--replica", "--", "-Atc", "SELECT 'in recovery: ' || pg_is_in_recovery()");
         Assert.Contains("in recovery: true", psql.Succeeded().Output, StringComparison.Ordinal);
         ShellResult doctor = await cluster.Swarm.Deploy("doctor");
-        Assert.False(doctor.Output.Contains("not everything could be read", StringComparison.Ordinal), doctor.Output);
+        Assert.False(doctor.Output.Contains("check is incomplete", StringComparison.Ordinal), doctor.Output);
     }
 
     [Fact]

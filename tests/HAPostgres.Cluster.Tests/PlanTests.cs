@@ -166,7 +166,7 @@ public class PlanTests(DeployedCluster cluster)
                         .EnumerateArray()
                         .Select(static c => $"{c.GetProperty("subject")}|{c.GetProperty("name")}|{c.GetProperty("what")}"),
                 ];
-            Assert.All(notSeen, static n => Assert.StartsWith("the settings of patroni-node2", n, StringComparison.Ordinal));
+            Assert.All(notSeen, static n => Assert.StartsWith("settings of patroni-node2", n, StringComparison.Ordinal));
             Assert.True(DateTime.UtcNow < end, string.Join(Environment.NewLine, notSeen));
         }
     }

@@ -35,11 +35,11 @@ public sealed class RehearsalTests : IAsyncDisposable
 
         await Shell.Run("cp", ["-a", $"{production.Secrets}/.", rehearsal.Secrets], s_bound);
         ShellResult restored = await rehearsal.Run("up", "--yes", "--new-swarm", "--restore", "orders");
-        Assert.Contains("another cluster writes into its archive", restored.Output, StringComparison.Ordinal);
+        Assert.Contains("another cluster is writing", restored.Output, StringComparison.Ordinal);
         Assert.Equal("1000", await BackupTests.Ask(rehearsal.Leader, "SELECT count(*) FROM kept"));
         await BackupTests.Execute(rehearsal.Leader, "INSERT INTO kept SELECT g FROM generate_series(1001, 2000) g");
         Assert.NotEqual(0, (await rehearsal.Run("backup")).ExitCode);
-        Assert.Contains("its archive is of a cluster in the swarm", (await rehearsal.Run("doctor")).Output, StringComparison.Ordinal);
+        Assert.Contains("archive belongs to a cluster in swarm", (await rehearsal.Run("doctor")).Output, StringComparison.Ordinal);
 
         await BackupTests.Execute(production.Leader, "INSERT INTO kept SELECT g FROM generate_series(1, 10) g");
         (await production.Run("backup", "check")).Succeeded();
@@ -50,7 +50,7 @@ public sealed class RehearsalTests : IAsyncDisposable
         (await rehearsal.Run("backup", "take-over", "--confirm", "orders")).Succeeded();
         (await rehearsal.Run("backup", "check")).Succeeded();
         (await production.Run("deploy", "--yes")).Succeeded();
-        Assert.Contains("its archive is of a cluster in the swarm", (await production.Run("doctor")).Output, StringComparison.Ordinal);
+        Assert.Contains("archive belongs to a cluster in swarm", (await production.Run("doctor")).Output, StringComparison.Ordinal);
     }
 
     /// <summary>Of the lab's swarm of two hosts, each gets one of its own.</summary>

@@ -36,7 +36,7 @@ public class RestoredPrimaryTests
             Assert.NotEqual(0, found.ExitCode);
             Assert.Contains("'demote --discard-writes' for orders-dr", Words(found.Output), StringComparison.Ordinal);
         }
-        Assert.Contains("NO: 'doctor' says", Words((await pair.Run("orders-dr", "status")).Output), StringComparison.Ordinal);
+        Assert.Contains("NO (run 'doctor')", Words((await pair.Run("orders-dr", "status")).Output), StringComparison.Ordinal);
 
         (await pair.Run("orders-dr", "demote", "--discard-writes", "--confirm", "orders-dr")).Succeeded();
         await Rows("orders-dr", 1500);

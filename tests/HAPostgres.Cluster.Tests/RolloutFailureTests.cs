@@ -49,9 +49,9 @@ public sealed class RolloutFailureTests(DeployedCluster cluster) : RolloutOnDepl
         );
 
         Assert.True(deploy.ExitCode == 0, deploy.Output);
-        Assert.DoesNotContain("updating all members at the same time", deploy.Output, StringComparison.Ordinal);
+        Assert.DoesNotContain("updating all members", deploy.Output, StringComparison.Ordinal);
         Assert.Contains(
-            $"node1 ({Cluster.Swarm.Lab.AddressOf("node1")}:{Cluster.Topology.HAProxy.StatsPort}) the connection is refused",
+            $"node1 ({Cluster.Swarm.Lab.AddressOf("node1")}:{Cluster.Topology.HAProxy.StatsPort}): connection refused",
             deploy.Output,
             StringComparison.Ordinal
         );
@@ -113,7 +113,7 @@ public sealed class RolloutFailureTests(DeployedCluster cluster) : RolloutOnDepl
         string[] before = await TasksAsync();
         await using MeasuringWriter writer = await MeasuringWriter.Start(Pool);
 
-        (await DeployAsync(broken)).Refused(7, $"{image} lacks /usr/lib/postgresql/17/bin/postgres, patroni");
+        (await DeployAsync(broken)).Refused(7, $"{image} is missing /usr/lib/postgresql/17/bin/postgres, patroni");
         Assert.Equal(before, await TasksAsync());
         // It has all that is needed, and ends at once.
         foreach (string host in Cluster.Topology.Hosts.Select(static h => h.Name))
@@ -123,7 +123,7 @@ public sealed class RolloutFailureTests(DeployedCluster cluster) : RolloutOnDepl
             (await Cluster.Swarm.Lab.Docker(host, "rm", "--volumes", made)).Succeeded();
         }
         ShellResult plan = await Cluster.Swarm.Run(broken, "plan");
-        Assert.Matches(@"brings postgres 17\.\d+ as before", plan.Output);
+        Assert.Matches(@"postgres 17\.\d+ \(unchanged\)", plan.Output);
         ShellResult deploy = await DeployAsync(broken, "--timeout", "25s");
         Assert.True(deploy.ExitCode != 0, deploy.Output);
         Assert.True(deploy.Output.Contains("--rollback", StringComparison.Ordinal), deploy.Output);

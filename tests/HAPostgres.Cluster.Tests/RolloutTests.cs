@@ -127,7 +127,7 @@ public sealed class RolloutTests(DeployedCluster cluster) : RolloutOnDeployedClu
         Assert.True(setup.ExitCode == 0, setup.Output);
         await using MeasuringWriter writer = await MeasuringWriter.Start(Pool);
 
-        ShellResult deploy = await DeployAsync(edited);
+        ShellResult deploy = await DeployAsync(edited, "--verbose");
         await writer.WaitForRows(10, Bound);
         await writer.Stop();
         Note("an edit that needs only a reload", writer);

@@ -15,7 +15,7 @@ public sealed class RotationTests(DeployedCluster cluster)
 
     private static readonly string s_tls = Path.Combine(ExampleSwarm.Secrets, "tls");
 
-    /// <summary>As docs/certificates.md has them, and in both pool modes.</summary>
+    /// <summary>As docs/passwords.md has them, and in both pool modes.</summary>
     private static ArtifactsVariant TwoRoles() =>
         ExampleSwarm.Variant(
             (
@@ -123,9 +123,9 @@ public sealed class RotationTests(DeployedCluster cluster)
     /// <param name="after">From when it says that it has begun, or goes on.</param>
     private async Task RunAndKill(ArtifactsVariant variant, string[] command, TimeSpan after)
     {
-        using Process process = cluster.Swarm.Start(variant, [.. command, "--yes", "--break-lock"]);
+        using Process process = cluster.Swarm.Start(variant, [.. command, "--yes", "--break-lock", "--verbose"]);
         string said = "";
-        while (await process.StandardOutput.ReadLineAsync() is { } line && !line.Contains("members: ", StringComparison.Ordinal))
+        while (await process.StandardOutput.ReadLineAsync() is { } line && !line.Contains("] members: ", StringComparison.Ordinal))
             said += line + "\n";
         Task<string> rest = process.StandardOutput.ReadToEndAsync();
         if (await Task.WhenAny(rest, Task.Delay(after)) != rest)

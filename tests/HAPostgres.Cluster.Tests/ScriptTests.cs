@@ -52,7 +52,12 @@ public sealed class ScriptTests(EmptySwarm empty) : IAsyncLifetime
     public async Task The_scripts_finish_what_the_program_left_unfinished_and_remove_it_without_a_trace()
     {
         ClusterTests.SkipUnlessLongWanted("takes two and a half minutes");
-        ShellResult interrupted = await Interrupt(untilOutputHas: $"_{Swarm.Topology.Etcd.Members[0].Name} created", "up", "--yes");
+        ShellResult interrupted = await Interrupt(
+            untilOutputHas: $"_{Swarm.Topology.Etcd.Members[0].Name} created",
+            "up",
+            "--yes",
+            "--verbose"
+        );
         Assert.True(interrupted.ExitCode == 130, interrupted.Output);
         Assert.DoesNotContain("   at ", interrupted.Output, StringComparison.Ordinal);
         await Copy(ExampleSwarm.Secrets, Secrets);
@@ -73,9 +78,9 @@ public sealed class ScriptTests(EmptySwarm empty) : IAsyncLifetime
     /// <summary>In a terminal: the question is asked there, the answer and Ctrl-C arrive, and the exit code is the program's.</summary>
     private async Task AssertQuestionsReachThePerson()
     {
-        ShellResult refused = await InTerminal("remove.sh --all-data", until: "to go on", answer: "no\r");
+        ShellResult refused = await InTerminal("remove.sh --all-data", until: "to continue", answer: "no\r");
         Assert.True(refused.ExitCode == 9, refused.ToString());
-        Assert.Contains("you wrote 'no'", refused.Output, StringComparison.Ordinal);
+        Assert.Contains("'no'", refused.Output, StringComparison.Ordinal);
         Assert.Contains("\e[", refused.Output, StringComparison.Ordinal);
 
         ShellResult interrupted = await InTerminal("status.sh --watch", until: "Patroni", answer: "\u0003");

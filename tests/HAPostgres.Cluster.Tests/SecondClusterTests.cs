@@ -63,7 +63,7 @@ public class SecondClusterTests
         );
         Assert.Equal("25006", refused.SqlState);
         ShellResult tooEarly = await pair.Run("orders-dr", "promote", "--confirm", "orders");
-        Assert.Contains("orders still takes writes", tooEarly.Output, StringComparison.Ordinal);
+        Assert.Contains("'demote' for orders first", tooEarly.Output, StringComparison.Ordinal);
 
         // They change places under writes. Only now there is another cluster that orders can follow.
         pair.Declare("orders", 0, Follows(pair, "orders-dr", 5010));
@@ -100,11 +100,11 @@ public class SecondClusterTests
         (await pair.Run("orders-dr", "up", "--yes")).Succeeded();
 
         ShellResult changed = await pair.Run("orders", "secrets", "rotate", "--yes");
-        Assert.Contains("run 'secrets rotate' for that cluster, too", changed.Succeeded().Output, StringComparison.Ordinal);
+        Assert.Contains("'secrets rotate' for that cluster", changed.Succeeded().Output, StringComparison.Ordinal);
         // Whoever restarts before it has the new ones cannot log in at orders any more.
         (await pair.Run("orders-dr", "secrets", "rotate", "--yes")).Succeeded();
         Assert.Contains(
-            "orders-dr has the passwords of orders",
+            "already has the passwords of orders",
             (await pair.Run("orders-dr", "secrets", "rotate", "--yes")).Succeeded().Output,
             StringComparison.Ordinal
         );
@@ -132,7 +132,7 @@ public class SecondClusterTests
         (await pair.Run("orders", "backup", "--full")).Succeeded();
 
         ShellResult without = await pair.Run("orders-dr", "up", "--yes");
-        Assert.Contains("write HAPOSTGRES_UPSTREAM_KEY and HAPOSTGRES_UPSTREAM_SECRET into", without.Output, StringComparison.Ordinal);
+        Assert.Contains("HAPOSTGRES_UPSTREAM_KEY and HAPOSTGRES_UPSTREAM_SECRET", without.Output, StringComparison.Ordinal);
         await bucket.WriteCredentials(pair.SecretsOf("orders-dr"), ServiceNames.Upstream);
         (await pair.Run("orders-dr", "up", "--yes")).Succeeded();
         Assert.Equal("1000", await BackupTests.Ask(pair.Leader("orders-dr"), "SELECT count(*) FROM kept"));
@@ -157,10 +157,12 @@ public class SecondClusterTests
     private static async Task<Guid> CommitAsync(ClusterPair pair, string cluster)
     {
         await using HAPostgresDataSource application = pair.Application(cluster);
-        DateTime begun = await application.RunAsync(static (connection, cancel) => AskAsync<DateTime>(connection, "SELECT now()", cancel));
+        string transaction = await application.RunAsync(
+            static (connection, cancel) => AskAsync<string>(connection, "SELECT pg_current_xact_id()::xid::text", cancel)
+        );
         return await application.ReadAsync(
             (connection, cancel) =>
-                AskAsync<Guid>(connection, $"SELECT token FROM hapostgres.outcome WHERE committed AND at = '{begun:O}'", cancel)
+                AskAsync<Guid>(connection, $"SELECT token FROM hapostgres.outcome WHERE committed AND xmin = '{transaction}'", cancel)
         );
     }
 

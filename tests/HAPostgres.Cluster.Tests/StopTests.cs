@@ -25,9 +25,9 @@ public sealed class StopTests(DeployedCluster cluster)
         Assert.DoesNotContain($"{cluster.Topology.Name}_", tasks, StringComparison.Ordinal);
         ShellResult deploy = await cluster.Swarm.Deploy("deploy", "--yes");
         Assert.Equal(1, deploy.ExitCode);
-        Assert.Contains("is stopped, and 'deploy' needs it running", deploy.Output, StringComparison.Ordinal);
+        Assert.Contains("is stopped, and 'deploy'", deploy.Output, StringComparison.Ordinal);
         ShellResult status = await cluster.Swarm.Deploy("status");
-        Assert.Contains("'start' brings it back", status.Output, StringComparison.Ordinal);
+        Assert.Contains("'start'", status.Output, StringComparison.Ordinal);
 
         (await cluster.Swarm.Deploy("start")).Succeeded();
 

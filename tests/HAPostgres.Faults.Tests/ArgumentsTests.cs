@@ -56,7 +56,7 @@ public class ArgumentsTests
         Assert.True(arguments.DuringRotation);
         Assert.Equal(["switchover"], arguments.Faults);
         Assert.Contains(
-            "no fault that deploys",
+            "--during-rotation cannot",
             Arguments.Parse(["deploy", "--during-rotation"], ["deploy"]).Mistake,
             StringComparison.Ordinal
         );
@@ -66,20 +66,20 @@ public class ArgumentsTests
     public void Its_faults_are_in_the_catalogue() => Assert.Empty(Running.HandWritten.Faults.Except(FaultCatalogue.Names));
 
     [Theory]
-    [InlineData("--hand-written has no fault 'deploy'", "deploy", "--hand-written")]
+    [InlineData("--hand-written does not support the fault 'deploy'", "deploy", "--hand-written")]
     [InlineData("--hand-written runs with PostgreSQL 17 only", "--hand-written", "--version", "18")]
-    [InlineData("--runs takes a number from 1 to 100, not '0'", "--runs", "0")]
-    [InlineData("--runs takes a number from 1 to 100, not 'x'", "--runs", "x")]
-    [InlineData("--runs takes a number from 1 to 100, not ''", "--runs")]
+    [InlineData("--runs must be an integer from 1 to 100, not '0'", "--runs", "0")]
+    [InlineData("--runs must be an integer from 1 to 100, not 'x'", "--runs", "x")]
+    [InlineData("--runs must be an integer from 1 to 100, not ''", "--runs")]
     [InlineData("not '16'", "--version", "16")]
-    [InlineData("--random takes a seed, a number from 0 to 2147483547, not 'x'", "--random", "x")]
-    [InlineData("--minutes takes a number from 1 to 1000, not '0'", "--random", "1", "--minutes", "0")]
-    [InlineData("--minutes says how long --random SEED goes on", "--minutes", "5")]
-    [InlineData("--etcd-host-port goes with --random SEED", "host-cut-40", "--etcd-host-port")]
-    [InlineData("--random chooses the faults itself", "--random", "1", "host-cut-40")]
-    [InlineData("--random chooses the faults itself", "--random", "1", "--hand-written")]
-    [InlineData("there is no option '--run'", "--run", "5")]
-    [InlineData("there is no fault 'host-cut'", "host-cut")]
+    [InlineData("--random must be an integer seed from 0 to 2147483547, not 'x'", "--random", "x")]
+    [InlineData("--minutes must be an integer from 1 to 1000, not '0'", "--random", "1", "--minutes", "0")]
+    [InlineData("--minutes requires --random SEED", "--minutes", "5")]
+    [InlineData("--etcd-host-port requires --random SEED", "host-cut-40", "--etcd-host-port")]
+    [InlineData("--random cannot be combined", "--random", "1", "host-cut-40")]
+    [InlineData("--random cannot be combined", "--random", "1", "--hand-written")]
+    [InlineData("unknown option '--run'", "--run", "5")]
+    [InlineData("unknown fault 'host-cut'", "host-cut")]
     public void A_mistake_is_named(string mistake, params string[] args) =>
         Assert.Contains(mistake, Arguments.Parse(args, s_known).Mistake, StringComparison.Ordinal);
 }

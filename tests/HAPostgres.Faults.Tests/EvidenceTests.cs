@@ -17,9 +17,9 @@ public class EvidenceTests
 
         Assert.Equal(
             [
-                "rows 1 is lost: Acknowledged on timeline 7, sent at 1.00 s, answered at 2.00 s",
-                "rows 2 is unasked: NotSent on timeline 0, sent at 2.00 s, answered at 3.00 s, timeout",
-                "rows 3 is unasked: nobody wrote it",
+                "rows 1 is lost: Acknowledged on timeline 7, sent at 1.00 s, completed at 2.00 s",
+                "rows 2 is unexpected: NotSent on timeline 0, sent at 2.00 s, completed at 3.00 s, timeout",
+                "rows 3 is unexpected: no client wrote it",
             ],
             evidence
         );

@@ -30,10 +30,10 @@ public class HistoryCheckTests
 
     [Fact]
     public void An_item_that_was_refused_and_is_there_is_found() =>
-        Refuses("list 1 has 10 of a, which was refused", [Without("a", Outcome.Refused, new Append(1, 10))], [10]);
+        Refuses("list 1 has 10 of a, which was rejected", [Without("a", Outcome.Refused, new Append(1, 10))], [10]);
 
     [Fact]
-    public void An_item_that_nobody_appended_is_found() => Refuses("list 1 has 10, which nobody appended", [], [10]);
+    public void An_item_that_nobody_appended_is_found() => Refuses("list 1 has 10, which no client appended", [], [10]);
 
     [Fact]
     public void An_item_that_is_there_twice_is_found() => Refuses("list 1 has 10 2 times", [Done("a", new Append(1, 10))], [10, 10]);
@@ -53,17 +53,17 @@ public class HistoryCheckTests
     /// <summary>Each read before the other's write: what snapshot isolation allows and serializable does not.</summary>
     [Fact]
     public void Write_skew_is_found() =>
-        Refuses("no order", [Done("a", Read(1), new Append(2, 20)), Done("b", Read(2), new Append(1, 10))], [10], [20]);
+        Refuses("serialization anomaly", [Done("a", Read(1), new Append(2, 20)), Done("b", Read(2), new Append(1, 10))], [10], [20]);
 
     [Fact]
     public void Half_a_transaction_that_was_read_is_found() =>
-        Refuses("no order", [Done("a", new Append(1, 10), new Append(2, 20)), Done("b", Read(1, 10), Read(2))], [10], [20]);
+        Refuses("serialization anomaly", [Done("a", new Append(1, 10), new Append(2, 20)), Done("b", Read(1, 10), Read(2))], [10], [20]);
 
     /// <summary>Two readers see two writes in different orders.</summary>
     [Fact]
     public void A_long_fork_is_found() =>
         Refuses(
-            "no order",
+            "serialization anomaly",
             [Done("a", new Append(1, 10)), Done("b", new Append(2, 20)), Done("c", Read(1, 10), Read(2)), Done("d", Read(1), Read(2, 20))],
             [10],
             [20]

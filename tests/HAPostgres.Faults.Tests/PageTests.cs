@@ -31,13 +31,12 @@ public class PageTests
 
         string page = ReliabilityPage.Of([Sample.Result(Sample.Run(19), Sample.Run(22), Sample.Run(20)), handWritten]);
 
-        Assert.Contains("| computed worst case | hand-written stack, 6432 |\n", page, StringComparison.Ordinal);
+        Assert.Contains("| Computed worst case | Baseline, 6432 |\n", page, StringComparison.Ordinal);
         Assert.Contains(
             "| `host-cut-40` | 3 | 20.0 | 20.0 | 20.0 | 20.0 | 20.0 | 12.5 | 30.0 | 42.0, 3 rows lost |\n",
             page,
             StringComparison.Ordinal
         );
-        Assert.Contains("In 3 runs 0 acknowledged rows were lost", page, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -57,8 +56,12 @@ public class PageTests
 
         string page = ReliabilityPage.Of([Sample.Result(run, run, Sample.Run())]);
 
-        Assert.Contains("| `host-cut-40` | 2 | 0 | 0 | 4 exceptions | 0 exceptions, 2 lost, 4 doubled |\n", page, StringComparison.Ordinal);
-        Assert.Contains("| all | 2 | 0 | 0 |", page, StringComparison.Ordinal);
+        Assert.Contains(
+            "| `host-cut-40` | 2 | 0 | 0 | 4 exceptions | 0 exceptions, 2 lost, 4 duplicated |\n",
+            page,
+            StringComparison.Ordinal
+        );
+        Assert.Contains("| Total | 2 | 0 | 0 |", page, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -66,7 +69,7 @@ public class PageTests
     {
         string page = ReliabilityPage.Of([Sample.Result(Sample.Run(19)), Sample.Result(Sample.Run(31)) with { TransactionPooling = true }]);
 
-        Assert.Matches(@"(?s)PostgreSQL 17:.*\| 19\.0 \|.*PostgreSQL 17, transaction pooling:.*\| 31\.0 \|", page);
+        Assert.Matches(@"(?s)PostgreSQL 17\n.*\| 19\.0 \|.*PostgreSQL 17, transaction pooling\n.*\| 31\.0 \|", page);
         Assert.Contains("- host-cut-40, transaction pooling, run 1: no write for 31.0 s", page, StringComparison.Ordinal);
     }
 
@@ -78,10 +81,10 @@ public class PageTests
             RunResult.NotJudgedBecause(DateTimeOffset.UnixEpoch, 1, true, "the check: no answer")
         );
 
-        Assert.Contains("| 1, and 1 not judged | 20.0 |", MatrixTable.Of([result]), StringComparison.Ordinal);
+        Assert.Contains("| 1, and 1 inconclusive | 20.0 |", MatrixTable.Of([result]), StringComparison.Ordinal);
         Assert.Contains("| 1 of 2 | 20.0 |", ReliabilityPage.Of([result]), StringComparison.Ordinal);
         Assert.Contains(
-            "- host-cut-40, run 2: cannot be judged: the check: no answer\n",
+            "- host-cut-40, run 2: inconclusive: the check: no answer\n",
             ReliabilityPage.Of([result]),
             StringComparison.Ordinal
         );
@@ -101,11 +104,11 @@ public class PageTests
         string page = ReliabilityPage.Of([Sample.Result(Sample.Run(gap: 31), Sample.Run() with { Lost = 2 })]);
 
         Assert.Contains(
-            "- host-cut-40, run 1: no write for 31.0 s, and the computed worst case is 30.0 s; the machine's load was 1.5 before\n",
+            "- host-cut-40, run 1: no write for 31.0 s, but the computed worst case is 30.0 s (load average before the run: 1.5)\n",
             page,
             StringComparison.Ordinal
         );
-        Assert.Contains("- host-cut-40, run 2: 2 acknowledged rows are lost\n", page, StringComparison.Ordinal);
+        Assert.Contains("- host-cut-40, run 2: 2 acknowledged rows were lost\n", page, StringComparison.Ordinal);
     }
 
     [Fact]

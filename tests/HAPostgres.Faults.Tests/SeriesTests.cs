@@ -36,7 +36,7 @@ public class SeriesTests
         Assert.Equal((10, 33, 25), (gap.Lasted, gap.Longest, gap.AfterHealing));
         Assert.Empty(Verdict.Of(Series(worstCase: 25, gap)));
         Assert.EndsWith(
-            "host cut off (node1): no write for 25.0 s after it was healed, and the computed worst case of one fault is 24.9 s",
+            "host cut off (node1): no write for 25.0 s after the repair, but the computed worst case of one fault is 24.9 s",
             Assert.Single(Verdict.Of(Series(worstCase: 24.9, gap))),
             StringComparison.Ordinal
         );
@@ -58,7 +58,7 @@ public class SeriesTests
     {
         SeriesGap gap = Gap(next: 60, Other(30, Outcome.Acknowledged), Other(20, Outcome.Unknown));
 
-        Assert.EndsWith("longest gap 33.0 s, once healed 25.0 s, of all writers at once 18.0 s", $"{gap}", StringComparison.Ordinal);
+        Assert.EndsWith("33.0 s, after repair 25.0 s, across all writers 18.0 s", $"{gap}", StringComparison.Ordinal);
 
         static Attempt Other(int at, Outcome outcome) => new(at, TimeSpan.FromSeconds(at), TimeSpan.FromSeconds(at), outcome);
     }

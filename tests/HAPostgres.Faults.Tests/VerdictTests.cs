@@ -9,24 +9,17 @@ public class VerdictTests
     public void A_run_without_a_fault_of_its_own_passes() => Assert.Empty(Verdict.Of(Sample.Result(Sample.Run())));
 
     [Fact]
-    public void A_lost_row_is_said() => Says("2 acknowledged rows are lost", Sample.Run() with { Lost = 2 });
+    public void A_lost_row_is_said() => Says("2 acknowledged rows were lost", Sample.Run() with { Lost = 2 });
 
     [Fact]
-    public void An_unasked_row_is_said() => Says("1 rows are there that were never sent", Sample.Run() with { Unasked = 1 });
+    public void An_unasked_row_is_said() => Says("1 unexpected rows", Sample.Run() with { Unasked = 1 });
 
     [Fact]
-    public void Two_writers_are_said() =>
-        Says("two primaries took writes at the same time", Sample.Run() with { WritesOfTwoPrimaries = 3 });
+    public void Two_writers_are_said() => Says("split-brain: 3", Sample.Run() with { WritesOfTwoPrimaries = 3 });
 
     [Fact]
     public void A_history_that_is_not_serializable_is_said() =>
-        Says(
-            "no order gives these results: a -> b -> a",
-            Sample.Run() with
-            {
-                History = new(9, ["no order gives these results: a -> b -> a"], []),
-            }
-        );
+        Says("serialization anomaly: a -> b -> a", Sample.Run() with { History = new(9, ["serialization anomaly: a -> b -> a"], []) });
 
     [Fact]
     public void What_replicas_show_is_no_fault() =>
@@ -38,7 +31,7 @@ public class VerdictTests
     [InlineData(null, 0, 1)]
     public void What_an_application_on_the_client_sees_is_said(string? exception, int lost, int doubled) =>
         Says(
-            $"lost {lost} rows, doubled {doubled}, and met {exception ?? "no exception"}",
+            $"lost {lost} rows, duplicated {doubled}, and received {exception ?? "no exception"}",
             Sample.Run() with
             {
                 Units = new(9, exception is null ? [] : [exception], lost, doubled, 1),
@@ -50,7 +43,7 @@ public class VerdictTests
     {
         UnitsOfWork seen = new(9, ["timeout"], 1, 2, 1);
         Says(
-            "lost 1 rows, doubled 2, and met timeout",
+            "lost 1 rows, duplicated 2, and received timeout",
             Sample.Run() with
             {
                 Others = new Dictionary<ApplicationKind, UnitsOfWork> { [ApplicationKind.ClientWithEntityFramework] = seen },
@@ -89,14 +82,11 @@ public class VerdictTests
 
     [Fact]
     public void A_gap_above_the_computed_worst_case_is_said() =>
-        Says("no write for 31.0 s, and the computed worst case is 30.0 s", Sample.Run(gap: 31));
+        Says("no write for 31.0 s, but the computed worst case is 30.0 s", Sample.Run(gap: 31));
 
     [Fact]
     public void A_run_that_could_not_be_judged_has_not_passed() =>
-        Says(
-            "cannot be judged: the check: no answer",
-            RunResult.NotJudgedBecause(DateTimeOffset.UnixEpoch, 1, true, "the check: no answer")
-        );
+        Says("inconclusive: the check: no answer", RunResult.NotJudgedBecause(DateTimeOffset.UnixEpoch, 1, true, "the check: no answer"));
 
     [Fact]
     public void A_fault_that_was_never_run_has_not_passed() => Assert.Single(Verdict.Of(Sample.Result()));

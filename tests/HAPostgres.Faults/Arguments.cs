@@ -48,10 +48,10 @@ internal sealed record Arguments(IReadOnlyList<string> Faults, int Runs, int Ver
                     number = -1;
                 string? wrong = argument switch
                 {
-                    "--runs" when number is < 1 or > MostRuns => $"--runs takes a number from 1 to {MostRuns}",
-                    "--version" when number is not (15 or 17 or 18) => "--version is the major version of PostgreSQL, 15, 17 or 18",
-                    "--random" when number is < 0 or > MostSeed => $"--random takes a seed, a number from 0 to {MostSeed}",
-                    "--minutes" when number is < 1 or > MostMinutes => $"--minutes takes a number from 1 to {MostMinutes}",
+                    "--runs" when number is < 1 or > MostRuns => $"--runs must be an integer from 1 to {MostRuns}",
+                    "--version" when number is not (15 or 17 or 18) => "--version must be 15, 17 or 18",
+                    "--random" when number is < 0 or > MostSeed => $"--random must be an integer seed from 0 to {MostSeed}",
+                    "--minutes" when number is < 1 or > MostMinutes => $"--minutes must be an integer from 1 to {MostMinutes}",
                     _ => null,
                 };
                 if (wrong is not null)
@@ -65,7 +65,7 @@ internal sealed record Arguments(IReadOnlyList<string> Faults, int Runs, int Ver
             else if (argument.StartsWith('-'))
             {
                 return Wrong(
-                    $"there is no option '{argument}'; there are --runs N, --version 15|17|18, --random SEED, --minutes N, "
+                    $"unknown option '{argument}'. Options: --runs N, --version 15|17|18, --random SEED, --minutes N, "
                         + $"{EtcdHostPortOption}, {TransactionPoolingOption}, {DuringRotationOption}, {HandWrittenOption}, "
                         + "--list and --page"
                 );
@@ -74,8 +74,8 @@ internal sealed record Arguments(IReadOnlyList<string> Faults, int Runs, int Ver
             {
                 return Wrong(
                     handWritten
-                        ? $"{HandWrittenOption} has no fault '{argument}'; it has {string.Join(", ", known)}"
-                        : $"there is no fault '{argument}'; --list names all of them"
+                        ? $"{HandWrittenOption} does not support the fault '{argument}'. Supported: {string.Join(", ", known)}"
+                        : $"unknown fault '{argument}'. Run with --list to see all faults"
                 );
             }
             else if (!faults.Contains(argument))
@@ -88,17 +88,17 @@ internal sealed record Arguments(IReadOnlyList<string> Faults, int Runs, int Ver
             return Wrong($"{HandWrittenOption} runs with PostgreSQL 17 only");
         bool duringRotation = args.Contains(DuringRotationOption);
         if (duringRotation && (handWritten || !faults.All(Running.HalfRotation.Allows)))
-            return Wrong($"{DuringRotationOption} takes no {HandWrittenOption}, and no fault that deploys or has a rotation of its own");
+            return Wrong($"{DuringRotationOption} cannot be combined with {HandWrittenOption}, or with a deploy or rotation fault");
         if (duringRotation)
             known = [.. known.Where(Running.HalfRotation.Allows)];
         int? seed = numbers.TryGetValue("--random", out int given) ? given : null;
         if (seed is null && numbers.ContainsKey("--minutes"))
-            return Wrong("--minutes says how long --random SEED goes on; a single fault takes its own time");
+            return Wrong("--minutes requires --random SEED");
         bool etcdHostPort = args.Contains(EtcdHostPortOption);
         if (seed is null && etcdHostPort)
-            return Wrong($"{EtcdHostPortOption} goes with --random SEED: the figures of single faults are those of the example cluster");
+            return Wrong($"{EtcdHostPortOption} requires --random SEED");
         if (seed is not null && (faults is not [] || handWritten))
-            return Wrong($"--random chooses the faults itself: it takes no name of a fault and no {HandWrittenOption}");
+            return Wrong($"--random cannot be combined with fault names or {HandWrittenOption}");
         return new(faults is [] ? known : faults, numbers.GetValueOrDefault("--runs", 1), version, handWritten)
         {
             Seed = seed,

@@ -30,7 +30,7 @@ void Interrupt(PosixSignalContext context)
 {
     // What was started has to end first.
     context.Cancel = true;
-    Console.Error.WriteLine("faults.sh: interrupted; healing and clearing away");
+    Console.Error.WriteLine("faults.sh: interrupted; repairing the faults and cleaning up");
     stop.Cancel();
 }
 using PosixSignalRegistration interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, Interrupt);

@@ -255,7 +255,7 @@ public class TopologyGeneratorTests
         ManifestDiagnostic diagnostic = BuildRules.Bug(Path, new InvalidOperationException("first\nsecond"));
 
         Assert.Equal(RuleSeverity.Error, diagnostic.Rule.Severity);
-        Assert.Contains("A bug in HAPostgres", diagnostic.Message, StringComparison.Ordinal);
+        Assert.Equal("HAPG0000", diagnostic.Rule.Id);
         Assert.Contains("System.InvalidOperationException: first second", diagnostic.Message, StringComparison.Ordinal);
     }
 }

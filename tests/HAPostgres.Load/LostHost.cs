@@ -8,6 +8,8 @@ namespace HAPostgres.Load;
 /// <summary>How long requests wait while one of three hosts drops all packets.</summary>
 internal static class LostHost
 {
+    private const string KeepAlive = ";TCP Keepalive=true;TCP Keepalive Time=1;TCP Keepalive Interval=1";
+
     private static readonly TimeSpan s_run = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(100);
 
@@ -24,21 +26,43 @@ internal static class LostHost
         Console.WriteLine(
             "\n| 10 requests a second, a host is lost | longer than 1 s, in the first 10 s | later | the slowest | mean |\n|---|---|---|---|---|"
         );
-        foreach (
-            string more in new[]
-            {
-                "",
-                ";TCP Keepalive=true;TCP Keepalive Time=1;TCP Keepalive Interval=1",
-                ";Keepalive=1",
-                ";Connection Lifetime=5",
-            }
-        )
+        foreach (string more in new[] { "", KeepAlive, ";Keepalive=1", ";Connection Lifetime=5" })
         {
             await using var plain = NpgsqlDataSource.Create(generated + more);
             await MeasureAsync($"Npgsql, generated string{more}", hosts, async () => await plain.OpenConnectionAsync());
         }
-        await using HAPostgresDataSource shop = new(Servers.Shop, new() { ConnectionString = $"{common};Maximum Pool Size=12" });
-        await MeasureAsync("HAPostgres.Client, `Pool`", hosts, async () => await shop.Pool.OpenConnectionAsync());
+        await MeasureClientAsync("`Pool.OpenConnectionAsync`", hosts, new() { ConnectionString = generated }, OpenAsync);
+        await MeasureClientAsync(
+            "`Pool.CreateConnection`",
+            hosts,
+            new() { ConnectionString = generated },
+            static async pool =>
+            {
+                var connection = (NpgsqlConnection)pool.CreateConnection();
+                await connection.OpenAsync();
+                return connection;
+            }
+        );
+        // The result without access to Npgsql's sockets.
+        await MeasureClientAsync(
+            "`Pool.OpenConnectionAsync`, TCP keepalives instead of `SilenceTimeout`",
+            hosts,
+            new() { ConnectionString = generated + KeepAlive, SilenceTimeout = TimeSpan.Zero },
+            OpenAsync
+        );
+    }
+
+    private static async Task<NpgsqlConnection> OpenAsync(HostsDataSource pool) => await pool.OpenConnectionAsync();
+
+    private static async Task MeasureClientAsync(
+        string way,
+        Relay[] hosts,
+        HAPostgresOptions options,
+        Func<HostsDataSource, Task<NpgsqlConnection>> open
+    )
+    {
+        await using HAPostgresDataSource shop = new(Servers.Shop, options);
+        await MeasureAsync($"HAPostgres.Client, {way}", hosts, () => open(shop.Pool));
     }
 
     private static async Task MeasureAsync(string way, Relay[] hosts, Func<Task<NpgsqlConnection>> open)

@@ -16,18 +16,19 @@ internal static class Units
     public static async Task RunAsync()
     {
         using Servers servers = new();
-        HAPostgresOptions options = new()
-        {
-            ConnectionString = $"Host=127.0.0.1;Port={servers.LeadingServer.Port};Username=shop;Database=shop;SSL Mode=Disable",
-        };
-        await using HAPostgresDataSource shop = new(Servers.Shop, options);
-        await using var plain = NpgsqlDataSource.Create(options.ConnectionString);
-        await shop.RunAsync(
-            static (connection, cancel) => WriteAsync(connection, "CREATE TABLE orders (id bigserial PRIMARY KEY, item text)", cancel)
-        );
+        servers.LeadingServer.Sql("SET ROLE shop; CREATE TABLE orders (id bigserial PRIMARY KEY, item text)", "shop");
+        await CompareAsync(servers, PoolMode.Session);
+        await CompareAsync(servers, PoolMode.Transaction);
+    }
+
+    /// <summary>Both sides use the settings of the pool mode, and connect to PostgreSQL without a pooler.</summary>
+    private static async Task CompareAsync(Servers servers, PoolMode mode)
+    {
+        await using HAPostgresDataSource shop = servers.ConnectByManifest(mode);
+        await using var plain = NpgsqlDataSource.Create(shop.Pool.ConnectionString);
 
         await Comparison.RunAsync(
-            "transactions of one INSERT, a second of the processor",
+            $"transactions of one INSERT per CPU second, pool mode {mode}",
             [
                 ("Npgsql", () => RateAsync(servers, () => PlainAsync(plain))),
                 (

@@ -40,18 +40,19 @@ public class JudgeTests
 
     [Theory]
     [InlineData("work_mem", "4mb", "did you mean \"MB\"?")]
-    [InlineData("work_mem", "63kB", "it takes 64 kB to 2147483647 kB, units are TB, GB, MB, kB, B")]
-    [InlineData("shared_buffers", "1", "it takes 16 x 8kB to 1073741823 x 8kB")]
-    [InlineData("max_connections", "100MB", "this parameter takes none")]
-    [InlineData("max_connections", " .5", "is not a whole number")]
+    [InlineData("work_mem", "63kB", "64 kB to 2147483647 kB")]
+    [InlineData("work_mem", "63kB", "TB, GB, MB, kB, B")]
+    [InlineData("shared_buffers", "1", "16 x 8kB to 1073741823 x 8kB")]
+    [InlineData("max_connections", "100MB", "not have a unit")]
+    [InlineData("max_connections", " .5", "not an integer")]
     [InlineData("statement_timeout", "10 seconds", "did you mean \"s\"?")]
     [InlineData("work_mem", "99999TB", "exceeds 32 bits")]
-    [InlineData("autovacuum", "o", "neither on nor off")]
-    [InlineData("synchronous_commit", "remote_aply", "did you mean \"remote_apply\"?")]
-    [InlineData("server_version", "17", "only shows")]
+    [InlineData("autovacuum", "o", "Boolean")]
+    [InlineData("synchronous_commit", "remote_aply", "\"remote_apply\"?")]
+    [InlineData("server_version", "17", "read-only")]
     [InlineData("transaction_buffers", "33", "a multiple of 16")]
     [InlineData("synchronous_standby_names", "ANY 0 (a)", "a number above 0")]
-    [InlineData("DateStyle", "iso, sql", "two styles")]
+    [InlineData("DateStyle", "iso, sql", "conflicting")]
     public void A_value_is_refused_with_what_to_write_instead(string name, string value, string words)
     {
         ParameterVerdict verdict = Judge(name, value);
@@ -86,13 +87,20 @@ public class JudgeTests
     }
 
     [Theory]
-    [InlineData("force_parallel_mode", 17, "it is gone since 16; its successor is debug_parallel_query")]
-    [InlineData("old_snapshot_threshold", 18, "it is gone since 17")]
-    [InlineData("io_method", 17, "it is new in 18")]
-    [InlineData("reserved_connections", 15, "it is new in 16")]
+    [InlineData("force_parallel_mode", 17, "removed .* 16 .* debug_parallel_query$")]
+    [InlineData("old_snapshot_threshold", 18, "removed .* 17$")]
+    [InlineData("io_method", 17, "added .* 18$")]
+    [InlineData("reserved_connections", 15, "added .* 16$")]
     [InlineData("no_such_thing", 17, null)]
-    public void The_wrong_version_is_named(string name, int version, string? words) =>
-        Assert.Equal(words, ParameterHistory.Of(name, version));
+    public void The_wrong_version_is_named(string name, int version, string? pattern)
+    {
+        string? history = ParameterHistory.Of(name, version);
+
+        if (pattern is null)
+            Assert.Null(history);
+        else
+            Assert.Matches(pattern, history);
+    }
 
     private static ParameterVerdict Judge(string name, string value) =>
         ParameterJudge.Judge(ParameterCatalog.Of(17)!.Find(name)!, 17, value);

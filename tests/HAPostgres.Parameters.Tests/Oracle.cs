@@ -3,7 +3,7 @@ using System.Text;
 
 namespace HAPostgres.Parameters;
 
-/// <summary>Asks a server thousands of questions in few round trips. docs/architecture.md says why in these three ways.</summary>
+/// <summary>Asks a server thousands of questions in few round trips. docs/contributing/design.md says why in these three ways.</summary>
 internal static class Oracle
 {
     /// <summary>

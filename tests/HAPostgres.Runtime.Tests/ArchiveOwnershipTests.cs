@@ -20,9 +20,9 @@ public class ArchiveOwnershipTests
         """;
 
     [Theory]
-    [InlineData("others", false, "its archive is this cluster's now")]
-    [InlineData("free", false, "its archive is this cluster's now")]
-    [InlineData("others", true, "another cluster writes into its archive, so this one archives nothing there")]
+    [InlineData("others", false, "now owns")]
+    [InlineData("free", false, "now owns")]
+    [InlineData("others", true, "another cluster is writing")]
     public void A_restore_takes_an_archive_over_where_nobody_writes(string owner, bool written, string said) =>
         VirtualTime.Run(async clock =>
         {
@@ -31,7 +31,7 @@ public class ArchiveOwnershipTests
             cluster.Repository.HasForeignWal = written;
             await cluster.RefusesAsync(
                 ExitCode.NotConfirmed,
-                "The archive in backup-c is of a cluster in another swarm. This one takes it over if no WAL arrives there for 4 min",
+                "backup-c belongs to a cluster in another swarm. If no WAL arrives there for 4 min",
                 RestoreCommand.Definition,
                 "--confirm",
                 "x"
@@ -61,7 +61,7 @@ public class ArchiveOwnershipTests
             using InMemoryCluster cluster = await UpAsync(clock);
             Assert.Equal(ExitCode.Success, (await cluster.RunAsync(BackupCommand.Definition, "take-over")).ExitCode);
             cluster.Repository.Owner = "others";
-            await cluster.RefusesAsync(ExitCode.NotConfirmed, "is of a cluster in another swarm", BackupCommand.Definition, "take-over");
+            await cluster.RefusesAsync(ExitCode.NotConfirmed, "another swarm", BackupCommand.Definition, "take-over");
             Assert.Empty(cluster.Repository.Done);
             cluster.Repository.HasForeignWal = true;
             Assert.Equal(ExitCode.Failed, (await cluster.RunAsync(BackupCommand.Definition, "take-over", "--confirm", "orders")).ExitCode);
@@ -78,10 +78,10 @@ public class ArchiveOwnershipTests
             cluster.Repository.Faults["archive-owner"] = "no answer within 60 s";
             CommandAnswer answer = await cluster.RunAsync(BackupCommand.Definition, "take-over", "--confirm", "orders");
             Assert.Equal((ExitCode.Failed, false), (answer.ExitCode, answer.Json.GetProperty("taken").GetBoolean()));
-            Assert.Contains("whose archive it holds could not be read: no answer within 60 s", answer.Said, StringComparison.Ordinal);
+            Assert.Contains("owns the archive: no answer within 60 s", answer.Said, StringComparison.Ordinal);
             await cluster.RefusesAsync(
                 ExitCode.NotConfirmed,
-                "Whose archive backup-c holds could not be read. If another cluster still writes there, give this one another path",
+                "which cluster owns the archive in backup-c",
                 RestoreCommand.Definition,
                 "--confirm",
                 "x"

@@ -43,7 +43,7 @@ public sealed class ArtifactsDirectoryTests : IDisposable
     public void A_program_of_another_topology_is_refused()
     {
         ClusterTopology other = Example.Topology with { Name = "billing" };
-        Assert.Contains("do not fit this program", Refused(other).Message, StringComparison.Ordinal);
+        Assert.Contains("do not match", Refused(other).Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -52,14 +52,14 @@ public sealed class ArtifactsDirectoryTests : IDisposable
         string stack = File.ReadAllText(_artifacts.StackPath);
         Rendered(stack.Replace($"\"{ProductVersion.Full}\"", "\"0.0.9\"", StringComparison.Ordinal));
         Check(Example.Topology);
-        Assert.Contains("HAPostgres 0.0.9 rendered them", _said.ToString(), StringComparison.Ordinal);
+        Assert.Contains("HAPostgres 0.0.9", _said.ToString(), StringComparison.Ordinal);
     }
 
     [Fact]
     public void A_stack_that_does_not_say_where_it_comes_from_is_refused()
     {
         Rendered("services: {}\n");
-        Assert.Contains("does not say which topology", Refused(Example.Topology).Message, StringComparison.Ordinal);
+        Assert.Contains("which topology", Refused(Example.Topology).Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -50,29 +50,26 @@ public class BackupFindingsTests
     public static TheoryData<string, string> Faults =>
         new()
         {
-            { "Problem", "holds the backups of another cluster (system id 7, this one has 8)" },
-            { "Problem", "has a fault: missing stanza path" },
-            { "Warning", "holds no backup yet" },
-            { "Problem", "20261122-010000F met damaged pages, so nothing is restored from it: 'logs backup-c' names the files" },
-            { "Problem", "restored from it: table public.items (file base/5/16384) of the database shop, pages 3-4, 9; file global/1262" },
-            { "Warning", "its disk runs full: 99 MB are free, of which 50 MB are kept for WAL, and the next full backup takes 50 MB" },
-            { "Problem", "its disk runs full: 49 MB are free" },
-            { "Problem", "the diff backup of 2026-11-24 09:59:00 UTC has not been taken" },
-            { "Problem", "misses WAL 000000010000000000000011 to 000000010000000000000012: what was written from there on cannot" },
-            { "Warning", "misses WAL 00000001000000000000000E to 00000001000000000000000F: no restore to a time from there until" },
-            { "Problem", "its verification at 2026-11-24 11:00:00 UTC failed: pg_amcheck" },
-            { "Warning", "its verification at 2026-11-24 11:00:00 UTC could not run: no space" },
-            { "Problem", "its backup 20261122-010000F is bad: a file is corrupt" },
-            { "Warning", "its backup 20261122-010000F is bad: a file is corrupt" },
-            { "Warning", "its verification of 2026-11-23 11:00:00 UTC has not ended" },
-            { "Warning", "that was verified at 2026-11-24 11:00:00 UTC held no heartbeat" },
-            {
-                "Problem",
-                "the restore of its verification that ended at 2026-11-24 11:00:00 UTC took 02:00:01: the restore time of 2h is not"
-            },
-            { "Problem", "3 WAL files wait for the repositories, the first for 3 min: the recovery point of 1min is not met" },
-            { "Problem", "not everything could be read, so the cluster's health is uncertain: backups: no route" },
-            { "Problem", "not everything could be read, so the cluster's health is uncertain: backup-c: no route" },
+            { "Problem", "identifier 7, expected 8" },
+            { "Problem", "missing stanza path" },
+            { "Warning", "no backup yet" },
+            { "Problem", "20261122-010000F contains corrupt pages" },
+            { "Problem", "table public.items (file base/5/16384) in database shop, pages 3-4, 9; file global/1262" },
+            { "Warning", "99 MB free, of which 50 MB is reserved for WAL. The next full backup needs 50 MB" },
+            { "Problem", "49 MB free" },
+            { "Problem", "diff backup scheduled for 2026-11-24 09:59:00 UTC" },
+            { "Problem", "000000010000000000000011 to 000000010000000000000012, so later writes" },
+            { "Warning", "00000001000000000000000E to 00000001000000000000000F, so PITR" },
+            { "Problem", "2026-11-24 11:00:00 UTC failed: pg_amcheck" },
+            { "Warning", "2026-11-24 11:00:00 UTC could not run: no space" },
+            { "Problem", "20261122-010000F is bad: a file is corrupt" },
+            { "Warning", "20261122-010000F is bad: a file is corrupt" },
+            { "Warning", "2026-11-23 11:00:00 UTC is overdue" },
+            { "Warning", "2026-11-24 11:00:00 UTC contained no heartbeat" },
+            { "Problem", "took 02:00:01, which exceeds the restore time objective of 2h" },
+            { "Problem", "3 WAL files are waiting to be archived, the oldest for 3 min" },
+            { "Problem", "backups: no route" },
+            { "Problem", "backup-c: no route" },
         };
 
     private static IReadOnlyList<ClusterState> Faulty { get; } =
@@ -186,12 +183,9 @@ public class BackupFindingsTests
 
     [Theory]
     [InlineData("", "restored up to the newest backup")] // an image that compared none
-    [InlineData("\"target\": \"\", \"heartbeats\": 0, ", "; there was no heartbeat to compare with")]
-    [InlineData("\"target\": \"\", \"heartbeats\": 7, ", "; all 7 heartbeats until then were there")]
-    [InlineData(
-        "\"target\": \"2026-11-30 10:41:59.5+00\", \"heartbeats\": 7, ",
-        "; all 7 heartbeats until then were there at 2026-11-30 10:41:59 UTC"
-    )]
+    [InlineData("\"target\": \"\", \"heartbeats\": 0, ", "no heartbeats to compare")]
+    [InlineData("\"target\": \"\", \"heartbeats\": 7, ", "7 heartbeats present")]
+    [InlineData("\"target\": \"2026-11-30 10:41:59.5+00\", \"heartbeats\": 7, ", "7 heartbeats present at 2026-11-30 10:41:59 UTC")]
     public void A_verification_says_with_what_the_copy_was_compared(string fields, string end)
     {
         var result = VerificationResult.Parse(
@@ -221,7 +215,7 @@ public class BackupFindingsTests
         };
         RepositoryStatus whole = Assert.Single(Backups(Running(s_set with { Backups = [damaged, s_backup, damaged] })));
         Assert.Equal((s_backup.Stop, s_backup.Label), (whole.RestorableSince, whole.NewestBackup));
-        Assert.Equal("damaged pages: 'logs backup-c' names the files", whole.Fault);
+        Assert.Equal("corrupt pages: run 'logs backup-c' to list the files", whole.Fault);
 
         StatusReport unread = Report(Faulty[^2]);
         Assert.False(unread.Backups.IsSeen(out _, out _));
@@ -246,7 +240,7 @@ public class BackupFindingsTests
         );
         Assert.Equal(new RepositoryRoom(5000000000, 2, 3), facts.Room);
         Assert.Equal(
-            ["table public.items (file base/5/16384) of the database shop, pages 3", "file global/1"],
+            ["table public.items (file base/5/16384) in database shop, pages 3", "file global/1"],
             DamagedRelations.Named(facts.Damaged, ["base/5/16384|table public.items", "global/1|"]).Select(static f => f.Text)
         );
     }

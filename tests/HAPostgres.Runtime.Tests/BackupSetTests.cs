@@ -85,11 +85,9 @@ public class BackupSetTests
             """;
         RepositoryState state = Assert.Single(BackupSet.Parse([Answer], [s_repositories[0]]).Repositories);
         Assert.True(state.Unread);
-        Assert.StartsWith(
-            "the SSH server presents the host key SHA256:eLW0mNbRfz9jUawfytvXjIBL96LXZBoXXCYmeKLlNS8, and the manifest's \"fingerprint\" "
-                + "is SHA256:up3jyElGWDJCX7hyxR35RA/iGcfLb8aCxplVpnjOe9U:",
-            state.Fault,
-            StringComparison.Ordinal
+        Assert.Matches(
+            "SHA256:eLW0mNbRfz9jUawfytvXjIBL96LXZBoXXCYmeKLlNS8,.*manifest.*SHA256:up3jyElGWDJCX7hyxR35RA/iGcfLb8aCxplVpnjOe9U",
+            state.Fault
         );
     }
 
@@ -114,14 +112,17 @@ public class BackupSetTests
     [Fact]
     public void Each_repository_answers_for_itself() =>
         Assert.Equal(
-            [new RepositoryState("backup-c", "holds no stanza yet"), new RepositoryState("backup-d", "no route to host") { Unread = true }],
+            [
+                new RepositoryState("backup-c", "no stanza has been created yet"),
+                new RepositoryState("backup-d", "no route to host") { Unread = true },
+            ],
             BackupSet.Parse(["[]", """{"fault": "no route to host"}"""], s_repositories).Repositories
         );
 
     [Fact]
     public void A_repository_whose_answer_is_missing_has_a_fault() =>
         Assert.Equal(
-            new RepositoryState("backup-d", "did not answer") { Unread = true },
+            new RepositoryState("backup-d", "did not respond") { Unread = true },
             BackupSet.Parse([First], s_repositories).Repositories[1]
         );
 

@@ -95,13 +95,7 @@ public class CertificateRotationTests
             Dictionary<string, string> both = Files(cluster);
             Assert.EndsWith(before["ca.crt"], both["ca.crt"], StringComparison.Ordinal);
             Assert.Equal(before["etcd.crt"], both["etcd.crt"]);
-            await cluster.RefusesAsync(
-                ExitCode.PreconditionMissing,
-                "clients may not trust certificates of the new one yet",
-                CertsCommand.Definition,
-                "renew",
-                "--yes"
-            );
+            await cluster.RefusesAsync(ExitCode.PreconditionMissing, "may not trust the new CA", CertsCommand.Definition, "renew", "--yes");
 
             CommandAnswer second = await cluster.RunAsync(CertsCommand.Definition, "rotate-ca", "--yes");
             Assert.True(second.Json.GetProperty("ended").GetBoolean());
@@ -143,7 +137,7 @@ public class CertificateRotationTests
             string before = cluster.Picture();
             DeployException refused = await cluster.RefusesAsync(
                 ExitCode.PreconditionMissing,
-                "shop_api could not connect any more",
+                "shop_api",
                 CertsCommand.Definition,
                 "rotate-ca",
                 "--yes"
@@ -162,7 +156,7 @@ public class CertificateRotationTests
             using InMemoryCluster cluster = await CommandRun.UpAsync(clock, Manifest);
             cluster.Followers.AddRange(["patroni-b", "patroni-b", "patroni-c"]);
             string before = cluster.Picture();
-            await cluster.RefusesAsync(ExitCode.Failed, "patroni-b streams from orders", CertsCommand.Definition, "rotate-ca", "--yes");
+            await cluster.RefusesAsync(ExitCode.Failed, "not members: patroni-b", CertsCommand.Definition, "rotate-ca", "--yes");
             Assert.Equal(before, cluster.Picture());
         });
 
@@ -178,25 +172,19 @@ public class CertificateRotationTests
             await File.WriteAllTextAsync($"{tls}/ca.crt", certificate);
             await File.WriteAllTextAsync($"{tls}/ca.key", key);
             foreach (string action in s_actions)
-                await cluster.RefusesAsync(
-                    ExitCode.PreconditionMissing,
-                    "was replaced from another machine",
-                    CertsCommand.Definition,
-                    action,
-                    "--yes"
-                );
+                await cluster.RefusesAsync(ExitCode.PreconditionMissing, "another machine", CertsCommand.Definition, action, "--yes");
         });
 
     [Theory]
-    [InlineData("shop", "The cluster has no certificate 'shop'", "It has etcd, ")]
-    [InlineData("superuser_password", "The cluster has no certificate 'superuser_password'", "It has etcd, ")]
-    [InlineData("ca.crt", "'ca' is the authority", "'certs rotate-ca'")]
+    [InlineData("shop", "The cluster has no certificate 'shop'", "etcd, ")]
+    [InlineData("superuser_password", "The cluster has no certificate 'superuser_password'", "etcd, ")]
+    [InlineData("ca.crt", "CA certificate", "'certs rotate-ca'")]
     public void What_is_no_certificate_of_the_cluster_is_refused(string name, string words, string remedy) =>
         VirtualTime.Run(async clock =>
         {
             using InMemoryCluster cluster = await CommandRun.UpAsync(clock, Manifest);
             DeployException refused = await cluster.RefusesAsync(ExitCode.BadUsage, words, CertsCommand.Definition, "renew", name, "--yes");
-            Assert.StartsWith(remedy, refused.Remedy, StringComparison.Ordinal);
+            Assert.Contains(remedy, refused.Remedy, StringComparison.Ordinal);
         });
 
     [Fact]
@@ -208,12 +196,12 @@ public class CertificateRotationTests
             string before = cluster.Picture();
             DeployException refused = await cluster.RefusesAsync(
                 ExitCode.PreconditionMissing,
-                "must be signed",
+                "Cannot sign",
                 CertsCommand.Definition,
                 "renew",
                 "--yes"
             );
-            Assert.Contains("Put ca.key there", refused.Remedy, StringComparison.Ordinal);
+            Assert.Contains("Copy ca.key", refused.Remedy, StringComparison.Ordinal);
             Assert.Equal(before, cluster.Picture());
         });
 

@@ -149,14 +149,14 @@ public sealed class CertificatesTests : IDisposable
 
         DeployException refused = Assert.Throws<DeployException>(() => Certificates.Complete(s_pairs, s_hosts));
         Assert.Contains("pgbouncer.crt", refused.Message, StringComparison.Ordinal);
-        Assert.Contains("Put ca.key there", refused.Remedy, StringComparison.Ordinal);
+        Assert.Contains("Copy ca.key", refused.Remedy, StringComparison.Ordinal);
         Assert.Equal(authority, File.ReadAllText(Tls("ca.crt")));
         Assert.False(File.Exists(Tls("pgbouncer.crt")));
 
         using ECDsa another = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         File.WriteAllText(Tls("ca.key"), another.ExportPkcs8PrivateKeyPem());
         refused = Assert.Throws<DeployException>(() => Certificates.Complete(s_pairs, s_hosts));
-        Assert.Contains("not the key of ca.crt", refused.Message, StringComparison.Ordinal);
+        Assert.Contains("does not match ca.crt", refused.Message, StringComparison.Ordinal);
 
         File.Delete(Tls("ca.crt"));
         refused = Assert.Throws<DeployException>(() => Certificates.Complete(s_pairs, s_hosts));
@@ -182,7 +182,7 @@ public sealed class CertificatesTests : IDisposable
         Assert.Empty(Complete(all));
 
         HashSet<string> withoutHaproxy = [.. all.Except(["orders_haproxy.crt_v1", "orders_haproxy.key_v1"])];
-        Assert.Contains("Copy the directory from the machine", Refusal(withoutHaproxy), StringComparison.Ordinal);
+        Assert.Contains("Copy the secrets directory", Refusal(withoutHaproxy), StringComparison.Ordinal);
 
         Certificates.Complete([], s_hosts);
         Assert.Equal(["haproxy.crt"], Complete(withoutHaproxy));

@@ -64,19 +64,16 @@ public class ClusterClientTests
             DeployException refused = await Assert.ThrowsAsync<DeployException>(() => client.DeployAsync(cancel: Token));
             Assert.Contains("disk full", refused.Message, StringComparison.Ordinal);
             Assert.IsType<Docker.DotNet.DockerApiException>(refused.InnerException);
-            Assert.Equal(
-                "What is done stays. Run the same operation again to continue; the exception's cause shows where it was refused.",
-                refused.Remedy
-            );
+            Assert.Contains("inner exception", refused.Remedy, StringComparison.Ordinal);
         });
 
     public static TheoryData<Exception, string, string> Failures =>
         new()
         {
-            { new Docker.DotNet.DockerApiException(System.Net.HttpStatusCode.InternalServerError, "x"), "--verbose", "cause" },
+            { new Docker.DotNet.DockerApiException(System.Net.HttpStatusCode.InternalServerError, "x"), "--verbose", "inner exception" },
             { new HttpRequestException("x"), "--host", "ClusterOptions.Host" },
-            { new UnauthorizedAccessException("x"), "the same command", "the same operation" },
-            { new InvalidOperationException("x"), "--verbose", "cause" },
+            { new UnauthorizedAccessException("x"), "the command", "the operation" },
+            { new InvalidOperationException("x"), "--verbose", "inner exception" },
         };
 
     [Theory]

@@ -55,7 +55,7 @@ public class ClusterLockTests
         );
         await begun.Task;
         await using ClusterLock other = await ClusterLock.TakeAsync(NewSession(), "deploy", breakLock: true, s_cancel);
-        Assert.Contains("taken the lock", (await Assert.ThrowsAsync<DeployException>(() => remove)).Message, StringComparison.Ordinal);
+        Assert.Contains("took the lock", (await Assert.ThrowsAsync<DeployException>(() => remove)).Message, StringComparison.Ordinal);
         Assert.Single(_swarm.Services);
     }
 

@@ -44,7 +44,12 @@ public class CommandGuardTests
             using InMemoryCluster cluster = await CommandRun.UpAsync(clock);
             cluster.Patroni.Paused = true;
             string before = cluster.Picture();
-            DeployException refused = await RefusedAsync(cluster, name, ExitCode.Failed, $"mode, and '{name}' is refused in it");
+            DeployException refused = await RefusedAsync(
+                cluster,
+                name,
+                ExitCode.Failed,
+                $"'{name}' cannot run while orders is in maintenance mode"
+            );
             Assert.Contains("'resume'", refused.Remedy, StringComparison.Ordinal);
             Assert.Equal(before, cluster.Picture());
         });
@@ -62,13 +67,13 @@ public class CommandGuardTests
         });
 
     [Theory]
-    [InlineData("switchover", ExitCode.PreconditionMissing, "Whether orders is in Patroni's maintenance mode")]
-    [InlineData("restart", ExitCode.PreconditionMissing, "Whether orders is in Patroni's maintenance mode")]
-    [InlineData("reinit", ExitCode.PreconditionMissing, "Whether orders is in Patroni's maintenance mode")]
-    [InlineData("drill", ExitCode.PreconditionMissing, "Whether orders is in Patroni's maintenance mode")]
-    [InlineData("failover", ExitCode.Failed, "The cluster could not be read")]
-    [InlineData("pause", ExitCode.Failed, "The cluster could not be read")]
-    [InlineData("resume", ExitCode.Failed, "The cluster could not be read")]
+    [InlineData("switchover", ExitCode.PreconditionMissing, "maintenance mode of orders could not be read")]
+    [InlineData("restart", ExitCode.PreconditionMissing, "maintenance mode of orders could not be read")]
+    [InlineData("reinit", ExitCode.PreconditionMissing, "maintenance mode of orders could not be read")]
+    [InlineData("drill", ExitCode.PreconditionMissing, "maintenance mode of orders could not be read")]
+    [InlineData("failover", ExitCode.Failed, "cluster state could not be read")]
+    [InlineData("pause", ExitCode.Failed, "cluster state could not be read")]
+    [InlineData("resume", ExitCode.Failed, "cluster state could not be read")]
     public void Where_the_clusters_state_cannot_be_read_nothing_is_changed(string name, ExitCode code, string words) =>
         VirtualTime.Run(async clock =>
         {
@@ -114,7 +119,7 @@ public class CommandGuardTests
             string before = cluster.Picture();
             await cluster.RefusesAsync(
                 ExitCode.TimedOut,
-                $"A switchover is still under way after 30 s: the one-shot service {other}. Nothing was changed",
+                $"(job {other}) is still in progress after 30 s",
                 RestartCommand.Definition,
                 "--yes",
                 "--timeout",
@@ -136,8 +141,8 @@ public class CommandGuardTests
             foreach (string pooler in cluster.Poolers.Addresses)
                 cluster.Poolers.Pause(pooler);
             CommandAnswer answer = await cluster.RunAsync(RestartCommand.Definition, "patroni-c", "--yes");
-            Assert.Matches(@"(?s)since [^,]+Z; checking whether .* since [^,]+Z, whose program no longer runs", answer.Said);
-            Assert.Contains("3 were still paused, and are resumed", answer.Said, StringComparison.Ordinal);
+            Assert.Matches(@"(?s)held by .*since [^,]+Z.*taken over from .*since [^,]+Z", answer.Said);
+            Assert.Contains("resumed 3 poolers", answer.Said, StringComparison.Ordinal);
             Assert.Empty(cluster.Poolers.Paused);
             Assert.Equal(before, cluster.Swarm.Names);
         });

@@ -19,6 +19,8 @@ internal static class CommandRun
     // Options belong to the command line that they were added to.
     private static readonly Lazy<RootCommand> s_root = new(static () => CommandLine.Build(Example.Topology));
 
+    public static ParseResult Parse(string line) => s_root.Value.Parse(line);
+
     public static Task<InMemoryCluster> UpAsync(TimeProvider clock, string manifest = InMemoryRun.Manifest) =>
         InMemoryRun.UpAsync(clock, manifest, "a", "b", "c");
 
@@ -52,7 +54,7 @@ internal static class CommandRun
         using CommandContext context = cluster.Open(cluster.Manifest) with
         {
             Options = GlobalOptions.Read(parsed),
-            Report = new Reporter(json: true, output, said, redirected: true),
+            Report = new Reporter(json: true, output, said, redirected: true) { Verbose = GlobalOptions.Read(parsed).Verbose },
         };
         ExitCode code = await ClusterGuard.RunAsync(
             context,

@@ -97,13 +97,13 @@ public class DeployTests
             using InMemoryCluster cluster = await InMemoryRun.UpAsync(clock, InMemoryRun.Manifest, "a", "b", "c");
             cluster.BrokenFile = ("sql/b.sql", 4);
             DeployException failed = await Assert.ThrowsAsync<DeployException>(() => cluster.DeployAsync(InMemoryRun.WithSqlFiles));
-            Assert.Contains("sql/b.sql did not run in the database app", failed.Message, StringComparison.Ordinal);
+            Assert.Contains("sql/b.sql did not run in database app", failed.Message, StringComparison.Ordinal);
             cluster.BrokenFile = ("sql/b.sql", 3);
             failed = await Assert.ThrowsAsync<DeployException>(() => cluster.DeployAsync(InMemoryRun.WithSqlFiles));
-            Assert.Contains("sql/b.sql failed in the database app, and nothing of it is there", failed.Message, StringComparison.Ordinal);
+            Assert.Contains("sql/b.sql failed in database app", failed.Message, StringComparison.Ordinal);
             (cluster.BrokenFile, cluster.UnansweredFile) = (null, "sql/b.sql");
             failed = await Assert.ThrowsAsync<DeployException>(() => cluster.DeployAsync(InMemoryRun.WithSqlFiles));
-            Assert.Contains("whether sql/b.sql ran in the database app is not known", failed.Message, StringComparison.Ordinal);
+            Assert.Contains("unknown whether sql/b.sql ran in database app", failed.Message, StringComparison.Ordinal);
             await cluster.DeployAsync(InMemoryRun.WithSqlFiles);
             await cluster.DeployAsync(InMemoryRun.WithSqlFiles);
             Assert.Equal(["c.sql", "sql/b.sql", "a.sql"], cluster.SqlFiles.Select(static f => f.File));
@@ -229,7 +229,7 @@ public class DeployTests
             using InMemoryCluster cluster = await InMemoryRun.UpAsync(clock, InMemoryRun.Manifest, "a", "b", "c");
             (cluster.Etcd!.Full, cluster.Etcd.HasRoom) = (true, false);
             DeployException failed = await Assert.ThrowsAsync<DeployException>(() => cluster.DeployAsync(InMemoryRun.Reloads));
-            Assert.Contains("more than etcd.quotaBackend (2GB) is in use", failed.Message, StringComparison.Ordinal);
+            Assert.Contains("etcd.quotaBackend (2GB)", failed.Message, StringComparison.Ordinal);
             Assert.Contains("raise etcd.quotaBackend", failed.Remedy, StringComparison.Ordinal);
         });
 

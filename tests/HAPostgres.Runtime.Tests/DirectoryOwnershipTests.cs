@@ -50,7 +50,7 @@ public sealed class DirectoryOwnershipTests
     {
         string probe = $"mark|{Path}|{cluster}|{member}\n{s_postgres}";
         DeployException refused = Assert.Throws<DeployException>(() => Check(probe, labelled: true, "patroni-a"));
-        Assert.Contains($"member {member} of the cluster '{cluster}'", refused.Message, StringComparison.Ordinal);
+        Assert.Contains($"member {member} of cluster '{cluster}'", refused.Message, StringComparison.Ordinal);
         Assert.Single(DirectoryOwnership.Unmarked(Example.Topology, States(probe)));
     }
 

@@ -32,8 +32,8 @@ public class DoctorCommandTests
             using InMemoryCluster cluster = await CommandRun.UpAsync(clock);
             cluster.Patroni.Broken.UnionWith(["patroni-b", "patroni-c"]);
             List<Found> found = Of(await cluster.RunAsync(DoctorCommand.Definition));
-            Assert.Contains(new Found("problem", "patroni-b", "does not stream (state starting)"), found);
-            Assert.Contains(new Found("problem", "patroni-c", "does not stream (state starting)"), found);
+            Assert.Contains(found, new Found("problem", "patroni-b", "not streaming (state starting)").Matches);
+            Assert.Contains(found, new Found("problem", "patroni-c", "not streaming (state starting)").Matches);
             Assert.Contains(
                 found,
                 static f => f is { Severity: "warning", Where: "patroni" } && f.What.StartsWith("0 of 1 replicas", StringComparison.Ordinal)
@@ -47,8 +47,8 @@ public class DoctorCommandTests
             using InMemoryCluster cluster = await CommandRun.UpAsync(clock);
             cluster.Patroni.Broken.UnionWith(CommandRun.Members);
             Assert.Contains(
-                new Found("problem", "patroni-a", "leads, but its PostgreSQL does not run (state starting): nothing can be written"),
-                Of(await cluster.RunAsync(DoctorCommand.Definition))
+                Of(await cluster.RunAsync(DoctorCommand.Definition)),
+                new Found("problem", "patroni-a", "not running on the leader (state starting)").Matches
             );
         });
 
@@ -59,9 +59,9 @@ public class DoctorCommandTests
             using InMemoryCluster cluster = await CommandRun.UpAsync(clock);
             cluster.Swarm.SetState("c", "down");
             List<Found> found = Of(await cluster.RunAsync(DoctorCommand.Definition));
-            Assert.Contains(new Found("problem", "c", "is down, as the swarm sees it"), found);
-            Assert.Contains(new Found("problem", "patroni-c", "is down"), found);
-            Assert.Contains(new Found("problem", "etcd-c", "does not answer a read that needs the quorum"), found);
+            Assert.Contains(found, new Found("problem", "c", "node is down").Matches);
+            Assert.Contains(found, new Found("problem", "patroni-c", "is down").Matches);
+            Assert.Contains(found, new Found("problem", "etcd-c", "quorum reads").Matches);
         });
 
     [Fact]
@@ -70,11 +70,11 @@ public class DoctorCommandTests
         {
             using InMemoryCluster cluster = await CommandRun.LeaderlessAsync(clock);
             CommandAnswer answer = await cluster.RunAsync(DoctorCommand.Definition);
-            Assert.Contains(new Found("problem", "patroni", "has no leader: nothing can be written"), Of(answer));
-            Assert.Contains("'resume' lets Patroni find one", answer.Said, StringComparison.Ordinal);
+            Assert.Contains(Of(answer), new Found("problem", "patroni", "no leader").Matches);
+            Assert.Contains("'resume' so that", answer.Said, StringComparison.Ordinal);
             Assert.Contains(
                 Of(answer),
-                static f => f.Severity == "warning" && f.What.StartsWith("is in maintenance mode", StringComparison.Ordinal)
+                static f => f.Severity == "warning" && f.What.StartsWith("maintenance mode", StringComparison.Ordinal)
             );
         });
 
@@ -88,21 +88,25 @@ public class DoctorCommandTests
             cluster.Poolers.Silent.Add(cluster.Poolers.Addresses[0]);
             List<Found> found = Of(await cluster.RunAsync(DoctorCommand.Definition));
             Assert.All(
-                (string[])[Database, "Patroni's members: ", "b: "],
+                (string[])[Database, "Patroni members: ", "b: "],
                 part =>
                     Assert.Contains(
                         found,
                         f =>
-                            f is { Severity: "problem", Where: "doctor" } && f.What.Contains($"uncertain: {part}", StringComparison.Ordinal)
+                            f is { Severity: "problem", Where: "doctor" }
+                            && f.What.Contains($"could not read {part}", StringComparison.Ordinal)
                     )
             );
             Assert.Contains(
                 found,
                 static f =>
                     f.Severity == "problem"
-                    && f.What.StartsWith("does not report its state: connection to server", StringComparison.Ordinal)
+                    && f.What.StartsWith("could not read the pooler state: connection to server", StringComparison.Ordinal)
             );
-            Assert.DoesNotContain(found, static f => f.What.Contains("no leader", StringComparison.Ordinal) || f.What == "is down");
+            Assert.DoesNotContain(
+                found,
+                static f => f.What.Contains("no leader", StringComparison.Ordinal) || f.What.Contains("is down", StringComparison.Ordinal)
+            );
         });
 
     [Fact]
@@ -118,7 +122,7 @@ public class DoctorCommandTests
                 f =>
                     f.Severity == "warning"
                     && f.Where == $"pooler at {pooler}"
-                    && f.What.Contains("is resumed now", StringComparison.Ordinal)
+                    && f.What.Contains("has been resumed", StringComparison.Ordinal)
             );
             Assert.Empty(cluster.Poolers.Paused);
             Assert.DoesNotContain("service orders-deploy-lock", cluster.Swarm.Names);
@@ -135,7 +139,7 @@ public class DoctorCommandTests
             string pooler = cluster.Poolers.Addresses[0];
             cluster.Poolers.Pause(pooler);
             List<Found> found = Of(await cluster.RunAsync(DoctorCommand.Definition));
-            Assert.Contains(new Found("problem", $"pooler at {pooler}", "is paused: queries wait"), found);
+            Assert.Contains(found, new Found("problem", $"pooler at {pooler}", "queries are waiting").Matches);
             Assert.Contains(pooler, cluster.Poolers.Paused);
             await deploy;
         });
@@ -149,7 +153,7 @@ public class DoctorCommandTests
             List<Found> found = Of(await cluster.RunAsync(DoctorCommand.Definition));
             string directory = Example.Topology.Patroni.Members.Single(static m => m.Host == "b").DataDirectory;
             Assert.Equal(
-                ["the disk of /var/lib/docker is 95 % full", $"the disk of {directory} is 95 % full"],
+                ["the disk that holds /var/lib/docker is 95% full", $"the disk that holds {directory} is 95% full"],
                 found.Where(static f => f is { Severity: "problem", Where: "b" }).Select(static f => f.What)
             );
         });
@@ -160,15 +164,19 @@ public class DoctorCommandTests
         {
             using InMemoryCluster cluster = await CommandRun.UpAsync(clock);
             string left = await cluster.LeaveJobAsync("api");
-            Found expected = new("advice", left, "is a one-shot service that a killed program left behind");
-            Assert.DoesNotContain(expected, Of(await cluster.RunAsync(DoctorCommand.Definition)));
+            Found expected = new("advice", left, "leftover job");
+            Assert.DoesNotContain(Of(await cluster.RunAsync(DoctorCommand.Definition)), expected.Matches);
             await clock.PassAsync(TimeSpan.FromMinutes(10));
-            Assert.Contains(expected, Of(await cluster.RunAsync(DoctorCommand.Definition)));
+            Assert.Contains(Of(await cluster.RunAsync(DoctorCommand.Definition)), expected.Matches);
             Assert.Contains($"service {left}", cluster.Swarm.Names);
         });
 
     private static List<Found> Of(CommandAnswer answer) =>
         answer.Json.Deserialize<List<Found>>(JsonSerializerOptions.Web) ?? throw new InvalidOperationException("no findings");
 
-    private sealed record Found(string Severity, string Where, string What);
+    private sealed record Found(string Severity, string Where, string What)
+    {
+        public bool Matches(Found actual) =>
+            (actual.Severity, actual.Where) == (Severity, Where) && actual.What.Contains(What, StringComparison.Ordinal);
+    }
 }

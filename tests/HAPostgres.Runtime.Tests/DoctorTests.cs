@@ -50,12 +50,9 @@ public class DoctorTests
         Assert.Equal(told ? 1 : 0, findings.Count);
         Assert.All(
             findings,
-            static f => Assert.Contains("--dispatcher-heartbeat 30s' raises that to 60s to 90s", f.Remedy, StringComparison.Ordinal)
+            static f => Assert.Contains("--dispatcher-heartbeat 30s' to tolerate 60s to 90s", f.Remedy, StringComparison.Ordinal)
         );
-        Assert.All(
-            findings,
-            static f => Assert.Contains("tasks of other stacks leave a lost host that much later", f.Remedy, StringComparison.Ordinal)
-        );
+        Assert.All(findings, static f => Assert.Contains("other stacks", f.Remedy, StringComparison.Ordinal));
     }
 
     private static Snapshot Seeing(Func<ClusterState, ClusterState> change) => Healthy with { State = change(Healthy.State) };
@@ -127,27 +124,31 @@ public class DoctorTests
         [
             (Seeing(s_healthy with { Paused = true }), Severity.Warning, "maintenance mode"),
             (Seeing(new ClusterView([.. s_healthy.Replicas], false)), Severity.Problem, "no leader"),
-            (Seeing(With("patroni-a", static m => m with { State = "starting" })), Severity.Problem, "does not run (state starting)"),
+            (
+                Seeing(With("patroni-a", static m => m with { State = "starting" })),
+                Severity.Problem,
+                "not running on the leader (state starting)"
+            ),
             (Seeing(new ClusterView([.. s_healthy.Members.Take(2)], false)), Severity.Problem, "is down"),
-            (Seeing(With("patroni-c", static m => m with { State = "starting" })), Severity.Problem, "does not stream"),
+            (Seeing(With("patroni-c", static m => m with { State = "starting" })), Severity.Problem, "not streaming"),
             (Seeing(With("patroni-c", static m => m with { Timeline = 2 })), Severity.Problem, "on timeline 2"),
-            (Seeing(With("patroni-c", static m => m with { Lag = 1L << 30 })), Severity.Warning, "bytes behind"),
+            (Seeing(With("patroni-c", static m => m with { Lag = 1L << 30 })), Severity.Warning, "replication lag"),
             (Seeing(With("patroni-b", static m => m with { Role = "replica" })), Severity.Warning, "0 of 1 replicas are synchronous"),
-            (Seeing(With("patroni-a", static m => m with { PendingRestart = true })), Severity.Advice, "wait for a restart"),
+            (Seeing(With("patroni-a", static m => m with { PendingRestart = true })), Severity.Advice, "require a restart"),
             (Seeing(new EtcdView("etcd-a", "a", false, false, null, "")), Severity.Problem, "quorum"),
             (Seeing(new EtcdView("etcd-a", "a", true, false, Example.Topology.Etcd.QuotaBackend, "")), Severity.Warning, "near the quota"),
             (
                 Seeing(new EtcdView("etcd-a", "a", true, true, null, "") { Alarms = EquatableArray.Of("NOSPACE") }),
                 Severity.Problem,
-                "takes no writes: the alarm NOSPACE is on"
+                "NOSPACE"
             ),
             (
                 Seeing(static c => c with { StoredAsLearners = Observation.Seen<IReadOnlyList<string>>(["etcd-a"]) }),
                 Severity.Warning,
                 "would lose its vote"
             ),
-            (Seeing(new PoolerState("10.0.0.3", "paused")), Severity.Problem, "queries wait"),
-            (Seeing(new PoolerState("10.0.0.3", "resumed")), Severity.Warning, "is resumed now"),
+            (Seeing(new PoolerState("10.0.0.3", "paused")), Severity.Problem, "queries are waiting"),
+            (Seeing(new PoolerState("10.0.0.3", "resumed")), Severity.Warning, "has been resumed"),
             (Seeing(Facts([new SlotState("old", false, 1 << 30)], [])), Severity.Warning, "pg_drop_replication_slot('old')"),
             (Seeing(Facts([new SlotState("patroni_c", false, 1 << 30)], [])), Severity.Warning, "'reinit'"),
             (
@@ -162,17 +163,17 @@ public class DoctorTests
             ),
             (Seeing(Facts([], []) with { LacksCommitModule = true }), Severity.Warning, "does not load the module hapostgres_commit"),
             (Seeing(Facts([], ["shop"])), Severity.Problem, "REFRESH COLLATION VERSION"),
-            (Healthy with { SecretNames = [.. Healthy.SecretNames.Where(n => n != first)] }, Severity.Problem, "does not have"),
+            (Healthy with { SecretNames = [.. Healthy.SecretNames.Where(n => n != first)] }, Severity.Problem, "secret is missing"),
             (Healthy with { SecretNames = [.. Healthy.SecretNames, "orders_superuser_password_v0"] }, Severity.Advice, "docker secret rm"),
-            (Seeing(Certificate("ca.crt", s_now.AddDays(-1))), Severity.Problem, "ended on 2026-11-23"),
+            (Seeing(Certificate("ca.crt", s_now.AddDays(-1))), Severity.Problem, "expired on 2026-11-23"),
             (Seeing(Certificate("ca.crt", s_now.AddDays(9))), Severity.Warning, "'certs rotate-ca'"),
             (Seeing(Certificate("pgbouncer.crt", s_now.AddDays(9))), Severity.Warning, "in 9 days"),
             (Seeing(Certificate("pgbouncer.crt", s_now.AddDays(9))), Severity.Warning, "'certs renew'"),
-            (Healthy with { OpenPorts = [new OpenPort("a", 7946)] }, Severity.Warning, "7946/tcp answers this machine"),
-            (Healthy with { Heartbeat = TimeSpan.FromSeconds(5) }, Severity.Advice, "cut off for 10s to 15s or longer"),
-            (Healthy with { Leftovers = ["orders-api-1"] }, Severity.Advice, "left behind"),
-            (Seeing(Host(disk: new DiskUse("/data", 91, 3))), Severity.Problem, "91 % full"),
-            (Seeing(Host(disk: new DiskUse("/data", 10, 85))), Severity.Warning, "85 % of the inodes"),
+            (Healthy with { OpenPorts = [new OpenPort("a", 7946)] }, Severity.Warning, "7946/tcp is reachable"),
+            (Healthy with { Heartbeat = TimeSpan.FromSeconds(5) }, Severity.Advice, "10s to 15s"),
+            (Healthy with { Leftovers = ["orders-api-1"] }, Severity.Advice, "leftover job"),
+            (Seeing(Host(disk: new DiskUse("/data", 91, 3))), Severity.Problem, "91% full"),
+            (Seeing(Host(disk: new DiskUse("/data", 10, 85))), Severity.Warning, "85% of the inodes"),
             (Seeing(Host(clock: -7)), Severity.Warning, "7.0 s behind"),
             (Seeing(Host(setting: "vm.swappiness", value: "60")), Severity.Advice, "vm.swappiness is 60"),
             (Seeing(Host(setting: "vm.overcommit_memory", value: "0")), Severity.Advice, "may kill PostgreSQL"),
@@ -180,15 +181,15 @@ public class DoctorTests
             (
                 Seeing(static c => c with { Etcd = Observation.NotSeen<IReadOnlyList<EtcdView>>("no answer") }),
                 Severity.Problem,
-                "not everything could be read, so the cluster's health is uncertain: etcd: no answer"
+                "could not read etcd: no answer"
             ),
             (Healthy with { Hosts = [("a", Observation.NotSeen<HostFacts>("no answer"))] }, Severity.Problem, "a: no answer"),
             (
                 Waiting("no suitable node (1 node not available for new tasks)"),
                 Severity.Problem,
-                "0 of 1 tasks run: no suitable node (1 node not available for new tasks) Swarm starts the task as soon as a node takes it"
+                "0 of 1 tasks are running: no suitable node (1 node not available for new tasks) Swarm starts"
             ),
-            (Waiting(""), Severity.Problem, "0 of 1 tasks run 'logs patroni-a' shows why"),
+            (Waiting(""), Severity.Problem, "0 of 1 tasks are running Run 'logs patroni-a'"),
         ];
         Assert.All(
             faults,

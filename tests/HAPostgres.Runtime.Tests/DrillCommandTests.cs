@@ -14,9 +14,9 @@ namespace HAPostgres.Runtime.Tests;
 public class DrillCommandTests
 {
     [Theory]
-    [InlineData("starting", "A drill begins with a healthy cluster: patroni-c is starting")]
-    [InlineData("down", "A drill begins with a healthy cluster: patroni-c is down")]
-    [InlineData("leader", "A drill begins with a healthy cluster: the leader patroni-a is starting")]
+    [InlineData("starting", "healthy cluster: patroni-c is starting")]
+    [InlineData("down", "healthy cluster: patroni-c is down")]
+    [InlineData("leader", "healthy cluster: the leader patroni-a is starting")]
     public void A_drill_is_refused_on_a_cluster_that_is_not_healthy(string fault, string words) =>
         VirtualTime.Run(async clock =>
         {
@@ -43,7 +43,7 @@ public class DrillCommandTests
             string before = cluster.Picture();
             await cluster.RefusesAsync(
                 ExitCode.PreconditionMissing,
-                $"carries the label {Example.Topology.LabelPrefix}pgbouncer",
+                $"label {Example.Topology.LabelPrefix}pgbouncer",
                 DrillCommand.Definition,
                 "--yes"
             );
@@ -58,7 +58,7 @@ public class DrillCommandTests
             string before = cluster.Picture();
             await cluster.RefusesAsync(
                 ExitCode.Failed,
-                "The drill's own session through the pool failed",
+                "connection through PgBouncer failed",
                 DrillCommand.Definition,
                 "--only",
                 "switchover",

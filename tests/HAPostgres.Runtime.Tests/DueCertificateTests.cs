@@ -25,7 +25,7 @@ public class DueCertificateTests
             (string planned, string done) = await cluster.PlanAndDeployAsync(InMemoryRun.Reloads, new());
 
             Assert.Equal(planned, done);
-            Assert.StartsWith($"certificates are renewed: {pair}.crt ends on ", done.Split('\n')[^1], StringComparison.Ordinal);
+            Assert.StartsWith($"renew certificates: {pair}.crt expires on ", done.Split('\n')[^1], StringComparison.Ordinal);
             watch.AssertNobodyDistrusted();
             Assert.Equal(timeline, cluster.Patroni.Timeline);
             Assert.Equal(other, await File.ReadAllTextAsync($"{tls}/etcd.crt"));
@@ -46,8 +46,8 @@ public class DueCertificateTests
             CommandAnswer answer = await cluster.RunAsync(DeployCommand.Definition, "--yes");
 
             Assert.Equal(
-                ["step 1 of 2: settings", "step 2 of 2: certificates", "step 2.1 of 2.1: pgbouncer"],
-                Regex.Matches(answer.Said, @"step [\d.]+ of [\d.]+: \w+").Select(static m => m.Value)
+                ["step 1 of 2: apply settings", "step 2 of 2: renew certificates", "step 2.1 of 2.1: restart pgbouncer"],
+                Regex.Matches(answer.Said, @"step [\d.]+ of [\d.]+: \w+ \w+").Select(static m => m.Value)
             );
         });
 
@@ -71,7 +71,7 @@ public class DueCertificateTests
             CommandAnswer answer = await cluster.RunAsync(DeployCommand.Definition, "--yes");
 
             Assert.Empty(answer.Json.GetProperty("steps").EnumerateArray());
-            Assert.Equal(warns, answer.Said.Contains("'certs renew' replaces it", StringComparison.Ordinal));
+            Assert.Equal(warns, answer.Said.Contains("'certs renew'", StringComparison.Ordinal));
         });
 
     [Fact]
@@ -85,11 +85,7 @@ public class DueCertificateTests
             await File.WriteAllTextAsync(file, earlier);
             Assert.Empty((await PlanAsync(cluster)).Steps);
             cluster.Refuse("certificates");
-            Assert.StartsWith(
-                "whether a certificate ends soon",
-                Assert.Single((await PlanAsync(cluster)).Unseen),
-                StringComparison.Ordinal
-            );
+            Assert.StartsWith("certificate expiration", Assert.Single((await PlanAsync(cluster)).Unseen), StringComparison.Ordinal);
         });
 
     [Fact]

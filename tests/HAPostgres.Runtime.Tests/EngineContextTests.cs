@@ -30,7 +30,7 @@ public sealed class EngineContextTests : IDisposable
         Write("db", "tcp://manager:2376", certificates: true);
         File.WriteAllText(Meta("db"), "{");
         Assert.Contains(
-            "meta.json is not JSON",
+            "meta.json is not valid JSON",
             Assert.Throws<DeployException>(() => EngineContext.Read(_home, "db")).Message,
             StringComparison.Ordinal
         );

@@ -20,7 +20,7 @@ public sealed class EngineFailureTests : IDisposable
         DeployException refused = await Refused($"unix://{_directory}/docker.sock");
 
         Assert.Equal(ExitCode.EngineUnreachable, refused.ExitCode);
-        Assert.Contains($"there is no socket {_directory}/docker.sock", refused.Message, StringComparison.Ordinal);
+        Assert.Contains($"{_directory}/docker.sock does not exist", refused.Message, StringComparison.Ordinal);
     }
 
     [Theory]

@@ -84,7 +84,7 @@ public class EtcdStepsTests
     [InlineData("1* 2 3-", "1 3", "no quorum")]
     [InlineData("1* 2 3- 4 5-", "1 2 4", null)]
     [InlineData("1* 2 3 4- 5-", "1 4 5", "no quorum")]
-    [InlineData("1* 2- 3", "1 2 3 4 5", "2 does not answer")]
+    [InlineData("1* 2- 3", "1 2 3 4 5", "2 does not respond")]
     public void The_quorum_is_never_given_up(string live, string wanted, string? refusal)
     {
         if (refusal is null)
@@ -103,7 +103,7 @@ public class EtcdStepsTests
     public void A_dead_member_that_may_not_be_removed_stops_the_one_that_joins_and_says_what_to_do()
     {
         DeployException refused = Assert.Throws<DeployException>(() => Steps("1* 2 3-", "1 2 4", MayLeave.Nobody));
-        Assert.Contains("etcd-3 does not answer", refused.Message, StringComparison.Ordinal);
+        Assert.Contains("etcd-3 does not respond", refused.Message, StringComparison.Ordinal);
         Assert.Contains("--remove-members", refused.Remedy, StringComparison.Ordinal);
     }
 

@@ -14,7 +14,7 @@ public class FailoverCommandTests
             using InMemoryCluster cluster = await CommandRun.LeaderlessAsync(clock);
             CommandAnswer answer = await cluster.RunAsync(FailoverCommand.Definition, "--yes");
             Assert.Equal("patroni-b", answer.Text("leader"));
-            Assert.Contains("Successfully failed over to \"patroni-b\"", answer.Said, StringComparison.Ordinal);
+            Assert.Contains("patroni-b is the leader", answer.Said, StringComparison.Ordinal);
             Assert.Equal("patroni-b", cluster.Patroni.Leader);
             Assert.Equal(2, cluster.Patroni.Timeline);
         });
@@ -28,7 +28,7 @@ public class FailoverCommandTests
             string[] confirmation = typed is null ? [] : ["--confirm", typed];
             await cluster.RefusesAsync(
                 ExitCode.NotConfirmed,
-                "rows that were acknowledged and did not reach it are lost for good",
+                "permanently lost",
                 FailoverCommand.Definition,
                 ["--to", "patroni-c", "--yes", .. confirmation]
             );
@@ -43,7 +43,7 @@ public class FailoverCommandTests
         VirtualTime.Run(static async clock =>
         {
             using InMemoryCluster cluster = await CommandRun.LeaderlessAsync(clock);
-            await cluster.RefusesAsync(ExitCode.NotConfirmed, "Make patroni-b the leader?", FailoverCommand.Definition);
+            await cluster.RefusesAsync(ExitCode.NotConfirmed, "Promote patroni-b?", FailoverCommand.Definition);
             Assert.Null(cluster.Patroni.Leader);
         });
 
@@ -55,7 +55,7 @@ public class FailoverCommandTests
             string before = cluster.Picture();
             DeployException refused = await cluster.RefusesAsync(
                 ExitCode.Failed,
-                "patroni-a leads and runs",
+                "patroni-a is the leader",
                 FailoverCommand.Definition,
                 "--yes"
             );
@@ -69,7 +69,7 @@ public class FailoverCommandTests
         {
             using InMemoryCluster cluster = await CommandRun.LeaderlessAsync(clock);
             cluster.Once(before: false, "orders-member-probe-", () => cluster.Patroni.Promote("patroni-c"));
-            await cluster.RefusesAsync(ExitCode.Failed, "patroni-c leads and runs", FailoverCommand.Definition, "--yes");
+            await cluster.RefusesAsync(ExitCode.Failed, "patroni-c is the leader", FailoverCommand.Definition, "--yes");
             Assert.Equal(("patroni-c", 2L), (cluster.Patroni.Leader, cluster.Patroni.Timeline));
         });
 
@@ -81,7 +81,7 @@ public class FailoverCommandTests
             cluster.Once(before: false, "orders-member-probe-", () => cluster.Patroni.Dynamic["synchronous_mode"] = false);
             await cluster.RefusesAsync(
                 ExitCode.NotConfirmed,
-                "patroni-b was not synchronous, unlike when you were asked",
+                "could now be lost: patroni-b was not synchronous",
                 FailoverCommand.Definition,
                 "--yes"
             );
@@ -114,7 +114,7 @@ public class FailoverCommandTests
             string before = cluster.Picture();
             await cluster.RefusesAsync(
                 ExitCode.NotConfirmed,
-                "patroni-b is not known to have received as much",
+                "patroni-b may have received less WAL",
                 FailoverCommand.Definition,
                 "--to",
                 "patroni-b",
@@ -133,7 +133,7 @@ public class FailoverCommandTests
             cluster.Patroni.Behind["patroni-b"] = 8;
             await cluster.RefusesAsync(
                 ExitCode.NotConfirmed,
-                "patroni-b is not known to have received as much",
+                "patroni-b may have received less WAL",
                 FailoverCommand.Definition,
                 "--to",
                 "patroni-b",
@@ -176,12 +176,7 @@ public class FailoverCommandTests
         {
             using InMemoryCluster cluster = await CommandRun.LeaderlessAsync(clock);
             cluster.Patroni.Silent.Add("patroni-b");
-            await cluster.RefusesAsync(
-                ExitCode.Failed,
-                "Patroni does not answer on patroni-b: curl: (28)",
-                FailoverCommand.Definition,
-                "--yes"
-            );
+            await cluster.RefusesAsync(ExitCode.Failed, "on patroni-b: curl: (28)", FailoverCommand.Definition, "--yes");
             Assert.Null(cluster.Patroni.Leader);
         });
 
@@ -193,7 +188,7 @@ public class FailoverCommandTests
             cluster.Patroni.Broken.Add("patroni-b");
             await cluster.RefusesAsync(
                 ExitCode.Failed,
-                "refused by patroni-b, with status 412: failover is not possible: no good candidates have been found",
+                "patroni-b with status 412: failover is not possible: no good candidates have been found",
                 FailoverCommand.Definition,
                 "--to",
                 "patroni-b",

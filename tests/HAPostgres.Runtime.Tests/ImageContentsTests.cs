@@ -14,9 +14,9 @@ public class ImageContentsTests
     private static readonly JobAnswer s_running = new("version|postgres|17.6\nversion|patroni|4.0.7\n");
 
     [Theory]
-    [InlineData("version|postgres|17.7\nversion|patroni|4.0.7\n", 0, "brings postgres 17.6 -> 17.7, patroni 4.0.7 as before")]
-    [InlineData("lacks|the extension vector\n", 0, $"deploy refuses {Another}: it lacks the extension vector")]
-    [InlineData("version|postgres|17.7\n", 1, $"which versions {Another} has is not known: broken")]
+    [InlineData("version|postgres|17.7\nversion|patroni|4.0.7\n", 0, "postgres 17.6 -> 17.7, patroni 4.0.7 (unchanged)")]
+    [InlineData("lacks|the extension vector\n", 0, $"reject {Another}: it is missing the extension vector")]
+    [InlineData("version|postgres|17.7\n", 1, $"versions of {Another}: broken")]
     public void A_plan_says_which_versions_run_and_which_will(string answer, int exitCode, string note) =>
         VirtualTime.Run(async clock =>
         {
@@ -39,7 +39,7 @@ public class ImageContentsTests
                 return s_running;
             };
 
-            Assert.Contains("is not known: no host that is up has it", await NotesAsync(cluster), StringComparison.Ordinal);
+            Assert.Contains("no available host has the image", await NotesAsync(cluster), StringComparison.Ordinal);
             Assert.DoesNotContain(Another, asked);
         });
 
@@ -60,13 +60,13 @@ public class ImageContentsTests
             )
             {
                 DeployException refused = await Assert.ThrowsAsync<DeployException>(run);
-                Assert.StartsWith($"The image {Another} lacks patroni, curl.", refused.Message, StringComparison.Ordinal);
+                Assert.StartsWith($"Image {Another} is missing patroni, curl.", refused.Message, StringComparison.Ordinal);
             }
             Assert.Equal(before, cluster.Picture());
         });
 
     [Theory]
-    [InlineData("", 127, "has all that the stack needs is not known: pg_config: not found")]
+    [InlineData("", 127, "pg_config: not found")]
     [InlineData("no-commit-module\n", 0, "does not contain the module hapostgres_commit")]
     public void An_image_that_cannot_be_inspected_or_has_no_commit_module_gets_a_warning(string answer, int exitCode, string warning) =>
         VirtualTime.Run(async clock =>

@@ -61,7 +61,7 @@ public class LeadershipTests
             StringComparison.Ordinal
         );
         Assert.Contains(
-            "a holds the leader's lock, and its PostgreSQL is starting",
+            "a holds the leader lock, but PostgreSQL is starting",
             Assert.IsType<Leadership.Leaderless>(Of([Line("cluster", "b", Recovering)])).Evidence,
             StringComparison.Ordinal
         );

@@ -41,7 +41,7 @@ public class LogsCommandTests
         {
             using InMemoryCluster cluster = await LoggedAsync(clock);
             cluster.Swarm.LogsAreAway = static () => true;
-            await cluster.RefusesAsync(ExitCode.Failed, "gets no log", LogsCommand.Definition);
+            await cluster.RefusesAsync(ExitCode.Failed, "could not get the logs", LogsCommand.Definition);
         });
 
     [Fact]

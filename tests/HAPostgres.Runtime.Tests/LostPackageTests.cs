@@ -57,7 +57,7 @@ public class LostPackageTests
             cluster.PackageUse = new("", 2, "too many connections");
 
             DeployException refused = await Assert.ThrowsAsync<DeployException>(() => cluster.DeployAsync(Manifest(Plain)));
-            Assert.Matches("without postgresql-17-pgvector, .* could not be read .*too many connections", refused.Message);
+            Assert.Matches("postgresql-17-pgvector.*Could not check.*too many connections", refused.Message);
             Assert.Equal(3, cluster.Patroni.Starts.Count);
 
             await cluster.DeployAsync(Manifest(Plain), Unchecked);

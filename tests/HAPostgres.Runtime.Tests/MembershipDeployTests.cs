@@ -238,7 +238,7 @@ public class MembershipDeployTests
             cluster.Etcd.Administer(new JobRequest("members", learner, null));
             List<string> changes = cluster.Record();
             DeployException refused = await Assert.ThrowsAsync<DeployException>(() => cluster.DeployAsync(Other));
-            Assert.Contains("etcd's database still has etcd-b as a learner", refused.Message, StringComparison.Ordinal);
+            Assert.Contains("etcd-b as a learner", refused.Message, StringComparison.Ordinal);
             Assert.DoesNotContain(changes, static c => c.StartsWith("update orders_etcd", StringComparison.Ordinal));
 
             cluster.Etcd.Members.Single(static m => m.Name == "etcd-b").StoredAsLearner = false;

@@ -57,7 +57,7 @@ public class NetworkTests
             (bool, bool) Of(string name) => (networks[name].Attachable, networks[name].Options?.ContainsKey("encrypted") is true);
         });
 
-    /// <summary>As docs/operations.md tells it.</summary>
+    /// <summary>As docs/networking.md tells it.</summary>
     [Fact]
     public void A_cluster_that_was_removed_without_its_data_comes_back_on_other_subnets() =>
         VirtualTime.Run(static async clock =>
@@ -79,8 +79,8 @@ public class NetworkTests
         });
 
     [Theory]
-    [InlineData(Stated, "networks.internal.subnet changes", "orders-network, subnet")]
-    [InlineData(Options, "networks.internal.attachable changes", "orders-network, attachable", "orders-network, option encrypted")]
+    [InlineData(Stated, "networks.internal.subnet changes", "orders-network (subnet)")]
+    [InlineData(Options, "networks.internal.attachable changes", "orders-network (attachable)", "orders-network (option encrypted)")]
     public void Another_subnet_or_option_for_networks_that_are_there_is_refused_and_changes_nothing(
         string manifest,
         params string[] words

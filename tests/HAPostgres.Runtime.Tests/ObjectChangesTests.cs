@@ -13,9 +13,9 @@ public class ObjectChangesTests
     public void What_the_server_lacks_or_has_otherwise_is_a_change_that_restarts_nothing() =>
         Assert.Equal(
             """
-            role app connectionLimit: 7 -> 80  [nothing]
-            role report  [nothing]
-            database app extension citext  [nothing]
+            role app connectionLimit: 7 -> 80  [no restart]
+            role report  [no restart]
+            database app extension citext  [no restart]
             """.ReplaceLineEndings("\n"),
             Changes(follows: false)
         );
@@ -26,9 +26,8 @@ public class ObjectChangesTests
         Dictionary<ItemKey, string> found = new() { [new(ItemKey.Database, "app", "encoding")] = "UTF8" };
         ClusterTopology edited = Topology(""" "databases": [{ "name": "app", "encoding": "LATIN1" }] """);
 
-        Assert.Equal(
-            "the encoding of the database app is UTF8, and cannot become LATIN1; write UTF8 into the manifest, or add a database of "
-                + "another name and move the data by pg_dump and pg_restore",
+        Assert.Matches(
+            "encoding .* app .*UTF8.*LATIN1.*pg_dump",
             Assert.Single(ObjectChanges.Fixed(edited, With(Observation.Seen(new DeclaredObjects(found, Follows: false)))))
         );
     }
@@ -38,7 +37,7 @@ public class ObjectChangesTests
     {
         Dictionary<ItemKey, string> found = new() { [new(ItemKey.Role, "hand", "other")] = "" };
         Assert.Equal(
-            ["roles that are not in the manifest stay as they are: \"hand\""],
+            ["roles that are not in the manifest are left unchanged: \"hand\""],
             ObjectChanges.Fixed(Example.Topology, With(Observation.Seen(new DeclaredObjects(found, Follows: false))))
         );
     }

@@ -110,7 +110,7 @@ public class ObservationTests
             if (expected == ExitCode.Success)
                 Assert.Equal(expected, (await cluster.RunAsync(RestorePointCommand.Definition, "now")).ExitCode);
             else
-                await cluster.RefusesAsync(expected, "manager got no log from the host", RestorePointCommand.Definition, "now");
+                await cluster.RefusesAsync(expected, "no log from the host", RestorePointCommand.Definition, "now");
         });
 
     [Fact]
@@ -119,7 +119,7 @@ public class ObservationTests
         {
             using InMemoryCluster cluster = await CommandRun.UpAsync(clock);
             cluster.Swarm.LogsAreAway = static () => true;
-            await cluster.RefusesAsync(ExitCode.Failed, "gets no log from a host of orders_", LogsCommand.Definition);
+            await cluster.RefusesAsync(ExitCode.Failed, "logs of orders_", LogsCommand.Definition);
         });
 
     [Theory]
@@ -169,10 +169,7 @@ public class ObservationTests
             Observation.NotSeen<IReadOnlySet<(string, int)>>("no node takes it")
         );
         Assert.Equal(PortState.Silent, unasked[0].State);
-        Assert.Equal(
-            "the connection is refused; whether it answers within the swarm could not be read: no node takes it",
-            unasked[0].Detail
-        );
+        Assert.Matches("^the connection is refused; could not check .*: no node takes it", unasked[0].Detail);
     }
 
     [Theory]

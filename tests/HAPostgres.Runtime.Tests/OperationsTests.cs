@@ -190,7 +190,7 @@ public class OperationsTests
     public void The_help_lists_commands_in_a_line_and_keeps_examples_and_exit_codes_for_each()
     {
         string all = Help("--help");
-        Assert.Contains("Exit codes: 0 done", all, StringComparison.Ordinal);
+        Assert.Contains("Exit codes: 0", all, StringComparison.Ordinal);
         Assert.DoesNotContain("restart --pending", all, StringComparison.Ordinal);
         RootCommand root = CommandLine.Build(Example.Topology);
         Assert.All(

@@ -33,7 +33,7 @@ public class PauseCommandTests
             CommandAnswer answer = await cluster.RunAsync(PauseCommand.Definition, "--yes");
 
             Assert.Equal(ExitCode.Success, answer.ExitCode);
-            Assert.Contains("not confirmed by patroni-b: no answer", answer.Said, StringComparison.Ordinal);
-            Assert.Contains("not confirmed by patroni-c: it has not read it in etcd yet", answer.Said, StringComparison.Ordinal);
+            Assert.Contains("not confirmed by patroni-b: no response", answer.Said, StringComparison.Ordinal);
+            Assert.Contains("not confirmed by patroni-c: it has not read", answer.Said, StringComparison.Ordinal);
         });
 }

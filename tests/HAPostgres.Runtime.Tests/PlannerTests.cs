@@ -201,7 +201,7 @@ public class PlannerTests
 
     [Theory]
     [InlineData("10.9.0.0/24", null)]
-    [InlineData("10.0.9.0/24", "orders_new is to have the subnet 10.0.9.0/24, and shop has 10.0.8.0/22")]
+    [InlineData("10.0.9.0/24", "10.0.9.0/24 of network orders_new overlaps subnet 10.0.8.0/22 of network shop")]
     public void A_network_that_Swarm_would_give_no_addresses_blocks(string subnet, string? blocker)
     {
         DesiredState desired = Desired(All);

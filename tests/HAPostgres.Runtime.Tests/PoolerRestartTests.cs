@@ -53,6 +53,6 @@ public class PoolerRestartTests
 
             CommandAnswer answer = await cluster.RunAsync(DeployCommand.Definition, "--yes");
 
-            Assert.Equal(named, answer.Said.Contains("'restart --poolers' ends that", StringComparison.Ordinal));
+            Assert.Equal(named, answer.Said.Contains("'restart --poolers'", StringComparison.Ordinal));
         });
 }

@@ -20,13 +20,13 @@ public class ReadinessTests
     [InlineData(Up, "yyy", Streams, Answer, null, null)]
     [InlineData(Up, "yyn", Streams, Answer, null, null)] // A quorum is enough.
     [InlineData(Up, "yyy", Streams, "a:5000:Answers b:5000:InsideOnly", null, null)] // It serves; only this machine is cut off.
-    [InlineData("etcd-a:1/1 patroni-a:0/1", "ynn", "-", "-", "Services: orders_patroni-a does not run (preparing)", "orders_patroni-a")]
+    [InlineData("etcd-a:1/1 patroni-a:0/1", "ynn", "-", "-", "Services: orders_patroni-a is not running (preparing)", "orders_patroni-a")]
     [InlineData(
         "etcd-a:1/1 patroni-a:0/0",
         "yyy",
         Streams,
         Answer,
-        "Services: orders_patroni-a does not run (preparing)",
+        "Services: orders_patroni-a is not running (preparing)",
         "orders_patroni-a"
     )]
     [InlineData(
@@ -34,19 +34,19 @@ public class ReadinessTests
         "yyy",
         Streams,
         Answer,
-        "Services: orders_patroni-a does not run (no task)",
+        "Services: orders_patroni-a is not running (no task)",
         "orders_patroni-a"
     )]
     [InlineData(Up, "ynn", Streams, Answer, "Etcd: etcd has no quorum", "orders_etcd-a")]
     [InlineData(Up, "?", Streams, Answer, "Etcd: etcd could not be read (away)", "orders_etcd-a")]
     [InlineData(Up, "-", Streams, Answer, "Etcd: etcd could not be read (not read yet)", "orders_etcd-a")]
-    [InlineData(Up, "yyy", "?", Answer, "Members: the members of Patroni could not be read (away)", "orders_patroni-a")]
+    [InlineData(Up, "yyy", "?", Answer, "Members: the Patroni members could not be read (away)", "orders_patroni-a")]
     [InlineData(
         Up,
         "yyy",
         "patroni-b:replica:streaming",
         Answer,
-        "Members: not every member of Patroni is where it should be (none yet; 1 of 3 streaming)",
+        "Members: not all Patroni members are ready (leader: none yet, replicas: 1 of 3 streaming)",
         "orders_patroni-a"
     )]
     [InlineData(
@@ -54,7 +54,7 @@ public class ReadinessTests
         "yyy",
         "patroni-a:leader:starting patroni-b:replica:streaming patroni-c:replica:streaming",
         Answer,
-        "Members: not every member of Patroni is where it should be (patroni-a (starting, timeline 1); 2 of 2 streaming)",
+        "Members: not all Patroni members are ready (leader: patroni-a (starting, timeline 1), replicas: 2 of 2 streaming)",
         "orders_patroni-a"
     )]
     [InlineData(
@@ -62,7 +62,7 @@ public class ReadinessTests
         "yyy",
         "patroni-a:leader:running patroni-b:sync_standby:streaming patroni-c:replica:starting",
         Answer,
-        "Members: not every member of Patroni is where it should be (patroni-a (running, timeline 1); 1 of 2 streaming, 1 synchronous)",
+        "Members: not all Patroni members are ready (leader: patroni-a (running, timeline 1), replicas: 1 of 2 streaming, 1 synchronous)",
         "orders_patroni-a"
     )]
     [InlineData(
@@ -73,7 +73,7 @@ public class ReadinessTests
         null,
         null
     )] // One that leaves leads until its end.
-    [InlineData(Up, "yyy", Streams, "a:5000:Answers b:5000:Silent", "Ports: no answer yet from b:5000 (why)", "orders_patroni-a")]
+    [InlineData(Up, "yyy", Streams, "a:5000:Answers b:5000:Silent", "Ports: no response yet from b:5000 (why)", "orders_patroni-a")]
     [InlineData(Up, "yyy", Streams, "-", "Ports: the published ports could not be read (not read yet)", "orders_patroni-a")]
     public void The_first_part_that_is_missing_is_what_is_waited_for(
         string services,
@@ -104,7 +104,7 @@ public class ReadinessTests
                 "etcd quorum 2/3",
                 "leader patroni-a (running, timeline 1)",
                 "replicas 2 of 2 streaming, 1 synchronous",
-                "ports all 2 published ports answer within the swarm, but not to this machine: b:5000 (why)",
+                "ports all 2 published ports respond inside the swarm, but this machine cannot reach b:5000 (why)",
             ],
             Said("etcd-a:1/1", "yyn", Streams, "a:5000:Answers b:5000:InsideOnly")
         );
@@ -118,7 +118,7 @@ public class ReadinessTests
     [InlineData("yny", "etcd-b", null)] // Its update is what brings it back.
     [InlineData("yny", "etcd-a", "etcd member etcd-b is not healthy")]
     [InlineData("nny", "", "etcd members etcd-a, etcd-b are not healthy")]
-    [InlineData("?", "etcd-a", "the health of etcd's members could not be read (away)")]
+    [InlineData("?", "etcd-a", "the health of the etcd members could not be read (away)")]
     public void The_next_member_of_etcd_waits_for_all_whose_turn_is_over(string etcd, string due, string? missing) =>
         Assert.Equal(missing, EtcdHealth.Missing(Etcd(etcd), due.Split(' ').ToHashSet()));
 

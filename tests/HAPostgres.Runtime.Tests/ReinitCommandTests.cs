@@ -59,7 +59,7 @@ public class ReinitCommandTests
             string before = cluster.Picture();
             await cluster.RefusesAsync(
                 ExitCode.NotConfirmed,
-                "All data of patroni-c will be deleted and copied anew from patroni-a",
+                "All data of patroni-c will be deleted and copied again from patroni-a",
                 ReinitCommand.Definition,
                 ["patroni-c", .. given.Split(' ')]
             );
@@ -83,12 +83,7 @@ public class ReinitCommandTests
         {
             using InMemoryCluster cluster = await CommandRun.UpAsync(clock);
             cluster.Patroni.Silent.Add("patroni-c");
-            await cluster.RefusesAsync(
-                ExitCode.Failed,
-                "Patroni does not answer on patroni-c: curl: (28)",
-                ReinitCommand.Definition,
-                s_replica
-            );
+            await cluster.RefusesAsync(ExitCode.Failed, "patroni-c: curl: (28)", ReinitCommand.Definition, s_replica);
             Assert.Empty(cluster.Patroni.Copies);
         });
 
@@ -100,7 +95,7 @@ public class ReinitCommandTests
             cluster.Once(before: true, "orders-api-", () => cluster.Patroni.Promote("patroni-c"));
             await cluster.RefusesAsync(
                 ExitCode.Failed,
-                "refused by patroni-c, with status 503: I am the leader, can not reinitialize",
+                "patroni-c with status 503: I am the leader, can not reinitialize",
                 ReinitCommand.Definition,
                 s_replica
             );

@@ -49,6 +49,6 @@ public class RemoveCommandTests
             };
             await RemoveCommand.RunAsync(context, everything, CancellationToken.None);
             string said = string.Join(' ', output.ToString().Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries));
-            Assert.Contains("stay: /var/lib/pgbackrest/orders on \"c\". Only the passphrase in", said, StringComparison.Ordinal);
+            Assert.Contains("kept: /var/lib/pgbackrest/orders on \"c\". Keep the passphrase in", said, StringComparison.Ordinal);
         });
 }

@@ -31,7 +31,7 @@ public sealed class RepositoryCredentialsTests : IDisposable
         foreach (
             string wanted in new[]
             {
-                "HAPOSTGRES_BACKUP_S3_KEY and HAPOSTGRES_BACKUP_S3_SECRET into ",
+                "HAPOSTGRES_BACKUP_S3_KEY and HAPOSTGRES_BACKUP_S3_SECRET in ",
                 Path.Combine("tls", "backup-s3-ca.crt"),
                 Path.Combine("tls", "backup-sftp_ssh.key"),
                 "TLS_BACKUP_SFTP_SSH_KEY_FILE",

@@ -75,7 +75,7 @@ public class RestartCommandTests
             cluster.Once(before: false, "orders-api-", () => cluster.Patroni.Promote("patroni-b"));
             CommandAnswer answer = await cluster.RunAsync(RestartCommand.Definition, [.. $"--role replica --yes{inPlace}".Split(' ')]);
             Assert.Equal(["patroni-c"], answer.Strings("restarted"));
-            Assert.Contains("patroni-b is not restarted: it has become the leader", answer.Said, StringComparison.Ordinal);
+            Assert.Contains("skipping patroni-b", answer.Said, StringComparison.Ordinal);
             // The former leader has only followed: it was a leader when replicas were asked for.
             Assert.Equal(["patroni-c", "patroni-a"], cluster.Patroni.Starts.Skip(3));
             Assert.Equal(("patroni-b", 2L), (cluster.Patroni.Leader, cluster.Patroni.Timeline));
@@ -112,7 +112,7 @@ public class RestartCommandTests
             cluster.Patroni.LeaderlessUntil = DateTimeOffset.MaxValue;
             await cluster.RefusesAsync(
                 ExitCode.Failed,
-                "There is no leader, and each member may be the next one; not restarted: patroni-b, patroni-c.",
+                "Not restarted: patroni-b, patroni-c.",
                 RestartCommand.Definition,
                 "patroni-b",
                 "patroni-c",
@@ -143,7 +143,7 @@ public class RestartCommandTests
             string before = cluster.Picture();
             await cluster.RefusesAsync(
                 ExitCode.Failed,
-                "No replica can take over from patroni-a: patroni-b does not stream (state starting); patroni-c does not stream",
+                "patroni-b is not streaming (state starting); patroni-c is not streaming",
                 RestartCommand.Definition,
                 "--yes"
             );
@@ -156,12 +156,7 @@ public class RestartCommandTests
         {
             using InMemoryCluster cluster = await CommandRun.UpAsync(clock);
             cluster.Patroni.Silent.Add("patroni-b");
-            await cluster.RefusesAsync(
-                ExitCode.Failed,
-                "Patroni does not answer on patroni-b: curl: (28)",
-                RestartCommand.Definition,
-                "--yes"
-            );
+            await cluster.RefusesAsync(ExitCode.Failed, "patroni-b: curl: (28)", RestartCommand.Definition, "--yes");
             Assert.Equal(["patroni-c"], cluster.Patroni.Starts.Skip(3));
             Assert.Equal("patroni-a", cluster.Patroni.Leader);
         });
@@ -174,7 +169,7 @@ public class RestartCommandTests
             cluster.Once(before: true, "orders-api-", () => cluster.Patroni.Broken.Add("patroni-c"));
             await cluster.RefusesAsync(
                 ExitCode.Failed,
-                "The restart of patroni-c was refused by patroni-c, with status 503: postgres is still starting",
+                "patroni-c with status 503: postgres is still starting",
                 RestartCommand.Definition,
                 "--yes"
             );

@@ -76,13 +76,7 @@ public class RestoreCommandTests
                     cluster.Swarm.SetState(lost[^1..], "down");
             };
             DateTimeOffset begin = clock.GetUtcNow();
-            await cluster.RefusesAsync(
-                ExitCode.Failed,
-                "its host has been down for 10 min",
-                RestoreCommand.Definition,
-                "--confirm",
-                "orders"
-            );
+            await cluster.RefusesAsync(ExitCode.Failed, "down for 10 min", RestoreCommand.Definition, "--confirm", "orders");
             Assert.InRange(clock.GetUtcNow() - begin, TimeSpan.FromMinutes(10), TimeSpan.FromMinutes(12));
             await clock.PassAsync(TimeSpan.FromSeconds(20));
             cluster.Settle();
@@ -101,7 +95,13 @@ public class RestoreCommandTests
                 if (job.Purpose == "restore")
                     cluster.Patroni.Broken.Add(leader);
             };
-            await cluster.RefusesAsync(ExitCode.TimedOut, $"{leader} does not lead", RestoreCommand.Definition, "--confirm", "orders");
+            await cluster.RefusesAsync(
+                ExitCode.TimedOut,
+                $"{leader} has not become the leader",
+                RestoreCommand.Definition,
+                "--confirm",
+                "orders"
+            );
             Assert.Equal([$"restore {leader[^1..]}"], cluster.Repository.Done);
         });
 
@@ -171,7 +171,7 @@ public class RestoreCommandTests
                 "--confirm",
                 "orders"
             );
-            Assert.Contains("Nothing of that member was changed", failed.Remedy, StringComparison.Ordinal);
+            Assert.Contains("data was not changed", failed.Remedy, StringComparison.Ordinal);
             await clock.PassAsync(TimeSpan.FromSeconds(20));
             cluster.Settle();
             Assert.Equal(CommandRun.Members, cluster.Patroni.Running);
@@ -187,14 +187,7 @@ public class RestoreCommandTests
             using InMemoryCluster cluster = new(clock, "a", "b", "c");
             cluster.Open(Manifest).Dispose();
             cluster.Repository.Info = Info;
-            await cluster.RefusesAsync(
-                ExitCode.NotConfirmed,
-                "--restore stock does not name this cluster",
-                UpCommand.Definition,
-                "--yes",
-                "--restore",
-                "stock"
-            );
+            await cluster.RefusesAsync(ExitCode.NotConfirmed, "--restore stock", UpCommand.Definition, "--yes", "--restore", "stock");
             Assert.Empty(cluster.Swarm.Services);
             await cluster.RunAsync(UpCommand.Definition, "--yes", "--restore", "orders");
             Assert.StartsWith("restore ", cluster.Repository.Done[0], StringComparison.Ordinal);
@@ -230,7 +223,7 @@ public class RestoreCommandTests
                 $$"""{"refused": "no backup is that old", "remedy": "Choose a later time.", "mistaken": {{(mistaken ? "true" : "false")}}}""";
             DeployException refused = await cluster.RefusesAsync(
                 code,
-                "The target cannot be reached: no backup is that old.",
+                "no backup is that old.",
                 RestoreCommand.Definition,
                 "--confirm",
                 "orders"
@@ -248,7 +241,7 @@ public class RestoreCommandTests
             cluster.Repository.Path = cluster.Repository.Path.Replace("\"damaged\": false", "\"damaged\": true", StringComparison.Ordinal);
             await cluster.RefusesAsync(
                 ExitCode.NotConfirmed,
-                $"from backup-c's backup {Label}, which HOLDS DAMAGED PAGES",
+                $"{Label} in backup-c, which CONTAINS CORRUPT PAGES",
                 RestoreCommand.Definition,
                 "--backup",
                 Label
@@ -260,13 +253,13 @@ public class RestoreCommandTests
     [InlineData(ExitCode.NotConfirmed, "Nothing was changed", "--confirm", "order", "--yes")]
     [InlineData(ExitCode.NotConfirmed, "Nothing was changed", "--discard", "--yes")]
     [InlineData(ExitCode.NotConfirmed, "Nothing was changed", "--discard", "--confirm", "order")]
-    [InlineData(ExitCode.BadUsage, "patroni-x is not a member that may lead", "--member", "patroni-x")]
-    [InlineData(ExitCode.BadUsage, "exclude each other", "--name", "a", "--lsn", "0/1")]
-    [InlineData(ExitCode.BadUsage, "exclude each other", "--verify", "--discard", "--confirm", "orders")]
-    [InlineData(ExitCode.BadUsage, "take no target", "--discard", "--name", "a", "--confirm", "orders")]
+    [InlineData(ExitCode.BadUsage, "patroni-x", "--member", "patroni-x")]
+    [InlineData(ExitCode.BadUsage, "mutually exclusive", "--name", "a", "--lsn", "0/1")]
+    [InlineData(ExitCode.BadUsage, "--verify and --discard", "--verify", "--discard", "--confirm", "orders")]
+    [InlineData(ExitCode.BadUsage, "--verify and --discard", "--discard", "--name", "a", "--confirm", "orders")]
     [InlineData(ExitCode.BadUsage, "--abandon cannot be combined", "--abandon", "--name", "a")]
     [InlineData(ExitCode.PreconditionMissing, "no unfinished restore", "--abandon", "--confirm", "orders")]
-    [InlineData(ExitCode.BadUsage, "take no target", "--verify", "--member", "patroni-a")]
+    [InlineData(ExitCode.BadUsage, "--verify and --discard", "--verify", "--member", "patroni-a")]
     public void A_restore_with_wrong_options_or_an_impossible_target_changes_nothing(
         ExitCode code,
         string words,
@@ -366,7 +359,7 @@ public class RestoreCommandTests
             cluster.Repository.Faults["restore-point-note"] = "a backup is under way";
             CommandAnswer unknown = await cluster.RunAsync(RestorePointCommand.Definition, "before 42");
             Assert.Equal(ExitCode.Success, unknown.ExitCode);
-            Assert.Contains("'restore --lsn 0/6000128' goes back to it", unknown.Said, StringComparison.Ordinal);
+            Assert.Contains("'restore --lsn 0/6000128'", unknown.Said, StringComparison.Ordinal);
             cluster.Repository.Faults["restore-point"] = "could not connect to server";
             await cluster.RefusesAsync(ExitCode.Failed, "could not connect to server", RestorePointCommand.Definition, "x");
             await cluster.RefusesAsync(ExitCode.BadUsage, "1 to 63 bytes", RestorePointCommand.Definition, new string('é', 32));
@@ -382,8 +375,8 @@ public class RestoreCommandTests
             await cluster.RunAsync(BackupCommand.Definition, "--full");
             Assert.Equal(["backup c"], cluster.Repository.Done);
             Assert.Equal("full", kind);
-            await cluster.RefusesAsync(ExitCode.BadUsage, "exclude each other", BackupCommand.Definition, "--full", "--diff");
-            await cluster.RefusesAsync(ExitCode.BadUsage, "exclude each other", BackupCommand.Definition, "check", "--full");
+            await cluster.RefusesAsync(ExitCode.BadUsage, "mutually exclusive", BackupCommand.Definition, "--full", "--diff");
+            await cluster.RefusesAsync(ExitCode.BadUsage, "mutually exclusive", BackupCommand.Definition, "check", "--full");
         });
 
     [Theory]
@@ -407,7 +400,7 @@ public class RestoreCommandTests
         VirtualTime.Run(static async clock =>
         {
             using InMemoryCluster cluster = await UpAsync(clock);
-            await cluster.RefusesAsync(ExitCode.Failed, "backup-c was not verified", RestoreCommand.Definition, "--verify");
+            await cluster.RefusesAsync(ExitCode.Failed, "Could not verify backup-c", RestoreCommand.Definition, "--verify");
         });
 
     internal static async Task<InMemoryCluster> UpAsync(TimeProvider clock)

@@ -21,7 +21,7 @@ public class RestoreFallbackTests
                 Assert.Equal(s_backups, attempts.Select(static a => a["HAPG_SET"]));
                 Assert.All(attempts, static a => Assert.Equal("000000010000000000000009", a["HAPG_NEWEST"]));
                 Assert.Matches(
-                    "(?s)skipping the backup F4: checksum.*from backup-c's backup F3.*F3 is corrupt.*F2 is corrupt.*backup F1",
+                    "(?s)skipping the backup F4: checksum.*backup F3 in backup-c.*F3 is corrupt.*F2 is corrupt.*backup F1",
                     answer.Said
                 );
             }
@@ -54,7 +54,7 @@ public class RestoreFallbackTests
             static (cluster, _) =>
                 cluster.RefusesAsync(
                     ExitCode.NotConfirmed,
-                    "F4, which FAILED ITS VERIFICATION (checksum)",
+                    "F4 in backup-c, which FAILED VERIFICATION (checksum)",
                     RestoreCommand.Definition,
                     "--backup",
                     "F4"

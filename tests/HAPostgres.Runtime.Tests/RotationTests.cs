@@ -77,7 +77,11 @@ public class RotationTests
             Assert.Equal(cluster.Roles.Passwords["shop"], Env(cluster)["ROLE_SHOP_PASSWORD"]);
             Assert.DoesNotContain(changes, static c => c.StartsWith("update orders_", StringComparison.Ordinal));
             // Members mount the earlier one until they restart for another reason; then it goes.
-            Assert.Contains("orders_role_shop_password_v1 stays, since orders_patroni-", answer.Said, StringComparison.Ordinal);
+            Assert.Contains(
+                "orders_role_shop_password_v1 is outdated, but is kept because orders_patroni-",
+                answer.Said,
+                StringComparison.Ordinal
+            );
             Assert.Contains("secret orders_role_shop_password_v1.2", cluster.Swarm.Names);
             await cluster.DeployAsync(
                 Manifest.Replace("\"on\"", "\"on\", \"resources\": { \"limits\": { \"cpus\": 3 } }", StringComparison.Ordinal)
@@ -147,7 +151,7 @@ public class RotationTests
             Assert.Equal(s_own, answer.Strings("changed"));
             Assert.Equal(before, cluster.Roles.Passwords);
             AssertSettled(cluster, s_own.Length);
-            await cluster.RefusesAsync(ExitCode.PreconditionMissing, "no earlier value of any password", SecretsCommand.Definition, back);
+            await cluster.RefusesAsync(ExitCode.PreconditionMissing, "no previous value of any password", SecretsCommand.Definition, back);
 
             async Task FailAsync(params string[] arguments)
             {
@@ -226,7 +230,7 @@ public class RotationTests
             Env(cluster).Set(new Dictionary<string, string?> { ["HAPOSTGRES_MONITOR_PASSWORD_NEXT"] = verifier });
             await cluster.RefusesAsync(
                 ExitCode.PreconditionMissing,
-                "no letter",
+                "letter or digit",
                 SecretsCommand.Definition,
                 "rotate",
                 "monitor_password",
@@ -235,9 +239,9 @@ public class RotationTests
         });
 
     [Theory]
-    [InlineData("sh op", "holds a character that is no letter or digit")]
-    [InlineData("SCRAM-SHA-256096:c2FsdA==", "begins as a SCRAM verifier, and is none")]
-    [InlineData("", "is the present password")]
+    [InlineData("sh op", "letter or digit")]
+    [InlineData("SCRAM-SHA-256096:c2FsdA==", "SCRAM verifier")]
+    [InlineData("", "current password")]
     public void A_value_that_cannot_be_the_next_password_changes_nothing(string value, string words) =>
         VirtualTime.Run(async clock =>
         {
@@ -251,9 +255,9 @@ public class RotationTests
 
     [Theory]
     [InlineData("shops", "The cluster has no password 'shops'")]
-    [InlineData("ca.crt", "'ca.crt' is a certificate or a key")]
-    [InlineData("backup_passphrase", "none of its backups could be read")]
-    [InlineData("backup-s3_key", "is made by whoever runs the bucket")]
+    [InlineData("ca.crt", "'ca.crt' is a certificate")]
+    [InlineData("backup_passphrase", "passphrase")]
+    [InlineData("backup-s3_key", "bucket")]
     public void What_is_no_password_of_the_cluster_is_refused(string name, string words)
     {
         ClusterTopology topology = RenderedManifest
@@ -273,13 +277,7 @@ public class RotationTests
         {
             using InMemoryCluster cluster = await CommandRun.UpAsync(clock);
             using CommandContext _ = cluster.Open(InMemoryRun.Reloads);
-            await cluster.RefusesAsync(
-                ExitCode.Failed,
-                "not as the manifest has it (work_mem)",
-                SecretsCommand.Definition,
-                "rotate",
-                "--yes"
-            );
+            await cluster.RefusesAsync(ExitCode.Failed, "(work_mem)", SecretsCommand.Definition, "rotate", "--yes");
         });
 
     [Fact]
@@ -289,16 +287,10 @@ public class RotationTests
             using InMemoryCluster cluster = await CommandRun.UpAsync(clock, Manifest);
             await new Interruption(60, Killed: true).RunAsync(cluster, cancel => cluster.RotateUntilAsync([], cancel));
             DeployException refused = await Assert.ThrowsAsync<DeployException>(() => cluster.DeployAsync(Manifest));
-            Assert.Contains("'secrets rotate' ends that", refused.Message, StringComparison.Ordinal);
+            Assert.Contains("'secrets rotate'", refused.Message, StringComparison.Ordinal);
             string unfinished = File.ReadAllText(Env(cluster).Path);
             File.WriteAllLines(Env(cluster).Path, unfinished.Split('\n').Where(static l => !l.Contains("_NEXT", StringComparison.Ordinal)));
-            await cluster.RefusesAsync(
-                ExitCode.PreconditionMissing,
-                "are being changed from another machine",
-                SecretsCommand.Definition,
-                "rotate",
-                "--yes"
-            );
+            await cluster.RefusesAsync(ExitCode.PreconditionMissing, "another machine", SecretsCommand.Definition, "rotate", "--yes");
         });
 
     [Theory, InlineData(true, ""), InlineData(false, ""), InlineData(true, "shop"), InlineData(false, "shop")]

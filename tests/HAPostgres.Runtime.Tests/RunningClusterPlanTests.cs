@@ -139,7 +139,7 @@ public class RunningClusterPlanTests
             "no change",
             PlanText
                 .Summary(Make(Desired(All), Snapshot(All) with { UnseenTopologies = ["x"] }))
-                .Replace("no change found, but", "", StringComparison.Ordinal),
+                .Replace("no changes found, but", "", StringComparison.Ordinal),
             StringComparison.Ordinal
         );
 
@@ -159,13 +159,7 @@ public class RunningClusterPlanTests
         Plan plan = Make(Desired(wanted), Snapshot(All) with { State = Seeing(hidden) });
 
         Assert.Equal(
-            [
-                "Patroni's dynamic configuration: x",
-                "the members of Patroni: y",
-                "the settings of the members: z",
-                "etcd's members: q",
-                "roles and databases: r",
-            ],
+            ["Patroni's dynamic configuration: x", "Patroni members: y", "member settings: z", "etcd members: q", "roles and databases: r"],
             plan.Unseen
         );
         Assert.Equal(Effect.RestartOfLeader, plan.Effect); // Any member may lead.
@@ -185,8 +179,8 @@ public class RunningClusterPlanTests
                 : throw new InvalidOperationException();
 
         Assert.Empty(Silent("patroni-a", "patroni-b").UnseenForOrder);
-        Assert.Equal(["the settings of patroni-b: away", "roles and databases: not read yet"], Silent("patroni-a", "patroni-b").Unseen);
-        Assert.Equal(["the settings of patroni-a, which leads: away"], Silent("patroni-b", "patroni-a").UnseenForOrder);
+        Assert.Equal(["settings of patroni-b: away", "roles and databases: not read yet"], Silent("patroni-a", "patroni-b").Unseen);
+        Assert.Equal(["settings of the leader patroni-a: away"], Silent("patroni-b", "patroni-a").UnseenForOrder);
     }
 
     [Theory]

@@ -78,9 +78,9 @@ public class SecretFetchTests
         });
 
     [Theory]
-    [InlineData("shop", "no Swarm secret 'shop'", "It has superuser_password, ")]
+    [InlineData("shop", "no Swarm secret 'shop'", "superuser_password, ")]
     [InlineData("ca.key", "no Swarm secret 'ca.key'", "'certs rotate-ca'")]
-    [InlineData("--rollback", "is for rotate", "Leave it away")]
+    [InlineData("--rollback", "'secrets fetch'", "--rollback")]
     public void What_cannot_be_fetched_is_refused(string argument, string words, string remedy) =>
         VirtualTime.Run(async clock =>
         {
@@ -97,12 +97,12 @@ public class SecretFetchTests
             string env = Of(cluster).EnvPath;
             await File.WriteAllTextAsync(env, "");
             cluster.Swarm.RunJob = static _ => new JobAnswer("");
-            await cluster.RefusesAsync(ExitCode.Failed, "the answer lacks one", SecretsCommand.Definition, "fetch");
+            await cluster.RefusesAsync(ExitCode.Failed, "incomplete", SecretsCommand.Definition, "fetch");
             cluster.Refuse("fetch");
             await cluster.RefusesAsync(ExitCode.Failed, "No such image", SecretsCommand.Definition, "fetch");
             Assert.Empty(await File.ReadAllTextAsync(env));
             await File.WriteAllTextAsync(env, $"{Monitor}_NEXT_SECRET=next");
-            await cluster.RefusesAsync(ExitCode.PreconditionMissing, "monitor_password was begun", SecretsCommand.Definition, "fetch");
+            await cluster.RefusesAsync(ExitCode.PreconditionMissing, "rotation of monitor_password", SecretsCommand.Definition, "fetch");
         });
 
     private static SecretsDirectory Of(InMemoryCluster cluster)

@@ -43,11 +43,11 @@ public sealed class SecretsTests : IDisposable
         if (!OperatingSystem.IsWindows())
             Assert.Contains("HOME", Assert.Throws<DeployException>(() => Find()).Message, StringComparison.Ordinal);
         Assert.Contains(
-            "output of the build",
+            "build output",
             Assert.Throws<DeployException>(() => Find(Path.Combine(Artifacts, "secrets"))).Message,
             StringComparison.Ordinal
         );
-        Assert.Contains("output of the build", Assert.Throws<DeployException>(() => Find(Artifacts)).Message, StringComparison.Ordinal);
+        Assert.Contains("build output", Assert.Throws<DeployException>(() => Find(Artifacts)).Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -177,7 +177,7 @@ public sealed class SecretsTests : IDisposable
         Assert.Equal("", Git("status", "--porcelain", "--untracked-files=all"));
         Git("add", "--all");
         Assert.Equal("", Git("ls-files"));
-        Assert.Contains(new SecretsUpkeep(secrets, s_owner).Warnings(), w => w.Contains($"git work tree {tree}", StringComparison.Ordinal));
+        Assert.Contains(new SecretsUpkeep(secrets, s_owner).Warnings(), w => w.Contains($"work tree {tree}", StringComparison.Ordinal));
     }
 
     [Fact]
@@ -233,7 +233,7 @@ public sealed class SecretsTests : IDisposable
 
         Assert.Equal([("sslrootcert", secrets.CaPath)], PsqlCommand.Files(Example.Topology, secrets, "app"));
         DeployException refused = Assert.Throws<DeployException>(() => PsqlCommand.Files(Example.Topology, secrets, superuser));
-        Assert.EndsWith($"lacks {key}.", refused.Message, StringComparison.Ordinal);
+        Assert.EndsWith($": {key}.", refused.Message, StringComparison.Ordinal);
         File.WriteAllText(key, "key");
         Assert.Equal(
             [("sslrootcert", secrets.CaPath), ("sslcert", certificate), ("sslkey", key)],

@@ -9,7 +9,7 @@ namespace HAPostgres.Runtime.Tests;
 /// <summary>What <c>doctor --updates</c> finds, and who tells of it.</summary>
 public class SecurityUpdateTests
 {
-    private const string Lacks = @"hapostgres/patroni:\S+ lacks security updates, as of [-\d]+: libssl3t64, libpq5";
+    private const string Lacks = @"hapostgres/patroni:\S+ security updates available as of [-\d]+: libssl3t64, libpq5";
 
     [Fact]
     public void Doctor_plan_and_setup_name_an_image_until_it_is_replaced() =>
@@ -25,7 +25,7 @@ public class SecurityUpdateTests
             await cluster.DeployAsync(InMemoryRun.NewImage);
             string[] later = await ToldAsync(cluster);
             Assert.All(later, static told => Assert.DoesNotMatch(Lacks, told));
-            Assert.All(later, static told => Assert.Matches(@"hapostgres/pgbouncer:\S+ lacks", told));
+            Assert.All(later, static told => Assert.Matches(@"hapostgres/pgbouncer:\S+ security updates", told));
         });
 
     [Fact]
@@ -38,7 +38,7 @@ public class SecurityUpdateTests
 
             cluster.Updates = new("", 100, "E: Failed to fetch");
             string failed = await FindingsAsync(cluster, "--updates");
-            Assert.Matches(@"not everything could be read.*security updates of \S+/hapostgres/etcd:\S+: E: Failed to fetch", failed);
+            Assert.Matches(@"could not read security updates of \S+/hapostgres/etcd:\S+: E: Failed to fetch", failed);
             Assert.Matches(Lacks, failed);
 
             cluster.Updates = new("");

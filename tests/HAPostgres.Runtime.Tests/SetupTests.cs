@@ -70,7 +70,7 @@ public sealed class SetupTests : IDisposable
         SwarmNode lost = Node("a", ("orders.patroni", "a"), ("orders.etcd", "a"));
         SwarmNode[] others = [Node("b"), Node("c"), Node("d")];
         Assert.Contains(
-            "lost for good",
+            "permanently lost",
             Assert.Throws<DeployException>(() => Map([lost, .. others], new() { ["a"] = "d" })).Remedy,
             StringComparison.Ordinal
         );

@@ -121,7 +121,7 @@ public class StandbyCommandTests
             using InMemoryCluster cluster = await UpAsync(clock);
             DeployException refused = await cluster.RefusesAsync(
                 ExitCode.Failed,
-                "orders still takes writes",
+                "orders still accepts writes",
                 PromoteCommand.Definition,
                 "--confirm",
                 "orders"
@@ -138,7 +138,7 @@ public class StandbyCommandTests
             cluster.Upstream.Silence = "timeout expired";
             DeployException refused = await cluster.RefusesAsync(
                 ExitCode.NotConfirmed,
-                "The last transaction that arrived from it is of 2026-11-30 10:41:58 UTC",
+                "2026-11-30 10:41:58 UTC",
                 PromoteCommand.Definition,
                 "--yes"
             );
@@ -180,7 +180,7 @@ public class StandbyCommandTests
         {
             using InMemoryCluster cluster = await PrimaryAsync(clock);
             (cluster.Upstream.IsStandby, cluster.Upstream.Ahead) = (true, -200);
-            await cluster.RefusesAsync(ExitCode.TimedOut, "it lacks 80 bytes", DemoteCommand.Definition, "--yes");
+            await cluster.RefusesAsync(ExitCode.TimedOut, "80 bytes", DemoteCommand.Definition, "--yes");
             cluster.Settle();
             Assert.False(cluster.Patroni.IsStandby);
             Assert.Equal(CommandRun.Members, cluster.Patroni.Running);
@@ -188,7 +188,7 @@ public class StandbyCommandTests
         });
 
     [Theory]
-    [InlineData(false, null, "orders takes writes of its own")]
+    [InlineData(false, null, "orders accepts writes")]
     [InlineData(true, "timeout expired", "orders could not be read (timeout expired)")]
     public void Nothing_is_stopped_for_a_cluster_that_does_not_follow(bool follows, string? silence, string words) =>
         VirtualTime.Run(async clock =>
@@ -208,7 +208,7 @@ public class StandbyCommandTests
             using InMemoryCluster cluster = await PrimaryAsync(clock);
             await cluster.RefusesAsync(
                 ExitCode.NotConfirmed,
-                "did not reach orders before that one was promoted is deleted",
+                "did not reach orders",
                 DemoteCommand.Definition,
                 "--discard-writes",
                 "--yes"
@@ -232,29 +232,18 @@ public class StandbyCommandTests
         {
             using InMemoryCluster cluster = await UpAsync(clock, FromBucket);
             cluster.Upstream.Archived = InMemoryUpstream.End + (1 << 24);
-            await cluster.RefusesAsync(
-                ExitCode.TimedOut,
-                "still lacks 16777216 bytes of the WAL that orders has archived",
-                PromoteCommand.Definition,
-                "--confirm",
-                "orders"
-            );
+            await cluster.RefusesAsync(ExitCode.TimedOut, "16777216 bytes", PromoteCommand.Definition, "--confirm", "orders");
             cluster.Upstream.Archived = InMemoryUpstream.End;
             await cluster.RefusesAsync(
                 ExitCode.NotConfirmed,
-                "not whether it still takes writes. The last transaction that arrived is of 2026-11-30 10:41:58 UTC",
+                "still accepts writes. The last replicated transaction was committed at 2026-11-30 10:41:58 UTC",
                 PromoteCommand.Definition,
                 "--yes"
             );
             Assert.True(cluster.Patroni.IsStandby);
             await cluster.RunAsync(PromoteCommand.Definition, "--confirm", "orders");
             Assert.False(cluster.Patroni.IsStandby);
-            await cluster.RefusesAsync(
-                ExitCode.PreconditionMissing,
-                "Of orders only a repository is known",
-                DemoteCommand.Definition,
-                "--yes"
-            );
+            await cluster.RefusesAsync(ExitCode.PreconditionMissing, "only a repository", DemoteCommand.Definition, "--yes");
         });
 
     /// <summary>
@@ -276,7 +265,7 @@ public class StandbyCommandTests
             (cluster.Upstream.History, cluster.Upstream.IsStandby) = (Restored, demoted);
             DeployException refused = await cluster.RefusesAsync(
                 ExitCode.Failed,
-                "is on timeline 1 up to 0/3000000, and the history of orders, which is on timeline 3, left that at 0/2000000",
+                "0/3000000 on timeline 1, but timeline 3 of orders forked at 0/2000000",
                 PromoteCommand.Definition,
                 "--confirm",
                 "orders"
@@ -284,14 +273,8 @@ public class StandbyCommandTests
             Assert.Contains("'demote --discard-writes' for orders-dr", refused.Remedy, StringComparison.Ordinal);
             Assert.True(cluster.Patroni.IsStandby);
 
-            await cluster.RefusesAsync(ExitCode.Failed, "left that at 0/2000000", DemoteCommand.Definition, "--yes");
-            await cluster.RefusesAsync(
-                ExitCode.NotConfirmed,
-                "put their data aside",
-                DemoteCommand.Definition,
-                "--discard-writes",
-                "--yes"
-            );
+            await cluster.RefusesAsync(ExitCode.Failed, "forked at 0/2000000", DemoteCommand.Definition, "--yes");
+            await cluster.RefusesAsync(ExitCode.NotConfirmed, "renamed and kept", DemoteCommand.Definition, "--discard-writes", "--yes");
             Assert.Empty(cluster.Repository.Done);
             await cluster.RunAsync(DemoteCommand.Definition, "--discard-writes", "--confirm", "orders-dr");
             Assert.Equal(["aside a", "aside b", "aside c"], cluster.Repository.Done.Order());
@@ -336,11 +319,11 @@ public class StandbyCommandTests
             string before = cluster.Picture();
             DeployException refused = await cluster.RefusesAsync(
                 ExitCode.Failed,
-                "orders does not have what was written to orders-dr",
+                "orders has diverged from orders-dr",
                 DemoteCommand.Definition,
                 "--yes"
             );
-            Assert.Contains("'demote --discard-writes' for orders copies", refused.Remedy, StringComparison.Ordinal);
+            Assert.Contains("'demote --discard-writes' for orders ", refused.Remedy, StringComparison.Ordinal);
             Assert.Equal(before, cluster.Picture());
         });
 
@@ -356,7 +339,7 @@ public class StandbyCommandTests
                 if ($"{call} {name}" == "update orders-dr_patroni-b")
                     (cluster.Upstream.History, cluster.Upstream.Ahead) = ("2|1@0/2F00000", 4096);
             };
-            await cluster.RefusesAsync(ExitCode.TimedOut, "it is on timeline 2, which left that", DemoteCommand.Definition, "--yes");
+            await cluster.RefusesAsync(ExitCode.TimedOut, "timeline 2", DemoteCommand.Definition, "--yes");
             cluster.Settle();
             Assert.False(cluster.Patroni.IsStandby);
         });

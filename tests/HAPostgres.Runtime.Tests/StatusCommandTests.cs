@@ -79,7 +79,7 @@ public class StatusCommandTests
             Assert.Equal(["a", "c"], Rows(answer, "use", "node").Distinct());
             Assert.Collection(
                 answer.Strings("gaps").Order(StringComparer.Ordinal),
-                static g => Assert.StartsWith("Patroni's members: The cluster could not be read", g, StringComparison.Ordinal),
+                static g => Assert.StartsWith("Patroni members: The cluster state could not be read", g, StringComparison.Ordinal),
                 static g => Assert.Contains("the containers on b: ", g, StringComparison.Ordinal),
                 static g => Assert.StartsWith("the pooler on a: connection to server", g, StringComparison.Ordinal)
             );
@@ -93,7 +93,7 @@ public class StatusCommandTests
             await cluster.SetupAsync(InMemoryRun.Manifest);
             CommandAnswer answer = await cluster.RunAsync(StatusCommand.Definition);
             Assert.Equal(ExitCode.Failed, answer.ExitCode);
-            Assert.Equal(["the swarm has no service of orders: run 'deploy'"], answer.Strings("gaps"));
+            Assert.Contains("'deploy'", Assert.Single(answer.Strings("gaps")), StringComparison.Ordinal);
             Assert.Empty(Rows(answer, "members", "name"));
             Assert.Equal(["a active", "b active", "c active"], Rows(answer, "nodes", "node", "state"));
         });

@@ -22,7 +22,7 @@ public class StatusFeedTests
                 cluster,
                 async feed =>
                 {
-                    Assert.Equal("Who leads is not known", feed.State.Summary.Text);
+                    Assert.Equal("The leader is unknown", feed.State.Summary.Text);
                     await ShownAsync(
                         clock,
                         () =>
@@ -36,13 +36,13 @@ public class StatusFeedTests
                                 }
                     );
                     PageState state = feed.State;
-                    Assert.StartsWith("patroni-a leads; ", state.Summary.Text, StringComparison.Ordinal);
+                    Assert.StartsWith("patroni-a is the leader", state.Summary.Text, StringComparison.Ordinal);
                     Assert.Equal(CommandRun.Members, state.Members.Rows!.Select(static m => m.Name));
                     Assert.Equal(3, state.Nodes.Rows!.Count);
                     Assert.Equal(12, state.Tasks.Rows!.Count);
                     Assert.Equal(3, state.Etcd.Rows!.Count);
                     Assert.Equal(3, state.Pools.Rows!.Count);
-                    Assert.Contains(state.Findings.Rows!, static f => f.What == "is paused: queries wait");
+                    Assert.Contains(state.Findings.Rows!, static f => f.What == "the pooler is paused, so queries are waiting");
                     Assert.Contains(state.Certificates.Rows!, static c => c.File == "ca.crt");
                     Assert.NotEmpty(state.Objectives.Rows!);
                     Assert.Empty(state.Events);
@@ -67,9 +67,12 @@ public class StatusFeedTests
                         () => feed.State.Summary.Text.StartsWith("patroni-b", StringComparison.Ordinal) && feed.State.Events.Count >= 3
                     );
                     PageState state = feed.State;
-                    Assert.StartsWith("patroni-b leads; ", state.Summary.Text, StringComparison.Ordinal);
-                    Assert.Contains(state.Findings.Rows!, static f => f is { Severity: "problem", Where: "patroni-a", What: "is down" });
-                    Assert.Contains(state.Events, static e => e is { Where: "patroni-b", What: "leads, on timeline 2" });
+                    Assert.StartsWith("patroni-b is the leader", state.Summary.Text, StringComparison.Ordinal);
+                    Assert.Contains(
+                        state.Findings.Rows!,
+                        static f => f is { Severity: "problem", Where: "patroni-a", What: "the member is down" }
+                    );
+                    Assert.Contains(state.Events, static e => e is { Where: "patroni-b", What: "is the leader on timeline 2" });
                     Assert.Contains(state.Events, static e => e is { Where: "a", What: "is down" });
                     Assert.Contains(state.Events, static e => e.Where == "patroni-a");
                 }
@@ -90,7 +93,7 @@ public class StatusFeedTests
                     cluster.Patroni.Silent.UnionWith(CommandRun.Members);
                     await ShownAsync(clock, () => feed.State.Members.Unseen is not null);
                     PageState state = feed.State;
-                    Assert.Equal(new PageSummary("unseen", "Who leads is not known"), state.Summary);
+                    Assert.Equal(new PageSummary("unseen", "The leader is unknown"), state.Summary);
                     Assert.Equal(3, state.Members.Rows!.Count);
                     Assert.True(state.Members.Seen <= cut);
                     Assert.Contains("timed out", state.Members.Unseen, StringComparison.Ordinal);
@@ -102,8 +105,8 @@ public class StatusFeedTests
 
                     cluster.Patroni.Silent.Clear();
                     await ShownAsync(clock, () => feed.State.Members.Unseen is null);
-                    Assert.StartsWith("patroni-a leads; ", feed.State.Summary.Text, StringComparison.Ordinal);
-                    Assert.Equal("is seen again", feed.State.Events[0].What);
+                    Assert.StartsWith("patroni-a is the leader", feed.State.Summary.Text, StringComparison.Ordinal);
+                    Assert.Equal("is reachable again", feed.State.Events[0].What);
                 }
             );
         });
@@ -121,7 +124,7 @@ public class StatusFeedTests
                     cluster.Swarm.ManagerAnswers = false;
                     await ShownAsync(clock, () => feed.State is { Nodes.Unseen: not null, Certificates.Unseen: not null });
                     PageState state = feed.State;
-                    Assert.Equal("Who leads is not known", state.Summary.Text);
+                    Assert.Equal("The leader is unknown", state.Summary.Text);
                     string?[] reasons =
                     [
                         state.Nodes.Unseen,
@@ -150,7 +153,7 @@ public class StatusFeedTests
                 async feed =>
                 {
                     await ShownAsync(clock, () => feed.State.Pools.Rows is not null);
-                    Assert.Equal("Nobody leads: nothing can be written", feed.State.Summary.Text);
+                    Assert.StartsWith("No leader", feed.State.Summary.Text, StringComparison.Ordinal);
                     Assert.Empty(feed.State.Members.Rows!);
                     Assert.Empty(feed.State.Pools.Rows!);
                 }

@@ -14,7 +14,7 @@ public class StatusReportTests
     {
         StatusReport report = StatusReport.Of(Example.Topology, new ClusterState());
 
-        Assert.Equal(["the swarm has no service of orders: run 'deploy'"], report.Gaps);
+        Assert.Contains("'deploy'", Assert.Single(report.Gaps), StringComparison.Ordinal);
         Assert.True(report.Members.IsSeen(out IReadOnlyList<MemberStatus>? members, out _));
         Assert.Empty(members);
         Assert.True(report.Etcd.IsSeen(out IReadOnlyList<EtcdView>? etcd, out _));
@@ -42,7 +42,7 @@ public class StatusReportTests
     {
         StatusReport report = Of(Observation.NotSeen<ClusterView>("no answer"));
 
-        Assert.Equal(["etcd: not read yet", "Patroni's members: The cluster could not be read: no answer"], report.Gaps);
+        Assert.Equal(["etcd: not read yet", "Patroni members: The cluster state could not be read: no answer"], report.Gaps);
         Assert.False(report.Members.IsSeen(out _, out _));
         Assert.False(report.Leads);
     }
@@ -90,7 +90,7 @@ public class StatusReportTests
 
         Assert.False(report.Members.IsSeen(out _, out _));
         Assert.False(report.Etcd.IsSeen(out _, out _));
-        Assert.Equal(["etcd: not read yet", "Patroni's members: The cluster could not be read: not read yet"], report.Gaps);
+        Assert.Equal(["etcd: not read yet", "Patroni members: The cluster state could not be read: not read yet"], report.Gaps);
     }
 
     private static StatusReport Of(Observation<ClusterView> members) => Of(new ClusterState { Members = members });

@@ -62,12 +62,12 @@ public class StatusServerTests
                 using JsonDocument message = JsonDocument.Parse(line!["data: ".Length..]);
                 JsonElement state = message.RootElement.GetProperty("state");
                 Assert.Equal("orders", state.GetProperty("cluster").GetString());
-                Assert.Equal("being read for the first time", state.GetProperty("members").GetProperty("unseen").GetString());
+                Assert.Equal("loading", state.GetProperty("members").GetProperty("unseen").GetString());
                 Assert.Equal(JsonValueKind.Null, state.GetProperty("members").GetProperty("rows").ValueKind);
 
                 using HttpResponseMessage drawing = await http.GetAsync("/topology.svg?stacked=1");
                 Assert.Equal("image/svg+xml", drawing.Content.Headers.ContentType!.MediaType);
-                Assert.Contains("not seen", await drawing.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+                Assert.Contains(">unknown<", await drawing.Content.ReadAsStringAsync(), StringComparison.Ordinal);
             }
         );
 
@@ -122,9 +122,9 @@ public class StatusServerTests
         });
 
     [Theory]
-    [InlineData("--serve and --json", "--serve")]
-    [InlineData("--watch and --json", "--watch")]
-    [InlineData("two ways", "--serve", "--watch")]
+    [InlineData("--serve cannot be combined with --json", "--serve")]
+    [InlineData("--watch cannot be combined with --json", "--watch")]
+    [InlineData("--watch and --serve", "--serve", "--watch")]
     [InlineData("--port", "--port", "8080")]
     public void What_does_not_go_together_is_refused(string words, params string[] arguments) =>
         VirtualTime.Run(async clock =>

@@ -43,7 +43,7 @@ public class StatusServiceTests
 
             DeployException refused = await Assert.ThrowsAsync<DeployException>(() => cluster.DeployAsync(InMemoryRun.WithPages));
 
-            Assert.Contains("none of a, b, c is a manager", refused.Message, StringComparison.Ordinal);
+            Assert.Contains("(a, b, c) is a manager", refused.Message, StringComparison.Ordinal);
             Assert.Empty(cluster.Swarm.Services);
         });
 

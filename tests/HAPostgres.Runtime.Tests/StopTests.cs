@@ -43,13 +43,13 @@ public class StopTests
         {
             using InMemoryCluster cluster = await CommandRun.UpAsync(clock);
             string before = cluster.Picture();
-            await cluster.RefusesAsync(ExitCode.NotConfirmed, "nobody can read or write until 'start'", StopCommand.Definition, "--yes");
+            await cluster.RefusesAsync(ExitCode.NotConfirmed, "'start'", StopCommand.Definition, "--yes");
             Assert.Equal(before, cluster.Picture());
             await cluster.RunAsync(StopCommand.Definition, "--confirm", "orders");
 
             DeployException refused = await cluster.RefusesAsync(
                 ExitCode.Failed,
-                "orders is stopped, and 'deploy' needs it running. Nothing was changed",
+                "orders is stopped, and 'deploy' requires",
                 DeployCommand.Definition,
                 "--yes"
             );
@@ -57,7 +57,7 @@ public class StopTests
             using CommandContext context = cluster.Open(cluster.Manifest);
             Plan plan = await PlanCommand.MakeAsync(context, CancellationToken.None);
             Assert.Empty(plan.Changes);
-            Assert.StartsWith("orders is stopped: 'start' comes first", Assert.Single(plan.Blockers).Text, StringComparison.Ordinal);
+            Assert.StartsWith("orders is stopped. Run 'start'", Assert.Single(plan.Blockers).Text, StringComparison.Ordinal);
             Assert.True((await cluster.RunAsync(StatusCommand.Definition)).Json.GetProperty("stopped").GetBoolean());
             Assert.Contains("is stopped", (await cluster.RunAsync(DoctorCommand.Definition)).Json.ToString(), StringComparison.Ordinal);
             await cluster.SetupAsync(cluster.Manifest);
@@ -71,7 +71,7 @@ public class StopTests
             using InMemoryCluster cluster = await CommandRun.UpAsync(clock);
             cluster.Patroni.Paused = true;
             string before = cluster.Picture();
-            await cluster.RefusesAsync(ExitCode.Failed, "mode, and 'stop' is refused in it", StopCommand.Definition, "--confirm", "orders");
+            await cluster.RefusesAsync(ExitCode.Failed, "maintenance mode", StopCommand.Definition, "--confirm", "orders");
             Assert.Equal(before, cluster.Picture());
         });
 

@@ -69,7 +69,7 @@ public class SwitchoverCommandTests
         });
 
     [Theory]
-    [InlineData("patroni-a", ExitCode.BadUsage, "patroni-a is the leader already")]
+    [InlineData("patroni-a", ExitCode.BadUsage, "patroni-a is already the leader")]
     [InlineData("patroni-c", ExitCode.Failed, "it is not synchronous")]
     [InlineData("patroni-x", ExitCode.BadUsage, "There is no member 'patroni-x'")]
     public void A_member_that_cannot_take_over_is_refused(string to, ExitCode code, string words) =>
@@ -148,12 +148,7 @@ public class SwitchoverCommandTests
         {
             using InMemoryCluster cluster = await CommandRun.UpAsync(clock, Pooling);
             cluster.Once(before: true, "orders-switchover-", () => cluster.Patroni.Promote("patroni-c"));
-            await cluster.RefusesAsync(
-                ExitCode.Failed,
-                "Patroni did not take the switchover from patroni-a to patroni-b: Patroni answered 412: leader name does not match",
-                SwitchoverCommand.Definition,
-                "--yes"
-            );
+            await cluster.RefusesAsync(ExitCode.Failed, "412: leader name does not match", SwitchoverCommand.Definition, "--yes");
             Assert.Equal("patroni-c", cluster.Patroni.Leader);
             Assert.Equal(3, cluster.Poolers.Pauses.Count);
             Assert.Empty(cluster.Poolers.Paused);
@@ -168,7 +163,7 @@ public class SwitchoverCommandTests
             string before = cluster.Picture();
             DeployException failed = await cluster.RefusesAsync(
                 ExitCode.Failed,
-                "How the switchover from patroni-a to patroni-b ended could not be read",
+                "patroni-a to patroni-b is unknown",
                 SwitchoverCommand.Definition,
                 "--yes"
             );

@@ -31,18 +31,18 @@ public class SwitchoverTests
     [InlineData("\"scope\"", "\"pause\": true, \"scope\"", null, ExitCode.Failed, "maintenance mode")]
     [InlineData("", "", "patroni-x", ExitCode.BadUsage, "no member 'patroni-x'")]
     [InlineData("patroni-c", "patroni-d", "patroni-c", ExitCode.Failed, "patroni-c is down")]
-    [InlineData("", "", "patroni-a", ExitCode.BadUsage, "the leader already")]
+    [InlineData("", "", "patroni-a", ExitCode.BadUsage, "already the leader")]
     [InlineData("", "", "patroni-b", ExitCode.Failed, "not synchronous")]
     [InlineData(
         "sync_standby\", \"state\": \"streaming",
         "sync_standby\", \"state\": \"in archive recovery",
         "patroni-c",
         ExitCode.Failed,
-        "does not stream"
+        "not streaming"
     )]
     [InlineData("\"timeline\": 3, \"lag\": 20", "\"timeline\": 2, \"lag\": 20", "patroni-c", ExitCode.Failed, "on timeline 2")]
-    [InlineData("\"lag\": 20", "\"lag\": 99999999999", "patroni-c", ExitCode.Failed, "lags 99999999999 bytes")]
-    [InlineData("\"lag\": 20", "\"lag\": \"unknown\"", "patroni-c", ExitCode.Failed, "how far it lags")]
+    [InlineData("\"lag\": 20", "\"lag\": 99999999999", "patroni-c", ExitCode.Failed, "99999999999 bytes")]
+    [InlineData("\"lag\": 20", "\"lag\": \"unknown\"", "patroni-c", ExitCode.Failed, "unknown replication lag")]
     [InlineData("sync_standby", "replica", null, ExitCode.Failed, "No replica can take over")]
     public void The_reason_against_a_switchover_is_given(string good, string bad, string? to, ExitCode code, string words)
     {
@@ -75,9 +75,9 @@ public class SwitchoverTests
 
     [Theory]
     [InlineData(10, "reason|the pooler at 10.0.0.3 could not be paused within 5 s", ExitCode.Failed, "could not be paused within 5 s")]
-    [InlineData(11, "answer|412|candidate name does not match with sync_standby", ExitCode.Failed, "Patroni answered 412: candidate name")]
+    [InlineData(11, "answer|412|candidate name does not match with sync_standby", ExitCode.Failed, "412: candidate name")]
     [InlineData(12, "reason|it was told to stop", ExitCode.TimedOut, "told to stop")]
-    [InlineData(-1, "", ExitCode.Failed, "ended could not be read")] // The log of the one-shot service was lost.
+    [InlineData(-1, "", ExitCode.Failed, "is unknown")] // The log of the one-shot service was lost.
     public void A_failure_says_why_and_that_the_poolers_are_resumed(int code, string output, ExitCode expected, string words)
     {
         DeployException failure = Assert.Throws<DeployException>(() =>
@@ -91,7 +91,11 @@ public class SwitchoverTests
     [InlineData("\"replica\"", "\"replica\"", null)]
     [InlineData("\"leader\", \"state\": \"running\"", "\"leader\", \"state\": \"starting\"", "is starting")]
     [InlineData("patroni-b", "patroni-d", "patroni-b is down")]
-    [InlineData("\"timeline\": 3, \"lag\": 0", "\"timeline\": 2, \"lag\": 0", "patroni-b is on timeline 2, the leader on 3")]
+    [InlineData(
+        "\"timeline\": 3, \"lag\": 0",
+        "\"timeline\": 2, \"lag\": 0",
+        "patroni-b is on timeline 2, but the leader is on timeline 3"
+    )]
     [InlineData("\"timeline\": 3, \"lag\": 0", "\"timeline\": 3, \"lag\": 9000000", "patroni-b lags by 9000000 bytes")]
     [InlineData("sync_standby", "replica", "0 of 1 replicas are synchronous")]
     public void What_a_cluster_lacks_to_be_healthy_is_named(string good, string bad, string? words)

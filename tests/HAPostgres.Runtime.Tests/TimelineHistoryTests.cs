@@ -58,7 +58,7 @@ public class TimelineHistoryTests
     {
         FollowedHistory history = new("orders", At("1 0/200"), At("1 0/300") with { System = "another" });
         Assert.False(history.Follows);
-        Assert.Contains("another database cluster", $"{history}", StringComparison.Ordinal);
+        Assert.Contains("system identifier", $"{history}", StringComparison.Ordinal);
     }
 
     [Fact]
@@ -66,10 +66,10 @@ public class TimelineHistoryTests
     {
         Observation<FollowedHistory> look = Observation.NotSeen<FollowedHistory>("timeout expired");
         Assert.Equal(new Check("history of orders", false, "could not be read: timeout expired"), StandbyChecks.History(s_standby, look));
-        Assert.Contains(Findings(look), static f => f.What.EndsWith("this one follows: timeout expired", StringComparison.Ordinal));
+        Assert.Contains(Findings(look), static f => f.What.EndsWith("history: timeout expired", StringComparison.Ordinal));
         StatusReport report = Report(look);
         Assert.False(report.Standby.IsSeen(out _, out _));
-        Assert.Contains("the history of the cluster that this one follows: timeout expired", report.Gaps);
+        Assert.Contains("the primary cluster's timeline history: timeout expired", report.Gaps);
     }
 
     [Fact]

@@ -39,7 +39,20 @@ public class TraceTests
         Assert.Equal(command.Id, apply.Parent);
         List<Collector.Span> steps = [.. ofCommand.Where(static s => s.Attributes.ContainsKey("hapostgres.member"))];
         Assert.NotEmpty(planned);
-        Assert.Equal(planned, string.Join('\n', steps.Select(static s => $"{s.Name}: {s.Attributes["hapostgres.reason"]}")));
+        Assert.Equal(
+            planned.Split('\n').Select(static line => line.Split(": ")[1]),
+            steps.Select(static s => s.Attributes["hapostgres.reason"])
+        );
+        // Span names are stable, unlike the plan's text.
+        Assert.Equal(
+            [
+                "settings change while the members run",
+                "patroni-c restarts PostgreSQL",
+                "patroni-b restarts PostgreSQL",
+                "patroni-a hands the leader's role over",
+            ],
+            steps.Select(static s => s.Name)
+        );
         Assert.All(steps, s => Assert.Equal((apply.Id, true), (s.Parent, s.Passed)));
     }
 
@@ -66,8 +79,8 @@ public class TraceTests
     }
 
     [Theory]
-    [InlineData("http://127.0.0.1:1", "did not take the trace")]
-    [InlineData("collector:4317", "is no address")]
+    [InlineData("http://127.0.0.1:1", "could not export")]
+    [InlineData("collector:4317", "must be a URL")]
     public async Task A_command_without_its_collector_does_its_work_and_says_so_in_a_line(string endpoint, string words)
     {
         (int exitCode, string error) = await TracedAsync(

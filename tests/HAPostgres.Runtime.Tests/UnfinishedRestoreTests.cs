@@ -120,7 +120,7 @@ public class UnfinishedRestoreTests
             Swapped,
             static async cluster =>
             {
-                await cluster.RefusesAsync(ExitCode.NotConfirmed, "is abandoned", RestoreCommand.Definition, "--abandon", "--yes");
+                await cluster.RefusesAsync(ExitCode.NotConfirmed, "will be abandoned", RestoreCommand.Definition, "--abandon", "--yes");
                 await cluster.RefusesAsync(
                     ExitCode.Failed,
                     "cannot start",
@@ -205,7 +205,7 @@ public class UnfinishedRestoreTests
         {
             using InMemoryCluster cluster = await RestoreCommandTests.UpAsync(clock);
             cluster.Repository.During = _ => cluster.Swarm.SetState("b", "down");
-            await cluster.RefusesAsync(ExitCode.Failed, "No node that is up", RestoreCommand.Definition, "--confirm", "orders");
+            await cluster.RefusesAsync(ExitCode.Failed, "orders.patroni=b", RestoreCommand.Definition, "--confirm", "orders");
             cluster.Repository.During = static _ => { };
             using (CommandContext context = cluster.Open(cluster.Manifest))
                 Assert.True(

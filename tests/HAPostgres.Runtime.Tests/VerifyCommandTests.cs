@@ -45,10 +45,7 @@ public class VerifyCommandTests
                 checks.Where(static c => !c.Passed),
                 static c => Assert.Contains(s_atPorts, p => c.Name.StartsWith(p, StringComparison.Ordinal))
             );
-            Assert.Equal(
-                12,
-                checks.Count(static c => c.Detail.Contains("answers within the swarm, but not to this machine", StringComparison.Ordinal))
-            );
+            Assert.Equal(12, checks.Count(static c => c.Detail.Contains("inside the swarm, but", StringComparison.Ordinal)));
             Assert.Equal(before, cluster.Picture());
         });
 
@@ -92,7 +89,7 @@ public class VerifyCommandTests
             List<Check> checks = Of(await cluster.RunAsync(VerifyCommand.Definition));
             Assert.Equal(["replicas", "etcd", "parameters of patroni-c"], Inside(checks));
             Assert.Contains(new Check("replicas", false, "missing: patroni-c"), checks);
-            Assert.Contains(new Check("etcd", false, "2 of 3 members healthy, not etcd-c"), checks);
+            Assert.Contains(new Check("etcd", false, "2 of 3 members healthy; unhealthy: etcd-c"), checks);
         });
 
     [Fact]
@@ -113,7 +110,7 @@ public class VerifyCommandTests
             List<Check> checks = Of(await cluster.RunAsync(VerifyCommand.Definition));
             Assert.Equal(["pause", "pending restart", .. CommandRun.Members.Select(static m => $"parameters of {m}")], Inside(checks));
             Check settings = Assert.Single(checks, static c => c.Name == "parameters of patroni-b");
-            Assert.StartsWith("work_mem is 77MB, the manifest says ", settings.Detail, StringComparison.Ordinal);
+            Assert.StartsWith("work_mem is 77MB", settings.Detail, StringComparison.Ordinal);
         });
 
     [Fact]

@@ -9,8 +9,8 @@ public class VerifyTests
 {
     [Theory]
     [InlineData("etcd1 etcd2 etcd3", "", true, "3 of 3 members healthy")]
-    [InlineData("etcd1 etcd3", "etcd2", false, "2 of 3 members healthy, not etcd2")]
-    [InlineData("etcd3", "etcd1 etcd2", false, "1 of 3 members healthy, not etcd1, etcd2: no quorum")]
+    [InlineData("etcd1 etcd3", "etcd2", false, "2 of 3 members healthy; unhealthy: etcd2")]
+    [InlineData("etcd3", "etcd1 etcd2", false, "1 of 3 members healthy; unhealthy: etcd1, etcd2; no quorum")]
     public void Etcd_s_check_names_the_members_that_are_not_healthy(string healthy, string silent, bool passes, string detail)
     {
         IEnumerable<EtcdView> Views(string names, bool healthy) =>
@@ -26,7 +26,7 @@ public class VerifyTests
     {
         Check check = VerifyCommand.Etcd([new EtcdView("etcd1", "", true, true, null, "") { Alarms = EquatableArray.Of("NOSPACE") }], 1);
 
-        Assert.Equal(new Check("etcd", false, "1 of 1 members healthy; etcd takes no writes: the alarm NOSPACE is on"), check);
+        Assert.Equal(new Check("etcd", false, "1 of 1 members healthy; etcd rejects writes (active alarm: NOSPACE)"), check);
     }
 
     [Theory]

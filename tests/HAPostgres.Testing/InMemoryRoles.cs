@@ -35,7 +35,7 @@ internal sealed class InMemoryRoles(InMemorySwarm swarm, Func<ClusterTopology> t
     public JobAnswer Change(JobRequest job)
     {
         if (job["HAPG_WAIT"] == "1" && !LetsCertificatesIn)
-            return new JobAnswer("", 1, "does not let the superuser in by its certificate alone");
+            return new JobAnswer("", 1, "does not accept certificate authentication for the superuser");
         if (!LetsCertificatesIn && job.Secrets["superuser_password"] != _passwords[job["HAPG_SUPERUSER"]])
             return new JobAnswer("", 1, "password authentication failed for user \"postgres\"");
         if (job["HAPG_SECOND"] is { Length: > 0 } second)

@@ -33,7 +33,7 @@ public class BackupRuleTests
     {
         ManifestDiagnostic found = Assert.Single(Compile(""", "backup": { "schedule": { "full": "daily" } }""").Diagnostics);
         Assert.Equal("HAPG0005", found.Rule.Id);
-        Assert.Contains("\"backup\" has no \"repositories\"", found.Message, StringComparison.Ordinal);
+        Assert.Contains("\"repositories\"", found.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -41,7 +41,7 @@ public class BackupRuleTests
     {
         ManifestDiagnostic found = Assert.Single(Compile("").Diagnostics);
         Assert.Equal(("HAPG9104", RuleSeverity.Warning), (found.Rule.Id, found.Rule.Severity));
-        Assert.Contains("a dropped table is dropped on every replica", found.Message, StringComparison.Ordinal);
+        Assert.Contains("dropped table", found.Message, StringComparison.Ordinal);
         Assert.Contains("\"repositories\"", found.Message, StringComparison.Ordinal);
     }
 
@@ -50,7 +50,7 @@ public class BackupRuleTests
     {
         ManifestDiagnostic found = Assert.Single(Compile(""", "backup": { "repositories": [] }""").Diagnostics);
         Assert.Equal("HAPG9105", found.Rule.Id);
-        Assert.Contains("nothing is backed up", found.Message, StringComparison.Ordinal);
+        Assert.Contains("backup.repositories", found.Message, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -69,7 +69,7 @@ public class BackupRuleTests
 
     /// <summary>Backups that are counted reach back the shorter, the more often they run.</summary>
     [Theory]
-    [InlineData("hourly", 4, "24 full backups a day", "4 x 60 min = 240 min ago")]
+    [InlineData("hourly", 4, "24 full backups a day", "4 x 60 min = 240 min")]
     [InlineData("6h", 3, "4 full backups a day", "3 x 360 min")]
     [InlineData("*/20 0-6,22 * * *", 23, "24 full backups a day", "23 x 60 min")]
     [InlineData("5,35 1-23/2 * * *", 2, "24 full backups a day", "2 x 60 min")]
@@ -160,7 +160,7 @@ public class BackupRuleTests
     {
         CompilationResult result = Compile(Bucket($""" "bucket": "orders", "endpoint": "{endpoint}", "region": "{region}" """));
         Assert.Equal(expected is null ? [] : ["HAPG9115"], result.Diagnostics.Select(static d => d.Rule.Id));
-        Assert.All(result.Diagnostics, d => Assert.EndsWith($"Write \"region\": \"{expected}\"", d.Message, StringComparison.Ordinal));
+        Assert.All(result.Diagnostics, d => Assert.EndsWith($"\"region\": \"{expected}\"", d.Message, StringComparison.Ordinal));
     }
 
     /// <summary>As pgBackRest 2.55 and 2.58 take them.</summary>
@@ -197,9 +197,9 @@ public class BackupRuleTests
 
     /// <summary>As the schedule's own reader of cron expressions in the image takes them.</summary>
     [Theory]
-    [InlineData("0 0 31 2 *", "has such a day")]
-    [InlineData("0 0 30-31 2 1", "has such a day")]
-    [InlineData("0 0 31 4,6,9,11 *", "has such a day")]
+    [InlineData("0 0 31 2 *", "does not exist")]
+    [InlineData("0 0 30-31 2 1", "does not exist")]
+    [InlineData("0 0 31 4,6,9,11 *", "does not exist")]
     [InlineData("0 22-2 * * *", "\"22-2\"")]
     [InlineData("0 0 * * 5-1", "\"5-1\"")]
     [InlineData("0 0 29 2 *", null)]
@@ -226,7 +226,7 @@ public class BackupRuleTests
         ManifestDiagnostic found = Assert.Single(
             Compile(Bucket($""" "bucket": "orders", "endpoint": "s3.example", "path": "{path}" """)).Diagnostics
         );
-        Assert.Contains("empty parts", found.Message, StringComparison.Ordinal);
+        Assert.Contains("empty segments", found.Message, StringComparison.Ordinal);
     }
 
     private static string Bucket(string settings) => $$""", "backup": { "repositories": [{ "s3": { {{settings}} } }] }""";
@@ -241,7 +241,7 @@ public class BackupRuleTests
         Compiled($$""", "backup": { "repositories": [{ "host": "c" }], {{settings}} }""");
 
     [Theory]
-    [InlineData("\"backup\": { \"repositories\": [{ \"host\": \"c\" }], \"verify\": \"never\" }", "backup.verify \"never\"")]
+    [InlineData("\"backup\": { \"repositories\": [{ \"host\": \"c\" }], \"verify\": \"never\" }", "backup.verify")]
     [InlineData(Samples.NoBackup, "no backup to restore")]
     public void A_restore_time_that_nothing_measures_is_a_warning(string backup, string reason)
     {

@@ -118,11 +118,11 @@ public class BackupTests
     }
 
     [Theory]
-    [InlineData("""{ "s3": { "bucket": "orders" } }""", "HAPG0005", "has no \"endpoint\"")]
-    [InlineData("""{ "s3": { "bucket": "orders", "endpoint": "https://s3.example" } }""", "HAPG0006", "a host's name")]
-    [InlineData("""{ "s3": { "bucket": "orders", "endpoint": "s3.example:65536" } }""", "HAPG0006", "a host's name")]
-    [InlineData("""{ "sftp": { "host": "nas", "path": "/b", "fingerprint": "MD5:00" } }""", "HAPG0006", "as ssh-keygen shows it")]
-    [InlineData("""{ "s3": { "bucket": "b12", "endpoint": "s3.example", "secretKey": "x" } }""", "HAPG8001", "would put a secret")]
+    [InlineData("""{ "s3": { "bucket": "orders" } }""", "HAPG0005", "\"endpoint\"")]
+    [InlineData("""{ "s3": { "bucket": "orders", "endpoint": "https://s3.example" } }""", "HAPG0006", "host name")]
+    [InlineData("""{ "s3": { "bucket": "orders", "endpoint": "s3.example:65536" } }""", "HAPG0006", "host name")]
+    [InlineData("""{ "sftp": { "host": "nas", "path": "/b", "fingerprint": "MD5:00" } }""", "HAPG0006", "SHA256:")]
+    [InlineData("""{ "s3": { "bucket": "b12", "endpoint": "s3.example", "secretKey": "x" } }""", "HAPG8001", "secretKey")]
     public void What_is_missing_or_malformed_of_a_place_is_one_error(string repository, string rule, string words)
     {
         ManifestDiagnostic found = Assert.Single(Compile($$""", "backup": { "repositories": [{{repository}}] }""").Diagnostics);

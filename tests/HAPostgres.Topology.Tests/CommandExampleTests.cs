@@ -8,7 +8,7 @@ namespace HAPostgres;
 /// </summary>
 public partial class CommandExampleTests
 {
-    private const string Everywhere = "Options of every command";
+    private const string Everywhere = "Global options";
 
     private static readonly Dictionary<string, string> s_sections = Section()
         .Matches(Read("docs/commands.md"))

@@ -190,7 +190,7 @@ public class CrossSettingTests
     [Theory, InlineData("de-DE"), InlineData("de_DE"), InlineData("de_DE.ISO-8859-1")]
     public void A_locale_in_another_spelling_gets_a_proposal(string locale) =>
         Assert.Contains(
-            "did you mean \"de_DE.UTF-8\"?",
+            "\"de_DE.UTF-8\"?",
             Assert.Single(Compile($$""" "postgres": { "databases": [{ "name": "app", "locale": "{{locale}}" }] } """).Diagnostics).Message,
             StringComparison.Ordinal
         );

@@ -115,7 +115,7 @@ public class HandWrittenStackTests
 
         ManifestDiagnostic found = Assert.Single(result.Diagnostics);
         Assert.Equal("HAPG7002", found.Rule.Id);
-        Assert.Contains("on \"a\" (likewise on \"b\", \"c\") add up to", found.Message, StringComparison.Ordinal);
+        Assert.Contains("on \"a\" (also on \"b\", \"c\")", found.Message, StringComparison.Ordinal);
         Assert.Contains("= 23GB", found.Message, StringComparison.Ordinal);
     }
 

@@ -8,7 +8,7 @@ namespace HAPostgres;
 /// <summary>
 /// The reader against System.Text.Json with comments skipped, trailing commas allowed and names written once: the same verdict, and the
 /// same values.
-/// The intended differences, which docs/architecture.md explains: a byte order mark is skipped; comments may stand wherever space may, and
+/// The intended differences, which docs/contributing/design.md explains: a byte order mark is skipped; comments may stand wherever space may, and
 /// hold anything;
 /// and bytes that are no UTF-8 have become U+FFFD before the reader is asked.
 /// </summary>

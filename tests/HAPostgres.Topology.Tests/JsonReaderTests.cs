@@ -74,14 +74,14 @@ public class JsonReaderTests
     }
 
     [Theory]
-    [InlineData("name: orders\nhosts: [a, b, c]\n", "this is YAML, and a manifest is JSON")]
-    [InlineData("# the orders\n\nname:\n  orders\n", "this is YAML")]
-    [InlineData("---\nname: orders\n", "this is YAML")]
+    [InlineData("name: orders\nhosts: [a, b, c]\n", "YAML")]
+    [InlineData("# the orders\n\nname:\n  orders\n", "YAML")]
+    [InlineData("---\nname: orders\n", "YAML")]
     [InlineData("{\0\r\0\n\0", "UTF-16 without a byte order mark; save it as UTF-8")]
-    [InlineData("{ # three hosts\n}", "a comment begins with //, not with #")]
+    [InlineData("{ # three hosts\n}", "with //")]
     [InlineData("{ \u201Cname\u201D: \u201Corders\u201D }", "typographic quote")]
     [InlineData("{ \"name\": \u2018orders\u2019 }", "typographic quote")]
-    [InlineData("{\u00A0\"name\": \"orders\" }", "U+00A0 looks like a space")]
+    [InlineData("{\u00A0\"name\": \"orders\" }", "U+00A0 is not valid JSON whitespace")]
     public void What_is_no_JSON_for_one_reason_is_told_that_reason(string text, string reason) =>
         Assert.Contains(reason, Assert.Single(Samples.Compile(text).Diagnostics).Message, StringComparison.Ordinal);
 

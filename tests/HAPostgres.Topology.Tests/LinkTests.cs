@@ -6,7 +6,16 @@ namespace HAPostgres;
 /// <summary>Links between the pages lead to a file, and to a heading in it.</summary>
 public partial class LinkTests
 {
-    private static readonly string[] s_folders = [".", "docs", "docs/rules", "tests/lab", "templates/images"];
+    private static readonly string[] s_folders =
+    [
+        ".",
+        "docs",
+        "docs/contributing",
+        "docs/rules",
+        "benchmarks/results",
+        "tests/lab",
+        "templates/images",
+    ];
 
     public static TheoryData<string> Pages =>
         [.. s_folders.SelectMany(static f => Directory.EnumerateFiles(Path.Combine(Samples.Root, f), "*.md")).Select(Name).Order()];

@@ -28,7 +28,7 @@ public class ManifestBinderTests
         var found = Samples.Compile($"{Start}{section}, {Samples.NoBackup} }}").Diagnostics;
 
         Assert.All(found, static d => Assert.Equal("HAPG0003", d.Rule.Id));
-        Assert.Contains(found, d => d.Message.Contains($"did you mean \"{meant}\"?", StringComparison.Ordinal));
+        Assert.Contains(found, d => d.Message.Contains($"\"{meant}\"?", StringComparison.Ordinal));
     }
 
     [Theory]
@@ -36,11 +36,7 @@ public class ManifestBinderTests
     [InlineData("""{ "name": "orders", "HOSTS": ["a", "b", "c"] }""", "hosts")]
     [InlineData("""{ "name": "orders", "hosts": ["a", "b", "c"], "backup": { "repositories": [{ "hots": "a" }] } }""", "host")]
     public void A_misspelt_name_is_not_reported_as_missing_too(string manifest, string meant) =>
-        Assert.Contains(
-            $"did you mean \"{meant}\"?",
-            Assert.Single(Samples.Compile(manifest).Diagnostics).Message,
-            StringComparison.Ordinal
-        );
+        Assert.Contains($"\"{meant}\"?", Assert.Single(Samples.Compile(manifest).Diagnostics).Message, StringComparison.Ordinal);
 
     [Theory]
     [InlineData("HAPG0004", "\"patroni\": { \"ttl\": 30 }")]

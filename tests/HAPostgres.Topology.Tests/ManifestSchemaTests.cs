@@ -88,9 +88,7 @@ public class ManifestSchemaTests
         CompilationResult result = Samples.Compile(text);
         return result.Diagnostics.Any(static d => d.Rule.Id is "HAPG0001" or "HAPG0002")
             || result.Diagnostics.Any(static d => d.Rule.Id == "HAPG0007" && !IsNumber(d.Message))
-            || result.Diagnostics.Any(static d =>
-                d.Rule.Id == "HAPG0006" && d.Message.Contains("a whole number", StringComparison.Ordinal)
-            );
+            || result.Diagnostics.Any(static d => d.Rule.Id == "HAPG0006" && d.Message.Contains("an integer", StringComparison.Ordinal));
     }
 
     /// <summary>"... is 0, but must be 1 to 65535": a number has no unit behind it.</summary>

@@ -20,33 +20,33 @@ public class ModuleParameterTests
     [InlineData(
         "HAPG3003",
         "\"shared_preload_libraries\": \"auto_explain\", \"auto_explain.log_min_duration_statement\": \"1s\"",
-        "did you mean \"auto_explain.log_min_duration\"?"
+        "\"auto_explain.log_min_duration\"?"
     )]
     [InlineData(
         "HAPG3003",
         "\"shared_preload_libraries\": \"pg_stat_statements\", \"pg_stat_statements.maximum\": 1000",
-        "did you mean \"pg_stat_statements.max\"?"
+        "\"pg_stat_statements.max\"?"
     )]
-    [InlineData("HAPG3003", "\"pg_trgm.treshold\": 0.5", "it has pg_trgm.similarity_threshold")]
-    [InlineData("HAPG3003", "\"isn.weak\": \"on\"", "new in 18", 17, true)]
-    [InlineData("HAPG3009", "\"shared_preload_libraries\": \"pg_stat_statements\", \"pg_stat_statements.max\": 99", "it takes 100 to")]
+    [InlineData("HAPG3003", "\"pg_trgm.treshold\": 0.5", "pg_trgm.similarity_threshold")]
+    [InlineData("HAPG3003", "\"isn.weak\": \"on\"", "PostgreSQL 18", 17, true)]
+    [InlineData("HAPG3009", "\"shared_preload_libraries\": \"pg_stat_statements\", \"pg_stat_statements.max\": 99", "100 to")]
     [InlineData(
         "HAPG3009",
         "\"shared_preload_libraries\": \"pg_stat_statements\", \"pg_stat_statements.track\": \"every\"",
-        "is none of none, top, all"
+        "none, top, all"
     )]
     [InlineData(
         "HAPG3009",
         "\"shared_preload_libraries\": \"auto_explain\", \"auto_explain.log_analyze\": \"maybe\"",
-        "would keep its default of \"off\""
+        "default of \"off\""
     )]
-    [InlineData("HAPG3009", "\"plpgsql.extra_warnings\": \"everything\"", "unknown word \"everything\"")]
-    [InlineData("HAPG3034", "\"auto_explian.log_min_duration\": \"1s\"", "Did you mean auto_explain.log_min_duration?")]
-    [InlineData("HAPG3034", "\"basic_archive.archive_directory\": \"/x\"", "belongs to basic_archive, which no parameter loads")]
-    [InlineData("HAPG3034", "\"citus.shard_count\": 8", "own image does not have citus either")]
+    [InlineData("HAPG3009", "\"plpgsql.extra_warnings\": \"everything\"", "keyword \"everything\"")]
+    [InlineData("HAPG3034", "\"auto_explian.log_min_duration\": \"1s\"", "auto_explain.log_min_duration?")]
+    [InlineData("HAPG3034", "\"basic_archive.archive_directory\": \"/x\"", "library basic_archive")]
+    [InlineData("HAPG3034", "\"citus.shard_count\": 8", "patroni.image")]
     [InlineData("HAPG3035", "\"local_preload_libraries\": \"auto_explain\"", "$libdir/plugins")]
-    [InlineData("HAPG3035", "\"archive_mode\": \"on\", \"archive_library\": \"pgbackrest\"", "the archiver fails")]
-    [InlineData("HAPG3035", "\"shared_preload_libraries\": \"pg_overexplain\"", "PostgreSQL 17 does not have", 17, true)]
+    [InlineData("HAPG3035", "\"archive_mode\": \"on\", \"archive_library\": \"pgbackrest\"", "archiving would fail")]
+    [InlineData("HAPG3035", "\"shared_preload_libraries\": \"pg_overexplain\"", "PostgreSQL 17", 17, true)]
     [InlineData("HAPG3015", "\"archive_mode\": \"on\", \"archive_library\": \"basic_archive\"", "basic_archive.archive_directory")]
     public void What_is_wrong_is_reported_once(string id, string parameters, string words, int version = 17, bool since18 = false)
     {

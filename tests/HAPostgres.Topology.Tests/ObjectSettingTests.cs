@@ -85,7 +85,7 @@ public class ObjectSettingTests
     )]
     [InlineData(
         "HAPG3090",
-        "can also write",
+        "member of \"app\"",
         "'postgres': { 'roles': ['app', { 'name': 'r', 'memberOf': ['app'] }], 'databases': [{ 'name': 'd', 'grants': ['r'] }] }"
     )]
     [InlineData("HAPG3095", "no password", "'postgres': { 'roles': [{ 'name': 'app', 'disablePassword': true }] }")]
@@ -118,14 +118,10 @@ public class ObjectSettingTests
     )]
     [InlineData("HAPG1019", "SSH", "'pgbouncer': { 'port': 22 }")]
     [InlineData("HAPG3099", "omits", $"{Custom}, 'postgres': {{ 'parameters': {{ 'local_preload_libraries': 'mine' }} }}")]
-    [InlineData(
-        "HAPG3095",
-        "Write +g",
-        "'postgres': { 'roles': ['app', { 'name': 'g', 'login': false }], 'hba': ['hostssl all g all cert'] }"
-    )]
+    [InlineData("HAPG3095", "+g", "'postgres': { 'roles': ['app', { 'name': 'g', 'login': false }], 'hba': ['hostssl all g all cert'] }")]
     [InlineData(
         "HAPG3086",
-        "remove the schema",
+        "Remove the schema",
         "'postgres': { 'databases': [{ 'name': 'd', 'extensions': [{ 'name': 'postgis_topology', 'schema': 'topology' }] }] }"
     )]
     [InlineData("HAPG3095", "expired", "'postgres': { 'roles': [{ 'name': 'app', 'validUntil': '2024-12-31' }] }")]
@@ -155,16 +151,8 @@ public class ObjectSettingTests
         "'postgres': { 'databases': [{ 'name': 'd', 'extensions': [{ 'name': 'plperl', 'schema': 'public' }] }] }"
     )]
     [InlineData("HAPG3097", "timescaledb", $"{Custom}, 'postgres': {{ 'parameters': {{ 'shared_preload_libraries': 'timescaldb' }} }}")]
-    [InlineData(
-        "HAPG3086",
-        "did you mean \"pg_read_all_data\"",
-        "'postgres': { 'roles': [{ 'name': 'app', 'memberOf': ['pg_read_al_data'] }] }"
-    )]
-    [InlineData(
-        "HAPG3086",
-        "from PostgreSQL 17",
-        "'postgres': { 'version': 15, 'roles': [{ 'name': 'app', 'memberOf': ['pg_maintain'] }] }"
-    )]
+    [InlineData("HAPG3086", "\"pg_read_all_data\"?", "'postgres': { 'roles': [{ 'name': 'app', 'memberOf': ['pg_read_al_data'] }] }")]
+    [InlineData("HAPG3086", "PostgreSQL 17", "'postgres': { 'version': 15, 'roles': [{ 'name': 'app', 'memberOf': ['pg_maintain'] }] }")]
     [InlineData("HAPG3086", "is reserved", "'postgres': { 'roles': [{ 'name': 'app', 'memberOf': ['postgres'] }] }")]
     [InlineData("HAPG3086", "is reserved", "'postgres': { 'databases': [{ 'name': 'd', 'grants': ['PUBLIC'] }] }")]
     [InlineData(
@@ -191,7 +179,7 @@ public class ObjectSettingTests
             + "'s', 'owner': 'r' }] }] }"
     )]
     [InlineData("HAPG3096", "pgaudit.role", "'postgres': { 'audit': ['ddl'], 'parameters': { 'pgaudit.role': 'auditor' } }")]
-    [InlineData("HAPG3096", "the proxy closes", "'postgres': { 'slowQueries': '1d' }")]
+    [InlineData("HAPG3096", "HAProxy", "'postgres': { 'slowQueries': '1d' }")]
     [InlineData(
         "HAPG3097",
         "1.7, 1.8",
@@ -217,7 +205,7 @@ public class ObjectSettingTests
     [InlineData("HAPG1017", "runs Prometheus", "'networks': { 'prometheusEgress': { 'subnet': '172.28.5.0/24' } }")]
     [InlineData("HAPG1017", "Raise maxSize", "'monitoring': { 'prometheus': { 'host': 'a', 'retention': '365d', 'maxSize': '1GB' } }")]
     [InlineData("HAPG7052", "not pinned", "'monitoring': { 'prometheus': { 'host': 'a', 'grafana': 'grafana/grafana' } }")]
-    [InlineData("HAPG0006", "whole number", "'pgbouncer': { 'maxClientConnections': 1000.5 }")]
+    [InlineData("HAPG0006", "integer", "'pgbouncer': { 'maxClientConnections': 1000.5 }")]
     public void A_mistake_is_reported_once(string id, string message, string settings)
     {
         ManifestDiagnostic found = Assert.Single(Samples.Compile(Text(settings)).Diagnostics);

@@ -68,9 +68,9 @@ public class PostgresRuleTests
         Assert.Equal(id, Assert.Single(Compile(parameters).Diagnostics).Rule.Id);
 
     [Theory]
-    [InlineData(15, "2 of its own")]
-    [InlineData(17, "1 of its own")]
-    public void A_version_counts_its_own_processes(int version, string not)
+    [InlineData(15, "+ 1 internal")]
+    [InlineData(17, "+ 2 internal")]
+    public void A_version_counts_its_own_processes(int version, string term)
     {
         ManifestDiagnostic found = Assert.Single(
             Samples
@@ -84,7 +84,7 @@ public class PostgresRuleTests
         );
 
         Assert.Equal("HAPG3022", found.Rule.Id);
-        Assert.DoesNotContain(not, found.Message, StringComparison.Ordinal);
+        Assert.Contains(term, found.Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -43,7 +43,7 @@ public class PostgresSettingTests
             static d => d.Rule.Id == "HAPG3046"
         );
 
-        Assert.Contains("\"hostssl all x samenet scram-sha-256\" above", unreached.Message, StringComparison.Ordinal);
+        Assert.Contains("\"hostssl all x samenet scram-sha-256\"", unreached.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -107,7 +107,7 @@ public class PostgresSettingTests
     {
         ManifestDiagnostic found = Assert.Single(Compile($$"""{{setting}}, "parameters": { "{{parameter}}": "{{stated}}" }""").Diagnostics);
         Assert.Equal("HAPG3044", found.Rule.Id);
-        Assert.Contains($"Add {missing} there", found.Message, StringComparison.Ordinal);
+        Assert.Contains($"Add {missing}", found.Message, StringComparison.Ordinal);
     }
 
     private static CompilationResult Compile(string settings) =>

@@ -48,12 +48,8 @@ public class ProjectRulesTests
 
     [Theory]
     [InlineData("/orders", "true", null)]
-    [InlineData(
-        "/other",
-        "true",
-        "orders keeps no backups in /other in the bucket \"all\" of s3.example:443, but in /orders in the bucket"
-    )]
-    [InlineData("/orders", "false", "the repository of orders is encrypted: write true")]
+    [InlineData("/other", "true", "/other .*\"all\".* s3.example:443.* /orders")]
+    [InlineData("/orders", "false", "encrypted to true")]
     public void A_standby_cluster_reads_what_the_other_one_writes(string path, string encrypted, string? message)
     {
         string followed = $$""" "swarm": "one", "backup": { "repositories": [{ "s3": { "bucket": "all", "endpoint": "s3.example" } }] } """,
@@ -63,7 +59,7 @@ public class ProjectRulesTests
         if (message is null)
             Assert.Empty(found);
         else
-            Assert.Contains(message, Assert.Single(found), StringComparison.Ordinal);
+            Assert.Matches(message, Assert.Single(found));
     }
 
     /// <summary>

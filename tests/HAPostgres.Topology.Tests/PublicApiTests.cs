@@ -3,10 +3,18 @@ using Xunit;
 
 namespace HAPostgres;
 
-/// <summary>Programs that were written against an earlier release still compile: docs/api has what it had.</summary>
+/// <summary>Programs that were written against an earlier release still compile, and their binaries still load.</summary>
 public partial class PublicApiTests
 {
     private static readonly string s_releases = Path.Combine(Samples.Root, "tests", "releases");
+
+    private static readonly Declaration[] s_current =
+    [
+        .. Directory
+            .GetDirectories(Path.Combine(Samples.Root, "src"))
+            .SelectMany(static project => Directory.GetFiles(project, "PublicApi.txt"))
+            .SelectMany(Declarations),
+    ];
 
     /// <summary>As in "699db6d/api/HAPostgres.Runtime.txt".</summary>
     public static TheoryData<string> Assemblies =>
@@ -20,28 +28,58 @@ public partial class PublicApiTests
     [MemberData(nameof(Assemblies))]
     public void No_type_and_no_member_of_an_earlier_release_is_gone(string assembly)
     {
-        // Whatever assembly has it now: the package HAPostgres brings all of them.
-        HashSet<string> now = [.. Directory.GetFiles(Path.Combine(Samples.Root, "docs", "api")).SelectMany(Members)];
+        HashSet<(string, string)> current = [.. s_current.Select(static d => (d.Type, d.Text))];
 
-        Assert.DoesNotContain(Members(Path.Combine(s_releases, assembly)), m => !now.Contains(m));
+        Assert.DoesNotContain(Released(assembly), d => !current.Contains((d.Type, d.Text)));
     }
 
-    /// <summary>Each type, and each member behind its type. That a caller no longer has to give a value breaks nobody.</summary>
-    private static IEnumerable<string> Members(string file)
+    /// <summary>A binary names each type together with its assembly, so a type that moves needs a forward.</summary>
+    [Theory]
+    [MemberData(nameof(Assemblies))]
+    public void Every_type_of_an_earlier_release_loads_through_its_original_assembly(string assembly) =>
+        Assert.All(
+            Released(assembly).Select(static d => d.Type).Distinct(),
+            type => Assert.NotNull(Type.GetType($"{type}, {Path.GetFileNameWithoutExtension(assembly)}, Version=0.1.0.0"))
+        );
+
+    [Theory]
+    [MemberData(nameof(Assemblies))]
+    public void No_type_of_an_earlier_release_has_a_newly_required_member(string assembly)
+    {
+        Declaration[] released = Released(assembly);
+        HashSet<string> types = [.. released.Select(static d => d.Type)];
+
+        Assert.Empty(s_current.Where(d => d.IsRequired && types.Contains(d.Type)).Except(released));
+    }
+
+    private static Declaration[] Released(string assembly) => [.. Declarations(Path.Combine(s_releases, assembly))];
+
+    private static IEnumerable<Declaration> Declarations(string file)
     {
         string space = "",
             type = "";
         foreach (string line in File.ReadLines(file))
         {
             if (line.StartsWith("namespace ", StringComparison.Ordinal))
-                space = line;
-            else if (Type().Match(line) is { Success: true } found)
-                yield return type = $"{space}, {found.Value.Trim()}";
+                space = line["namespace ".Length..];
+            else if (TypeDeclaration().Match(line) is { Success: true } found)
+            {
+                int arity = found.Groups["parameter"].Captures.Count;
+                type = $"{space}.{found.Groups["name"].Value}{(arity > 0 ? $"`{arity}" : "")}";
+                yield return new(type, found.Groups["kind"].Value, IsRequired: false);
+            }
             else if (line.StartsWith("        ", StringComparison.Ordinal))
-                yield return $"{type}: {line.Trim().Replace("required ", "", StringComparison.Ordinal)}";
+            {
+                string member = line.Replace(" required ", " ", StringComparison.Ordinal);
+                yield return new(type, member.Trim(), IsRequired: member != line);
+            }
         }
     }
 
-    [GeneratedRegex(@"(?<=^    public .*)(class|struct|enum|interface) [\w<>]+")]
-    private static partial Regex Type();
+    [GeneratedRegex(@"^    public [a-z ]*?(?<kind>class|struct|enum|interface) (?<name>\w+)(<((?<parameter>[\w ]+),?)+>)?")]
+    private static partial Regex TypeDeclaration();
+
+    /// <param name="Type">The name that reflection uses.</param>
+    /// <param name="Text">The kind of the type, or one of its members without the modifier <c>required</c>.</param>
+    private sealed record Declaration(string Type, string Text, bool IsRequired);
 }

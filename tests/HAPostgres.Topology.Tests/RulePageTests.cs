@@ -46,8 +46,8 @@ public class RulePageTests
         Assert.Equal(id, page.Id);
         Assert.Equal(rule.Title, page.Title);
         Assert.Equal(rule.Severity.ToString().ToLowerInvariant(), page.Severity);
-        Assert.Contains("\n## Why\n", page.Text, StringComparison.Ordinal);
-        Assert.Contains("\n## Instead\n", page.Text, StringComparison.Ordinal);
+        Assert.Contains("\n## Cause\n", page.Text, StringComparison.Ordinal);
+        Assert.Contains("\n## How to fix\n", page.Text, StringComparison.Ordinal);
     }
 
     [Theory]

@@ -65,9 +65,9 @@ public class SizingTests
     {
         IReadOnlyList<SizedParameter> parameters = Sizing.Of(ManifestCompiler.Compile(Samples.Example).Topology!);
 
-        Assert.All(s_stated, name => Assert.Equal("stated in the manifest", parameters.Single(p => p.Name == name).Origin));
+        Assert.All(s_stated, name => Assert.Equal("set in the manifest", parameters.Single(p => p.Name == name).Origin));
         Assert.Equal("fixed", parameters.Single(static p => p.Name == "wal_sender_timeout").Origin);
-        Assert.Equal("members, slots and 6 for copies, at least 10", parameters.Single(static p => p.Name == "max_wal_senders").Origin);
+        Assert.Matches("members.*slots.* 6 .* 10", parameters.Single(static p => p.Name == "max_wal_senders").Origin);
     }
 
     private static PostgresTopology Resolve(string host, string parameters = "") => Compile(host, parameters).Postgres;

@@ -20,7 +20,9 @@ public class TemplateTextTests
                     !accepted,
                     Samples
                         .Compile($$"""{ "name": "orders", "hosts": ["a", "b", "c"], {{section}} }""")
-                        .Diagnostics.Any(static d => d.Message.Contains("without spaces, colons and", StringComparison.Ordinal))
+                        .Diagnostics.Any(static d =>
+                            d.Rule.Id == "HAPG0006" && d.Message.Contains("absolute path", StringComparison.Ordinal)
+                        )
                 )
         );
 }

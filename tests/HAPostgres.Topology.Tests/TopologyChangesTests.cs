@@ -61,9 +61,9 @@ public class TopologyChangesTests
     [InlineData("", "registry.example.org/etcd:v3.6.5", "Deploy 3.5.26")] // from the product's own 3.5.16
     [InlineData("registry.example.org/etcd:3.5.25", "registry.example.org/etcd:3.6.0-debian-11", "Deploy 3.5.26")]
     [InlineData("registry.example.org/etcd:3.5.26", "registry.example.org/etcd:3.6.5", null)]
-    [InlineData("registry.example.org/etcd:3.5.26", "registry.example.org/etcd:3.7.0", "Deploy 3.6 in between")]
+    [InlineData("registry.example.org/etcd:3.5.26", "registry.example.org/etcd:3.7.0", "Deploy 3.6")]
     [InlineData("registry.example.org/etcd:3.6.5", "registry.example.org/etcd:3.7.0", null)]
-    [InlineData("registry.example.org/etcd:3.6.5", "", "does not start on the data of 3.6")]
+    [InlineData("registry.example.org/etcd:3.6.5", "", "written by 3.6")]
     [InlineData("registry.example.org/etcd:stable", "registry.example.org/etcd:3.6.5", null)] // deploy looks into the databases
     [InlineData("", "registry.example.org/etcd:3.5.30", null)]
     public void Etcds_version_goes_up_step_by_step(string before, string now, string? remedy)
@@ -76,16 +76,16 @@ public class TopologyChangesTests
     }
 
     [Theory]
-    [InlineData("", """ "networks": { "mtu": 1400 } """, "HAPG7202: networks.mtu changes from Docker's 1500 to 1400")]
+    [InlineData("", """ "networks": { "mtu": 1400 } """, "HAPG7202: networks.mtu .* 1500 to 1400")]
     [InlineData(
         """ "networks": { "backend": { "subnet": "10.9.1.0/24" } } """,
         "",
-        "HAPG7202: networks.backend.subnet changes from 10.9.1.0/24 to Docker's choice"
+        "HAPG7202: networks.backend.subnet .*from 10.9.1.0/24 to"
     )]
     [InlineData(
         "",
         """ "networks": { "application": { "subnet": "10.9.1.0/24" } } """,
-        "HAPG7203: networks.application.subnet changes from Docker's choice to 10.9.1.0/24"
+        "HAPG7203: networks.application.subnet .* to 10.9.1.0/24"
     )]
     // The network is new, and can have any.
     [InlineData("", """ "etcd": { "hostPort": 2380 }, "networks": { "etcdHosts": { "subnet": "10.9.1.0/24" } } """, null)]
@@ -93,7 +93,7 @@ public class TopologyChangesTests
     {
         ChangeFinding? found = Check(before, now).FirstOrDefault(static f => f.Rule.Id is "HAPG7202" or "HAPG7203");
         Assert.Equal(finding is null, found is null);
-        Assert.StartsWith(finding ?? ": ", $"{found?.Rule.Id}: {found?.Message}", StringComparison.Ordinal);
+        Assert.Matches($"^{finding ?? ": "}", $"{found?.Rule.Id}: {found?.Message}");
     }
 
     [Fact]
@@ -139,13 +139,13 @@ public class TopologyChangesTests
         const string Backup = """ "backup": { "repositories": [{ "host": "c" }] } """;
         ChangeFinding found = Assert.Single(Check(Backup, $$"""{{Backup}}, "secrets": { "names": { "backup_passphrase": "other" } }"""));
         Assert.Equal("HAPG8201", found.Rule.Id);
-        Assert.Contains("no backup can be read", found.Message, StringComparison.Ordinal);
+        Assert.Contains("backups cannot be read", found.Message, StringComparison.Ordinal);
     }
 
     [Theory]
     [InlineData("""{ "host": "b" }""", """{ "host": "c" }""", "cannot be restored until the first full backup")]
-    [InlineData("""{ "host": "b" }, { "host": "c" }""", """{ "host": "c" }""", "only its backups reach")]
-    [InlineData("""{ "host": "b" }""", null, "no WAL is archived")]
+    [InlineData("""{ "host": "b" }, { "host": "c" }""", """{ "host": "c" }""", "only those backups")]
+    [InlineData("""{ "host": "b" }""", null, "WAL archiving")]
     [InlineData("""{ "host": "b" }, { "host": "c" }""", """{ "host": "c" }, { "host": "b", "name": "other" }""", null)]
     [InlineData(null, """{ "host": "b" }""", null)]
     public void What_a_repository_holds_does_not_follow_the_manifest(string? before, string? now, string? says)

@@ -80,7 +80,7 @@ public class TopologyDrawingTests
 
         Assert.Empty(drawing.Descendants(s_svg + "script"));
         Assert.Contains(drawing.Descendants(s_svg + "text"), static t => t.Value == "</text><script>?");
-        Assert.Contains(drawing.Descendants(s_svg + "text"), static t => t.Value == "fails with rack-1");
+        Assert.Contains(drawing.Descendants(s_svg + "text"), static t => t.Value == "failure domain: rack-1");
     }
 
     private static ClusterTopology Compile(string manifest) =>

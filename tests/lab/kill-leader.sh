@@ -7,7 +7,7 @@
 # Needs a lab with the cluster on it, and DOCKER_HOST of one of its hosts (lab.sh env). Writes for at most 120 seconds.
 set -euo pipefail
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
-"$here/../../build/packages.sh" --why "asks Patroni who leads" curl
+"$here/../../build/packages.sh" --why "to query Patroni for the leader" curl
 cluster=${1?usage: kill-leader.sh CLUSTER SECRETS-DIRECTORY}
 secrets=${2?usage: kill-leader.sh CLUSTER SECRETS-DIRECTORY}
 # Two engines: the building one runs the writer, as a machine outside of the swarm would.
@@ -50,7 +50,7 @@ writer() {
         failed=$((failed + 1))
       fi
       ((SECONDS == second)) || {
-        echo "  second $second: $ok rows acknowledged, $failed refused"
+        echo "  second $second: $ok rows acknowledged, $failed failed"
         # Over when a gap is behind us and writes have gone well for ten seconds.
         if ((failed == 0 && ok > 0)); then calm=$((calm + 1)); else calm=0; fi
         ok=0 failed=0 second=$SECONDS

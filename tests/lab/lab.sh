@@ -108,12 +108,12 @@ pid_of() { # HOST
 }
 
 need_lab() {
-  [[ -e $state/ready ]] || die "lab '$lab' is not up; 'lab.sh up' boots it"
+  [[ -e $state/ready ]] || die "lab '$lab' is not up. Start it with 'lab.sh up'."
 }
 
 need_host() { # HOST
   need_lab
-  [[ -n ${1-} ]] || die "name a host: $(hosts | paste -sd ' ')"
+  [[ -n ${1-} ]] || die "specify a host: $(hosts | paste -sd ' ')"
   hosts | grep -xF -- "$1" >/dev/null || die "no host '$1' in lab '$lab'; it has $(hosts | paste -sd ' ')"
 }
 
@@ -145,7 +145,7 @@ drop_net() { # NAMESPACE
 # The bridge has a namespace of its own: an engine in the root namespace drops what is forwarded over bridges there.
 add_bridge() {
   if in_use "$subnet"; then
-    die "the network $subnet.0/24 is in use on this machine (another lab?); HAPG_LAB_SUBNET=A.B.C names another /24"
+    die "the network $subnet.0/24 is in use on this machine (another lab?). Set HAPG_LAB_SUBNET=A.B.C to use another /24."
   fi
   add_net bridge
   in_net bridge ip link add br0 type bridge
@@ -186,7 +186,7 @@ make_root() {
   exec 8>"$cache/host-root.lock"
   flock 8
   [[ -e $lower ]] && return
-  say "making the hosts' Debian (once); it installs in there: ${host_packages[*]}"
+  say "creating the hosts' Debian system (first run only) with: ${host_packages[*]}"
   new=$(mktemp -d "$cache/host.XXXXXX")
   chmod 755 "$new"
   tar -C "$new" --numeric-owner -xf "$tarball"
@@ -199,7 +199,7 @@ make_root() {
     chroot "$root" apt-get install --yes --no-install-recommends "$@"' bash "$new" "${host_packages[@]}" >"$cache/host-root.log" 2>&1; then
     rm -rf --one-file-system "$new"
     tail -n 10 "$cache/host-root.log" >&2
-    die "could not make the hosts' Debian; the whole output is in $cache/host-root.log"
+    die "could not create the hosts' Debian system. The full log is in $cache/host-root.log"
   fi
   rm -rf "$new"/var/lib/apt/lists/* "$new/etc/resolv.conf"
   mv "$new" "$lower"
@@ -224,7 +224,7 @@ engine_answers() { # HOST
 await_engine() { # HOST
   wait_for 120 engine_answers "$1" && return
   tail -n 15 "$state/$1.log" >&2 || true
-  die "the engine of $1 did not start within 120 s; its whole output is in $state/$1.log"
+  die "the engine of $1 did not start within 120 s. The full log is in $state/$1.log"
 }
 
 gone() { # PID
@@ -235,7 +235,7 @@ halt() { # HOST
   local pid
   pid=$(pid_of "$1") || return 0
   kill -KILL "$pid"
-  wait_for 60 gone "$pid" || die "$1 (pid $pid) does not end"
+  wait_for 60 gone "$pid" || die "$1 (pid $pid) did not exit"
   rm -f "$state/$1.pid"
 }
 
@@ -298,7 +298,7 @@ clean_up_failed() {
   local code=$?
   trap - EXIT INT TERM
   ((code)) || code=1
-  say "up failed; removing what it began"
+  say "up failed; removing the incomplete lab"
   remove_all
   exit "$code"
 }
@@ -313,7 +313,7 @@ start_missing() {
     pid_of "$host" >/dev/null || off+=("$host")
   done
   ((${#off[@]})) || return 0
-  say "starting what was off: ${off[*]}"
+  say "starting the stopped hosts: ${off[*]}"
   start_engine "${off[@]}"
 }
 
@@ -323,7 +323,7 @@ up() {
   [[ $lab =~ ^[a-z0-9]{1,9}$ ]] || die "HAPG_LAB: 1 to 9 lower-case letters and digits, not '$lab'"
   prepare_machine
   if is_up; then
-    [[ $(cat "$state/count") == "$count" ]] || die "lab '$lab' is up with $(cat "$state/count") hosts; 'lab.sh down' first"
+    [[ $(cat "$state/count") == "$count" ]] || die "lab '$lab' is up with $(cat "$state/count") hosts. Run 'lab.sh down' first."
     start_missing
     status
     return
@@ -370,7 +370,7 @@ end_processes() {
   done
   # A host's first process is gone only when everything in its pid namespace is.
   for pid in "${pids[@]}"; do
-    wait_for 60 gone "$pid" || die "process $pid of lab '$lab' does not end"
+    wait_for 60 gone "$pid" || die "process $pid of lab '$lab' did not exit"
   done
 }
 
@@ -434,9 +434,9 @@ has_images() { # HOST IDS IMAGE...
 load() {
   local ids host archive jobs=() job failed=0
   need_lab
-  (($#)) || die "name the images to load"
+  (($#)) || die "specify the images to load"
   eval "$("$build/engine.sh" up)"
-  ids=$(docker image inspect --format '{{.Id}}' "$@") || die "the building engine ($DOCKER_HOST) lacks one of: $*; build/images.sh makes them"
+  ids=$(docker image inspect --format '{{.Id}}' "$@") || die "an image is missing on $DOCKER_HOST: $*. Run build/images.sh."
   mapfile -t targets < <(for host in $(hosts); do
     pid_of "$host" >/dev/null && ! has_images "$host" "$ids" "$@" && echo "$host"
   done)
@@ -452,7 +452,7 @@ load() {
   for job in "${jobs[@]}"; do
     wait "$job" || failed=1
   done
-  ((!failed)) || die "not every host took the images"
+  ((!failed)) || die "could not load the images on every host"
   say "loaded $* on ${targets[*]}"
 }
 

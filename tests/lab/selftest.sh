@@ -66,7 +66,7 @@ answers_right() { # HOST
 one_shot() { # NAME NETWORK HOST SCRIPT
   at node1 service create --quiet --detach --name "$1" --restart-condition none --network "$2" --endpoint-mode dnsrr \
     --constraint "node.hostname==$3" --no-resolve-image "$image" bash -c "$4" >/dev/null
-  within 40 completed "$1" || fail "the one-shot service $1 did not complete: $(at node1 service ps --no-trunc "$1" 2>&1)"
+  within 40 completed "$1" || fail "the job $1 did not complete: $(at node1 service ps --no-trunc "$1" 2>&1)"
   at node2 service logs --raw "$1" 2>&1
   at node1 service rm "$1" >/dev/null
 }
@@ -174,7 +174,7 @@ PERL
     one_shot "ask-$networks" "$networks" node1 "$ask_all" >"$scratch/$networks"
     [[ "$(grep -E '^node' "$scratch/$networks" | sort | paste -sd ,)" == "$(for host in $HAPG_LAB_HOSTS; do echo "$host disk-of-$host a-secret"; done | paste -sd ,)" ]] ||
       fail "a task on node1 does not reach all three over the network $networks: $(cat "$scratch/$networks")"
-    ok "overlay '$networks': DNS gives three addresses, and each answers over TCP (one-shot service, log read from node2)"
+    ok "overlay '$networks': DNS gives three addresses, and each answers over TCP (job log read from node2)"
   done
   grep -qx 'default-routes 0' "$scratch/inner" || fail "the internal network has a default route"
   [[ "$(at node2 run --rm --network app "$image" bash -c 'getent ahostsv4 web | cut -d " " -f 1 | sort -u | wc -l')" == 3 ]] ||
@@ -182,8 +182,8 @@ PERL
   began=$(date +%s%N)
   at node2 run --rm --network app "$image" bash -c '! timeout 3 getent hosts no-such-member' || fail "a name that does not exist is found"
   (($(date +%s%N) - began < 3000000000)) || fail "the lookup of a name that does not exist takes long"
-  ok "the lookup of a name that does not exist fails at once"
-  ok "the internal network has no way out, and a plain container attaches to the other one"
+  ok "the lookup of a name that does not exist fails immediately"
+  ok "the internal network has no egress, and a plain container attaches to the other one"
 }
 
 check_cut() {

@@ -28,14 +28,18 @@ internal static class ManifestSchema
             ["$schema"] = "http://json-schema.org/draft-07/schema#",
             ["title"] = "HAPostgres cluster",
             ["description"] =
-                "A PostgreSQL high-availability cluster on Docker Swarm. Made from the compiler's own model; the compiler checks what a "
-                + "schema cannot say.",
+                "A PostgreSQL high-availability cluster on Docker Swarm. The compiler performs additional checks that this schema cannot "
+                + "express.",
         };
         foreach ((string name, JsonNode? value) in Object(typeof(Manifest)).ToArray())
             schema[name] = value?.DeepClone();
         schema["properties"]!
             .AsObject()
-            .Insert(0, "$schema", new JsonObject { ["description"] = "This schema, for editors. The compiler does not look at it." });
+            .Insert(
+                0,
+                "$schema",
+                new JsonObject { ["description"] = "The location of this schema, for editors. The compiler ignores it." }
+            );
         return schema.ToJsonString(s_options) + "\n";
     }
 
@@ -109,7 +113,7 @@ internal static class ManifestSchema
         let newest = parameter.Last().facts
         let versions = parameter.Count() == ParameterCatalog.Versions.Count
             ? ""
-            : $" Only in {string.Join(" and ", parameter.Select(static p => p.version.ToString(CultureInfo.InvariantCulture)))}."
+            : $" Only in PostgreSQL {string.Join(" and ", parameter.Select(static p => p.version.ToString(CultureInfo.InvariantCulture)))}."
         let schema = AnyScalar()
         select KeyValuePair.Create<string, JsonNode?>(parameter.Key, WithDescription(schema, Describe(newest) + versions));
 
@@ -124,7 +128,7 @@ internal static class ManifestSchema
             facts.Type.ToString(),
             facts.Unit is { Length: > 0 } unit ? $" in {unit}" : "",
             facts.Choices.Count > 0 ? $": {string.Join(", ", facts.Choices)}" : "",
-            facts.BuiltIn.Length > 0 ? $". PostgreSQL's own default: {facts.BuiltIn}." : "."
+            facts.BuiltIn.Length > 0 ? $". PostgreSQL default: {facts.BuiltIn}." : "."
         );
 
     private static JsonObject AnyScalar() => new() { ["type"] = new JsonArray("string", "number", "boolean") };

@@ -13,6 +13,6 @@ foreach (Page page in stale)
 {
     if (args.Length == 0)
         page.Write(root);
-    Console.WriteLine($"{page.Path} {(args.Length == 0 ? "written" : "is not what the code says")}");
+    Console.WriteLine($"{page.Path} {(args.Length == 0 ? "written" : "is out of date")}");
 }
 return args.Length > 0 && stale.Count > 0 ? 1 : 0;

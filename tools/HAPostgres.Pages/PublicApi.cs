@@ -30,5 +30,5 @@ internal static class PublicApi
         select Write(type.Assembly);
 
     private static Page Write(Assembly assembly) =>
-        new($"docs/api/{assembly.GetName().Name}.txt", assembly.GeneratePublicApi(s_options).ReplaceLineEndings("\n") + "\n");
+        new($"src/{assembly.GetName().Name}/PublicApi.txt", assembly.GeneratePublicApi(s_options).ReplaceLineEndings("\n") + "\n");
 }

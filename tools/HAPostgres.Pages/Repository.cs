@@ -10,6 +10,6 @@ internal static class Repository
             if (File.Exists(Path.Combine(directory, "HAPostgres.sln")))
                 return directory;
         }
-        throw new InvalidOperationException($"{below} is not in the repository: no HAPostgres.sln there or above.");
+        throw new InvalidOperationException($"{below} is not in the repository: HAPostgres.sln was not found in it or its parents.");
     }
 }

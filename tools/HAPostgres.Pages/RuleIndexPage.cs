@@ -8,7 +8,7 @@ internal static class RuleIndexPage
 {
     private static readonly Dictionary<char, string> s_families = new()
     {
-        ['0'] = "Reading and building",
+        ['0'] = "Syntax and build",
         ['1'] = "Hosts, members and ports",
         ['2'] = "Patroni",
         ['3'] = "PostgreSQL",
@@ -23,11 +23,14 @@ internal static class RuleIndexPage
     private const string About = """
         ## Errors and warnings
 
-        An error means that the cluster would not start, would not be what the manifest says, or would miss an objective that it states. Errors cannot be switched off, and nothing is rendered or deployed while there is one.
-        A warning means that the cluster works, but not as well as the manifest suggests; `NoWarn`, `.globalconfig` and `TreatWarningsAsErrors` apply to it. A build with nothing to compile repeats no warning:
-        `check` ([commands](../commands.md)) shows every finding again, also as `--json` and as SARIF (`--sarif`).
+        An error means that the cluster would not start, would not match the manifest, or would miss a declared objective. Errors block
+        rendering and deployment, and MSBuild options cannot disable them.
 
-        One mistake is one report, at the value that is likelier wrong, with the other as a related place.
+        A warning means that the cluster would work, but not as well as the manifest suggests. `NoWarn`, `.globalconfig` and
+        `TreatWarningsAsErrors` apply to warnings. An up-to-date build does not repeat them. To list all diagnostics, run
+        [`hapg check`](../commands.md#check), optionally with `--json` or `--sarif`.
+
+        If two values conflict, the compiler reports the value that is more likely wrong and lists the other as a related location.
 
         ## Suppress a rule
 
@@ -35,22 +38,27 @@ internal static class RuleIndexPage
         "suppress": [{ "rule": "HAPG1009", "reason": "one rack only until June" }]
         ```
 
-        A reason is required. Warnings can be suppressed, and the errors that the tables mark. A suppression that suppresses nothing is a warning. An overlay's list replaces the base's, as every list does.
+        The reason is required. You can suppress all warnings, and the errors that the tables mark as suppressible. An unused suppression
+        causes a warning. Like any list, `suppress` in an overlay replaces the list in the base manifest.
 
-        ## Between two deployments, and between clusters
+        ## Rules that compare deployments or clusters
 
-        Rules whose second digit is 2 (HAPG1201, HAPG3201 …) compare what is to be deployed with what was deployed last: no lower major version, no member that moves without its data. `plan` shows them and `deploy` refuses;
-        where the change can be meant, the message names the option that permits it.
+        Rules whose second digit is 2, such as HAPG1201 and HAPG3201, compare the manifest with the last deployment. For example, they
+        detect a major version downgrade or a member that moves without its data. `plan` reports these changes and `deploy` rejects them.
+        If a change can be intentional, the message shows the option that allows it.
 
-        Rules whose second digit is 1 (HAPG1101, HAPG7101 …) compare the manifests of one project: a port, a directory, a host's memory that two clusters of one swarm cannot both have. Name the swarms apart with `swarm` where
-        they are in different ones.
+        Rules whose second digit is 1, such as HAPG1101 and HAPG7101, compare the manifests in one project. They detect clusters that
+        conflict over ports, directories or host memory. If the clusters run in different swarms, give them different `swarm` values.
 
-        ## What no rule can know
+        ## Limitations
 
-        - The time of a restore: no manifest says how fast disks and networks are. Each verification of a backup measures one, and `doctor` compares it with `objectives.restoreTime`.
-        - The round trip between hosts and the speed of etcd's disk: `etcd.heartbeatInterval` is the setting for long distances.
-        - What lies on the hosts: disks that are shared or on a network, huge pages, the number of Swarm managers. `setup` and `doctor` look there.
-        - What an application does in a transaction, or in SQL that is put together when it runs.
+        The compiler cannot check the following:
+
+        - Restore time, which depends on disk and network speed. Each backup verification measures it, and `doctor` compares the result
+          with `objectives.restoreTime`.
+        - Network latency and etcd disk speed. If the hosts are far apart, increase `etcd.heartbeatInterval`.
+        - Host properties such as shared or network disks, huge pages and the number of Swarm managers. `setup` and `doctor` check these.
+        - An application's behavior inside a transaction, and SQL that is built at run time.
 
         """;
 
@@ -58,13 +66,17 @@ internal static class RuleIndexPage
 
         ## Application code
 
-        Rules whose second digit is 5 look at the code of applications. The package `HAPostgres.Client` has them; they know the pool's mode from the class of the cluster, and report nothing where the code does not say where a
-        connection leads. `NoWarn`, `.editorconfig` and `#pragma` apply to them.
+        Rules whose second digit is 5 are analyzers in the `HAPostgres.Client` package. They read the pool mode from the generated cluster
+        class. If they cannot determine which endpoint a connection uses, they report nothing. `NoWarn`, `.editorconfig` and `#pragma`
+        apply to them.
 
-        Where one edit is certainly right, an editor offers it: another port, where the code itself names `Pool` or `Replicas`; `RunAsync` for a
-        write in `ReadAsync`; `UseHAPostgres` without `EnableRetryOnFailure`.
+        Rules with the severity `info` are suggestions. Editors show them, and they never fail a build. To enforce one, raise its severity in
+        `.editorconfig`, for example with `dotnet_diagnostic.HAPG9505.severity = warning`.
 
-        | Rule | Severity | Proven by | What it finds |
+        Editors offer a code fix if the correction is unambiguous. The fixes change an explicit `Pool` or `Replicas` endpoint, replace
+        `ReadAsync` with `RunAsync` for a write, and remove `EnableRetryOnFailure` from `UseHAPostgres`.
+
+        | Rule | Severity | Evidence | Description |
         |---|---|---|---|
 
         """;
@@ -75,16 +87,16 @@ internal static class RuleIndexPage
         int errors = rules.Count(static r => r.Severity == RuleSeverity.Error);
         Dictionary<string, int> proven = rules.CountBy(r => RuleProof.Of(root, r.Id)).ToDictionary();
         StringBuilder page = new(
-            "# Rules\n\n"
-                + "What the compiler checks, in the editor and in `dotnet build`; made from the catalogue by tools/HAPostgres.Pages. "
-                + $"{rules.Count} rules, {errors} errors and {rules.Count - errors} warnings: {proven["tool"]} are proven by the tool that "
-                + $"objects, {proven["published"]} by a published source, {proven["own reasoning"]} by our own reasoning.\n\n"
+            "# Rules\n\n<!-- Generated by tools/HAPostgres.Pages. Do not edit. -->\n\n"
+                + $"The compiler checks {rules.Count} rules in the editor and during `dotnet build`: {errors} errors and "
+                + $"{rules.Count - errors} warnings.\nOf these, {proven["tool"]} are verified against the affected tool, "
+                + $"{proven["published"]} are based on a published source, and {proven["own reasoning"]} are based on reasoning only.\n\n"
         );
         page.Append(About.ReplaceLineEndings("\n"));
         foreach (IGrouping<char, RuleDescriptor> family in RuleCatalogue.All.GroupBy(static r => r.Id["HAPG".Length]))
         {
             page.Append("\n## ").Append(s_families[family.Key]).Append("\n\n");
-            page.Append("| Rule | Severity | Proven by | What it finds | May be suppressed |\n|---|---|---|---|---|\n");
+            page.Append("| Rule | Severity | Evidence | Description | Suppressible |\n|---|---|---|---|---|\n");
             foreach (RuleDescriptor rule in family)
                 page.Append(
                     $"| [{rule.Id}]({rule.Id}.md) | {rule.Severity.ToString().ToLowerInvariant()} | {RuleProof.Of(root, rule.Id)} | "

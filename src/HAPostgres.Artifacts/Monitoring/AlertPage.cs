@@ -9,21 +9,20 @@ internal static partial class AlertPage
     public static Artifact Render(ClusterTopology topology) =>
         Artifact.From(
             "monitoring/alerts.md",
-            $"# Alerts of {topology.Name}\n\n"
-                + "Commands are those of the program, `scripts/hapg.sh`. Pages below `docs/` are those of HAPostgres.\n\n"
-                + Entries(topology, "##")
+            $"# Alerts for {topology.Name}\n\n"
+                + "If `hapg` is not installed, use `scripts/hapg.sh`. Paths that start with `docs/` refer to the HAPostgres manual.\n\n"
+                + Entries(topology)
         );
 
-    /// <param name="heading">Of what level an entry is, such as "##".</param>
-    public static string Entries(ClusterTopology topology, string heading)
+    public static string Entries(ClusterTopology topology)
     {
         StringBuilder page = new();
         foreach (Alert alert in Alerts.Of(topology))
         {
-            string after = alert.After.Milliseconds > 0 ? $", after {alert.After}" : "";
-            page.Append($"{heading} {alert.Name}\n\n");
-            page.Append($"{alert.Severity}{after}: {Plain(alert.Summary)}. {alert.Meaning}\n\n");
-            page.Append($"What to do: {alert.Remedy}\n\n");
+            string after = alert.After.Milliseconds > 0 ? $" Fires after {alert.After}." : "";
+            page.Append($"## {alert.Name}\n\n");
+            page.Append($"**{alert.Severity}.**{after}\n\n{Plain(alert.Summary)}. {alert.Meaning}\n\n");
+            page.Append($"**Action:** {alert.Remedy}\n\n");
             page.Append($"```promql\n{alert.Expression.Replace("{$,", "{").Replace("{$}", "")}\n```\n\n");
         }
         return page.ToString().TrimEnd('\n') + "\n";

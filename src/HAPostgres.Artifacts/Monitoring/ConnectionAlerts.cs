@@ -15,27 +15,27 @@ internal static class ConnectionAlerts
             Warning,
             FiveMinutes,
             $"sum by (cluster, instance) (pg_stat_activity_count{{$,backend_type=\"client backend\"}}) > {most / 10 * 9}",
-            $"{Instance} has {{{{ $value }}}} of {most} connections",
-            "At max_connections PostgreSQL refuses new ones.",
-            "`psql` and pg_stat_activity show whose they are. Let applications use the pool on 6432."
+            $"{Instance} is using {{{{ $value }}}} of {most} connections",
+            "PostgreSQL rejects new connections when it reaches max_connections.",
+            "Query pg_stat_activity with `hapg psql` to identify the clients. Connect applications through PgBouncer."
         );
         yield return new(
             "PoolerNearLimit",
             Warning,
             FiveMinutes,
             $"pgbouncer_used_clients{{$}} > {pool.MaxClientConnections / 10 * 9L}",
-            $"The pooler of {Host} has {{{{ $value }}}} of {pool.MaxClientConnections} clients",
-            "It refuses further ones.",
-            "Spread the clients over the hosts, or raise pgbouncer.maxClientConnections."
+            $"PgBouncer on {Host} is using {{{{ $value }}}} of {pool.MaxClientConnections} client connections",
+            "PgBouncer rejects new clients when it reaches the limit.",
+            "Distribute the clients across the hosts, or increase pgbouncer.maxClientConnections."
         );
         yield return new(
             "PoolFull",
             Warning,
             FiveMinutes,
             $"{FullPools(pool)} and pgbouncer_pools_client_waiting_connections{{$}} > 0",
-            $"The pool {{{{ $labels.user }}}}@{{{{ $labels.database }}}} of {Host} is full, and clients wait",
-            "All its connections are at work.",
-            "Look for long transactions first, then raise "
+            $"Pool {{{{ $labels.user }}}}@{{{{ $labels.database }}}} on {Host} is exhausted",
+            "All of its server connections are in use, and clients are waiting.",
+            "Check for long-running transactions. If there are none, increase "
                 + $"{(pool.RolePools.Count > 0 ? "the role's poolSize or " : "")}pgbouncer.defaultPoolSize."
         );
         yield return new(
@@ -44,8 +44,9 @@ internal static class ConnectionAlerts
             default,
             $"pgbouncer_pools_client_maxwait_seconds{{$}} > {Number(pool.QueryWaitTimeout.Seconds / 2.0)}",
             $"A client of {{{{ $labels.database }}}} on {Host} has waited for {{{{ $value }}}} s",
-            $"After {pool.QueryWaitTimeout} (pgbouncer.queryWaitTimeout) the pooler ends its connection.",
-            "Either nobody leads (another alert says so), or the pool is full of long transactions."
+            $"PgBouncer disconnects the client after {pool.QueryWaitTimeout} (pgbouncer.queryWaitTimeout).",
+            "Run `hapg status` to check for a leader. If the cluster has a leader, check for long-running transactions that exhaust the "
+                + "pool."
         );
         yield return new(
             "ProxyNearLimit",
@@ -53,28 +54,29 @@ internal static class ConnectionAlerts
             FiveMinutes,
             "haproxy_frontend_current_sessions{$,proxy=~\"primary-clients|replicas-clients\"} "
                 + $"> {topology.HAProxy.PortConnections / 10 * 9L}",
-            $"The port {{{{ $labels.proxy }}}} of the proxy of {Host} has {{{{ $value }}}} of {topology.HAProxy.PortConnections} "
+            $"HAProxy frontend {{{{ $labels.proxy }}}} on {Host} is using {{{{ $value }}}} of {topology.HAProxy.PortConnections} "
                 + "connections",
-            "Further clients wait.",
-            "Let applications use the pool on 6432, or raise haproxy.maxConnections."
+            "New clients have to wait when the frontend reaches the limit.",
+            "Connect applications through PgBouncer, or increase haproxy.maxConnections."
         );
         yield return new(
             "ProxyRefusesClients",
             Warning,
             FiveMinutes,
             "increase(haproxy_frontend_denied_connections_total{$,proxy=~\"primary-clients|replicas-clients\"}[5m]) > 0",
-            $"The proxy of {Host} refuses connections ({{{{ $labels.proxy }}}})",
-            $"An address has more than {topology.HAProxy.MaxConnectionsPerSource} (haproxy.maxConnectionsPerSource).",
-            "Let the application keep fewer connections, or raise the setting. Applications behind one NAT are one address."
+            $"HAProxy on {Host} is rejecting connections to {{{{ $labels.proxy }}}}",
+            $"A client address has exceeded its limit of {topology.HAProxy.MaxConnectionsPerSource} connections.",
+            "Reduce the application's connections, or increase haproxy.maxConnectionsPerSource. Applications behind the same NAT share "
+                + "the limit."
         );
         yield return new(
             "ProxySeesNoLeader",
             Critical,
             topology.Objectives.RecoveryTime ?? RecoveryEstimate.Of(topology).HostLost,
             "haproxy_backend_active_servers{$,proxy=\"primary\"} == 0",
-            $"The proxy of {Host} finds no leader",
-            "Clients of this host's ports, its pooler included, cannot write.",
-            "Where another host's proxy finds one, the network of this host is at fault: `status` compares them."
+            $"HAProxy on {Host} cannot find a leader",
+            "Clients that connect through HAProxy or PgBouncer on this host cannot write.",
+            "Compare the proxies with `hapg status`. If another proxy finds the leader, check this host's network."
         );
         if (topology.Patroni.Members.Count > 1)
             yield return new(
@@ -82,11 +84,11 @@ internal static class ConnectionAlerts
                 Warning,
                 FiveMinutes,
                 "haproxy_backend_active_servers{$,proxy=\"replicas\"} == 0",
-                $"The proxy of {Host} finds no replica that may serve",
+                $"HAProxy on {Host} has no eligible replica",
                 topology.HAProxy.ReplicasFallback == ReplicasFallback.Leader
-                    ? "The leader answers the replicas' clients, too."
-                    : "Clients of the replicas' port get no connection.",
-                "`status` shows the replicas and how far they are behind."
+                    ? "Connections to the replica port are routed to the leader."
+                    : "Connections to the replica port fail.",
+                "Run `hapg status` to check the state and lag of the replicas."
             );
     }
 

@@ -12,7 +12,7 @@ internal static class Dashboards
 
     public static IEnumerable<Artifact> Render(ClusterTopology topology)
     {
-        yield return DashboardFile.Render("monitoring/dashboard.json", "cluster", "PostgreSQL cluster at a glance", AtAGlance(topology));
+        yield return DashboardFile.Render("monitoring/dashboard.json", "cluster", "PostgreSQL cluster overview", AtAGlance(topology));
         yield return DashboardFile.Render(
             "monitoring/dashboard-postgresql.json",
             "postgresql",
@@ -33,21 +33,21 @@ internal static class Dashboards
     private static Panel[] AtAGlance(ClusterTopology topology) =>
         [
             new("Leader", "short", ("patroni_primary{$} == 1", Member)) { Colours = Colours.Neutral, ShowsName = true },
-            new("Members at work", "short", ("sum(patroni_postgres_running{$})", ""))
+            new("Running members", "short", ("sum(patroni_postgres_running{$})", ""))
             {
                 Colours = Colours.GoodFrom(topology.Patroni.Members.Count),
             },
-            new("Replicas that may take over", "short", ("sum(patroni_sync_standby{$} + patroni_quorum_standby{$})", ""))
+            new("Synchronous replicas", "short", ("sum(patroni_sync_standby{$} + patroni_quorum_standby{$})", ""))
             {
                 Colours = Colours.GoodFrom(1),
-                About = "Synchronous replicas. Always 0 where replication is asynchronous.",
+                About = "Replicas that can be promoted without data loss. Always 0 with asynchronous replication.",
             },
             new("Timeline", "short", ("max(patroni_postgres_timeline{$})", ""))
             {
                 Colours = Colours.Neutral,
-                About = "One more after each change of the leader.",
+                About = "Increases with each leader change.",
             },
-            new("Members of etcd at work", "short", ("sum(etcd_server_has_leader{$})", ""))
+            new("Healthy etcd members", "short", ("sum(etcd_server_has_leader{$})", ""))
             {
                 Colours = Colours.GoodFrom(topology.Etcd.Quorum),
             },
@@ -62,22 +62,22 @@ internal static class Dashboards
                 )
             ),
             new(
-                "Connections of PostgreSQL",
+                "PostgreSQL connections",
                 "short",
                 ("sum by (instance) (pg_stat_activity_count{$,backend_type=\"client backend\"})", Member),
                 ("max(pg_settings_max_connections{$})", "max_connections")
             ),
-            new("Clients that wait in a pool", "short", ("sum by (host) (pgbouncer_pools_client_waiting_connections{$})", Host)),
-            new("Connections of the pools at work", "short", ("sum by (host) (pgbouncer_pools_server_active_connections{$})", Host)),
+            new("Waiting pool clients", "short", ("sum by (host) (pgbouncer_pools_client_waiting_connections{$})", Host)),
+            new("Active pool connections", "short", ("sum by (host) (pgbouncer_pools_server_active_connections{$})", Host)),
             new(
                 "Oldest transaction",
                 "s",
                 ("max by (instance) (pg_stat_activity_max_tx_duration{$,backend_type=\"client backend\"})", Member)
             ),
-            new("Databases", "bytes", ("sum by (instance) (pg_database_size_bytes{$})", Member)),
-            new("WAL", "bytes", ("pg_wal_size_bytes{$}", Member)),
+            new("Total database size", "bytes", ("sum by (instance) (pg_database_size_bytes{$})", Member)),
+            new("WAL size", "bytes", ("pg_wal_size_bytes{$}", Member)),
             new(
-                "Free part of the disks",
+                "Free disk space",
                 "percentunit",
                 ("hapostgres_disk_free_bytes{$} / hapostgres_disk_size_bytes{$}", $"{Member} {{{{disk}}}}")
             ),
@@ -85,7 +85,7 @@ internal static class Dashboards
 
     private static Panel BehindTheLeader() =>
         new(
-            "Behind the leader",
+            "Replication lag",
             "bytes",
             (
                 "clamp_min(max by (cluster) (patroni_xlog_location{$}) "
@@ -117,61 +117,53 @@ internal static class Dashboards
             new("WAL written", "Bps", ($"sum(rate(patroni_xlog_location{{$}}{Rate}))", "leader")),
             new("Sessions", "short", ("sum by (state) (pg_stat_activity_count{$,backend_type=\"client backend\"})", "{{state}}")),
             new("Locks", "short", ("sum by (mode) (pg_locks_count{$}) > 0", "{{mode}}")),
-            new("Deadlocks within an hour", "short", ("sum by (instance) (increase(pg_stat_database_deadlocks{$}[1h]))", Member)),
-            new(
-                "Pages read from outside of shared_buffers",
-                "ops",
-                ($"sum by (instance) (rate(pg_stat_database_blks_read{{$}}{Rate}))", Member)
-            ),
+            new("Deadlocks per hour", "short", ("sum by (instance) (increase(pg_stat_database_deadlocks{$}[1h]))", Member)),
+            new("Blocks read (shared_buffers misses)", "ops", ($"sum by (instance) (rate(pg_stat_database_blks_read{{$}}{Rate}))", Member)),
             new("Temporary files", "Bps", ($"sum by (instance) (rate(pg_stat_database_temp_bytes{{$}}{Rate}))", Member))
             {
-                About = "What sorts and joins write that need more than work_mem.",
+                About = "Data written by sorts and joins that exceed work_mem.",
             },
-            new("Size of each database", "bytes", ("max by (datname) (pg_database_size_bytes{$})", "{{datname}}")),
+            new("Database size", "bytes", ("max by (datname) (pg_database_size_bytes{$})", "{{datname}}")),
             new(
-                "Transaction ids in use",
+                "Transaction ID usage",
                 "percentunit",
                 ("max by (datname) (pg_database_wraparound_age_datfrozenxid_seconds{$}) / 2.1e9", "{{datname}}")
             )
             {
-                About = "At 100 % PostgreSQL takes no writes. Autovacuum gives them back.",
+                About = "At 100%, PostgreSQL stops accepting writes to prevent wraparound. Autovacuum lowers this value.",
             },
             .. postgres.Version >= 17
                 ?
                 [
                     new Panel(
-                        "Checkpoints within an hour",
+                        "Checkpoints per hour",
                         "short",
-                        ("sum(increase(pg_stat_checkpointer_num_timed_total{$}[1h]))", "due"),
-                        ("sum(increase(pg_stat_checkpointer_num_requested_total{$}[1h]))", "asked for, such as by max_wal_size")
+                        ("sum(increase(pg_stat_checkpointer_num_timed_total{$}[1h]))", "timed"),
+                        ("sum(increase(pg_stat_checkpointer_num_requested_total{$}[1h]))", "requested")
                     ),
                 ]
                 : Array.Empty<Panel>(),
-            new("WAL that slots keep", "bytes", ("pg_replication_slots_pg_wal_lsn_diff{$}", $"{Member} {{{{slot_name}}}}")),
+            new("WAL retained by slots", "bytes", ("pg_replication_slots_pg_wal_lsn_diff{$}", $"{Member} {{{{slot_name}}}}")),
         ];
 
     private static IReadOnlyList<Panel> Connections() =>
         [
-            new("Clients of the pools", "short", ("pgbouncer_used_clients{$}", Host)),
+            new("PgBouncer client connections", "short", ("pgbouncer_used_clients{$}", Host)),
             new("Longest wait for a connection", "s", ("max by (host) (pgbouncer_pools_client_maxwait_seconds{$})", Host)),
             new(
-                "Connections of the pools to PostgreSQL",
+                "PgBouncer server connections",
                 "short",
-                ("sum(pgbouncer_pools_server_active_connections{$})", "at work"),
+                ("sum(pgbouncer_pools_server_active_connections{$})", "active"),
                 ("sum(pgbouncer_pools_server_idle_connections{$} + pgbouncer_pools_server_used_connections{$})", "idle")
             ),
-            new(
-                "Queries through the pools",
-                "ops",
-                ($"sum by (database) (rate(pgbouncer_stats_queries_pooled_total{{$}}{Rate}))", "{{database}}")
-            ),
+            new("Pooled queries", "ops", ($"sum by (database) (rate(pgbouncer_stats_queries_pooled_total{{$}}{Rate}))", "{{database}}")),
             new(
                 "Time spent in queries",
                 "short",
                 ($"sum by (database) (rate(pgbouncer_stats_queries_duration_seconds_total{{$}}{Rate}))", "{{database}}")
             )
             {
-                About = "Seconds in each second: how many connections are at work on average.",
+                About = "Query time per second, which equals the average number of active connections.",
             },
             new(
                 "Time spent waiting",
@@ -179,62 +171,62 @@ internal static class Dashboards
                 ($"sum by (database) (rate(pgbouncer_stats_client_wait_seconds_total{{$}}{Rate}))", "{{database}}")
             )
             {
-                About = "Seconds in each second: how many clients wait for a connection on average.",
+                About = "Wait time per second, which equals the average number of waiting clients.",
             },
             new(
-                "Connections of the proxies",
+                "HAProxy connections",
                 "short",
                 ("sum by (proxy) (haproxy_frontend_current_sessions{$,proxy=~\"primary-clients|replicas-clients\"})", "{{proxy}}")
             ),
             new(
-                "Data to the proxies' clients",
+                "HAProxy traffic to clients",
                 "Bps",
                 (
                     $"sum by (proxy) (rate(haproxy_frontend_bytes_out_total{{$,proxy=~\"primary-clients|replicas-clients\"}}{Rate}))",
                     "{{proxy}}"
                 )
             ),
-            new("Refused connections", "ops", ($"sum by (host) (rate(haproxy_frontend_denied_connections_total{{$}}{Rate}))", Host))
+            new("Rejected connections", "ops", ($"sum by (host) (rate(haproxy_frontend_denied_connections_total{{$}}{Rate}))", Host))
             {
-                About = "Of addresses with more than haproxy.maxConnectionsPerSource.",
+                About = "Connections from addresses that exceed haproxy.maxConnectionsPerSource.",
             },
-            new("Leaders that a proxy sees", "short", ("haproxy_backend_active_servers{$,proxy=\"primary\"}", Host)),
-            new("Replicas that a proxy sees", "short", ("haproxy_backend_active_servers{$,proxy=\"replicas\"}", Host)),
+            new("Available leaders per proxy", "short", ("haproxy_backend_active_servers{$,proxy=\"primary\"}", Host)),
+            new("Available replicas per proxy", "short", ("haproxy_backend_active_servers{$,proxy=\"replicas\"}", Host)),
         ];
 
     private static IReadOnlyList<Panel> Failover(ClusterTopology topology) =>
         [
-            new("Writes stop after the loss of a host for at most", "s", ("max(hapostgres_failover_limit_seconds{$})", ""))
+            new("Maximum write downtime after a host failure", "s", ("max(hapostgres_failover_limit_seconds{$})", ""))
             {
                 Colours = Colours.Neutral,
-                About = "Worked out from the settings.",
+                About = "Calculated from the settings.",
             },
-            new("Certificates end in", "s", ("min(hapostgres_certificate_end_time_seconds{$}) - time()", ""))
+            new("Time to certificate expiration", "s", ("min(hapostgres_certificate_end_time_seconds{$}) - time()", ""))
             {
                 Colours = Colours.GoodFrom(30 * 86400),
             },
             new("Version", "short", ("hapostgres_version_info{$}", "{{version}}")) { Colours = Colours.Neutral, ShowsName = true },
-            new("Leads", "short", ("patroni_primary{$} + patroni_standby_leader{$}", Member)),
+            new("Patroni leader", "short", ("patroni_primary{$} + patroni_standby_leader{$}", Member)),
             BehindTheLeader(),
-            new("Patroni saw etcd before", "s", ("timestamp(patroni_dcs_last_seen{$}) - patroni_dcs_last_seen{$}", Member))
+            new("Time since Patroni last reached etcd", "s", ("timestamp(patroni_dcs_last_seen{$}) - patroni_dcs_last_seen{$}", Member))
             {
-                About = $"From {topology.Patroni.Ttl} on (patroni.ttl) a leader has lost its lock.",
+                About = $"The leader lock expires after {topology.Patroni.Ttl} (patroni.ttl).",
             },
-            new("Leads etcd", "short", ("etcd_server_is_leader{$}", Member)),
-            new("Elections of etcd within an hour", "short", ("max(increase(etcd_server_leader_changes_seen_total{$}[1h]))", "elections")),
+            new("etcd leader", "short", ("etcd_server_is_leader{$}", Member)),
+            new("etcd elections per hour", "short", ("max(increase(etcd_server_leader_changes_seen_total{$}[1h]))", "elections")),
             new(
-                "etcd's writes to disk, 99 %",
+                "etcd fsync latency (p99)",
                 "s",
                 ($"histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket{{$}}{Rate}))", Member)
             )
             {
-                About = $"Above {topology.Etcd.HeartbeatInterval} (etcd.heartbeatInterval) elections follow.",
+                About = $"Latency above {topology.Etcd.HeartbeatInterval} (etcd.heartbeatInterval) can cause elections.",
             },
-            new("Database of etcd", "bytes", ("etcd_mvcc_db_total_size_in_bytes{$}", Member)),
-            new("Proposals that etcd has not agreed on", "short", ("etcd_server_proposals_pending{$}", Member)),
-            new("Docker's disks", "bytes", ("hapostgres_disk_free_bytes{$,disk=\"docker\"}", Host))
+            new("etcd database size", "bytes", ("etcd_mvcc_db_total_size_in_bytes{$}", Member)),
+            new("Pending etcd proposals", "short", ("etcd_server_proposals_pending{$}", Member)),
+            new("Free Docker disk space", "bytes", ("hapostgres_disk_free_bytes{$,disk=\"docker\"}", Host))
             {
-                About = "Free, for etcd, images and logs.",
+                About = "Space available for etcd data, images and logs.",
             },
         ];
 
@@ -243,38 +235,38 @@ internal static class Dashboards
             new("Newest backup", "s", ("time() - max(hapostgres_backup_end_time_seconds{$,kind=\"any\"})", ""))
             {
                 Colours = Colours.Neutral,
-                About = "How old it is.",
+                About = "Time since the newest backup finished.",
             },
             new("Newest full backup", "s", ("time() - max(hapostgres_backup_end_time_seconds{$,kind=\"full\"})", ""))
             {
                 Colours = Colours.Neutral,
             },
-            new("WAL archived", "s", ("min(pg_stat_archiver_last_archive_age{$})", ""))
+            new("Last WAL archived", "s", ("min(pg_stat_archiver_last_archive_age{$})", ""))
             {
                 Colours = Colours.BadFrom(2 * objectives.RecoveryPoint.Seconds),
-                About = "How long ago. The cluster can be restored up to then.",
+                About = "Time since the last WAL file was archived. The cluster can be restored up to that point.",
             },
             .. backup.Verify is null
                 ? Array.Empty<Panel>()
                 :
                 [
-                    new("Proved by a restore", "short", ("min(hapostgres_verification_passed{$})", ""))
+                    new("Backup verification", "short", ("min(hapostgres_verification_passed{$})", ""))
                     {
                         Colours = Colours.GoodFrom(1),
-                        About = "1 where the last restore of each repository passed. Empty before the first one.",
+                        About = "1 if the last verification of every repository passed. Empty until the first verification.",
                     },
-                    new("A restore lasts", "s", ("max(hapostgres_restore_duration_seconds{$})", ""))
+                    new("Restore duration", "s", ("max(hapostgres_restore_duration_seconds{$})", ""))
                     {
                         Colours = objectives.RestoreTime is { } limit ? Colours.BadFrom(limit.Seconds) : Colours.Neutral,
-                        About = "By the last proof. Empty before the first one.",
+                        About = "Measured during the last verification. Empty until the first verification.",
                     },
                 ],
             new("Age of the newest backup", "s", ("time() - hapostgres_backup_end_time_seconds{$}", $"{Member} {{{{kind}}}}")),
             new("WAL files archived", "ops", ($"rate(pg_stat_archiver_archived_count{{$}}{Rate})", Member)),
-            new("Attempts to archive that failed", "ops", ($"rate(pg_stat_archiver_failed_count{{$}}{Rate})", Member)),
-            new("WAL on the members", "bytes", ("pg_wal_size_bytes{$}", Member)) { About = "It grows while a repository takes none." },
+            new("Failed archive attempts", "ops", ($"rate(pg_stat_archiver_failed_count{{$}}{Rate})", Member)),
+            new("WAL on the members", "bytes", ("pg_wal_size_bytes{$}", Member)) { About = "WAL accumulates while archiving fails." },
             .. backup.Repositories.All(static r => r.IsRemote)
                 ? Array.Empty<Panel>()
-                : [new Panel("Free in the repositories", "bytes", ("hapostgres_disk_free_bytes{$,disk=\"repository\"}", Member))],
+                : [new Panel("Free repository disk space", "bytes", ("hapostgres_disk_free_bytes{$,disk=\"repository\"}", Member))],
         ];
 }

@@ -13,45 +13,47 @@ internal static class DeploymentAlerts
                 Warning,
                 Hour,
                 "group by (cluster) (up{$}) unless on (cluster) hapostgres_deployment_done{$}",
-                "No manager tells what is deployed",
-                "No alert about drift, deployments or images can fire.",
-                "`logs status` shows why. A stack of `docker stack deploy` has no record until `deploy` has run."
+                "No manager is reporting deployment metrics",
+                "Alerts for drift, deployments and images cannot fire.",
+                "Check `hapg logs status-collector`. A stack created with `docker stack deploy` has no deployment record until you run "
+                    + "`hapg deploy`."
             ),
             new(
                 "DeploymentUnfinished",
                 Warning,
                 Hour,
                 "max by (cluster) (hapostgres_deployment_done{$}) == 0",
-                "The last deployment has not ended for an hour",
-                "A part of the cluster may be as the manifest has it, and another as it was before.",
-                "`history` shows who began it. `deploy` goes on with it, `deploy --rollback` returns to what ran before."
+                "The last deployment has been incomplete for an hour",
+                "Some services may run the new configuration while others still run the previous configuration.",
+                "Run `hapg history` to see who started it. Resume it with `hapg deploy`, or revert it with `hapg deploy --rollback`."
             ),
             new(
                 "ServiceDrift",
                 Warning,
                 Hour,
                 "max by (cluster) (hapostgres_drifted_services{$,in=\"settings\"}) > 0",
-                "{{ $value }} services differ from what was deployed",
-                "Somebody has changed, added or removed them by hand, and the next deployment undoes that.",
-                "`plan` shows each difference. Put it into the manifest, or let `deploy` undo it."
+                "{{ $value }} services have drifted from the last deployment",
+                "The services were changed, added or removed manually. The next deployment reverts these changes.",
+                "Run `hapg plan` to see the differences. Add them to the manifest, or revert them with `hapg deploy`."
             ),
             new(
                 "SecretDrift",
                 Warning,
                 Hour,
                 "max by (cluster) (hapostgres_drifted_services{$,in=\"secrets\"}) > 0",
-                "{{ $value }} services have other secrets than the cluster's newest",
-                "A change of passwords or certificates has not ended, or somebody has mounted others by hand.",
-                "`plan` shows which. Run the command that `history` shows as failed or killed again: it goes on."
+                "{{ $value }} services are not using the cluster's current secrets",
+                "A password or certificate rotation is incomplete, or other secrets were mounted manually.",
+                "Run `hapg plan` to identify the services. If `hapg history` shows a failed or killed command, rerun that command to "
+                    + "resume it."
             ),
             new(
                 "ImageBehind",
                 Warning,
                 Hour,
                 "max by (cluster, image) (hapostgres_image_security_updates{$}) > 0",
-                "The image {{ $labels.image }} lacks {{ $value }} security updates",
-                "They are those that `doctor --updates` found when it last ran.",
-                "docs/updating.md: build the images anew under another tag, and `deploy`."
+                "Image {{ $labels.image }} is missing {{ $value }} security updates",
+                "The count comes from the last run of `hapg doctor --updates`.",
+                "Rebuild the images with a new tag, then run `hapg deploy`. See docs/updating.md."
             ),
         ];
 }

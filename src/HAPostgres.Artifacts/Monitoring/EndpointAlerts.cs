@@ -13,8 +13,8 @@ internal static class EndpointAlerts
                 Critical,
                 FiveMinutes,
                 "absent(up{$})",
-                "Prometheus has no target of this cluster",
-                "No other alert of the cluster can fire.",
+                "Prometheus has no scrape targets for this cluster",
+                "No other alert can fire for the cluster.",
                 "Compare scrape_configs with the rendered monitoring/prometheus.yml."
             ),
             new(
@@ -22,9 +22,9 @@ internal static class EndpointAlerts
                 Critical,
                 Minute,
                 "up{$,component=\"haproxy\"} == 0",
-                $"The proxy of {Host} does not answer",
-                "The host is lost, or its proxy, or the way there. Nothing else of this host is seen either.",
-                "`status` shows which. Clients that name several hosts go on with the next one."
+                $"HAProxy on {Host} is unreachable",
+                "The host, its proxy or the network path has failed. All other metrics from this host are also unavailable.",
+                "Run `hapg status` to locate the failure. Clients with a multi-host connection string switch to the next host."
             ),
             new(
                 "PoolerNotSeen",
@@ -33,27 +33,27 @@ internal static class EndpointAlerts
                 // The exporter cannot log in anew while nobody leads: the pooler looks passwords up in PostgreSQL.
                 "(up{$,component=\"pgbouncer\"} == 0 or pgbouncer_up{$} == 0) and on (host) up{$,component=\"haproxy\"} == 1 "
                     + "unless on (host) haproxy_backend_active_servers{$,proxy=\"primary\"} == 0",
-                $"The pooler of {Host} does not answer",
-                "Its clients have to connect to the pooler of another host.",
-                "`logs pgbouncer` shows why; `logs metrics` where it is only not seen."
+                $"PgBouncer on {Host} is not responding",
+                "If PgBouncer is down, its clients must connect to another host.",
+                "Check `hapg logs pgbouncer`. If PgBouncer is running, check the exporter with `hapg logs metrics`."
             ),
             new(
                 "MetricsNotSeen",
                 Warning,
                 FiveMinutes,
                 "up{$,component=~\"patroni|postgresql|etcd|host|backup\"} == 0 and on (host) up{$,component=\"haproxy\"} == 1",
-                $"The metrics of {Instance} ({{{{ $labels.component }}}}) are missing",
-                "It is down, or cut off from the host that asks it. Its other alerts cannot fire.",
-                "`status` shows whether it runs, `logs metrics` what the exporter says."
+                $"Metrics from {Instance} ({{{{ $labels.component }}}}) are missing",
+                "The component is down or unreachable from the host that scrapes it. Its other alerts cannot fire.",
+                "Run `hapg status` to check whether it is running. Check `hapg logs metrics` for exporter errors."
             ),
             new(
                 "PostgresNotSeen",
                 Critical,
                 Minute,
                 "pg_up{$} == 0",
-                $"PostgreSQL of {Instance} does not let the monitor's role in",
-                "It is down, starts, or has no connection left even for the monitor.",
-                "`status` shows its state, `logs` with the member's name its messages."
+                $"The monitoring role cannot connect to PostgreSQL on {Instance}",
+                "PostgreSQL is down, is starting, or has no free connection slots.",
+                "Check `hapg status` and `hapg logs MEMBER`."
             ),
         ];
 }

@@ -16,18 +16,19 @@ internal static class EtcdAlerts
                 Critical,
                 Minute,
                 "etcd_server_has_leader{$} == 0",
-                $"{Instance} knows no leader of etcd",
-                "Without a quorum of etcd nobody is promoted, and a leader goes on only while it reaches all members.",
-                "`status` shows etcd's members. Bring back the hosts that are missing."
+                $"etcd member {Instance} has no leader",
+                "Without etcd quorum, failover is not possible. The Patroni leader keeps its role only while it can reach all other "
+                    + "members.",
+                "Run `hapg status` to check the etcd members, then recover the missing hosts."
             ),
             new(
                 "EtcdLeaderChangesOften",
                 Warning,
                 default,
                 "max by (cluster) (increase(etcd_server_leader_changes_seen_total{$}[1h])) > 5",
-                "etcd has elected more than five leaders within an hour",
-                "Each election holds up Patroni; a longer one costs the leader its role.",
-                "Look at the disks and processors of its hosts, and at the network between them."
+                "The etcd leader changed more than five times in the last hour",
+                "Each election delays Patroni. A long election can demote the Patroni leader.",
+                "Check disk latency and CPU load on the etcd hosts, and the network between them."
             ),
             new(
                 "EtcdDiskSlow",
@@ -35,36 +36,36 @@ internal static class EtcdAlerts
                 FiveMinutes,
                 "histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket{$}[5m])) "
                     + $"> {Number(etcd.HeartbeatInterval.Milliseconds / 1000.0)}",
-                $"The disk of {Instance} needs longer for a write than etcd's heartbeat ({etcd.HeartbeatInterval})",
-                "Elections follow, and failovers from them.",
-                "Move what loads the disk, or raise etcd.heartbeatInterval and etcd.electionTimeout."
+                $"Disk write latency on {Instance} exceeds the etcd heartbeat interval ({etcd.HeartbeatInterval})",
+                "Slow writes can cause etcd elections, which can cause failovers.",
+                "Move other workloads off the disk, or increase etcd.heartbeatInterval and etcd.electionTimeout."
             ),
             new(
                 "EtcdNearlyFull",
                 Critical,
                 default,
                 $"etcd_mvcc_db_total_size_in_bytes{{$}} > {etcd.QuotaBackend.Bytes / 5 * 4}",
-                $"The database of {Instance} has four fifths of its quota ({etcd.QuotaBackend})",
-                "A full etcd takes no writes, and Patroni's leader loses its role.",
-                "`doctor` names what makes room."
+                $"The etcd database on {Instance} exceeds 80% of its quota ({etcd.QuotaBackend})",
+                "If the database reaches the quota, etcd rejects writes and the Patroni leader is demoted.",
+                "Run `hapg doctor` for instructions on freeing space."
             ),
             new(
                 "EtcdNotReached",
                 Critical,
                 default,
                 $"timestamp(patroni_dcs_last_seen{{$}}) - patroni_dcs_last_seen{{$}} > {patroni.Ttl.Seconds}",
-                $"Patroni of {Instance} has not reached etcd for longer than its lease ({patroni.Ttl})",
-                "A leader without etcd keeps its role only while it reaches all other members.",
-                "`status` shows etcd; `logs` with the member's name shows what Patroni tried."
+                $"Patroni on {Instance} has not reached etcd for longer than patroni.ttl ({patroni.Ttl})",
+                "Without etcd, the leader keeps its role only while it can reach all other members.",
+                "Check etcd with `hapg status`, and Patroni's connection errors with `hapg logs MEMBER`."
             ),
             new(
                 "FailsafeMode",
                 Critical,
                 Minute,
                 "max by (cluster) (patroni_failsafe_mode_is_active{$}) == 1",
-                "The leader goes on without etcd",
-                "It steps down as soon as it does not reach one of the other members.",
-                "Bring etcd back: `status` shows its members."
+                "The leader is running in failsafe mode without etcd",
+                "If the leader cannot reach every other member, it demotes itself.",
+                "Run `hapg status` to check the etcd members, then restore etcd quorum."
             ),
         ];
 
@@ -74,8 +75,8 @@ internal static class EtcdAlerts
             Warning,
             FiveMinutes,
             $"count by (cluster) (etcd_server_has_leader{{$}} == 1) <= {etcd.Quorum}",
-            $"Only {{{{ $value }}}} of {etcd.Members.Count} members of etcd are seen at work",
-            "With the next one etcd loses its quorum.",
-            "`status` shows who is missing."
+            $"Only {{{{ $value }}}} of {etcd.Members.Count} etcd members are known to be healthy",
+            "If another member fails, etcd loses quorum.",
+            "Run `hapg status` to identify the missing members."
         );
 }

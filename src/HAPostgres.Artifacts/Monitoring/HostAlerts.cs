@@ -6,7 +6,7 @@ namespace HAPostgres.Artifacts.Monitoring;
 /// <summary>Disks, clocks, certificates and versions.</summary>
 internal static class HostAlerts
 {
-    private const string Disk = $"The disk of {Instance} ({{{{ $labels.disk }}}})";
+    private const string Disk = $"The {{{{ $labels.disk }}}} disk of {Instance}";
 
     public static IEnumerable<Alert> Of() =>
         [
@@ -15,18 +15,19 @@ internal static class HostAlerts
                 Critical,
                 FiveMinutes,
                 "hapostgres_disk_free_bytes{$} / hapostgres_disk_size_bytes{$} < 0.1",
-                $"{Disk} has {{{{ $value | humanizePercentage }}}} left",
-                "On a full disk PostgreSQL stops, etcd gives up, and a repository takes no WAL.",
-                "docs/troubleshooting.md, \"Disks\"."
+                $"{Disk} has {{{{ $value | humanizePercentage }}}} free space",
+                "A full disk stops PostgreSQL and etcd, and prevents a repository from accepting WAL.",
+                "Free disk space or enlarge the disk. See \"Disks\" in docs/troubleshooting.md."
             ),
             new(
                 "DiskFillsUp",
                 Warning,
                 Hour,
                 "predict_linear(hapostgres_disk_free_bytes{$}[6h], 4 * 86400) < 0",
-                $"{Disk} is full within four days at the pace of the last six hours",
-                "On a full disk PostgreSQL stops, etcd gives up, and a repository takes no WAL.",
-                "Find what grows: a table, WAL that a slot or a failing archive keeps, images and logs of Docker, backups."
+                $"{Disk} will be full within four days at the growth rate of the last six hours",
+                "A full disk stops PostgreSQL and etcd, and prevents a repository from accepting WAL.",
+                "Check the growth of tables, backups, Docker images and logs, and of WAL retained by replication slots or failed "
+                    + "archiving."
             ),
             new(
                 "ClockSkew",
@@ -34,18 +35,19 @@ internal static class HostAlerts
                 FiveMinutes,
                 // The host tells whole seconds, and its answer takes a moment.
                 "abs(hapostgres_host_time_seconds{$} - timestamp(hapostgres_host_time_seconds{$})) > 3",
-                $"The clock of {Host} differs from that of Prometheus by {{{{ $value | humanizeDuration }}}}",
-                "After a failover the times of commits jump, so a restore to a point in time stops elsewhere; logs are out of order.",
-                "Look at the time synchronization of this host, and of Prometheus's: `timedatectl`, `chronyc tracking`."
+                $"The clock on {Host} differs from the Prometheus clock by {{{{ $value | humanizeDuration }}}}",
+                "Commit timestamps jump after a failover, so point-in-time recovery can stop at the wrong transaction. Logs appear out "
+                    + "of order.",
+                "Check time synchronization on this host and on the Prometheus host with `timedatectl` or `chronyc tracking`."
             ),
             new(
                 "CertificateEnds",
                 Warning,
                 Hour,
                 "min by (cluster, certificate) (hapostgres_certificate_end_time_seconds{$} - time()) < 30 * 86400",
-                "The certificate {{ $labels.certificate }} ends in {{ $value | humanizeDuration }}",
-                "After that nobody connects to what has it.",
-                "`certs renew` replaces it: docs/certificates.md, \"Renew certificates\"."
+                "Certificate {{ $labels.certificate }} expires in {{ $value | humanizeDuration }}",
+                "TLS connections that verify this certificate fail after it expires.",
+                "Run `hapg certs renew`. See \"Renew certificates\" in docs/certificates.md."
             ),
             new(
                 "VersionsDiffer",
@@ -54,8 +56,8 @@ internal static class HostAlerts
                 $"{Differ("patroni_postgres_server_version")} or {Differ("patroni_version")} "
                     + "or count by (cluster) (count by (cluster, server_version) (etcd_server_version{$})) > 1",
                 "Members run different versions of PostgreSQL, Patroni or etcd",
-                "An update has not reached all of them.",
-                "`plan` shows what is left, and `deploy` goes on with it."
+                "An update has not been applied to all members.",
+                "Run `hapg plan` to see the remaining steps, and `hapg deploy` to complete them."
             ),
         ];
 

@@ -23,9 +23,9 @@ internal static class PatroniAlerts
                 Critical,
                 Minute,
                 "group by (cluster) (up{$}) unless on (cluster) patroni_primary{$}",
-                "No member of Patroni is seen",
-                "Whether there is a leader is not known.",
-                "`status` asks the members from inside the cluster's network."
+                "No Patroni member is reporting metrics",
+                "It is unknown whether the cluster has a leader.",
+                "Run `hapg status`, which queries the members from inside the cluster network."
             ),
             new(
                 "NoLeader",
@@ -34,17 +34,17 @@ internal static class PatroniAlerts
                 // Patroni goes on telling the role of a PostgreSQL that has stopped.
                 "max by (cluster) ((patroni_primary{$} + patroni_standby_leader{$}) * patroni_postgres_running{$}) == 0",
                 "The cluster has no leader",
-                $"Nothing can be written, for longer than a failover may last ({failover}).",
-                "docs/troubleshooting.md, \"There is no leader\"."
+                $"Writes have been unavailable for longer than the maximum failover time ({failover}).",
+                "See \"There is no leader\" in docs/troubleshooting.md."
             ),
             new(
                 "TwoLeaders",
                 Critical,
                 Minute,
                 "sum by (cluster) (patroni_primary{$} * patroni_postgres_running{$}) > 1",
-                "Several members say that they lead",
-                "What clients write to one of them may be lost.",
-                "`status` shows both. Stop the one that does not hold the lock in etcd."
+                "More than one member reports that it is the leader",
+                "This indicates split-brain. Writes to one of these members may be lost.",
+                "Run `hapg status` to identify the members. Stop the member that does not hold the leader lock in etcd."
             ),
             new(
                 "LeaderChangesOften",
@@ -52,9 +52,10 @@ internal static class PatroniAlerts
                 default,
                 "max by (cluster) (max_over_time(patroni_postgres_timeline{$}[1h])) "
                     + "- min by (cluster) (min_over_time((patroni_postgres_timeline{$} > 0)[1h:])) > 2",
-                "The leader has changed more than twice within an hour",
-                "Each change ends the sessions of clients.",
-                "`history` names the changes, `logs` of the members the reasons: often a slow disk, a busy host or a bad network."
+                "The leader changed more than twice in the last hour",
+                "Each leader change terminates client sessions.",
+                "Run `hapg history` to list the changes, and check `hapg logs MEMBER` for the causes. Common causes are slow disks, "
+                    + "overloaded hosts and network problems."
             ),
             new(
                 "MaintenanceMode",
@@ -62,26 +63,26 @@ internal static class PatroniAlerts
                 Hour,
                 "max by (cluster) (patroni_is_paused{$}) == 1",
                 "The cluster has been in maintenance mode for an hour",
-                "Patroni does not fail over.",
-                "`resume` ends it."
+                "Automatic failover is disabled.",
+                "Run `hapg resume` when the maintenance is complete."
             ),
             new(
                 "PostgresNotRunning",
                 Critical,
                 FiveMinutes,
                 "patroni_postgres_running{$} == 0",
-                $"Patroni of {Instance} runs without PostgreSQL",
-                "The member serves nobody, and cannot take over.",
-                "docs/troubleshooting.md, \"A member does not come back\"."
+                $"Patroni is running on {Instance}, but PostgreSQL is not",
+                "The member cannot serve clients or be promoted.",
+                "See \"A member does not start\" in docs/troubleshooting.md."
             ),
             new(
                 "RestartPending",
                 Warning,
                 Hour,
                 "patroni_pending_restart{$} == 1",
-                $"Settings of {Instance} wait for a restart",
-                "PostgreSQL runs with other settings than the manifest has.",
-                "`restart --pending` restarts the members one after the other."
+                $"{Instance} has a pending restart",
+                "Some parameter changes do not take effect until PostgreSQL restarts.",
+                "Run `hapg restart --pending` to perform a rolling restart."
             ),
         ];
     }
@@ -95,9 +96,9 @@ internal static class PatroniAlerts
             topology.Patroni.SynchronousMode == SynchronousMode.Off || topology.StandbyOf is not null
                 ? "max by (cluster) (patroni_replica{$} * patroni_postgres_streaming{$}) == 0"
                 : "max by (cluster) (patroni_sync_standby{$} + patroni_quorum_standby{$}) == 0",
-            "No replica is seen that can take over",
-            "The loss of the leader is an outage until it is back.",
-            "`status` shows the replicas; `reinit` builds one anew that cannot catch up."
+            "No replica is known to be eligible for failover",
+            "If the leader fails, the cluster is unavailable until the leader recovers.",
+            "Check the replicas with `hapg status`. If a replica cannot catch up, rebuild it with `hapg reinit MEMBER`."
         );
 
     private static IEnumerable<Alert> Replication(ClusterTopology topology)
@@ -109,18 +110,18 @@ internal static class PatroniAlerts
             FiveMinutes,
             "max by (cluster) (patroni_xlog_location{$}) - on (cluster) group_right () (patroni_xlog_replayed_location{$} > 0) "
                 + $"> {lag.Bytes}",
-            $"{Instance} is more than {lag} of WAL behind",
-            "The proxies send it no clients (haproxy.replicasMaximumLag), and a failover to it takes longer.",
-            "Look for long queries on the replica, a full disk, or a network that is too slow for what is written."
+            $"Replication lag on {Instance} exceeds {lag}",
+            "HAProxy does not route clients to this replica (haproxy.replicasMaximumLag). A failover to it takes longer.",
+            "Check for long-running queries on the replica, a full disk, or insufficient network bandwidth."
         );
         yield return new(
             "ReplicationStopped",
             Critical,
             FiveMinutes,
             "patroni_postgres_streaming{$} == 0 and patroni_replica{$} == 1",
-            $"{Instance} gets no WAL from the leader",
-            "It falls behind, and cannot take over without loss.",
-            "`logs` with the member's name shows why. Where WAL is missing, `reinit` builds the member anew."
+            $"{Instance} is not streaming WAL from the leader",
+            "The replica is falling behind and cannot be promoted without data loss.",
+            "Check `hapg logs MEMBER`. If required WAL is no longer available, rebuild the replica with `hapg reinit MEMBER`."
         );
         yield return new(
             "SlotKeepsWal",
@@ -128,18 +129,18 @@ internal static class PatroniAlerts
             FiveMinutes,
             "pg_replication_slots_pg_wal_lsn_diff{$} "
                 + "> on (cluster, instance) group_left () 0.5 * (pg_settings_max_slot_wal_keep_size_bytes{$} > 0)",
-            $"The slot {{{{ $labels.slot_name }}}} on {Instance} keeps half of the WAL that it may",
-            "At max_slot_wal_keep_size its reader loses the slot and has to begin anew.",
-            "Bring the reader back, or drop a slot that nobody needs: docs/operations.md, \"Replication slots\"."
+            $"Slot {{{{ $labels.slot_name }}}} on {Instance} retains more than half of its WAL limit",
+            "At max_slot_wal_keep_size, the slot is invalidated and its consumer must be reinitialized.",
+            "Reconnect the consumer, or drop the slot if it is unused. See \"Replication slots\" in docs/roles-and-databases.md."
         );
         yield return new(
             "SlotLost",
             Critical,
             default,
             "pg_replication_slot_wal_status{$,wal_status=~\"unreserved|lost\"} == 1",
-            $"The slot {{{{ $labels.slot_name }}}} on {Instance} has lost WAL that its reader needs, or is about to",
-            "The reader cannot go on.",
-            "`reinit` a replica; a logical subscriber needs a new copy of its tables."
+            $"Slot {{{{ $labels.slot_name }}}} on {Instance} has lost or is about to lose required WAL",
+            "The slot's consumer cannot continue without that WAL.",
+            "For a replica, run `hapg reinit MEMBER`. For a logical subscriber, copy its tables again."
         );
     }
 }

@@ -13,36 +13,36 @@ internal static class SessionAlerts
             Warning,
             default,
             "max by (cluster, instance, datname, usename) (pg_stat_activity_max_tx_duration{$,backend_type=\"client backend\"}) > 3600",
-            $"A transaction of {{{{ $labels.usename }}}} in {{{{ $labels.datname }}}} on {Instance} is older than an hour",
-            "No vacuum removes what was deleted since it began.",
-            "`psql` and pg_stat_activity show it; pg_terminate_backend ends it, as the superuser."
+            $"A transaction by {{{{ $labels.usename }}}} in {{{{ $labels.datname }}}} on {Instance} has been open for over an hour",
+            "Vacuum cannot remove rows that were deleted after the transaction started.",
+            "Find the session in pg_stat_activity with `hapg psql`. To terminate it, call pg_terminate_backend as the superuser."
         );
         yield return new(
             "TransactionIdle",
             Warning,
             default,
             "max by (cluster, instance, datname, usename) (pg_stat_activity_max_tx_duration{$,state=~\"idle in transaction.*\"}) > 600",
-            $"A session of {{{{ $labels.usename }}}} in {{{{ $labels.datname }}}} on {Instance} has left its transaction open",
-            "It keeps its locks, and a connection of the pool.",
-            "The application has to end its transactions; idle_in_transaction_session_timeout does it for all."
+            $"A session of {{{{ $labels.usename }}}} in {{{{ $labels.datname }}}} on {Instance} is idle in transaction",
+            "The session holds its locks and occupies a pool connection.",
+            "Fix the application so that it commits or rolls back, or set idle_in_transaction_session_timeout."
         );
         yield return new(
             "SessionsWaitForLocks",
             Warning,
             FiveMinutes,
             "sum by (cluster, instance) (pg_stat_activity_count{$,wait_event_type=\"Lock\"}) > 5",
-            $"{{{{ $value }}}} sessions on {Instance} wait for locks",
-            "One session holds up the others.",
-            "`psql` and pg_blocking_pids show which."
+            $"{{{{ $value }}}} sessions on {Instance} are waiting for locks",
+            "Another session is blocking them.",
+            "Call pg_blocking_pids in `hapg psql` to identify the blocking session."
         );
         yield return new(
             "Deadlocks",
             Warning,
             default,
             "increase(pg_stat_database_deadlocks{$}[1h]) > 5",
-            $"More than five deadlocks within an hour in {{{{ $labels.datname }}}} on {Instance}",
-            "PostgreSQL ended a transaction for each.",
-            "`logs` with the member's name shows the statements; take the locks in the same order everywhere."
+            $"More than five deadlocks occurred in {{{{ $labels.datname }}}} on {Instance} in the last hour",
+            "PostgreSQL aborted one transaction per deadlock.",
+            "Find the statements with `hapg logs MEMBER`. Change the application to acquire locks in a consistent order."
         );
         yield return new(
             "VacuumBehind",
@@ -50,17 +50,18 @@ internal static class SessionAlerts
             Hour,
             "pg_database_wraparound_age_datfrozenxid_seconds{$} "
                 + "> on (cluster, instance) group_left () 2 * pg_settings_autovacuum_freeze_max_age{$}",
-            $"Autovacuum does not keep up with {{{{ $labels.datname }}}} on {Instance}",
-            "Tables are not frozen in time, which ends in a database that takes no writes.",
-            "Look for old transactions, prepared ones and slots, then raise autovacuum_max_workers and autovacuum_vacuum_cost_limit."
+            $"Autovacuum is falling behind in {{{{ $labels.datname }}}} on {Instance}",
+            "If tables are not frozen in time, PostgreSQL eventually stops accepting writes to prevent transaction ID wraparound.",
+            "Check for long-running transactions, prepared transactions and stale replication slots. Then increase "
+                + "autovacuum_max_workers and autovacuum_vacuum_cost_limit."
         );
         yield return new(
             "WraparoundNear",
             Critical,
             default,
             "pg_database_wraparound_age_datfrozenxid_seconds{$} > 1.5e9",
-            $"{{{{ $labels.datname }}}} on {Instance} has used three quarters of its transaction ids",
-            "At 2.1 billion PostgreSQL takes no writes.",
+            $"Database {{{{ $labels.datname }}}} on {Instance} is approaching transaction ID wraparound",
+            "Its transaction ID age exceeds 1.5 billion. PostgreSQL stops accepting writes at about 2.1 billion.",
             "Run VACUUM (FREEZE) in this database now, oldest tables first."
         );
         if (postgres.Version >= 17)
@@ -69,9 +70,9 @@ internal static class SessionAlerts
                 Warning,
                 default,
                 "increase(pg_stat_checkpointer_num_requested_total{$}[1h]) > 30",
-                $"{Instance} writes more than 30 checkpoints an hour that were not due",
-                "Each writes whole pages into the WAL again.",
-                "Raise max_wal_size."
+                $"{Instance} had more than 30 requested checkpoints in the last hour",
+                "Frequent checkpoints increase WAL volume through full-page writes.",
+                "Increase max_wal_size."
             );
     }
 }

@@ -36,11 +36,12 @@ internal static class Suppressions
         {
             string id = stated[i].Rule!;
             if (RuleCatalogue.Find(id) is not RuleDescriptor rule)
-                context.Report(Unknown, $"there is no rule {id}; {Meant(spelling.Nearest(id))}", PathOf(i));
+                context.Report(Unknown, $"unknown rule {id}; {Meant(spelling.Nearest(id))}", PathOf(i));
             else if (!rule.Suppressible)
                 context.Report(
                     Refused,
-                    $"{id} ({rule.Title}) cannot be suppressed: {Why(rule)}. Remove the suppression, and correct what the rule reports",
+                    $"{id} ({rule.Title}) cannot be suppressed because {Why(rule)}. Remove the suppression and fix the reported "
+                        + "problem",
                     PathOf(i)
                 );
             // The first suppression takes what there is. Other manifests and SQL files are checked later.
@@ -53,8 +54,8 @@ internal static class Suppressions
         foreach (int i in unused)
             context.Report(
                 Unused,
-                $"nothing breaks {stated[i].Rule} any longer, or an earlier suppression covers it already; remove this one, so that the "
-                    + "rule can speak again",
+                $"the suppression of {stated[i].Rule} is unused: the rule reports nothing, or a previous entry already "
+                    + "suppresses it. Remove the entry so that it does not hide future problems",
                 PathOf(i)
             );
     }
@@ -62,10 +63,10 @@ internal static class Suppressions
     private static string PathOf(int index) => FormattableString.Invariant($"suppress[{index}].rule");
 
     private static string Meant(string? near) =>
-        near is not null ? $"did you mean {near} ({RuleCatalogue.Find(near)!.Title})?" : "docs/rules lists them all";
+        near is not null ? $"did you mean {near} ({RuleCatalogue.Find(near)!.Title})?" : "see docs/rules/README.md for the list of rules";
 
     private static string Why(RuleDescriptor rule) =>
         rule.Severity == RuleSeverity.Warning
-            ? "it speaks of a moment, not of the cluster"
-            : "what it finds would not start, would not be what the file says, or would lose what the file promises, whatever the reason";
+            ? "it reports a temporary condition"
+            : "the cluster would fail to start, differ from the manifest, or lose a configured guarantee";
 }

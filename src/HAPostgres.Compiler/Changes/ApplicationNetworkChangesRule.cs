@@ -10,11 +10,11 @@ internal sealed class ApplicationNetworkChangesRule : ChangeRule
     {
         string name = change.Wanted.Networks.Application;
         if (change.Deployed.Networks.Application != name)
-            yield return $"networks.application changes from {change.Deployed.Networks.Application} to "
-                + $"{name}: applications that are attached to the old network no longer reach pool and "
-                + "proxy by name. Attach them to the new one first; the old one stays until you remove it";
+            yield return $"networks.application changes from {change.Deployed.Networks.Application} to {name}. Applications on the "
+                + "old network will no longer reach PgBouncer and HAProxy by name. Attach them to the new network first. "
+                + "The old network remains until you remove it";
         else if (SubnetChange.Of(change).FirstOrDefault(static s => s.Network == OverlayNetwork.Application) is { } subnet)
-            yield return $"networks.application.subnet changes from {subnet.Before} to {subnet.Now}, and Swarm changes no network that is "
-                + "there. Give the network another name, too, so that 'setup' makes a new one";
+            yield return $"networks.application.subnet changes from {subnet.Before} to {subnet.Now}, but Swarm cannot modify an "
+                + "existing network. Also rename the network, so that 'setup' creates a new network";
     }
 }

@@ -8,8 +8,8 @@ internal sealed class EtcdQuorumLeavesRule : ChangeRule
     {
         EtcdTopology before = change.Deployed.Etcd;
         if (!change.KeepsEtcdQuorum)
-            yield return $"of {before.Members.Count} etcd members only {change.EtcdMembersKept} would stay as they are, and "
-                + $"{before.Quorum} make the quorum: without it etcd accepts no write, and no leader of PostgreSQL can "
-                + $"keep its lock. Change at most {before.Members.Count - before.Quorum} at once, and deploy in between";
+            yield return $"the change keeps only {change.EtcdMembersKept} of {before.Members.Count} etcd members, but the quorum "
+                + $"is {before.Quorum}. Without a quorum, etcd rejects writes and the PostgreSQL leader cannot renew its "
+                + $"lock. Change at most {before.Members.Count - before.Quorum} of the members per deployment";
     }
 }

@@ -15,14 +15,14 @@ internal sealed class EtcdVersionChangesRule : ChangeRule
             yield break;
         string step = $"etcd.image changes etcd from {before} ({change.Deployed.Etcd.Image}) to {now} ({change.Wanted.Etcd.Image})";
         if ((now.Major, now.Minor).CompareTo((before.Major, before.Minor)) < 0)
-            yield return $"{step}, and {now.Major}.{now.Minor} does not start on the data of {before.Major}.{before.Minor}. "
+            yield return $"{step}, but {now.Major}.{now.Minor} cannot start with data written by {before.Major}.{before.Minor}. "
                 + $"Keep {before.Major}.{before.Minor}";
         else if (now.Major > before.Major || now.Minor > before.Minor + 1)
-            yield return $"{step}, and etcd is updated by one minor version at a time. Deploy {before.Major}.{before.Minor + 1} in between";
+            yield return $"{step}, but etcd must be upgraded one minor version at a time. Deploy {before.Major}.{before.Minor + 1} "
+                + "first";
         else if (now is { Major: 3, Minor: 6 } && before is { Minor: 5, Patch: < OldestForNext })
-            yield return $"{step}: 3.5.1 to 3.5.19 does not store the promotion of a learner in its database, and 3.6 "
-                + "then takes such a member's vote or does not start. "
-                + $"Deploy 3.5.{OldestForNext} or later in between, which corrects that";
+            yield return $"{step}. Versions 3.5.1 to 3.5.19 do not persist learner promotions in the database, so 3.6 demotes such "
+                + $"members or fails to start. Deploy 3.5.{OldestForNext} or later first, which repairs the membership data";
     }
 
     /// <summary>

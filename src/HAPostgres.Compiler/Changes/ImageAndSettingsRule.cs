@@ -21,8 +21,8 @@ internal sealed class ImageAndSettingsRule : ChangeRule
                 .OrderBy(static n => n, StringComparer.Ordinal),
         ];
         if (parameters.Length > 0)
-            yield return $"the image of Patroni and PostgreSQL changes from {change.Deployed.Patroni.Image} to "
-                + $"{change.Wanted.Patroni.Image} together with {string.Join(", ", parameters)}: if a member does not start, it is "
-                + "not known which of the two was the cause. Deploy them one after the other";
+            yield return $"the Patroni image changes from {change.Deployed.Patroni.Image} to {change.Wanted.Patroni.Image} in the "
+                + $"same deployment as {string.Join(", ", parameters)}. If a member fails to start, the cause will be "
+                + "unclear. Deploy the image and the parameters separately";
     }
 }

@@ -25,8 +25,8 @@ internal sealed class InnerNetworkChangesRule : ChangeRule
         return networks
             .Where(static n => n.Before != n.Now)
             .Select(static n =>
-                $"{n.Setting} changes from {n.Before} to {n.Now}: services are updated one after the other, and those on the new network "
-                + $"cannot reach those still on the old one, so that etcd loses its quorum. Restore {n.Before}"
+                $"{n.Setting} changes from {n.Before} to {n.Now}. During a rolling update, services on the new network cannot "
+                + $"reach services on the old network, so etcd would lose its quorum. Restore {n.Before}"
             )
             .Concat(
                 SubnetChange
@@ -38,10 +38,10 @@ internal sealed class InnerNetworkChangesRule : ChangeRule
     }
 
     private static string Fixed(string setting, string before, string now) =>
-        $"{setting} changes from {before} to {now}, and Swarm changes no network that is there. Restore {before}; or 'remove' the cluster, "
-        + "which keeps its data, and deploy it again";
+        $"{setting} changes from {before} to {now}, but Swarm cannot modify an existing network. Restore {before}, or run "
+        + "'remove', which keeps the data, and deploy again";
 
     private static string Text(bool value) => value ? "true" : "false";
 
-    private static string Text(int? mtu) => mtu?.ToString(CultureInfo.InvariantCulture) ?? "Docker's 1500";
+    private static string Text(int? mtu) => mtu?.ToString(CultureInfo.InvariantCulture) ?? "Docker's default of 1500";
 }

@@ -2,7 +2,7 @@ namespace HAPostgres.Changes;
 
 internal sealed class MemberLeavesRule : ChangeRule
 {
-    public override RuleDescriptor Descriptor { get; } = Error("HAPG1201", "A member with data leaves the manifest");
+    public override RuleDescriptor Descriptor { get; } = Error("HAPG1201", "A member with data is removed from the manifest");
 
     public override string Permission => "--remove-members";
 
@@ -19,7 +19,7 @@ internal sealed class MemberLeavesRule : ChangeRule
             select $"{member.Name} (volume {member.Volume} on \"{member.Host}\")",
         ];
         if (left.Length > 0)
-            yield return $"{string.Join(", ", left)} left the manifest: the service would be removed, the data would stay where it "
-                + $"is. If that is intended, deploy with {Permission}";
+            yield return $"the manifest no longer lists {string.Join(", ", left)}. Removing a member deletes its service and keeps "
+                + $"its data. If this is intended, deploy with {Permission}";
     }
 }

@@ -19,7 +19,8 @@ internal sealed class MemberMovesRule : ChangeRule
             select $"{now.Name} from \"{before.Host}\" to \"{now.Host}\"",
         ];
         if (moved.Length > 0)
-            yield return $"{string.Join(", ", moved)}: the data does not move along, and the member would start empty. Add a member of "
-                + "another name at the new place, deploy, and then remove this one from the manifest";
+            yield return $"the change moves {string.Join(", ", moved)}. Data is not moved, so a moved member would start empty. "
+                + "Add a member with a new name at the new location, deploy, and then remove the old member from the "
+                + "manifest";
     }
 }

@@ -2,7 +2,8 @@ namespace HAPostgres.Changes;
 
 internal sealed class ObjectLeavesRule : ChangeRule
 {
-    public override RuleDescriptor Descriptor { get; } = Warning("HAPG3204", "A role or database leaves the manifest and stays");
+    public override RuleDescriptor Descriptor { get; } =
+        Warning("HAPG3204", "A role or database is removed from the manifest but not dropped");
 
     public override IEnumerable<string> Check(TopologyChange change) =>
         Left("role", change.OldPostgres.Roles.Select(static r => r.Name), change.NewPostgres.Roles.Select(static r => r.Name))
@@ -19,6 +20,7 @@ internal sealed class ObjectLeavesRule : ChangeRule
             .Except(now)
             .OrderBy(static n => n, StringComparer.Ordinal)
             .Select(n =>
-                $"the {kind} {n} left the manifest and stays in the server. If nothing needs it any more, 'deploy --drop' drops it"
+                $"the {kind} {n} was removed from the manifest but still exists in PostgreSQL. If it is no longer needed, drop "
+                + "it with 'deploy --drop'"
             );
 }

@@ -2,7 +2,7 @@ namespace HAPostgres.Changes;
 
 internal sealed class RepositoryLeavesRule : ChangeRule
 {
-    public override RuleDescriptor Descriptor { get; } = Warning("HAPG9202", "A repository that holds backups leaves the manifest");
+    public override RuleDescriptor Descriptor { get; } = Warning("HAPG9202", "A backup repository is removed from the manifest");
 
     public override IEnumerable<string> Check(TopologyChange change)
     {
@@ -12,14 +12,16 @@ internal sealed class RepositoryLeavesRule : ChangeRule
         string[] left = [.. before.Repositories.Select(static r => r.Place).Except(places)];
         if (left.Length == 0)
             yield break;
-        string stays = $"{string.Join(" and ", left)} left the manifest: what is there stays, but no command sees it any more";
+        string stays =
+            $"the manifest no longer lists {string.Join(" and ", left)}. The backups there are kept, but commands no longer use them";
         if (places.Length == 0)
-            yield return $"{stays}, no WAL is archived and no backup is taken. Where \"backup\" comes back later, the archive has a gap, "
-                + "and times after it can be restored only from the next backup on";
+            yield return $"{stays}. WAL archiving and backups will stop. If you add \"backup\" again later, the archive will have "
+                + "a gap, and point-in-time recovery resumes only with the next backup";
         else if (left.Length == before.Repositories.Count)
-            yield return $"{stays}, and the cluster cannot be restored until the first full backup in {string.Join(" and ", places)} has "
-                + $"ended, nor to any time before it. Keep the old repository beside the new one until its backups are not needed any more";
+            yield return $"{stays}. The cluster cannot be restored until the first full backup in {string.Join(" and ", places)} "
+                + "completes, or to any time before that backup. Keep the old repository in the manifest until its backups "
+                + "are no longer needed";
         else
-            yield return $"{stays}. Times that only its backups reach cannot be restored";
+            yield return $"{stays}. You cannot restore to times that only those backups cover";
     }
 }

@@ -11,9 +11,11 @@ internal sealed class SlotLeavesRule : ChangeRule
             PermanentSlot? now = change.Wanted.Patroni.Slots.FirstOrDefault(s => s.Name == slot.Name);
             if (now == slot)
                 continue;
-            string what = now is null ? "left the manifest, and deploy drops it" : "has changed, and Patroni drops it and creates it anew";
-            yield return $"the slot \"{slot.Name}\" {what}: what reads from it loses its position and has to start over with a new copy. "
-                + "The WAL that it keeps is freed. While something still reads from it, it cannot be dropped: stop that first";
+            string what = now is null
+                ? "was removed from the manifest, so 'deploy' drops it"
+                : "has changed, so Patroni drops and recreates it";
+            yield return $"the slot \"{slot.Name}\" {what}. Its retained WAL is released, and its consumer loses its position and "
+                + "must resynchronize. Stop the consumer first, because an active slot cannot be dropped";
         }
     }
 }

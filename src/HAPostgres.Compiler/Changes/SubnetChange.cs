@@ -12,5 +12,5 @@ internal sealed record SubnetChange(string Network, string Before, string Now)
         where before.Subnet != now.Subnet
         select new SubnetChange(before.Setting, Text(before.Subnet), Text(now.Subnet));
 
-    private static string Text(string? subnet) => subnet ?? "Docker's choice";
+    private static string Text(string? subnet) => subnet ?? "automatic assignment";
 }

@@ -3,7 +3,7 @@ namespace HAPostgres;
 /// <summary>What can go wrong around a manifest, before and after it is compiled. Shared by the generator and the build task.</summary>
 public static class BuildRules
 {
-    public static readonly RuleDescriptor InternalError = new("HAPG0000", "A bug in HAPostgres", RuleSeverity.Error);
+    public static readonly RuleDescriptor InternalError = new("HAPG0000", "Internal error in HAPostgres", RuleSeverity.Error);
 
     public static readonly RuleDescriptor Unreadable = new("HAPG0090", "The manifest cannot be read", RuleSeverity.Error);
 
@@ -39,24 +39,24 @@ public static class BuildRules
     public static ManifestDiagnostic Bug(string path, Exception exception, RuleDescriptor? rule = null) =>
         new(
             InternalError,
-            $"A bug in {(rule is null ? "HAPostgres" : $"rule {rule.Id} of HAPostgres")}, not in your manifest: "
-                + $"{exception.GetType().FullName}: {OneLine(exception.Message)} {OneLine(exception.StackTrace?.Split('\n')[0])}. Please "
-                + "report it together with the manifest; until it is fixed, undoing the last change of the manifest should help.",
+            $"Internal error in {(rule is null ? "HAPostgres" : $"rule {rule.Id} of HAPostgres")}: "
+                + $"{exception.GetType().FullName}: {OneLine(exception.Message)} {OneLine(exception.StackTrace?.Split('\n')[0])}. "
+                + "Please report this bug and include the manifest. As a workaround, try reverting the last change to the manifest.",
             StartOf(path)
         );
 
     public static ManifestDiagnostic UnreadableManifest(string path) =>
         new(
             Unreadable,
-            $"The manifest '{path}' cannot be read. Check the path in the item HAPostgresManifest, and that the file may be read.",
+            $"The manifest '{path}' cannot be read. Check the path in the HAPostgresManifest item and the file's permissions.",
             StartOf(path)
         );
 
     public static ManifestDiagnostic MissingOverlay(string path, string overlayPath) =>
         new(
             OverlayNotFound,
-            $"HAPostgresEnvironment asks for the overlay '{overlayPath}', which does not exist. Create it (it may be just {{}}), or build "
-                + "without the environment.",
+            $"HAPostgresEnvironment selects the overlay '{overlayPath}', which does not exist. Create the file ({{}} is "
+                + "sufficient), or build without the environment.",
             StartOf(path)
         );
 
@@ -65,7 +65,8 @@ public static class BuildRules
     public static ManifestDiagnostic SameClass(string path, string cluster, string otherPath, string className) =>
         new(
             NameTaken,
-            $"The cluster '{cluster}' becomes the class '{className}', as does the one in '{otherPath}'. Give one of them another name.",
+            $"The cluster '{cluster}' and the cluster in '{otherPath}' both generate the class '{className}'. Rename one of the "
+                + "clusters.",
             StartOf(path)
         );
 
@@ -73,7 +74,7 @@ public static class BuildRules
     public static ManifestDiagnostic SameFolder(string path, string cluster, string otherPath, string folder) =>
         new(
             NameTaken,
-            $"The cluster '{cluster}' is rendered to '{folder}', as is the one in '{otherPath}'. Give one of them another name.",
+            $"The cluster '{cluster}' and the cluster in '{otherPath}' are both rendered to '{folder}'. Rename one of the " + "clusters.",
             StartOf(path)
         );
 
@@ -81,9 +82,9 @@ public static class BuildRules
     public static ManifestDiagnostic NoClass(string path, string cluster, string assembly) =>
         new(
             NotGenerated,
-            $"The class of the cluster '{cluster}' is not in '{assembly}': the source generator of HAPostgres did not run, or is of "
-                + "another version than its build task. Warning CS8784, CS8785 or CS9057 above says why; if there is none, reference one "
-                + "version of HAPostgres.Build and build with --no-incremental.",
+            $"The class for the cluster '{cluster}' is missing from '{assembly}'. The HAPostgres source generator did not run, "
+                + "or its version differs from the build task's. See warning CS8784, CS8785 or CS9057 for the cause. If there is no "
+                + "such warning, reference a single version of HAPostgres.Build and build with --no-incremental.",
             StartOf(path)
         );
 

@@ -24,7 +24,7 @@ internal sealed record DrawnState
         {
             Leader = leader,
             Receiving = [.. topology.Patroni.Members.Select(static m => m.Name).Where(m => m != leader)],
-            Caption = $"Drawn with {leader} as the leader, which changes with a failover or switchover. ",
+            Caption = $"Shown with {leader} as the leader. The leader changes after a failover or switchover. ",
         };
     }
 }

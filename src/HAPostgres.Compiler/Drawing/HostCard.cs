@@ -17,7 +17,7 @@ internal sealed record HostCard(DrawnBlock Header, IReadOnlyList<DrawnService> S
         return new(
             new DrawnBlock(
                 host.Name,
-                [host.FailureDomain is { } domain ? $"fails with {domain}" : "", itself?.Text ?? ""],
+                [host.FailureDomain is { } domain ? $"failure domain: {domain}" : "", itself?.Text ?? ""],
                 BoxWidth,
                 itself?.Look
             ),

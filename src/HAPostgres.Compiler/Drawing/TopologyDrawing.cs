@@ -60,7 +60,7 @@ internal sealed class TopologyDrawing
         HostCard[] cards = [.. topology.Hosts.Select(h => HostCard.Of(topology, state, h, placed[h.Name]))];
         double left = _stacked ? Lane : Margin;
         double width = _stacked ? HostCard.Width : (cards.Length * (HostCard.Width + Margin)) - Margin;
-        DrawnBlock clients = new("Applications", [$"in the network {topology.Networks.Application}, or by any host"], width, null);
+        DrawnBlock clients = new("Applications", [$"on the network {topology.Networks.Application}, or through any host"], width, null);
         double y = Margin + Add(_boxes, clients, new Box(left, Margin, width, clients.Height), "card");
         double top = y + Lane / 2;
         for (int i = 0; i < (_stacked ? 1 : cards.Length); i++)
@@ -74,7 +74,7 @@ internal sealed class TopologyDrawing
         Connect(topology, state);
         DrawnBlock caption = new(
             "",
-            [$"{state.Caption}Thin arrows: connections from pools and proxies to the leader. Thick arrows: replication."],
+            [$"{state.Caption}Thin arrows: connections from PgBouncer and HAProxy to the leader. Thick arrows: replication."],
             width,
             null
         );

@@ -26,8 +26,8 @@ public sealed record FaultEstimate
 
     /// <summary><see cref="WritesStop"/> in words.</summary>
     public string WritesStopText =>
-        WritesStop is not Duration time ? "until it is repaired"
-        : time.Milliseconds == 0 ? "not at all"
+        WritesStop is not Duration time ? "until repaired"
+        : time.Milliseconds == 0 ? "no downtime"
         : time.ToString();
 
     internal bool Exceeds(Duration promised) => WritesStop is not Duration time || time > promised;

@@ -5,7 +5,7 @@ public sealed record HostBudget
 {
     public required string Host { get; init; }
 
-    /// <summary>"16GB", or "not stated".</summary>
+    /// <summary>"16GB", or "not set".</summary>
     public required string Memory { get; init; }
 
     /// <summary>Each service with its memory limit, and their sum.</summary>
@@ -28,7 +28,7 @@ public sealed record HostBudget
         return new()
         {
             Host = host.Name,
-            Memory = host.Memory?.ToString() ?? "not stated",
+            Memory = host.Memory?.ToString() ?? "not set",
             Limits = $"{string.Join(" + ", placed.Select(static p => $"{p.Role} {p.Resources.MemoryLimit}"))} = {total}",
             Cpus =
                 FormattableString.Invariant($"{reserved:0.##} reserved of ")

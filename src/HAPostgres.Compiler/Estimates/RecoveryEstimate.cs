@@ -55,7 +55,7 @@ public sealed record RecoveryEstimate
     internal bool Keeps(Duration promised) =>
         !new RecoveryEstimate(_topology, inWords: false).EachFault().Any(f => f.Promised && f.Exceeds(promised));
 
-    private const string LeadersHost = "the leader's host is lost";
+    private const string LeadersHost = "the leader's host fails";
 
     private PatroniTopology Patroni => _topology.Patroni;
 
@@ -66,9 +66,9 @@ public sealed record RecoveryEstimate
         if (!Patroni.CanFailOver)
         {
             yield return Unlimited(
-                $"{LeadersHost}, or its PostgreSQL dies",
-                "no other member may take over",
-                "nothing while the host's disk is intact, else everything",
+                $"{LeadersHost} or its PostgreSQL crashes",
+                "no other member can be promoted",
+                "nothing if the host's disk is intact, otherwise everything",
                 "place members on three hosts",
                 "patroni.members"
             );
@@ -97,38 +97,36 @@ public sealed record RecoveryEstimate
             ? Limited(LeadersHost, NewLease(1), LostInFailover, ShorterLease, "patroni.ttl")
             : Unlimited(
                 LeadersHost,
-                $"etcd may lose its quorum of {_topology.Etcd.Quorum} with it",
+                $"etcd can lose its quorum of {_topology.Etcd.Quorum} with that host",
                 LostInFailover,
                 "place etcd on three hosts",
                 "etcd.members"
             );
 
     private FaultEstimate HostIsLostWithEtcdsLeader() =>
-        Limited($"{LeadersHost}, and etcd's leader with it", NewLease(2), LostInFailover, ShorterLease, "patroni.ttl");
+        Limited($"{LeadersHost} while it also runs the etcd leader", NewLease(2), LostInFailover, ShorterLease, "patroni.ttl");
 
     private FaultEstimate HostIsCutOff()
     {
         FaultEstimate worst = _leadersMayShareHost ? HostIsLostWithEtcdsLeader() : HostIsLost();
         return worst with
         {
-            Fault = "the leader's host is cut off from the others",
-            Lost = Synchronous ? "nothing" : $"what clients on its side write until it steps down, {Patroni.Ttl} at the most",
+            Fault = "a network partition isolates the leader's host",
+            Lost = Synchronous ? "nothing" : $"writes to the isolated leader until it is demoted, for at most {Patroni.Ttl}",
         };
     }
 
-    private FaultEstimate PostgresDies() => PostgresEnds("the leader's PostgreSQL dies", new TimeSum());
+    private FaultEstimate PostgresDies() => PostgresEnds("the leader's PostgreSQL crashes", new TimeSum());
 
     // watch-postmaster ends it, and Patroni goes on as after a crash.
     private FaultEstimate PostgresHangs() =>
-        PostgresEnds("the leader's PostgreSQL hangs and takes no new connection", new TimeSum().Then("noticed and ended", s_hangNoticed));
+        PostgresEnds("the leader's PostgreSQL hangs and accepts no connections", new TimeSum().Then("hang detection", s_hangNoticed));
 
     // watch-postmaster ends the container, which cannot give up the lock any more.
     private FaultEstimate DiskHangs() =>
         Limited(
             "the leader's disk hangs",
-            WithNewLeader(
-                new TimeSum().Then("noticed and ended", s_stuckNoticed).Then("ttl", Patroni.Ttl).Then("loopWait", Patroni.LoopWait)
-            ),
+            WithNewLeader(new TimeSum().Then("hang detection", s_stuckNoticed).Then("ttl", Patroni.Ttl).Then("loopWait", Patroni.LoopWait)),
             LostInFailover,
             ShorterLease,
             "patroni.ttl"
@@ -162,17 +160,17 @@ public sealed record RecoveryEstimate
 
     private FaultEstimate SynchronousReplicaIsLost()
     {
-        const string Fault = "a synchronous replica's host is lost";
+        const string Fault = "a synchronous replica's host fails";
         bool spare = Patroni.SynchronousCandidates > Patroni.SynchronousReplicas;
         if (spare && Patroni.SynchronousMode == SynchronousMode.Quorum)
             return Limited(Fault, new TimeSum(), "nothing", "", "patroni.members") with
             {
-                Because = "another replica of the quorum answers",
+                Because = "another replica in the quorum acknowledges commits",
             };
         if (Patroni.SynchronousModeStrict && Patroni.SynchronousCandidates == 1)
             return Unlimited(
                 Fault,
-                "in strict mode no write goes on without a synchronous replica, and there is no other",
+                "strict mode blocks writes without a synchronous replica, and no other replica is eligible",
                 "nothing",
                 "add a member",
                 "patroni.members"
@@ -186,7 +184,7 @@ public sealed record RecoveryEstimate
         return Limited(
             Fault,
             sum.Then("loopWait", Patroni.LoopWait),
-            spare ? "nothing" : "nothing; until it is back, the leader's host alone has what is acknowledged",
+            spare ? "nothing" : "nothing, but new commits exist only on the leader until the replica returns",
             "lower wal_sender_timeout",
             "postgres.parameters.wal_sender_timeout"
         );
@@ -194,33 +192,32 @@ public sealed record RecoveryEstimate
 
     private FaultEstimate PoolerIsLost() =>
         _topology.PgBouncer.Hosts.Count > 1 && _topology.HAProxy.Hosts.Count > 1
-            ? Limited("a pooler or proxy is lost", new TimeSum(), "nothing", "", "pgbouncer.hosts") with
+            ? Limited("a PgBouncer or HAProxy instance fails", new TimeSum(), "nothing", "", "pgbouncer.hosts") with
             {
-                Because = "its clients connect to the next host of their list, after their own connect timeout",
+                Because = "clients try the next host in their list after their connection timeout",
             }
             : Unlimited(
-                "the only pooler or proxy is lost",
-                "there is no other on another host",
+                "the only PgBouncer or HAProxy instance fails",
+                "no other host runs an instance",
                 "nothing",
-                "name a second host",
+                "add a second host",
                 _topology.PgBouncer.Hosts.Count > 1 ? "haproxy.hosts" : "pgbouncer.hosts"
             );
 
     private FaultEstimate QuorumIsLost()
     {
-        string fault =
-            $"{_topology.Etcd.Members.Count - _topology.Etcd.Quorum + 1} of {_topology.Etcd.Members.Count} etcd members are lost";
+        string fault = $"{_topology.Etcd.Members.Count - _topology.Etcd.Quorum + 1} of {_topology.Etcd.Members.Count} etcd members fail";
         return (
             Patroni.FailsafeMode
                 ? Limited(fault, new TimeSum(), "nothing", "", "patroni.failsafeMode") with
                 {
                     Because =
-                        "failsafe mode: the leader stays leader as long as it reaches every other member; there is no failover until "
-                        + "etcd is back",
+                        "in failsafe mode, the leader keeps its role while it can reach all other members, but no failover is "
+                        + "possible until etcd recovers",
                 }
                 : Unlimited(
                     fault,
-                    "the leader cannot renew its lock and steps down",
+                    "the leader cannot renew its lock and is demoted",
                     "nothing",
                     "set failsafeMode to true",
                     "patroni.failsafeMode"
@@ -246,8 +243,8 @@ public sealed record RecoveryEstimate
                 )
                 : Unlimited(
                     Fault,
-                    "PostgreSQL stops once its last checkpoint is written (primaryStopTimeout counts in synchronous mode alone, and from "
-                        + "1s on); usually within seconds",
+                    "PostgreSQL stops after its shutdown checkpoint, usually within seconds (primaryStopTimeout applies only "
+                        + "in synchronous mode and must be at least 1s)",
                     "nothing",
                     "",
                     "patroni.primaryStopTimeout"
@@ -270,10 +267,10 @@ public sealed record RecoveryEstimate
     private string LostInFailover =>
         Synchronous ? "nothing"
         : Patroni.MaximumLagOnFailover is ByteSize lag
-            ? $"the last transactions: up to {lag} of WAL, and what the leader wrote in the last {Patroni.LoopWait}"
-        : "the last transactions: all that the synchronous replica has not received, since synchronous_commit does not wait for it";
+            ? $"the latest transactions: up to {lag} of WAL, plus the writes of the last {Patroni.LoopWait}"
+        : "transactions that the synchronous replica has not received, because synchronous_commit does not wait for it";
 
-    private const string ShorterLease = "lower patroni.ttl (20s at the least)";
+    private const string ShorterLease = "lower patroni.ttl (minimum 20s)";
 
     private FaultEstimate Limited(string fault, TimeSum sum, string lost, string remedy, string setting) =>
         new()

@@ -39,51 +39,54 @@ internal static class HbaReader
     private static (HbaLine? Line, string? Fault) Read(string line)
     {
         if (line.IndexOfAny(['\n', '\r', '\0']) >= 0)
-            return Fault("holds a line break; write every line as an item of its own");
+            return Fault("contains a line break. Use a separate array item for each line");
         IReadOnlyList<IReadOnlyList<HbaToken>> fields = HbaTokens.Split(line);
         if (fields.Count == 0)
             return Fault("is empty");
         string type = fields[0][0].Text;
         if (type is "include" or "include_if_exists" or "include_dir")
-            return Fault("includes a file, which no container has; write its lines here");
+            return Fault("includes a file that is not in the container. Add the file's lines to postgres.hba");
         if (!s_types.Contains(type))
-            return Fault($"starts with \"{type}\"{Meant(type, s_types)}, but takes {string.Join(", ", s_types)}");
+            return Fault($"has the unknown connection type \"{type}\"{Meant(type, s_types)}. Valid types are {string.Join(", ", s_types)}");
         if (fields.SelectMany(static f => f).Any(static t => !t.Quoted && t.Text.StartsWith("@", StringComparison.Ordinal)))
-            return Fault("reads names from a file (@), which no container has; write the names here");
+            return Fault("reads names from a file (@) that is not in the container. List the names in the line");
         bool local = type == "local";
         string form = local ? "local DATABASE ROLE METHOD" : $"{type} DATABASE ROLE ADDRESS METHOD";
         if (fields.Count < (local ? 4 : 5))
-            return Fault($"ends before its method; the form is: {form}");
+            return Fault($"is incomplete. The format is {form}");
 
         int at = 3;
         string address = "";
         if (!local)
         {
             if (fields[at].Count > 1)
-                return Fault("has several addresses; write a line for each");
+                return Fault("has several addresses. Use a separate line for each address");
             address = fields[at++][0].Text;
             if (Parse(address) is IPAddress network && fields.Count > at && Parse(fields[at][0].Text) is IPAddress mask)
             {
                 if (network.AddressFamily != mask.AddressFamily)
-                    return Fault($"has the address {address} with a mask of another kind");
+                    return Fault($"has the address {address} with a mask of a different IP version");
                 address = $"{address} {fields[at++][0].Text}";
             }
             else if (Parse(address) is not null)
                 return Fault(
-                    $"has the address {address} without a mask; write {address}/{(address.Contains(':') ? 128 : 32)} for this one alone"
+                    $"has the address {address} without a mask. Use {address}/{(address.Contains(':') ? 128 : 32)} to match a single "
+                        + "address"
                 );
             else if (AddressFault(address) is string why)
                 return Fault(why);
             if (fields.Count <= at)
-                return Fault($"ends before its method; the form is: {form}");
+                return Fault($"is incomplete. The format is {form}");
         }
         if (fields[at].Count > 1)
-            return Fault("has several methods; write a line for each");
+            return Fault("has several authentication methods. Use a separate line for each method");
         string method = fields[at++][0].Text;
         if (method is "bsd" or "sspi")
-            return Fault($"asks for {method}, which PostgreSQL has not on Linux");
+            return Fault($"uses {method}, which PostgreSQL does not support on Linux");
         if (!s_methods.Contains(method))
-            return Fault($"has the method \"{method}\"{Meant(method, s_methods)}, but takes {string.Join(", ", s_methods)}");
+            return Fault(
+                $"has the unknown method \"{method}\"{Meant(method, s_methods)}. Valid methods are {string.Join(", ", s_methods)}"
+            );
         if (MethodFault(type, method) is string misplaced)
             return Fault(misplaced);
 
@@ -92,7 +95,7 @@ internal static class HbaReader
         {
             int equals = option.Text.IndexOf('=');
             if (equals < 0)
-                return Fault($"has \"{option.Text}\" behind its method, where only options of the form name=value stand");
+                return Fault($"has \"{option.Text}\" after the method. Options must have the form name=value");
             options.Add((option.Text.Substring(0, equals), option.Text.Substring(equals + 1)));
         }
         return OptionFault(type, method, options) is string wrong
@@ -105,9 +108,9 @@ internal static class HbaReader
     private static string? MethodFault(string type, string method) =>
         method switch
         {
-            "peer" when type != "local" => "asks for peer, which only \"local\" connections can prove",
-            "cert" when type != "hostssl" => "asks for a certificate (cert), which only \"hostssl\" connections show",
-            "gss" when type == "local" => "asks for gss on a local socket, which PostgreSQL does not do",
+            "peer" when type != "local" => "uses peer, which is supported only for \"local\" connections",
+            "cert" when type != "hostssl" => "uses cert, which is supported only for \"hostssl\" connections",
+            "gss" when type == "local" => "uses gss, which is not supported for \"local\" connections",
             _ => null,
         };
 
@@ -116,25 +119,25 @@ internal static class HbaReader
         foreach ((string name, string value) in options)
         {
             if (!OptionsOf(type, method).Contains(name))
-                return $"has the option \"{name}\"{Meant(name, OptionsOf(type, method))}, which {type} with {method} does not take";
+                return $"has the option \"{name}\"{Meant(name, OptionsOf(type, method))}, which is not valid for {type} with {method}";
             if (name == "clientcert" && (value is not ("verify-ca" or "verify-full") || (method == "cert" && value == "verify-ca")))
-                return $"has clientcert={value}, but takes {(method == "cert" ? "" : "verify-ca or ")}verify-full";
+                return $"has clientcert={value}, but the value must be {(method == "cert" ? "" : "verify-ca or ")}verify-full";
             if (name == "clientname" && value is not ("CN" or "DN"))
-                return $"has clientname={value}, but takes CN or DN";
+                return $"has clientname={value}, but the value must be CN or DN";
             if (
                 name == "ldapport"
                 && !(int.TryParse(value, NumberStyles.None, CultureInfo.InvariantCulture, out int port) && port is > 0 and <= 65535)
             )
-                return $"has ldapport={value}, which is no port";
+                return $"has ldapport={value}, which is not a valid port";
         }
         bool Has(string name) => options.Any(o => o.Name == name);
         return method switch
         {
-            "ldap" when !s_ldapSimple.Concat(s_ldapSearch).Any(Has) => "asks for ldap without ldapprefix, ldapsuffix or ldapbasedn",
+            "ldap" when !s_ldapSimple.Concat(s_ldapSearch).Any(Has) => "uses ldap without ldapprefix, ldapsuffix or ldapbasedn",
             "ldap" when s_ldapSimple.Any(Has) && s_ldapSearch.Any(Has) =>
-                "mixes ldapprefix or ldapsuffix, which bind as the user, with options that search for the user first",
-            "radius" when !Has("radiusservers") => "asks for radius without radiusservers",
-            "radius" when !Has("radiussecrets") => "asks for radius without radiussecrets",
+                "mixes simple bind options (ldapprefix, ldapsuffix) with search+bind options",
+            "radius" when !Has("radiusservers") => "uses radius without radiusservers",
+            "radius" when !Has("radiussecrets") => "uses radius without radiussecrets",
             _ => null,
         };
     }
@@ -174,14 +177,14 @@ internal static class HbaReader
         if (slash < 0)
             return null; // A word or the name of a host.
         if (Parse(address.Substring(0, slash)) is not IPAddress network)
-            return $"has the address \"{address}\", which is none; write it as in 10.0.0.0/8";
+            return $"has the invalid address \"{address}\". Use CIDR notation, such as 10.0.0.0/8";
         int most = network.AddressFamily == AddressFamily.InterNetworkV6 ? 128 : 32;
         return
             int.TryParse(address.Substring(slash + 1), NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out int bits)
             && bits >= 0
             && bits <= most
             ? null
-            : $"has the address \"{address}\", whose mask is not 0 to {most}";
+            : $"has the address \"{address}\", whose prefix length is not in the range 0 to {most}";
     }
 
     private static string Meant(string word, IEnumerable<string> known) =>

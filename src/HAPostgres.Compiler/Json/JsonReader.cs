@@ -28,7 +28,7 @@ internal sealed class JsonReader
         JsonNode? root = new JsonReader(scanner, sink).ReadValue();
         scanner.SkipTrivia();
         if (!scanner.Failed && scanner.Next is not null)
-            scanner.Fail(scanner.At, $"there is {scanner.Describe(scanner.At)} behind the end of the document; remove it");
+            scanner.Fail(scanner.At, $"found {scanner.Describe(scanner.At)} after the end of the document; remove it");
         return root;
     }
 
@@ -41,7 +41,7 @@ internal sealed class JsonReader
         switch (_scanner.Next)
         {
             case null:
-                return Fail(start, "the text ends where a value should stand");
+                return Fail(start, "expected a value, but found the end of the file");
             case '{' or '[':
                 return ReadNested();
             case '"':
@@ -56,7 +56,7 @@ internal sealed class JsonReader
     private JsonNode? ReadNested()
     {
         if (_depth == MaxDepth)
-            return Fail(_scanner.At, $"objects and arrays are nested more than {MaxDepth} deep");
+            return Fail(_scanner.At, $"objects and arrays are nested more than {MaxDepth} levels deep");
         _depth++;
         JsonNode node = _scanner.Next == '{' ? ReadObject() : ReadArray();
         _depth--;
@@ -74,7 +74,7 @@ internal sealed class JsonReader
                 _sink.Report(
                     SyntaxRules.DuplicateName,
                     property.NameSpan,
-                    $"\"{property.Name}\" is written twice in the same object, and only one of them could count; remove one"
+                    $"duplicate key \"{property.Name}\" in the same object; remove one of the entries"
                 );
         }
         return new JsonObject(_scanner.Span(start), properties);
@@ -85,7 +85,7 @@ internal sealed class JsonReader
         int start = _scanner.At;
         if (_scanner.Next != '"')
         {
-            Fail(start, $"a name in double quotes should stand here, not {_scanner.Describe(start)}");
+            Fail(start, $"expected a key in double quotes, but found {_scanner.Describe(start)}");
             return null;
         }
         if (_scanner.ReadString() is not string name)
@@ -93,7 +93,7 @@ internal sealed class JsonReader
         SourceSpan span = _scanner.Span(start);
         _scanner.SkipTrivia();
         if (!_scanner.Failed && !_scanner.Take(':'))
-            Fail(_scanner.At, $"a colon should follow the name \"{name}\", not {_scanner.Describe(_scanner.At)}");
+            Fail(_scanner.At, $"expected a colon after the key \"{name}\", but found {_scanner.Describe(_scanner.At)}");
         return !_scanner.Failed && ReadValue() is { } value ? new JsonProperty(name, span, value) : null;
     }
 
@@ -121,7 +121,7 @@ internal sealed class JsonReader
             int at = _scanner.At;
             // A missing comma is reported where it belongs, not where the next line begins.
             if (_scanner.Next is '}' or ']')
-                Fail(at, $"'{close}' should stand here, not {_scanner.Describe(at)}");
+                Fail(at, $"expected '{close}', but found {_scanner.Describe(at)}");
             else
                 Fail(previousEnd, $"a comma is missing before {_scanner.Describe(at)}");
             return false;
@@ -136,7 +136,7 @@ internal sealed class JsonReader
         if (_scanner.Failed || _scanner.Take(close))
             return true;
         if (_scanner.Next is null)
-            Fail(_scanner.At, $"the text ends where '{close}' should close what was opened");
+            Fail(_scanner.At, $"expected '{close}', but found the end of the file");
         return _scanner.Failed;
     }
 
@@ -146,8 +146,8 @@ internal sealed class JsonReader
             "true" => new JsonBoolean(_scanner.Span(start), true),
             "false" => new JsonBoolean(_scanner.Span(start), false),
             "null" => new JsonNull(_scanner.Span(start)),
-            "" => Fail(start, $"a value should stand here, not {_scanner.Describe(start)}"),
-            string word => Fail(start, $"'{word}' is not a JSON value; write it in double quotes if it is text"),
+            "" => Fail(start, $"expected a value, but found {_scanner.Describe(start)}"),
+            string word => Fail(start, $"'{word}' is not a JSON value; enclose strings in double quotes"),
         };
 
     private JsonNode? Fail(int offset, string message)

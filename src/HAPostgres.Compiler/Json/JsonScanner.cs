@@ -76,7 +76,7 @@ internal sealed class JsonScanner
         }
         string text = _text.Substring(start, _at - start);
         if (!valid)
-            Fail(start, $"'{text}' is not a JSON number; a value with a unit is written in double quotes, as in \"30s\"");
+            Fail(start, $"'{text}' is not a JSON number; enclose a value with a unit in double quotes, as in \"30s\"");
         return valid ? text : null;
     }
 
@@ -114,7 +114,7 @@ internal sealed class JsonScanner
                     c is '\n' or '\r'
                         ? "the string is not closed on its line; add the closing quote"
                         : FormattableString.Invariant(
-                            $"a control character (U+{(int)c:X4}) may not stand in a string; write it as \\u{(int)c:x4}"
+                            $"a control character (U+{(int)c:X4}) is not allowed in a string; escape it as \\u{(int)c:x4}"
                         )
                 );
                 return null;
@@ -171,7 +171,7 @@ internal sealed class JsonScanner
             value.Append("\"\\/\b\f\n\r\t"[index]);
             return true;
         }
-        Fail(start, "this escape is none of JSON's (\\\" \\\\ \\/ \\b \\f \\n \\r \\t \\u0000); write \\\\ for a backslash");
+        Fail(start, "invalid escape sequence (JSON allows \\\" \\\\ \\/ \\b \\f \\n \\r \\t \\u0000); use \\\\ for a backslash");
         return false;
     }
 
@@ -185,9 +185,7 @@ internal sealed class JsonScanner
     }
 
     private static string Half(char unit) =>
-        FormattableString.Invariant(
-            $"U+{(int)unit:X4} is half of a character and cannot stand alone; write both halves, as in \\ud83d\\ude00"
-        );
+        FormattableString.Invariant($"U+{(int)unit:X4} is an unpaired surrogate; use a complete pair, as in \\ud83d\\ude00");
 
     private bool IsPair(int offset) => offset + 1 < _text.Length && char.IsSurrogatePair(_text[offset], _text[offset + 1]);
 
@@ -199,16 +197,11 @@ internal sealed class JsonScanner
             if (c is ' ' or '\t' or '\r' or '\n')
                 _at++;
             else if (char.IsWhiteSpace(c))
-                Fail(
-                    _at,
-                    FormattableString.Invariant(
-                        $"U+{(int)c:X4} looks like a space and is none for JSON, as in texts from web pages; write an ordinary one"
-                    )
-                );
+                Fail(_at, FormattableString.Invariant($"U+{(int)c:X4} is not valid JSON whitespace; replace it with a regular space"));
             else if (c == '#')
-                Fail(_at, "a comment begins with //, not with #");
+                Fail(_at, "comments start with //, not with #");
             else if (c is '\u201C' or '\u201D' or '\u201E' or '\u201F' or '\u2018' or '\u2019' or '\u00AB' or '\u00BB')
-                Fail(_at, $"{c} is a typographic quote, as word processors make them; write a straight one: \"");
+                Fail(_at, $"{c} is a typographic quote; replace it with a straight quote: \"");
             else if (c == '/' && _at + 1 < _text.Length && _text[_at + 1] == '/')
                 _at = _text.IndexOfAny(s_lineEnds, _at) is >= 0 and int end ? end : _text.Length;
             else if (c == '/' && _at + 1 < _text.Length && _text[_at + 1] == '*')
@@ -231,7 +224,7 @@ internal sealed class JsonScanner
     public string Describe(int offset)
     {
         if (offset == _text.Length)
-            return "the end of the text";
+            return "the end of the file";
         if (char.IsControl(_text[offset]) || _text[offset] == '\uFEFF')
             return FormattableString.Invariant($"an invisible character (U+{(int)_text[offset]:X4})");
         return $"'{_text.Substring(offset, IsPair(offset) ? 2 : 1)}'";

@@ -9,7 +9,9 @@ internal static class OtherFormat
         // Read as UTF-8, each second byte of a Latin letter is a character of its own.
         if (text.Length > 1 && (text[0] == '\0' || text[1] == '\0'))
             return "the file is in UTF-16 without a byte order mark; save it as UTF-8";
-        return IsYaml(text) ? "this is YAML, and a manifest is JSON: { \"name\": \"orders\", \"hosts\": [\"a\", \"b\", \"c\"] }" : null;
+        return IsYaml(text)
+            ? "the file looks like YAML, but a manifest must be JSON: { \"name\": \"orders\", \"hosts\": [\"a\", \"b\", \"c\"] }"
+            : null;
     }
 
     /// <summary>Whether the first line that is neither empty nor a comment starts a document, a list item or an unquoted key.</summary>

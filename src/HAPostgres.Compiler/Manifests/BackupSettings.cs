@@ -2,16 +2,17 @@ namespace HAPostgres.Manifests;
 
 internal sealed class BackupSettings
 {
-    [Setting("Where backups and archived WAL are kept.", Required = true)]
+    [Setting("The repositories that store backups and archived WAL.", Required = true)]
     public List<BackupRepositorySettings>? Repositories { get; set; }
 
     [Setting(
-        "When backups run, in UTC: \"hourly\", \"daily\", \"weekly\" or \"monthly\" (each at 01:00), every so many hours (\"6h\"), a "
-            + "time of day (\"02:30\"), a day and a time (\"sunday 02:30\"), a cron expression of five fields, or \"never\"."
+        "The backup schedules, in UTC. Each is \"hourly\", \"daily\", \"weekly\" or \"monthly\" (the last three at 01:00), an interval "
+            + "in hours (\"6h\"), a time of day (\"02:30\"), a day and time (\"sunday 02:30\"), a five-field cron expression, or "
+            + "\"never\"."
     )]
     public BackupScheduleSettings Schedule { get; set; } = new();
 
-    [Setting("How long backups are kept, with the WAL that they need. The stricter of the two counts.")]
+    [Setting("The retention policy for backups and their WAL. If both limits are set, a backup is kept while either limit requires it.")]
     public BackupRetentionSettings Retention { get; set; } = new();
 
     [Setting(
@@ -24,97 +25,97 @@ internal sealed class BackupSettings
     public string Verify { get; set; } = "";
 
     [Setting(
-        "Whether the repository is encrypted (AES-256). The passphrase is the secret backup_passphrase, without which no backup can be "
-            + "read.",
+        "Whether repositories are encrypted with AES-256. The passphrase is the secret backup_passphrase. Backups cannot be restored "
+            + "without it.",
         Default = "true"
     )]
     public bool Encrypted { get; set; }
 
     [Setting(
-        "How much WAL waits on a member while a repository takes none. Beyond it WAL is dropped: the disk keeps its room, the archive "
-            + "has a gap, and only a new backup can be restored to later times.",
-        Derived = "a tenth of the smallest disk, at least 1GB; 10GB where no disk is stated",
+        "The maximum amount of WAL that a member queues while archiving fails. Above this limit, WAL is dropped to protect the disk. The "
+            + "archive then has a gap, and recovery to a later time requires a new backup.",
+        Derived = "10% of the smallest disk, at least 1GB; 10GB if no disk size is set",
         Min = "128MB",
         Max = "64TB"
     )]
     public ByteSize? ArchiveQueue { get; set; }
 
-    [Setting("Limits and reservations of the service beside each repository.")]
+    [Setting("Resource limits and reservations for each repository service.")]
     public ResourceSettings Resources { get; set; } = new();
 }
 
 internal sealed class BackupRepositorySettings
 {
     [Setting(
-        "The name of the repository's service inside the stack.",
-        Derived = "\"backup-\" and the host; \"backup-s3\" or \"backup-sftp\"",
+        "The name of the repository service in the stack.",
+        Derived = "`backup-HOST`, `backup-s3` or `backup-sftp`",
         Pattern = NamePatterns.ServiceName,
         PatternText = NamePatterns.ClusterNameText
     )]
     public string? Name { get; set; }
 
-    [Setting("The host that keeps the repository, in a directory that a service there serves to the members. This, s3 or sftp.")]
+    [Setting("The host that stores the repository in a local directory. Set exactly one of host, s3 and sftp.")]
     public string? Host { get; set; }
 
     [Setting(
-        "The repository's directory on that host.",
-        Derived = "\"/var/lib/pgbackrest/\" and the cluster's name",
+        "The repository directory on the host.",
+        Derived = "`/var/lib/pgbackrest/CLUSTER`",
         Pattern = NamePatterns.AbsolutePath,
         PatternText = NamePatterns.AbsolutePathText
     )]
     public string? Directory { get; set; }
 
     [Setting(
-        "A bucket that keeps the repository. Its key and secret are the user's: HAPOSTGRES_BACKUP_S3_KEY and HAPOSTGRES_BACKUP_S3_SECRET "
-            + "in .env, with the repository's name where it has another."
+        "Stores the repository in an S3 bucket. Provide the credentials in .env as HAPOSTGRES_BACKUP_S3_KEY and "
+            + "HAPOSTGRES_BACKUP_S3_SECRET. If the repository has a custom name, that name replaces BACKUP_S3."
     )]
     public S3RepositorySettings S3 { get; set; } = new();
 
     [Setting(
-        "A directory on an SSH server that keeps the repository. The private key is the user's: tls/backup-sftp_ssh.key, with the "
-            + "repository's name where it has another. Not with PostgreSQL 15, whose pgBackRest has no SFTP."
+        "Stores the repository on an SFTP server. Provide the private key as tls/backup-sftp_ssh.key. If the repository has a custom "
+            + "name, that name replaces backup-sftp. The pgBackRest version in the PostgreSQL 15 image does not support SFTP."
     )]
     public SftpRepositorySettings Sftp { get; set; } = new();
 }
 
 internal sealed class S3RepositorySettings
 {
-    [Setting("The bucket's name.", Required = true, Pattern = "[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]", PatternText = "a bucket's name")]
+    [Setting("The bucket name.", Required = true, Pattern = "[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]", PatternText = "a valid S3 bucket name")]
     public string? Bucket { get; set; }
 
     [Setting(
-        "The server's name, and its port where that is not 443, such as \"s3.example:9000\". It is always asked by TLS.",
+        "The host name and optional port of the S3 server, such as \"s3.example:9000\". The default port is 443. TLS is always used.",
         Required = true,
         Pattern = NamePatterns.HostName + "(:" + NamePatterns.Port + ")?",
-        PatternText = "a host's name, with a colon and a port where that is not 443"
+        PatternText = "a host name, optionally followed by a colon and a port"
     )]
     public string? Endpoint { get; set; }
 
     [Setting(
-        "The region, with which requests are signed.",
+        "The region used to sign requests.",
         Default = "us-east-1",
         Pattern = "[a-zA-Z0-9-]{1,63}",
-        PatternText = "letters, digits and dashes"
+        PatternText = "letters, digits and hyphens"
     )]
     public string Region { get; set; } = "";
 
     [Setting(
-        "Whether the bucket is part of the path of a request (most servers of one's own), and not of the server's name.",
+        "Whether to use path-style URLs instead of virtual-hosted-style URLs. Most self-hosted servers require this.",
         Default = "false"
     )]
     public bool PathStyle { get; set; }
 
     [Setting(
-        "Where the repository begins in the bucket.",
-        Derived = "\"/\" and the cluster's name",
+        "The path of the repository in the bucket.",
+        Derived = "`/CLUSTER`",
         Pattern = NamePatterns.RepositoryPath,
         PatternText = NamePatterns.RepositoryPathText
     )]
     public string? Path { get; set; }
 
     [Setting(
-        "Whether the server's certificate is of an authority that Debian does not know: its certificate is tls/backup-s3-ca.crt, with the "
-            + "repository's name where it has another.",
+        "Whether the server certificate is signed by a CA outside Debian's trust store. Provide the CA certificate as "
+            + "tls/backup-s3-ca.crt. If the repository has another name, that name replaces backup-s3.",
         Default = "false"
     )]
     public bool OwnAuthority { get; set; }
@@ -122,22 +123,27 @@ internal sealed class S3RepositorySettings
 
 internal sealed class SftpRepositorySettings
 {
-    [Setting("The server's name or address.", Required = true, Pattern = NamePatterns.HostName, PatternText = NamePatterns.HostNameText)]
+    [Setting(
+        "The host name or IP address of the SFTP server.",
+        Required = true,
+        Pattern = NamePatterns.HostName,
+        PatternText = NamePatterns.HostNameText
+    )]
     public string? Host { get; set; }
 
-    [Setting("The port on which it listens.", Default = "22", Min = "1", Max = "65535")]
+    [Setting("The SSH port.", Default = "22", Min = "1", Max = "65535")]
     public int Port { get; set; }
 
     [Setting(
-        "The user that logs in.",
+        "The SSH user name.",
         Default = "pgbackrest",
         Pattern = "[a-z_][a-z0-9_-]{0,31}",
-        PatternText = "a user's name: lower-case letters, digits, underscores and dashes"
+        PatternText = "a user name of lowercase letters, digits, underscores and hyphens"
     )]
     public string User { get; set; } = "";
 
     [Setting(
-        "The repository's directory on the server, which the user owns.",
+        "The repository directory on the server. The SSH user must own it.",
         Required = true,
         Pattern = NamePatterns.RepositoryPath,
         PatternText = NamePatterns.RepositoryPathText
@@ -145,22 +151,22 @@ internal sealed class SftpRepositorySettings
     public string? Path { get; set; }
 
     [Setting(
-        "The fingerprint of the server's host key, as \"ssh-keygen -l -f /etc/ssh/ssh_host_ecdsa_key.pub\" shows it there. Where the "
-            + "server has no ECDSA key, that of ssh_host_ed25519_key.pub.",
+        "The fingerprint of the server's host key. To print it, run \"ssh-keygen -l -f /etc/ssh/ssh_host_ecdsa_key.pub\" on the server. "
+            + "If the server has no ECDSA key, use ssh_host_ed25519_key.pub.",
         Required = true,
         Pattern = "SHA256:[A-Za-z0-9+/]{43}",
-        PatternText = "\"SHA256:\" and 43 letters and digits, as ssh-keygen shows it"
+        PatternText = "\"SHA256:\" followed by 43 Base64 characters, as printed by ssh-keygen"
     )]
     public string? Fingerprint { get; set; }
 }
 
 internal sealed class BackupScheduleSettings
 {
-    [Setting("Copies of everything.", Default = "weekly", Pattern = BackupTimes.Pattern, PatternText = BackupTimes.PatternText)]
+    [Setting("The schedule for full backups.", Default = "weekly", Pattern = BackupTimes.Pattern, PatternText = BackupTimes.PatternText)]
     public string Full { get; set; } = "";
 
     [Setting(
-        "Copies of what changed since the last full backup.",
+        "The schedule for differential backups, which contain the changes since the last full backup.",
         Default = "daily",
         Pattern = BackupTimes.Pattern,
         PatternText = BackupTimes.PatternText
@@ -168,7 +174,7 @@ internal sealed class BackupScheduleSettings
     public string Differential { get; set; } = "";
 
     [Setting(
-        "Copies of what changed since the last backup of any kind.",
+        "The schedule for incremental backups, which contain the changes since the last backup of any type.",
         Default = "never",
         Pattern = BackupTimes.Pattern,
         PatternText = BackupTimes.PatternText
@@ -178,12 +184,17 @@ internal sealed class BackupScheduleSettings
 
 internal sealed class BackupRetentionSettings
 {
-    [Setting("How many good full backups are kept at least, with their dependents.", Default = "4", Min = "1", Max = "9999")]
+    [Setting(
+        "The minimum number of good full backups to keep, with the backups that depend on them.",
+        Default = "4",
+        Min = "1",
+        Max = "9999"
+    )]
     public int Full { get; set; }
 
     [Setting(
-        "How many days back the cluster can be restored to at least.",
-        Derived = "what the full backups reach",
+        "The minimum window for point-in-time recovery (PITR), in days.",
+        Derived = "the period that the retained full backups cover",
         Min = "1",
         Max = "9999"
     )]

@@ -8,8 +8,8 @@ internal static class BackupTimes
     public const string Never = "never";
 
     public const string PatternText =
-        "\"hourly\", \"daily\", \"weekly\", \"monthly\", hours that divide a day as in \"6h\", a time as in \"02:30\", a day and a time "
-        + "as in \"sunday 02:30\", five fields of a cron expression as in \"30 2 * * 1-5\", or \"never\"";
+        "\"hourly\", \"daily\", \"weekly\", \"monthly\", an interval that divides 24 hours (\"6h\"), a time (\"02:30\"), a day and time "
+        + "(\"sunday 02:30\"), a five-field cron expression (\"30 2 * * 1-5\"), or \"never\"";
 
     public const string Pattern = Never + "|hourly|daily|weekly|monthly|(1|2|3|4|6|8|12|24)h|(" + Day + " )?" + Time + "|" + Fields;
 

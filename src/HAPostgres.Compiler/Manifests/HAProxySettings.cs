@@ -3,54 +3,55 @@ namespace HAPostgres.Manifests;
 internal sealed class HAProxySettings
 {
     [Setting(
-        "The hosts that run a proxy. A pooler asks the proxy of its own host who leads, so a pooler's host needs one.",
+        "The hosts that run HAProxy. The list must include every PgBouncer host, because PgBouncer finds the leader through the local "
+            + "proxy.",
         Derived = "every host"
     )]
     public List<string>? Hosts { get; set; }
 
     [Setting(
-        "The published port that reaches the leader, at each address of a host, as pgbouncer.port.",
+        "The published port for direct connections to the leader. Like pgbouncer.port, it is open on all addresses of the host.",
         Default = "5000",
         Min = "1",
         Max = "65535"
     )]
     public int PrimaryPort { get; set; }
 
-    [Setting("The published port that reaches the replicas.", Default = "5001", Min = "1", Max = "65535")]
+    [Setting("The published port for connections to the replicas.", Default = "5001", Min = "1", Max = "65535")]
     public int ReplicasPort { get; set; }
 
     [Setting(
-        "Whether hosts publish these two ports. Otherwise only containers on networks.application reach "
-            + "them: as haproxy.<cluster>.internal, ports 5000 and 5001. statsPort is published all the same.",
+        "Whether the hosts publish primaryPort and replicasPort. If false, only containers on networks.application can connect, at "
+            + "haproxy.CLUSTER.internal on ports 5000 and 5001. statsPort is always published.",
         Default = "true"
     )]
     public bool Published { get; set; }
 
     [Setting(
-        "A replica that is this much WAL behind gets no connections: its data would be stale.",
+        "The replication lag above which a replica receives no connections. This limits stale reads.",
         Default = "100MB",
         Min = "1MB",
         Max = "1TB"
     )]
     public ByteSize ReplicasMaximumLag { get; set; }
 
-    [Setting("Who answers on replicasPort while no replica can: the leader, or none.", Default = "leader")]
+    [Setting("Whether replicasPort routes to the leader if no replica is available.", Default = "leader")]
     public ReplicasFallback ReplicasFallback { get; set; }
 
-    [Setting("The published https port of /stats and of the read-only /cluster.", Default = "7000", Min = "1", Max = "65535")]
+    [Setting("The published HTTPS port for /stats and the read-only /cluster endpoint.", Default = "7000", Min = "1", Max = "65535")]
     public int StatsPort { get; set; }
 
     [Setting(
-        "The user of the statistics page; the password is a secret.",
+        "The user name for the statistics page. The password is stored as a secret.",
         Default = "admin",
         Pattern = "[A-Za-z0-9_.-]{1,32}",
-        PatternText = "letters, digits, dots, dashes and underscores"
+        PatternText = "letters, digits, dots, hyphens and underscores"
     )]
     public string StatsUser { get; set; } = "";
 
     [Setting(
-        "Connections, per proxy: half of them for a pooler of an earlier release during an update, a quarter for each of primaryPort and "
-            + "replicasPort.",
+        "The maximum number of connections per proxy. primaryPort and replicasPort each get a quarter. The other half is reserved for "
+            + "the pooler on the same host: for its read pools, and for all traffic of a previous release's pooler during an update.",
         Default = "10000",
         Min = "4",
         Max = "1000000"
@@ -58,24 +59,24 @@ internal sealed class HAProxySettings
     public int MaxConnections { get; set; }
 
     [Setting(
-        "Connections that one proxy opens to one member for clients of primaryPort and replicasPort. Further clients wait for "
-            + "connectTimeout.",
-        Derived = "what max_connections leaves beside pools, reserve and Patroni, divided by the proxies",
+        "The maximum number of connections from one proxy to one member for clients of primaryPort and replicasPort. Additional clients "
+            + "wait for up to connectTimeout.",
+        Derived = "max_connections minus pooled, reserved and Patroni connections, divided by the number of proxies",
         Min = "1",
         Max = "262143"
     )]
     public int? MaxDirectConnections { get; set; }
 
     [Setting(
-        "Connections that one address may have at once on primaryPort, and as many on replicasPort, of one proxy. Applications behind "
-            + "one NAT are one address.",
-        Derived = "half of maxDirectConnections, at least 8 where that leaves one for others",
+        "The maximum number of concurrent connections from one IP address, counted separately for primaryPort and replicasPort on each "
+            + "proxy. Applications behind the same NAT share this limit.",
+        Derived = "half of maxDirectConnections, but at least 8 if that leaves a connection for other addresses",
         Min = "1",
         Max = "1000000"
     )]
     public int? MaxConnectionsPerSource { get; set; }
 
-    [Setting("Time to connect to a member.", Default = "3s", Min = "1ms", Max = "1min")]
+    [Setting("The timeout for connecting to a member.", Default = "3s", Min = "1ms", Max = "1min")]
     public Duration ConnectTimeout { get; set; }
 
     [Setting("Idle time after which a client is disconnected.", Default = "1h", Min = "1s", Max = "7d")]
@@ -84,7 +85,7 @@ internal sealed class HAProxySettings
     [Setting("Idle time after which a server connection is closed.", Default = "1h", Min = "1s", Max = "7d")]
     public Duration ServerTimeout { get; set; }
 
-    [Setting("Time that a health check may take.", Default = "3s", Min = "1ms", Max = "1min")]
+    [Setting("The timeout for a health check.", Default = "3s", Min = "1ms", Max = "1min")]
     public Duration CheckTimeout { get; set; }
 
     /// <remarks>
@@ -92,22 +93,22 @@ internal sealed class HAProxySettings
     /// was marked down, and all sessions on it ended (on the lab, with 40 runnable processes for two processors).
     /// </remarks>
     [Setting(
-        "Pause between two health checks of a member, and the time that each has to connect.",
+        "The interval between health checks of a member. It is also the connect timeout of each check.",
         Default = "2s",
         Min = "100ms",
         Max = "1min"
     )]
     public Duration CheckInterval { get; set; }
 
-    [Setting("Failed checks after which a member is down.", Default = "3", Min = "1", Max = "100")]
+    [Setting("The number of consecutive failed checks after which a member is marked down.", Default = "3", Min = "1", Max = "100")]
     public int Fall { get; set; }
 
-    [Setting("Passed checks after which a member is up.", Default = "1", Min = "1", Max = "100")]
+    [Setting("The number of consecutive successful checks after which a member is marked up.", Default = "1", Min = "1", Max = "100")]
     public int Rise { get; set; }
 
-    [Setting("The image.", Derived = "the project's own", Pattern = NamePatterns.Image, PatternText = NamePatterns.ImageText)]
+    [Setting("The container image.", Derived = "the HAPostgres image", Pattern = NamePatterns.Image, PatternText = NamePatterns.ImageText)]
     public string? Image { get; set; }
 
-    [Setting("Limits and reservations of each proxy.")]
+    [Setting("Resource limits and reservations for each proxy.")]
     public ResourceSettings Resources { get; set; } = new();
 }

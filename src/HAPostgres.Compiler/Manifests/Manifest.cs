@@ -4,19 +4,19 @@ namespace HAPostgres.Manifests;
 internal sealed class Manifest
 {
     [Setting(
-        "The cluster's name; also the name of its Swarm stack.",
+        "The name of the cluster and of its Swarm stack.",
         Required = true,
         Pattern = NamePatterns.ClusterName,
         PatternText = NamePatterns.ClusterNameText
     )]
     public string? Name { get; set; }
 
-    [Setting("The machines that carry the cluster. A plain name stands for a host of which nothing else is known.", Required = true)]
+    [Setting("The machines that run the cluster. Each entry is a host name or an object.", Required = true)]
     public List<HostSettings> Hosts { get; set; } = [];
 
     [Setting(
-        "The swarm that the cluster runs in. Only a name, to tell manifests of one project apart: clusters of different swarms share no "
-            + "hosts, ports, labels, networks or secrets.",
+        "A name for the swarm that runs the cluster. It is used only to compare manifests in one project: clusters in different swarms "
+            + "cannot conflict over hosts, ports, labels, networks or secrets.",
         Default = "default",
         Pattern = NamePatterns.HostName,
         PatternText = NamePatterns.HostNameText
@@ -24,53 +24,56 @@ internal sealed class Manifest
     public string Swarm { get; set; } = "";
 
     [Setting(
-        "What the labels on Swarm nodes start with, so that several clusters can share a swarm.",
-        Derived = "the cluster's name and a dot",
+        "The prefix of the Swarm node labels. Distinct prefixes allow several clusters to share a swarm.",
+        Derived = "the cluster name followed by a dot",
         Pattern = NamePatterns.LabelPrefix,
         PatternText = NamePatterns.LabelPrefixText
     )]
     public string? LabelPrefix { get; set; }
 
-    [Setting("PostgreSQL itself.")]
+    [Setting("PostgreSQL settings, roles and databases.")]
     public PostgresSettings Postgres { get; set; } = new();
 
-    [Setting("Patroni, which runs PostgreSQL and fails over.")]
+    [Setting("Settings for Patroni, which manages PostgreSQL and performs automatic failover.")]
     public PatroniSettings Patroni { get; set; } = new();
 
-    [Setting("etcd, in which Patroni keeps the leader's lock.")]
+    [Setting("Settings for etcd, which stores the leader lock.")]
     public EtcdSettings Etcd { get; set; } = new();
 
-    [Setting("The connection pool in front of the leader.")]
+    [Setting("Settings for PgBouncer, the connection pooler.")]
     public PgBouncerSettings PgBouncer { get; set; } = new();
 
-    [Setting("The proxy that follows the leader.")]
+    [Setting("Settings for HAProxy, which routes connections to the leader and the replicas.")]
     public HAProxySettings HAProxy { get; set; } = new();
 
     [Setting("The overlay networks.")]
     public NetworkSettings Networks { get; set; } = new();
 
-    [Setting("Where images come from.")]
+    [Setting("The registry and tag of the container images.")]
     public ImageSettings Images { get; set; } = new();
 
-    [Setting("Names of the Swarm secrets that hold passwords and keys. Never the values.")]
+    [Setting("The names of the Swarm secrets for passwords and keys. The manifest never contains their values.")]
     public SecretSettings Secrets { get; set; } = new();
 
-    [Setting("Backups, and the archive of WAL that restores the cluster to any time between them.")]
+    [Setting("Backups and WAL archiving for point-in-time recovery (PITR).")]
     public BackupSettings Backup { get; set; } = new();
 
-    [Setting("Another cluster that this one follows until it is promoted: a copy of all of it, such as in another data centre.")]
+    [Setting(
+        "Configures a standby cluster, which replicates an entire primary cluster until it is promoted, for example in another data "
+            + "center."
+    )]
     public StandbySettings StandbyOf { get; set; } = new();
 
-    [Setting("Metrics for Prometheus, and its alerts.")]
+    [Setting("Prometheus metrics and alerts.")]
     public MonitoringSettings Monitoring { get; set; } = new();
 
-    [Setting("The containers' json-file logs.")]
+    [Setting("Settings for the container logs, which use Docker's json-file driver.")]
     public LoggingSettings Logging { get; set; } = new();
 
-    [Setting("Recovery objectives; the compiler checks the settings against them.")]
+    [Setting("Recovery objectives (RTO and RPO). The compiler checks the settings against them.")]
     public ObjectiveSettings Objectives { get; set; } = new();
 
-    [Setting("Rules that this cluster breaks knowingly.", Derived = "none")]
+    [Setting("The rules to suppress for this cluster.", Derived = "none")]
     public List<SuppressionSettings> Suppress { get; set; } = [];
 }
 
@@ -78,7 +81,7 @@ internal sealed class Manifest
 internal sealed class HostSettings
 {
     [Setting(
-        "The host's name; where the Swarm node has another, setup maps it.",
+        "The host name. If the Swarm node has a different name, map it with `hapg setup --map`.",
         Required = true,
         Pattern = NamePatterns.HostName,
         PatternText = NamePatterns.HostNameText
@@ -86,23 +89,23 @@ internal sealed class HostSettings
     public string? Name { get; set; }
 
     [Setting(
-        "Physical memory. Sizes are derived from it, and the limits of all that is placed here are checked against it.",
+        "The host's physical memory. The compiler derives default sizes from it and checks that the services' memory limits fit.",
         Min = "1GB",
         Max = "64TB"
     )]
     public ByteSize? Memory { get; set; }
 
-    [Setting("Processors.", Min = "0.5", Max = "1024")]
+    [Setting("The number of CPUs.", Min = "0.5", Max = "1024")]
     public decimal? Cpus { get; set; }
 
     [Setting(
-        "Size of the disk that holds the data directory. The sizes of WAL are derived from it and checked against it.",
+        "The size of the disk that holds the data directory. WAL size limits are derived from it and checked against it.",
         Min = "1GB",
         Max = "1024TB"
     )]
     public ByteSize? Disk { get; set; }
 
-    [Setting("What fails together with this host: a rack, a room, a power feed.")]
+    [Setting("The host's failure domain, such as a rack, a room or a power supply.")]
     public string? FailureDomain { get; set; }
 }
 
@@ -111,32 +114,33 @@ internal sealed class ResourceSettings
     [Setting("Limits that the kernel enforces.")]
     public ResourceAmounts Limits { get; set; } = new();
 
-    [Setting("What the scheduler keeps free.")]
+    [Setting("Resources that the Swarm scheduler reserves.")]
     public ResourceAmounts Reservations { get; set; } = new();
 }
 
 internal sealed class ResourceAmounts
 {
-    [Setting("Processors.", Min = "0.05", Max = "1024")]
+    [Setting("The number of CPUs.", Min = "0.05", Max = "1024")]
     public decimal? Cpus { get; set; }
 
-    [Setting("Memory.", Min = "16MB", Max = "64TB")]
+    [Setting("The amount of memory.", Min = "16MB", Max = "64TB")]
     public ByteSize? Memory { get; set; }
 }
 
 internal sealed class ImageSettings
 {
     [Setting(
-        "The registry, with its port and path, that the project's own images are pushed to and pulled from. Without one every host must "
-            + "have them.",
+        "The registry for the HAPostgres images, with an optional port and path. If it is not set, the images must be present on every "
+            + "host.",
         Pattern = NamePatterns.Registry,
         PatternText = NamePatterns.RegistryText
     )]
     public string? Registry { get; set; }
 
     [Setting(
-        "The tag of the project's own images. Without it each image is named by what it is made of, so that a changed one is rolled out.",
-        Derived = "what each image is made of",
+        "The tag of the HAPostgres images. If it is not set, each tag is derived from the image's sources, so a changed image is rolled "
+            + "out automatically.",
+        Derived = "derived from each image's sources",
         Pattern = NamePatterns.Tag,
         PatternText = NamePatterns.TagText
     )]
@@ -146,9 +150,8 @@ internal sealed class ImageSettings
 internal sealed class SecretSettings
 {
     [Setting(
-        "The version at the end of every secret's name, for a swarm that still has the secrets of an earlier cluster of this name. "
-            + "It rotates nothing: a running cluster keeps its version, and another one is refused (HAPG8201). `secrets rotate` changes "
-            + "passwords.",
+        "The version suffix of all secret names. Change it if the swarm still has the secrets of a previous cluster with the same name. "
+            + "It cannot change for a running cluster (HAPG8201). To change passwords, use `hapg secrets rotate`.",
         Default = "1",
         Min = "1",
         Max = "999999"
@@ -156,8 +159,8 @@ internal sealed class SecretSettings
     public int Version { get; set; }
 
     [Setting(
-        "Names of Swarm secrets of your own, or of new certificates (docs/certificates.md), by what they hold: "
-            + "{ \"superuser_password\": \"vault-pg-superuser\" }."
+        "Custom Swarm secret names, keyed by purpose, such as { \"superuser_password\": \"vault-pg-superuser\" }. Use this for existing "
+            + "secrets or replacement certificates (docs/certificates.md)."
     )]
     public Dictionary<string, string> Names { get; set; } = [];
 }
@@ -171,7 +174,7 @@ internal sealed class LoggingSettings
     public int MaxFiles { get; set; }
 
     [Setting(
-        "Whether every login leaves a line in the logs: role, database and address, in PostgreSQL, PgBouncer and HAProxy.",
+        "Whether PostgreSQL, PgBouncer and HAProxy log every login. Together, their logs show the role, database and client address.",
         Default = "true"
     )]
     public bool Logins { get; set; }
@@ -180,26 +183,26 @@ internal sealed class LoggingSettings
 internal sealed class MonitoringSettings
 {
     [Setting(
-        "Whether Prometheus gets metrics of every component, at /metrics of haproxy.statsPort, and the build renders its configuration and "
-            + "alerts (docs/monitoring.md).",
-        Derived = "false; true with prometheus or statusPage"
+        "Whether to serve Prometheus metrics for all components under /metrics on haproxy.statsPort. The build then also renders a "
+            + "Prometheus configuration and alert rules (docs/monitoring.md).",
+        Derived = "true if prometheus or statusPage is set, otherwise false"
     )]
     public bool? Enabled { get; set; }
 
     [Setting(
-        "The address at which you show the rendered monitoring/alerts.md, such as in a forge or a wiki: each alert has a link to its entry "
-            + "there (runbook_url).",
+        "The URL at which you publish the rendered monitoring/alerts.md, such as a Git server or wiki. Each alert links to its entry "
+            + "with the runbook_url annotation.",
         Pattern = "https?://[^\\s\"'<>#]+",
-        PatternText = "an address that begins with https:// or http://, without a # in it"
+        PatternText = "an https:// or http:// URL without a fragment (#)"
     )]
     public string? AlertPage { get; set; }
 
-    [Setting("Prometheus and Alertmanager as a service of the stack. A plain name stands for the host that runs them.")]
+    [Setting("Runs Prometheus and Alertmanager in the stack. A string value specifies their host.")]
     public PrometheusSettings Prometheus { get; set; } = new();
 
     [Setting(
-        "Whether each manager with a proxy serves the status page, at /status/ of haproxy.statsPort, and gives metrics of drift and of the "
-            + "last deployment. That service has the Docker socket of its host (docs/security.md).",
+        "Whether each manager with a proxy serves the status page at /status/ on haproxy.statsPort. This also enables drift and "
+            + "deployment metrics. The collector service mounts its host's Docker socket (docs/security.md).",
         Default = "false"
     )]
     public bool StatusPage { get; set; }
@@ -208,25 +211,28 @@ internal sealed class MonitoringSettings
 [Shorthand(nameof(Host))]
 internal sealed class PrometheusSettings
 {
-    [Setting("The host that runs them and keeps the metrics, in /var/lib/prometheus. Its loss takes the alerts along.", Required = true)]
+    [Setting(
+        "The host that runs Prometheus and Alertmanager. Metrics are stored in /var/lib/prometheus. If this host fails, no alerts are "
+            + "sent.",
+        Required = true
+    )]
     public string? Host { get; set; }
 
     [Setting("How long metrics are kept.", Default = "15d", Min = "1d", Max = "3650d")]
     public Duration Retention { get; set; }
 
     [Setting(
-        "How much room metrics take. Beyond it the oldest go before their time.",
-        Derived = "a tenth of the host's disk, at most 5GB",
+        "The maximum disk space for metrics. Above this size, the oldest data is deleted before its retention period expires.",
+        Derived = "10% of the host's disk, at most 5GB",
         Min = "512MB",
         Max = "64TB"
     )]
     public ByteSize? MaxSize { get; set; }
 
     [Setting(
-        "An image of Grafana, such as grafana/grafana:12.2.0. It runs on the same host with the cluster's dashboards, at /grafana/ of "
-            + "haproxy.statsPort.",
+        "The Grafana image to run on the Prometheus host. Grafana serves the cluster's dashboards at /grafana/ on haproxy.statsPort.",
         Pattern = NamePatterns.Image,
-        PatternText = NamePatterns.ImageText
+        PatternText = "an image reference, such as \"grafana/grafana:12.2.0\""
     )]
     public string? Grafana { get; set; }
 }
@@ -234,18 +240,18 @@ internal sealed class PrometheusSettings
 internal sealed class SuppressionSettings
 {
     [Setting(
-        "The rule's id. Warnings may be suppressed, and the few errors whose page says so.",
+        "The rule ID. Any warning can be suppressed. An error can be suppressed only if its rule page allows it.",
         Required = true,
         Pattern = "HAPG[0-9]{4}",
-        PatternText = "a rule's id, as in \"HAPG1009\""
+        PatternText = "a rule ID, such as \"HAPG1009\""
     )]
     public string? Rule { get; set; }
 
     [Setting(
-        "Why the rule does not apply here, for later readers of the manifest.",
+        "The reason why the rule does not apply to this cluster.",
         Required = true,
         Pattern = "[\\s\\S]*\\S[\\s\\S]*",
-        PatternText = "a reason in words"
+        PatternText = "a non-blank explanation"
     )]
     public string? Reason { get; set; }
 }
@@ -253,15 +259,15 @@ internal sealed class SuppressionSettings
 internal sealed class ObjectiveSettings
 {
     [Setting(
-        "The longest time without writes, through the pool, after any one fault: a lost host, a crash, a partition. Computed from the "
-            + "settings and refused where they cannot meet it.",
+        "The recovery time objective (RTO): the maximum write downtime through PgBouncer after a single failure, such as a host failure, "
+            + "crash or network partition. The build fails if the settings cannot meet it.",
         Min = "1s"
     )]
     public Duration? RecoveryTime { get; set; }
 
     [Setting(
-        "The most that is lost with all members at once: how old the newest archived transaction may be. PostgreSQL begins a new WAL "
-            + "file that often (archive_timeout), where there is a backup.",
+        "The recovery point objective (RPO) if all members are lost: the maximum age of the newest archived transaction. If backups are "
+            + "configured, PostgreSQL switches WAL files at this interval (archive_timeout).",
         Default = "1min",
         Min = "10s",
         Max = "1d"
@@ -269,8 +275,8 @@ internal sealed class ObjectiveSettings
     public Duration RecoveryPoint { get; set; }
 
     [Setting(
-        "The longest time that a restore of the newest backup with all WAL may last. Each verification of a backup times one beside the "
-            + "repository, and \"doctor\" compares.",
+        "The maximum time to restore the newest backup and replay all WAL. Each backup verification times a restore next to the "
+            + "repository, and `hapg doctor` compares the result with this value.",
         Min = "1s"
     )]
     public Duration? RestoreTime { get; set; }

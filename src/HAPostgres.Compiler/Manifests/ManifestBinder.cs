@@ -36,7 +36,7 @@ internal sealed class ManifestBinder
                 SyntaxRules.WrongType,
                 node.Span,
                 path,
-                $"{Subject(path)} is {node.Kind}, but takes {(settings.Shorthand is null ? "an object" : "a string or an object")}"
+                $"{Subject(path)} is {node.Kind}, but must be {(settings.Shorthand is null ? "an object" : "a string or an object")}"
             );
             return target;
         }
@@ -57,7 +57,7 @@ internal sealed class ManifestBinder
                     SyntaxRules.MissingValue,
                     source.Span,
                     path.Length == 0 ? setting.Name : $"{path}.{setting.Name}",
-                    $"{Subject(path)} has no \"{setting.Name}\". {setting.Attribute.Description}"
+                    $"{Subject(path)} is missing the required setting \"{setting.Name}\". {setting.Attribute.Description}"
                 );
         }
         return target;
@@ -72,16 +72,16 @@ internal sealed class ManifestBinder
                 SyntaxRules.PlaintextSecret,
                 property.Value.Span,
                 path,
-                $"\"{path}\" would put a secret into a file that goes to git. Remove it: setup makes passwords and keeps them as Swarm "
-                    + "secrets; to use one of your own, name it in secrets.names"
+                $"\"{path}\" would store a secret in source control. Remove it. 'hapg setup' generates passwords and stores them as Swarm "
+                    + "secrets. To use an existing Swarm secret, add its name to secrets.names"
             );
             return null;
         }
         string? meant = Spelling.Nearest(property.Name, settings.All.Select(static s => s.Name));
         string remedy = meant is null
-            ? $"{Subject(Parent(path))} takes {string.Join(", ", settings.All.Select(static s => s.Name))}"
-            : $"did you mean \"{meant}\"?";
-        Fail(SyntaxRules.UnknownName, property.NameSpan, path, $"there is no setting \"{path}\"; {remedy}");
+            ? $"Valid settings in {Subject(Parent(path))}: {string.Join(", ", settings.All.Select(static s => s.Name))}"
+            : $"Did you mean \"{meant}\"?";
+        Fail(SyntaxRules.UnknownName, property.NameSpan, path, $"unknown setting \"{path}\". {remedy}");
         return meant;
     }
 
@@ -103,7 +103,7 @@ internal sealed class ManifestBinder
                 SyntaxRules.WrongType,
                 node.Span,
                 path,
-                $"\"{path}\" is {node.Kind}, but takes an array. {setting.Attribute.Description}"
+                $"\"{path}\" is {node.Kind}, but must be an array. {setting.Attribute.Description}"
             );
         var list = (IList)Activator.CreateInstance(setting.Type)!;
         for (int i = 0; i < array.Items.Count; i++)
@@ -125,10 +125,10 @@ internal sealed class ManifestBinder
                     SyntaxRules.Malformed,
                     item.Span,
                     itemPath,
-                    $"{Subject(itemPath)} is \"{malformed.Value}\", but takes {setting.Attribute.PatternText}"
+                    $"{Subject(itemPath)} is \"{malformed.Value}\". Expected {setting.Attribute.PatternText}"
                 );
             else
-                Fail(SyntaxRules.WrongType, item.Span, itemPath, $"{Subject(itemPath)} is {item.Kind}, but takes a string");
+                Fail(SyntaxRules.WrongType, item.Span, itemPath, $"{Subject(itemPath)} is {item.Kind}, but must be a string");
         }
         return list;
     }
@@ -136,7 +136,7 @@ internal sealed class ManifestBinder
     private object? BindMap(JsonNode node, string path)
     {
         if (node is not JsonObject source)
-            return Fail(SyntaxRules.WrongType, node.Span, path, $"\"{path}\" is {node.Kind}, but takes an object");
+            return Fail(SyntaxRules.WrongType, node.Span, path, $"\"{path}\" is {node.Kind}, but must be an object");
         var map = new Dictionary<string, string>(StringComparer.OrdinalIgnoreCase);
         foreach (JsonProperty property in source.Properties)
         {
@@ -153,7 +153,7 @@ internal sealed class ManifestBinder
                     SyntaxRules.WrongType,
                     property.Value.Span,
                     itemPath,
-                    $"\"{itemPath}\" is {property.Value.Kind}, but takes a string, a number, true or false"
+                    $"\"{itemPath}\" is {property.Value.Kind}, but must be a string, a number, true or false"
                 );
             else if (map.ContainsKey(property.Name))
                 // PostgreSQL's names do not depend on case, and the reader finds only what is spelt alike.
@@ -161,7 +161,7 @@ internal sealed class ManifestBinder
                     SyntaxRules.DuplicateName,
                     property.NameSpan,
                     itemPath,
-                    $"\"{property.Name}\" is written twice in \"{path}\" but for its case, and only one of them could count; remove one"
+                    $"\"{property.Name}\" appears twice in \"{path}\", where names are case-insensitive. Remove the duplicate"
                 );
             else
                 map[property.Name] = text;
@@ -172,7 +172,7 @@ internal sealed class ManifestBinder
     private object? BindScalar(Setting setting, JsonNode node, string path)
     {
         if (!setting.Scalar.Accepts(node))
-            return Fail(SyntaxRules.WrongType, node.Span, path, $"\"{path}\" is {node.Kind}, but takes {setting.Scalar.Words}");
+            return Fail(SyntaxRules.WrongType, node.Span, path, $"\"{path}\" is {node.Kind}, but must be {setting.Scalar.Words}");
         string text = node switch
         {
             JsonString s => s.Value,
@@ -184,10 +184,10 @@ internal sealed class ManifestBinder
         {
             RuleDescriptor rule = setting.Scalar.Choices.Count > 0 ? SyntaxRules.NotAChoice : SyntaxRules.Malformed;
             string meant = Spelling.Nearest(text, setting.Scalar.Choices) is string near ? $" Did you mean \"{near}\"?" : "";
-            return Fail(rule, node.Span, path, $"\"{path}\" is \"{text}\", but takes {setting.Scalar.Words}.{meant}");
+            return Fail(rule, node.Span, path, $"\"{path}\" is \"{text}\", but must be {setting.Scalar.Words}.{meant}");
         }
         if (setting.Matches(text) is false)
-            return Fail(SyntaxRules.Malformed, node.Span, path, $"\"{path}\" is \"{text}\", but takes {setting.Attribute.PatternText}");
+            return Fail(SyntaxRules.Malformed, node.Span, path, $"\"{path}\" is \"{text}\". Expected {setting.Attribute.PatternText}");
         if (setting.Contains(value) is false)
             return Fail(
                 SyntaxRules.OutOfRange,

@@ -3,42 +3,42 @@ namespace HAPostgres.Manifests;
 internal sealed class NetworkSettings
 {
     [Setting(
-        "The network on which applications of the same swarm reach pool and proxy. It exists outside of the stack, under exactly this "
-            + "name.",
-        Derived = "named after the cluster, with \"-network\" behind it"
+        "The network on which applications in the same swarm connect to PgBouncer and HAProxy. It is external to the stack, so its name "
+            + "has no stack prefix.",
+        Derived = "`CLUSTER-network`"
     )]
     public ApplicationNetworkSettings Application { get; set; } = new();
 
-    [Setting("The network of etcd and Patroni, inside the stack.", Derived = "named patroni-internal")]
+    [Setting("The stack network that connects etcd and Patroni.", Derived = "`patroni-internal`")]
     public NamedNetworkSettings Internal { get; set; } = new();
 
-    [Setting("The network between proxy and Patroni, inside the stack.", Derived = "named pgbouncer-backend")]
+    [Setting("The stack network that connects HAProxy and Patroni.", Derived = "`pgbouncer-backend`")]
     public NamedNetworkSettings Backend { get; set; } = new();
 
-    [Setting("The network by which members of etcd reach each other's hosts, with etcd.hostPort.")]
+    [Setting("The network through which etcd members reach each other's hosts if etcd.hostPort is set.")]
     public SubnetSettings EtcdHosts { get; set; } = new();
 
-    [Setting("The network by which backups reach a repository that is away from the swarm.")]
+    [Setting("The egress network for backup repositories outside the swarm.")]
     public SubnetSettings RepositoryEgress { get; set; } = new();
 
-    [Setting("The network by which Prometheus reaches the proxies and who is told of alerts, with monitoring.prometheus.")]
+    [Setting("The egress network through which Prometheus reaches the proxies and alert receivers if monitoring.prometheus is set.")]
     public SubnetSettings PrometheusEgress { get; set; } = new();
 
-    [Setting("The network through which the status collector reaches the proxies, with monitoring.statusPage.")]
+    [Setting("The egress network through which the status collector reaches the proxies if monitoring.statusPage is set.")]
     public SubnetSettings StatusEgress { get; set; } = new();
 
     [Setting(
-        "The MTU of the network between the hosts, where it is not 1500, as in a VPN. Docker gives the containers of all these networks "
-            + "what VXLAN and encryption leave of it.",
-        Derived = "1500, by Docker",
+        "The MTU of the network between the hosts. Set it if it is not 1500, for example in a VPN. Docker subtracts the VXLAN and "
+            + "encryption overhead for containers on the overlay networks.",
+        Derived = "1500 (Docker's default)",
         Min = "576",
         Max = "65535"
     )]
     public int? Mtu { get; set; }
 
     [Setting(
-        "Whether the hosts encrypt what they send each other on the internal and the backend network (IPsec). Needed where others can "
-            + "send packets to a host's port 4789/udp.",
+        "Whether to encrypt traffic between hosts on the internal and backend networks with IPsec. Enable it if machines outside the "
+            + "swarm can reach port 4789/udp of a host.",
         Default = "false"
     )]
     public bool Encrypted { get; set; }
@@ -47,9 +47,9 @@ internal sealed class NetworkSettings
 internal class SubnetSettings
 {
     [Setting(
-        "The addresses of its containers. They must be free on the hosts and in every network whose machines connect to the cluster: "
-            + "containers answer no address that is also one of theirs.",
-        Derived = "Docker's choice, from 10.0.0.0/8 unless the swarm was made with another pool",
+        "The network's address range. It must not overlap a network of the hosts or of any client, because containers cannot respond to "
+            + "outside addresses in this range.",
+        Derived = "assigned by Docker from the swarm's address pool (10.0.0.0/8 by default)",
         Pattern = NamePatterns.Subnet,
         PatternText = NamePatterns.SubnetText
     )]
@@ -63,7 +63,7 @@ internal class NamedNetworkSettings : SubnetSettings
     public string? Name { get; set; }
 
     [Setting(
-        "Whether not only services can join it, but also containers that are started by hand on any host (`docker run --network`).",
+        "Whether standalone containers on any host can join the network (`docker run --network`).",
         Derived = "true for the application network, false for the others"
     )]
     public bool? Attachable { get; set; }
@@ -72,6 +72,9 @@ internal class NamedNetworkSettings : SubnetSettings
 [Shorthand(nameof(Name))]
 internal sealed class ApplicationNetworkSettings : NamedNetworkSettings
 {
-    [Setting("Whether the hosts encrypt what they send each other on it (IPsec), also between applications.", Default = "false")]
+    [Setting(
+        "Whether to encrypt traffic between hosts on this network with IPsec, including traffic between applications.",
+        Default = "false"
+    )]
     public bool Encrypted { get; set; }
 }

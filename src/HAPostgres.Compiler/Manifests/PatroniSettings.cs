@@ -4,25 +4,25 @@ internal sealed class PatroniSettings
 {
     [Setting(
         "The cluster's name in etcd.",
-        Derived = "the cluster's name",
+        Derived = "the cluster name",
         Pattern = NamePatterns.ClusterName,
         PatternText = NamePatterns.ClusterNameText
     )]
     public string? Scope { get; set; }
 
     [Setting(
-        "The path in etcd below which Patroni keeps its keys.",
+        "The etcd key prefix that Patroni uses.",
         Default = "/service",
         Pattern = "(/[A-Za-z0-9_-]+)+",
         PatternText = "a path that starts with a slash"
     )]
     public string Namespace { get; set; } = "";
 
-    [Setting("Where members run.", Derived = "one on every host")]
+    [Setting("The Patroni members and their hosts.", Derived = "one member per host")]
     public List<PatroniMemberSettings>? Members { get; set; }
 
     [Setting(
-        "The directory, on every host, below which the members' data lies.",
+        "The parent of the members' data directories on each host.",
         Default = "/var/lib/patroni",
         Pattern = NamePatterns.AbsolutePath,
         PatternText = NamePatterns.AbsolutePathText
@@ -30,36 +30,37 @@ internal sealed class PatroniSettings
     public string DataDirectory { get; set; } = "";
 
     [Setting(
-        "Lifetime of the leader's lock: how long after the loss of a leader no other member may lead.",
+        "The time to live of the leader lock. If the leader is lost, no other member can be promoted until the lock expires.",
         Default = "20s",
         Min = "20s",
         Max = "1h"
     )]
     public Duration Ttl { get; set; }
 
-    [Setting("Pause between two runs of Patroni's loop.", Default = "5s", Min = "1s", Max = "10min")]
+    [Setting("The interval between runs of Patroni's HA loop.", Default = "5s", Min = "1s", Max = "10min")]
     public Duration LoopWait { get; set; }
 
-    [Setting("Time that one operation against etcd or PostgreSQL is retried.", Default = "5s", Min = "3s", Max = "10min")]
+    [Setting("How long Patroni retries an etcd or PostgreSQL operation.", Default = "5s", Min = "3s", Max = "10min")]
     public Duration RetryTimeout { get; set; }
 
     [Setting(
-        "An asynchronous replica that lags more is not promoted. A synchronous one has every acknowledged row, and is promoted however "
-            + "far it lags.",
-        Derived = "1MB with synchronousMode off, else no limit",
+        "The maximum lag at which an asynchronous replica can be promoted. A synchronous replica has every acknowledged commit, so it "
+            + "can be promoted regardless of lag.",
+        Derived = "1MB if synchronousMode is off, otherwise unlimited",
         Max = "1TB"
     )]
     public ByteSize? MaximumLagOnFailover { get; set; }
 
     [Setting(
-        "Whether a commit waits for replicas: off, on (for certain ones, as many as synchronousNodeCount says), or quorum (for as many, "
-            + "whichever answer first: the loss of one holds up no commit).",
-        Derived = "quorum with PostgreSQL 17 or 18 where one replica more than synchronousNodeCount may be synchronous and no member has "
-            + "a syncPriority, else on; off with one member"
+        "The replication mode. With off, commits do not wait for replicas. With on, they wait for synchronousNodeCount designated "
+            + "replicas. With quorum, they wait for any synchronousNodeCount replicas, so a single replica failure does not delay "
+            + "commits.",
+        Derived = "off for a single member; quorum on PostgreSQL 17 or 18 if more than synchronousNodeCount replicas are eligible and no "
+            + "member sets syncPriority; otherwise on"
     )]
     public SynchronousMode? SynchronousMode { get; set; }
 
-    [Setting("Whether the leader refuses writes while no synchronous replica exists.", Default = "false")]
+    [Setting("Whether the leader blocks writes while no synchronous replica is available.", Default = "false")]
     public bool SynchronousModeStrict { get; set; }
 
     [Setting(
@@ -73,49 +74,54 @@ internal sealed class PatroniSettings
     public int SynchronousNodeCount { get; set; }
 
     [Setting(
-        "A synchronous replica that lags more than this behind the best one is replaced by it. Without it none is replaced while it is "
-            + "connected.",
+        "If a synchronous replica lags behind the most advanced replica by more than this amount, Patroni replaces it. By default, a "
+            + "connected synchronous replica is not replaced.",
         Min = "1kB",
         Max = "1TB"
     )]
     public ByteSize? MaximumLagOnSyncnode { get; set; }
 
     [Setting(
-        "Replication slots that outlive a failover, for logical decoding or for receivers outside of the cluster. One that is removed "
-            + "here is dropped by deploy: what reads from it loses its place. Slots that are made by SQL are left alone, unless their "
-            + "name begins with patroni_; they stay on the member where they were made.",
+        "Permanent replication slots that survive a failover, for logical decoding or external replicas. If you remove a slot from this "
+            + "list, `hapg deploy` drops it and its consumer loses its position. Slots created with SQL stay on the member where they "
+            + "were created and are not managed, unless their names start with patroni_.",
         Derived = "none"
     )]
     public List<SlotSettings>? Slots { get; set; }
 
-    [Setting("Whether the leader stays leader while etcd is down, as long as it reaches every other member.", Default = "true")]
+    [Setting("Whether the leader keeps its role during an etcd outage, provided that it can reach all other members.", Default = "true")]
     public bool FailsafeMode { get; set; }
 
     [Setting(
-        "Time that a crashed primary gets to recover before a failover. Patroni's own default of 300s makes that the recovery time.",
+        "How long a crashed leader can try to recover before a failover starts. Patroni's default of 300s would allow that much downtime.",
         Default = "0s",
         Max = "1h"
     )]
     public Duration PrimaryStartTimeout { get; set; }
 
-    [Setting("Time that a primary gets to stop while it is demoted.", Default = "15s", Max = "1h")]
+    [Setting("How long Patroni waits for PostgreSQL to stop when it demotes the leader.", Default = "15s", Max = "1h")]
     public Duration PrimaryStopTimeout { get; set; }
 
-    [Setting("Time between SIGTERM and SIGKILL: PostgreSQL writes a checkpoint in it.", Default = "90s", Min = "1s", Max = "1h")]
+    [Setting(
+        "The time between SIGTERM and SIGKILL. It must be long enough for PostgreSQL's shutdown checkpoint.",
+        Default = "90s",
+        Min = "1s",
+        Max = "1h"
+    )]
     public Duration StopGracePeriod { get; set; }
 
     [Setting(
-        "Size of /dev/shm, which holds the segments of parallel queries.",
+        "The size of /dev/shm, which holds the shared memory segments of parallel queries.",
         Derived = "a quarter of the memory limit, at least 64MB",
         Min = "16MB",
         Max = "64TB"
     )]
     public ByteSize? SharedMemory { get; set; }
 
-    [Setting("The image.", Derived = "the project's own", Pattern = NamePatterns.Image, PatternText = NamePatterns.ImageText)]
+    [Setting("The container image.", Derived = "the HAPostgres image", Pattern = NamePatterns.Image, PatternText = NamePatterns.ImageText)]
     public string? Image { get; set; }
 
-    [Setting("Limits and reservations of each member.")]
+    [Setting("Resource limits and reservations for each member.")]
     public ResourceSettings Resources { get; set; } = new();
 }
 
@@ -126,47 +132,49 @@ internal sealed class PatroniMemberSettings
     public string? Host { get; set; }
 
     [Setting(
-        "The member's and its service's name.",
-        Derived = "\"patroni-\" and the host's name",
+        "The name of the member and of its service.",
+        Derived = "`patroni-HOST`",
         Pattern = NamePatterns.ServiceName,
         PatternText = NamePatterns.ClusterNameText
     )]
     public string? Name { get; set; }
 
     [Setting(
-        "The member's directory on its host.",
-        Derived = "patroni.dataDirectory and the host's name",
+        "The member's data directory on its host.",
+        Derived = "a subdirectory of patroni.dataDirectory named after the host",
         Pattern = NamePatterns.AbsolutePath,
         PatternText = NamePatterns.AbsolutePathText
     )]
     public string? DataDirectory { get; set; }
 
-    [Setting("Whether the member may never become leader.", Default = "false")]
+    [Setting("Whether the member is excluded from promotion.", Default = "false")]
     public bool NoFailover { get; set; }
 
     [Setting(
-        "Of members with the same WAL, the one with the highest priority takes over; 0 is noFailover. With PostgreSQL 17 and 18.",
+        "The promotion priority among members with the same WAL position. The highest value wins, and 0 is equivalent to noFailover. "
+            + "Requires PostgreSQL 17 or 18.",
         Derived = "1",
         Min = "0",
         Max = "1000000"
     )]
     public int? FailoverPriority { get; set; }
 
-    [Setting("Whether no commit may wait for the member: it is never synchronous.", Default = "false")]
+    [Setting("Whether the member is excluded from synchronous replication.", Default = "false")]
     public bool NoSync { get; set; }
 
     [Setting(
-        "Of members that could be synchronous, the ones with the highest priority are; 0 is noSync. With PostgreSQL 18.",
+        "The priority for selection as a synchronous replica. Higher values are preferred, and 0 is equivalent to noSync. Requires "
+            + "PostgreSQL 18.",
         Derived = "1",
         Min = "0",
         Max = "1000000"
     )]
     public int? SyncPriority { get; set; }
 
-    [Setting("Whether the member serves no reads on the replicas' port.", Default = "false")]
+    [Setting("Whether the member is excluded from read traffic on haproxy.replicasPort.", Default = "false")]
     public bool NoLoadBalance { get; set; }
 
-    [Setting("The name of the member that this one streams from instead of the leader.")]
+    [Setting("The member to replicate from instead of the leader (cascading replication).")]
     public string? ReplicateFrom { get; set; }
 }
 
@@ -177,12 +185,12 @@ internal sealed class SlotSettings
         "The slot's name.",
         Required = true,
         Pattern = "[a-z0-9_]{1,63}",
-        PatternText = "lower-case letters, digits and underscores, at most 63 characters"
+        PatternText = "lowercase letters, digits and underscores, at most 63 characters"
     )]
     public string? Name { get; set; }
 
     [Setting(
-        "The database whose changes a logical slot decodes; without it the slot is physical.",
+        "The database of a logical slot. If it is omitted, the slot is physical.",
         Pattern = NamePatterns.DatabaseName,
         PatternText = NamePatterns.DatabaseNameText
     )]

@@ -4,12 +4,12 @@ namespace HAPostgres.Manifests;
 
 internal sealed class PgBouncerSettings
 {
-    [Setting("The hosts that run a pooler.", Derived = "every host")]
+    [Setting("The hosts that run PgBouncer.", Derived = "every host")]
     public List<string>? Hosts { get; set; }
 
     [Setting(
-        "The port published on every one of them, at each of its addresses. Swarm cannot publish at one alone; a firewall can "
-            + "(docs/security.md).",
+        "The published PgBouncer port. Swarm opens it on all addresses of each host. Use a firewall to restrict access "
+            + "(docs/networking.md).",
         Default = "6432",
         Min = "1",
         Max = "65535"
@@ -17,8 +17,8 @@ internal sealed class PgBouncerSettings
     public int Port { get; set; }
 
     [Setting(
-        "Whether hosts publish the port. Otherwise only containers on networks.application reach the pool: as "
-            + "pgbouncer.<cluster>.internal, port 6432.",
+        "Whether the hosts publish the port. If false, only containers on networks.application can connect, at "
+            + "pgbouncer.CLUSTER.internal on port 6432.",
         Default = "true"
     )]
     public bool Published { get; set; }
@@ -27,7 +27,8 @@ internal sealed class PgBouncerSettings
     public PoolMode PoolMode { get; set; }
 
     [Setting(
-        "Whether the pool has each declared database under a second name, NAME_replicas, which leads to the replicas. From PostgreSQL 17.",
+        "Whether each declared database also has a read pool, NAME_replicas, that routes to the replicas. Requires PostgreSQL 17 or "
+            + "later.",
         Default = "false"
     )]
     public bool ReadPools { get; set; }
@@ -35,11 +36,12 @@ internal sealed class PgBouncerSettings
     [Setting("How clients authenticate.", Default = "scram-sha-256")]
     public AuthMethod AuthMethod { get; set; }
 
-    [Setting("Client connections, per pooler.", Default = "10000", Min = "1", Max = "100000")]
+    [Setting("The maximum number of client connections per pooler.", Default = "10000", Min = "1", Max = "100000")]
     public int MaxClientConnections { get; set; }
 
     [Setting(
-        "Client connections that one address may have at once, per pooler. Applications behind one NAT are one address.",
+        "The maximum number of concurrent client connections from one IP address, per pooler. Applications behind the same NAT share "
+            + "this limit.",
         Derived = "half of maxClientConnections",
         Min = "1",
         Max = "100000"
@@ -47,8 +49,8 @@ internal sealed class PgBouncerSettings
     public int? MaxConnectionsPerSource { get; set; }
 
     [Setting(
-        "Server connections, per pool (user and database) and pooler.",
-        Derived = "20, or as many as max_connections and haproxy.maxConnections have room for",
+        "The number of server connections per pool (user and database pair) on each pooler.",
+        Derived = "20, or fewer if max_connections or haproxy.maxConnections requires it",
         Min = "1",
         Max = "10000"
     )]
@@ -64,31 +66,31 @@ internal sealed class PgBouncerSettings
     public int MinPoolSize { get; set; }
 
     [Setting(
-        "Further server connections, per pool and pooler, once a client has waited for reservePoolTimeout.",
-        Derived = "5, or a fifth of what there is room for",
+        "Additional server connections that a pool can open on each pooler after a client has waited for reservePoolTimeout.",
+        Derived = "5, or a fifth of the available connections if that is fewer",
         Min = "0",
         Max = "10000"
     )]
     public int? ReservePoolSize { get; set; }
 
-    [Setting("Wait after which a client may use the reserve.", Default = "3s", Max = "1h")]
+    [Setting("How long a client waits before the reserve pool is used.", Default = "3s", Max = "1h")]
     public Duration ReservePoolTimeout { get; set; }
 
-    [Setting("Server connections, per database and pooler.", Default = "100", Min = "1", Max = "10000")]
+    [Setting("The maximum number of server connections per database on each pooler.", Default = "100", Min = "1", Max = "10000")]
     public int MaxDatabaseConnections { get; set; }
 
     [Setting(
         "How many pools (pairs of user and database) to size max_connections for. If more pools are busy, they share the connections "
             + "and their clients wait.",
-        Derived = "the number of declared databases, twice that with readPools, and the further pools of roles with a poolSize",
+        Derived = "the number of declared databases (doubled with readPools), plus the additional pools of roles that set poolSize",
         Min = "1",
         Max = "100000"
     )]
     public int? ExpectedPools { get; set; }
 
     [Setting(
-        "Server connections of one role, over all databases, per pooler. With 0, only the limits derived from max_connections apply "
-            + "(docs/sizing.md).",
+        "The maximum number of server connections per role on each pooler, across all databases. If 0, only the limits derived from "
+            + "max_connections apply (docs/sizing.md).",
         Default = "0",
         Min = "0",
         Max = "10000"
@@ -96,8 +98,8 @@ internal sealed class PgBouncerSettings
     public int MaxUserConnections { get; set; }
 
     [Setting(
-        "Named prepared statements that the pooler keeps for each server connection, so that they work in transaction pooling. 0 "
-            + "switches that off.",
+        "The number of named prepared statements that PgBouncer keeps per server connection to support them in transaction pooling. 0 "
+            + "disables this support.",
         Default = "200",
         Min = "0",
         Max = "10000"
@@ -105,15 +107,17 @@ internal sealed class PgBouncerSettings
     public int MaxPreparedStatements { get; set; }
 
     [Setting(
-        "Start-up parameters that drivers send and a pooled connection cannot keep: ignored instead of refused.",
+        "Startup parameters that PgBouncer ignores instead of rejecting the connection. List parameters that drivers send but PgBouncer "
+            + "cannot track.",
         Derived = "`extra_float_digits`",
         Pattern = "[a-z_][a-z0-9_.]{0,62}",
-        PatternText = "the names of parameters, in lower case"
+        PatternText = "a lowercase parameter name"
     )]
     public List<string>? IgnoreStartupParameters { get; set; }
 
     [Setting(
-        "Idle time after which a server connection is closed. Below 900s, when IPVS and many firewalls drop it.",
+        "Idle time after which a server connection is closed. Keep it below 900s, after which IPVS and many firewalls drop idle "
+            + "connections.",
         Default = "10min",
         Min = "1s",
         Max = "1d"
@@ -124,7 +128,7 @@ internal sealed class PgBouncerSettings
     public Duration ServerLifetime { get; set; }
 
     [Setting(
-        "Time to connect to the server. PgBouncer's own default of 15s would add to the time of a failover.",
+        "The timeout for connecting to PostgreSQL. PgBouncer's default of 15s would increase failover time.",
         Default = "3s",
         Min = "1s",
         Max = "5min"
@@ -132,20 +136,25 @@ internal sealed class PgBouncerSettings
     public Duration ServerConnectTimeout { get; set; }
 
     [Setting(
-        "Pause after a failed login to the server. PgBouncer's own default of 15s would add to the time of a failover.",
+        "The delay before a failed server login is retried. PgBouncer's default of 15s would increase failover time.",
         Default = "300ms",
         Min = "100ms",
         Max = "5min"
     )]
     public Duration ServerLoginRetry { get; set; }
 
-    [Setting("Time that a query waits for a server connection before its client is dropped.", Default = "2min", Min = "1s", Max = "1d")]
+    [Setting(
+        "How long a query can wait for a server connection before its client is disconnected.",
+        Default = "2min",
+        Min = "1s",
+        Max = "1d"
+    )]
     public Duration QueryWaitTimeout { get; set; }
 
-    [Setting("The image.", Derived = "the project's own", Pattern = NamePatterns.Image, PatternText = NamePatterns.ImageText)]
+    [Setting("The container image.", Derived = "the HAPostgres image", Pattern = NamePatterns.Image, PatternText = NamePatterns.ImageText)]
     public string? Image { get; set; }
 
-    [Setting("Limits and reservations of each pooler.")]
+    [Setting("Resource limits and reservations for each pooler.")]
     public ResourceSettings Resources { get; set; } = new();
 }
 

@@ -2,11 +2,11 @@ namespace HAPostgres.Manifests;
 
 internal sealed class PostgresSettings
 {
-    [Setting("Major version: 15, 17 or 18, or 16 with an image of your own (patroni.image).", Default = "17")]
+    [Setting("The major version: 15, 17 or 18. Version 16 requires a custom image (patroni.image).", Default = "17")]
     public int Version { get; set; }
 
     [Setting(
-        "The superuser's name. Its password is a secret.",
+        "The name of the superuser. The password is stored as a secret.",
         Default = "postgres",
         Pattern = NamePatterns.RoleName,
         PatternText = NamePatterns.RoleNameText
@@ -14,45 +14,45 @@ internal sealed class PostgresSettings
     public string Superuser { get; set; } = "";
 
     [Setting(
-        "The role that replicas stream with.",
+        "The role used for streaming replication.",
         Default = "replicator",
         Pattern = NamePatterns.RoleName,
         PatternText = NamePatterns.RoleNameText
     )]
     public string ReplicationUser { get; set; } = "";
 
-    [Setting("Parameters, by name. They go into Patroni's dynamic configuration, so they are the same on every member.")]
+    [Setting("PostgreSQL parameters, by name. They are stored in Patroni's dynamic configuration and apply to all members.")]
     public Dictionary<string, string> Parameters { get; set; } = [];
 
     [Setting(
-        "How long a query may take until it is logged, with its plan (auto_explain). Waits for locks are logged anyway.",
-        Derived = "none is logged",
+        "Logs queries that run for at least this long, with their plans (auto_explain). Lock waits are logged regardless of this setting.",
+        Derived = "disabled",
         Min = "1ms",
         Max = "1d"
     )]
     public Duration? SlowQueries { get; set; }
 
     [Setting(
-        "Which statements are logged for an audit, whoever runs them (pgaudit): \"read\", \"write\", \"function\", \"role\", \"ddl\", "
-            + "\"misc\", \"misc_set\" or \"all\".",
+        "The statement classes that pgaudit logs for all roles: \"read\", \"write\", \"function\", \"role\", \"ddl\", \"misc\", "
+            + "\"misc_set\" or \"all\".",
         Pattern = NamePatterns.Audited,
         PatternText = NamePatterns.AuditedText
     )]
     public List<string> Audit { get; set; } = [];
 
     [Setting(
-        "Lines of pg_hba.conf, for roles that authenticate in another way or may not log in. They stand after the lines "
-            + "for the cluster's own roles and before the one that lets every role in with its password."
+        "Additional pg_hba.conf lines, to use another authentication method or to reject logins. They are inserted after the lines for "
+            + "the cluster's internal roles and before the default password authentication line."
     )]
     public List<string> Hba { get; set; } = [];
 
     [Setting(
-        "Roles for applications, and groups of them. 'deploy' makes and alters them; their passwords are secrets.",
+        "Application roles and groups. `hapg deploy` creates and alters them. Their passwords are stored as secrets.",
         Derived = "one role \"app\""
     )]
     public List<RoleSettings>? Roles { get; set; }
 
-    [Setting("Databases. 'deploy' makes and alters them.", Derived = "one database \"app\" of the first role")]
+    [Setting("Application databases. `hapg deploy` creates and alters them.", Derived = "one database \"app\", owned by the first role")]
     public List<DatabaseSettings>? Databases { get; set; }
 }
 
@@ -69,55 +69,54 @@ internal sealed class RoleSettings
     public bool CreateRole { get; set; }
 
     [Setting(
-        "Whether the role may use logical replication and manage slots (REPLICATION), as change data capture does.",
+        "Whether the role may use logical replication and manage slots (REPLICATION), for example for change data capture.",
         Default = "false"
     )]
     public bool Replication { get; set; }
 
     [Setting(
-        "How many connections the role may have at once, through the pools and directly.",
-        Derived = "what all pools may open, and half of the direct connections",
+        "The maximum number of concurrent connections for the role, both pooled and direct.",
+        Derived = "the capacity of all pools plus half of the direct connections",
         Min = "1",
         Max = "262143"
     )]
     public int? ConnectionLimit { get; set; }
 
-    [Setting("Whether the role can log in. One that cannot is a group: it has rights for its members, and no password.", Default = "true")]
+    [Setting(
+        "Whether the role can log in. If false, the role is a group that holds privileges for its members and has no password.",
+        Default = "true"
+    )]
     public bool Login { get; set; }
 
     [Setting(
-        "Whether the role has no password, and loses one that it has. It logs in as postgres.hba allows, and not through the pool.",
+        "Whether the role has no password. An existing password is removed. The role can log in only as postgres.hba allows, and not "
+            + "through PgBouncer.",
         Default = "false"
     )]
     public bool DisablePassword { get; set; }
 
     [Setting(
-        "Roles whose rights it has, too: others of the manifest, or PostgreSQL's own, such as pg_read_all_data.",
+        "The roles whose privileges this role inherits: roles in the manifest, or predefined roles such as pg_read_all_data.",
         Pattern = NamePatterns.RoleName,
         PatternText = NamePatterns.RoleNameText
     )]
     public List<string> MemberOf { get; set; } = [];
 
-    [Setting(
-        "Parameters that its sessions begin with, by name, such as search_path and statement_timeout. They hold through the pools, too."
-    )]
+    [Setting("Session defaults for the role, such as search_path and statement_timeout. They also apply to pooled connections.")]
     public Dictionary<string, string> Settings { get; set; } = [];
 
     [Setting(
-        "The day, in UTC, from which the role's password is not valid any more.",
+        "The date on which the role's password expires, at 00:00 UTC.",
         Pattern = NamePatterns.Day,
         PatternText = NamePatterns.DayText
     )]
     public string? ValidUntil { get; set; }
 
-    [Setting(
-        "How long the role keeps a server connection of the pool, where that differs from other roles: session, transaction or statement.",
-        Derived = "pgbouncer.poolMode"
-    )]
+    [Setting("Overrides the pool mode for this role.", Derived = "pgbouncer.poolMode")]
     public PoolMode? PoolMode { get; set; }
 
     [Setting(
-        "Server connections of the role, per database and pooler: at most so many, without a reserve.",
+        "The maximum number of server connections for the role, per database on each pooler. No reserve pool is added.",
         Derived = "pgbouncer.defaultPoolSize and pgbouncer.reservePoolSize",
         Min = "1",
         Max = "10000"
@@ -135,59 +134,59 @@ internal sealed class DatabaseSettings
     public string? Owner { get; set; }
 
     [Setting(
-        "Extensions that the database gets, with those that they need. Libraries that must be loaded for them at the start are, unless "
-            + "shared_preload_libraries is stated."
+        "The extensions to create, including their dependencies. Required libraries are preloaded automatically unless "
+            + "shared_preload_libraries is set explicitly."
     )]
     public List<ExtensionSettings> Extensions { get; set; } = [];
 
     [Setting(
-        "How many connections the database takes at once, from all roles, through the pools and directly.",
-        Derived = "as many as the server takes",
+        "The maximum number of concurrent connections to the database from all roles, both pooled and direct.",
+        Derived = "no per-database limit",
         Min = "1",
         Max = "262143"
     )]
     public int? ConnectionLimit { get; set; }
 
     [Setting(
-        "The encoding that the database is made with. It cannot change later, nor can the locale.",
+        "The database encoding. The encoding and the locale cannot change after the database is created.",
         Derived = "UTF8",
         Pattern = NamePatterns.Encoding,
         PatternText = NamePatterns.EncodingText
     )]
     public string? Encoding { get; set; }
 
-    [Setting("Whose locale it is: that of the C library, or ICU's, which has all languages.", Default = "libc")]
+    [Setting("The locale provider: the C library, or ICU, which supports all languages.", Default = "libc")]
     public LocaleProvider LocaleProvider { get; set; }
 
     [Setting(
-        "The locale that the database is made with, and sorts text by: \"C\" or one such as \"en_US.UTF-8\" of the C library, a language "
-            + "tag such as \"de-DE\" of ICU.",
-        Derived = "by the codes of characters",
+        "The database locale, which determines the sort order. For libc, use \"C\" or a name such as \"en_US.UTF-8\". For ICU, use a "
+            + "language tag such as \"de-DE\".",
+        Derived = "code point order",
         Pattern = NamePatterns.Locale,
         PatternText = NamePatterns.LocaleText
     )]
     public string? Locale { get; set; }
 
     [Setting(
-        "The database that this one is made as a copy of: template0, template1, or an earlier one of the list.",
-        Derived = "template1, which is empty; template0 where an encoding or locale is stated",
+        "The template to create the database from: template0, template1, or a database that precedes it in the list.",
+        Derived = "template0 if an encoding or locale is set, otherwise template1 (empty)",
         Pattern = NamePatterns.DatabaseName,
         PatternText = NamePatterns.DatabaseNameText
     )]
     public string? Template { get; set; }
 
-    [Setting("Parameters that sessions in the database begin with, by name. Those of a role outrank them.")]
+    [Setting("Session defaults for the database, by parameter name. Role settings take precedence.")]
     public Dictionary<string, string> Settings { get; set; } = [];
 
-    [Setting("Schemas that the database gets.")]
+    [Setting("The schemas to create in the database.")]
     public List<SchemaSettings> Schemas { get; set; } = [];
 
-    [Setting("What other roles than the owner may do in the database. Nobody else may connect to it.")]
+    [Setting("Privileges for roles other than the owner. Roles without a grant cannot connect to the database.")]
     public List<GrantSettings> Grants { get; set; } = [];
 
     [Setting(
-        "SQL files, by their paths from the manifest. 'deploy' runs each of them once, in this order, as the database's owner and in one "
-            + "transaction. No place for secrets.",
+        "SQL files, with paths relative to the manifest. `hapg deploy` runs each file once, in list order, as the database owner and in "
+            + "one transaction. The files must not contain secrets.",
         Pattern = NamePatterns.SqlFile,
         PatternText = NamePatterns.SqlFileText
     )]
@@ -198,7 +197,7 @@ internal sealed class DatabaseSettings
 internal sealed class ExtensionSettings
 {
     [Setting(
-        "As CREATE EXTENSION takes it.",
+        "The extension name, as used in CREATE EXTENSION.",
         Required = true,
         Pattern = NamePatterns.ExtensionName,
         PatternText = NamePatterns.ExtensionNameText
@@ -206,16 +205,16 @@ internal sealed class ExtensionSettings
     public string? Name { get; set; }
 
     [Setting(
-        "The version that it is created in, or updated to (ALTER EXTENSION UPDATE).",
-        Derived = "the image's when it is created, and never updated",
+        "The version to install or update to (ALTER EXTENSION UPDATE).",
+        Derived = "the image's default version at creation, with no later updates",
         Pattern = NamePatterns.ExtensionVersion,
         PatternText = NamePatterns.ExtensionVersionText
     )]
     public string? Version { get; set; }
 
     [Setting(
-        "The schema that it is created in, or moved to: public, or one of the database's schemas.",
-        Derived = "the one that the extension demands, or public",
+        "The schema to create the extension in or move it to: public, or a schema declared for the database.",
+        Derived = "the schema that the extension requires, otherwise public",
         Pattern = NamePatterns.RoleName,
         PatternText = NamePatterns.RoleNameText
     )]
@@ -235,12 +234,17 @@ internal sealed class SchemaSettings
 [Shorthand(nameof(Role))]
 internal sealed class GrantSettings
 {
-    [Setting("Who gets the rights: a role or a group of the manifest.", Required = true)]
+    [Setting("The role or group that receives the privileges. It must be declared in the manifest.", Required = true)]
     public string? Role { get; set; }
 
-    [Setting("The schema, with all tables that it has and will have.", Default = "public")]
+    [Setting("The schema that the grant applies to, including all current and future tables.", Default = "public")]
     public string Schema { get; set; } = "";
 
-    [Setting("The rights on its tables.", Derived = "\"read\"", Pattern = NamePatterns.Privilege, PatternText = NamePatterns.PrivilegeText)]
+    [Setting(
+        "The privileges on the schema's tables.",
+        Derived = "\"read\"",
+        Pattern = NamePatterns.Privilege,
+        PatternText = NamePatterns.PrivilegeText
+    )]
     public List<string>? Privileges { get; set; }
 }

@@ -17,7 +17,7 @@ internal sealed record Scalar(string Words, Func<JsonNode, bool> Accepts, Func<s
         [typeof(string)] = new("a string", static n => n is JsonString, static t => t, []),
         [typeof(bool)] = new("true or false", static n => n is JsonBoolean, static t => t == "true", []),
         [typeof(int)] = new(
-            "a whole number",
+            "an integer",
             static n => n is JsonNumber,
             // What is whole but too large is out of range, which a later check says better.
             static t =>
@@ -33,13 +33,13 @@ internal sealed record Scalar(string Words, Func<JsonNode, bool> Accepts, Func<s
             []
         ),
         [typeof(Duration)] = new(
-            "a whole number and its unit in double quotes: ms, s, min, h or d, as in \"30s\"",
+            "a string with an integer and a unit (ms, s, min, h or d), such as \"30s\"",
             static n => n is JsonString,
             static t => Duration.TryParse(t, out Duration value) ? value : null,
             []
         ),
         [typeof(ByteSize)] = new(
-            "a whole number and its unit in double quotes: B, kB, MB, GB or TB, as in \"16GB\"",
+            "a string with an integer and a unit (B, kB, MB, GB or TB), such as \"16GB\"",
             static n => n is JsonString,
             static t => ByteSize.TryParse(t, out ByteSize value) ? value : null,
             []

@@ -3,7 +3,8 @@ namespace HAPostgres.Manifests;
 internal sealed class StandbySettings
 {
     [Setting(
-        "The cluster that this one follows. Its roles come with its data, so this cluster has its passwords and its certificate authority.",
+        "The name of the primary cluster. Roles are replicated with the data, so the standby cluster uses the primary cluster's "
+            + "passwords and CA.",
         Required = true,
         Pattern = NamePatterns.ClusterName,
         PatternText = NamePatterns.ClusterNameText
@@ -11,26 +12,26 @@ internal sealed class StandbySettings
     public string? Cluster { get; set; }
 
     [Setting(
-        "Hosts of that cluster, by names or addresses that this cluster's hosts reach, and that its certificates are for. It streams from "
-            + "whichever member leads there.",
+        "Host names or addresses of the primary cluster. They must be reachable from this cluster and listed in the primary cluster's "
+            + "certificates. The standby cluster streams from the current leader.",
         Pattern = NamePatterns.HostName,
         PatternText = NamePatterns.HostNameText
     )]
     public List<string>? Hosts { get; set; }
 
-    [Setting("The port on which those hosts publish their leader (haproxy.primaryPort there).", Default = "5000", Min = "1", Max = "65535")]
+    [Setting("The primary cluster's haproxy.primaryPort.", Default = "5000", Min = "1", Max = "65535")]
     public int Port { get; set; }
 
     [Setting(
-        "A physical slot among the other cluster's patroni.slots. It keeps WAL for this cluster while the way between them is cut.",
+        "A physical slot from the primary cluster's patroni.slots. It retains WAL while the standby cluster is disconnected.",
         Pattern = "[a-z0-9_]{1,63}",
-        PatternText = "lower-case letters, digits and underscores, at most 63 characters"
+        PatternText = "lowercase letters, digits and underscores, at most 63 characters"
     )]
     public string? Slot { get; set; }
 
     [Setting(
-        "A repository of that cluster's backups, in a bucket or on an SSH server. This cluster begins with the newest backup, and reads "
-            + "WAL from there where it does not stream: without \"hosts\" always."
+        "An S3 or SFTP backup repository of the primary cluster. The standby cluster is initialized from the newest backup and reads "
+            + "archived WAL whenever it is not streaming. If \"hosts\" is omitted, it uses only the archive."
     )]
     public StandbyRepositorySettings Repository { get; set; } = new();
 }
@@ -38,14 +39,17 @@ internal sealed class StandbySettings
 internal sealed class StandbyRepositorySettings
 {
     [Setting(
-        "As in that cluster's backup.repositories. Key and secret are HAPOSTGRES_UPSTREAM_KEY and HAPOSTGRES_UPSTREAM_SECRET in .env; they "
-            + "only need to read."
+        "The S3 settings from the primary cluster's backup.repositories. Provide the credentials in .env as HAPOSTGRES_UPSTREAM_KEY and "
+            + "HAPOSTGRES_UPSTREAM_SECRET. Read access is sufficient."
     )]
     public S3RepositorySettings S3 { get; set; } = new();
 
-    [Setting("As in that cluster's backup.repositories. The private key is tls/upstream_ssh.key.")]
+    [Setting("The SFTP settings from the primary cluster's backup.repositories. Provide the private key as tls/upstream_ssh.key.")]
     public SftpRepositorySettings Sftp { get; set; } = new();
 
-    [Setting("As backup.encrypted of that cluster: its passphrase is HAPOSTGRES_BACKUP_PASSPHRASE in .env.", Default = "true")]
+    [Setting(
+        "The primary cluster's backup.encrypted value. Provide its passphrase in .env as HAPOSTGRES_BACKUP_PASSPHRASE.",
+        Default = "true"
+    )]
     public bool Encrypted { get; set; }
 }

@@ -6,7 +6,7 @@ internal static class DateStyle
     public static ParameterVerdict Judge(string value, int version)
     {
         if (IdentifierList.Split(value, version) is not IReadOnlyList<string> words)
-            return ParameterVerdict.Refuse("is not a list of words apart by commas");
+            return ParameterVerdict.Refuse("is not a comma-separated list of keywords");
         string style = "ISO";
         string order = "MDY";
         bool hasStyle = false,
@@ -48,10 +48,11 @@ internal static class DateStyle
             else
             {
                 return ParameterVerdict.Refuse(
-                    $"has the unknown word \"{word}\"; styles are ISO, SQL, Postgres and German, orders YMD, DMY and MDY"
+                    $"contains the unknown keyword \"{word}\". Valid styles are ISO, SQL, Postgres and German. Valid orders are YMD, DMY "
+                        + "and MDY"
                 );
             }
         }
-        return conflict ? ParameterVerdict.Refuse("names two styles or two orders") : ParameterVerdict.Accept($"{style}, {order}");
+        return conflict ? ParameterVerdict.Refuse("specifies conflicting styles or orders") : ParameterVerdict.Accept($"{style}, {order}");
     }
 }

@@ -12,9 +12,9 @@ internal static class ParameterChecks
     /// <summary>Parameters of which the server alone knows the values.</summary>
     public static IReadOnlyDictionary<string, string> AllUnjudged => s_unjudged;
 
-    private const string OfTransaction = "belongs to a transaction, which sets it anew when it starts";
+    private const string OfTransaction = "is reset at the start of each transaction";
 
-    private const string OfFiles = "names the server's own files, which HAPostgres places";
+    private const string OfFiles = "refers to server files that HAPostgres manages";
 
     private static readonly Dictionary<string, string> s_unjudged = new(StringComparer.Ordinal)
     {
@@ -22,7 +22,7 @@ internal static class ParameterChecks
         ["data_directory"] = OfFiles,
         ["hba_file"] = OfFiles,
         ["ident_file"] = OfFiles,
-        ["default_text_search_config"] = "names an object of a database",
+        ["default_text_search_config"] = "refers to a database object",
         ["transaction_deferrable"] = OfTransaction,
         ["transaction_isolation"] = OfTransaction,
         ["transaction_read_only"] = OfTransaction,
@@ -36,7 +36,7 @@ internal static class ParameterChecks
         switch (name)
         {
             case "vacuum_buffer_usage_limit" when value is > 0 and < 128:
-                return ParameterVerdict.Refuse("is neither 0 nor 128 kB to 16777216 kB");
+                return ParameterVerdict.Refuse("must be 0, or between 128 kB and 16777216 kB");
             case "commit_timestamp_buffers"
             or "multixact_member_buffers"
             or "multixact_offset_buffers"
@@ -44,16 +44,16 @@ internal static class ParameterChecks
             or "serializable_buffers"
             or "subtransaction_buffers"
             or "transaction_buffers" when value % 16 != 0:
-                return ParameterVerdict.Refuse($"is {value} blocks, but must be a multiple of 16 (of 128kB)");
+                return ParameterVerdict.Refuse($"is {value} blocks, but must be a multiple of 16 blocks (128kB)");
             case "io_max_concurrency" when value == 0:
                 return ParameterVerdict.Refuse("is 0, but must be -1 or above 0");
             case "max_stack_depth" when value > 2048:
-                return ParameterVerdict.Leave("is above 2MB, and the machine's limit of the stack (ulimit -s) decides");
+                return ParameterVerdict.Leave("is above 2MB, so its validity depends on the stack limit (ulimit -s)");
             case "max_connections"
             or "max_wal_senders"
             or "max_worker_processes"
             or "autovacuum_max_workers" when value > MaxBackends - 160 && version < 18:
-                return ParameterVerdict.Leave("is near the most that PostgreSQL can have of all processes together, so the others decide");
+                return ParameterVerdict.Leave("is close to PostgreSQL's total process limit, so its validity depends on other parameters");
             case "unix_socket_permissions" or "log_file_mode":
                 return ParameterVerdict.Accept(Convert.ToString(value, 8).PadLeft(4, '0'));
             case "wal_buffers" when value is >= 0 and < 4:
@@ -90,26 +90,24 @@ internal static class ParameterChecks
                 c is (>= 'a' and <= 'z') or (>= 'A' and <= 'Z') or (>= '0' and <= '9') or '_' or ',' or ' ' or '\n' or '\t'
             )
                 ? ParameterVerdict.Accept(value)
-                : ParameterVerdict.Refuse("holds more than names of C functions apart by commas"),
+                : ParameterVerdict.Refuse("is not a comma-separated list of C function names"),
             "client_encoding" => Encodings.Find(Truncate(value) ?? value) is string encoding
                 ? ParameterVerdict.Accept(value == "UNICODE" ? value : encoding)
-                : ParameterVerdict.Refuse("is no encoding that PostgreSQL knows"),
+                : ParameterVerdict.Refuse("is not an encoding that PostgreSQL supports"),
             "createrole_self_grant" => Words(value, version, "set", "inherit"),
             "debug_io_direct" => Words(value, version, "data", "wal", "wal_init"),
             "default_table_access_method" => value.Length == 0 ? ParameterVerdict.Refuse("is empty")
             : value == "heap" ? ParameterVerdict.Accept(value)
-            : ParameterVerdict.Leave("names an access method that a library may bring"),
-            "default_tablespace" => value.Length == 0
-                ? ParameterVerdict.Accept("")
-                : ParameterVerdict.Leave("names an object of the server"),
+            : ParameterVerdict.Leave("refers to an access method that a library may provide"),
+            "default_tablespace" => value.Length == 0 ? ParameterVerdict.Accept("") : ParameterVerdict.Leave("refers to a server object"),
             "external_pid_file" or "log_directory" => ParameterVerdict.Accept(IsCanonicalPath(value) ? value : null),
             "lc_messages" or "lc_monetary" or "lc_numeric" or "lc_time" => value is "C" or "POSIX"
                 ? ParameterVerdict.Accept(value)
-                : ParameterVerdict.Leave("names a locale that the image may have or not"),
+                : ParameterVerdict.Leave("refers to a locale whose availability depends on the image"),
             "log_connections" when version >= 18 => LogConnections(value, version),
             "log_destination" => Words(value, version, "stderr", "csvlog", "jsonlog", "syslog"),
             "output_plugin_libraries" => IdentifierList.Split(value, version) is null
-                ? ParameterVerdict.Leave("is not a list of names apart by commas, which only newer minor releases mind")
+                ? ParameterVerdict.Leave("is not a comma-separated list of names, which only newer minor releases require")
                 : ParameterVerdict.Accept(value),
             "pgaudit.log" => Words(value, version, s_audited),
             "plpgsql.extra_errors" or "plpgsql.extra_warnings" => Words(
@@ -129,19 +127,19 @@ internal static class ParameterChecks
                 : ParameterVerdict.Refuse("is not \"immediate\""),
             "recovery_target_lsn" => value.Length == 0 || IsLsn(value)
                 ? ParameterVerdict.Accept(value)
-                : ParameterVerdict.Refuse("is not a place in the log, such as 16/B374D848"),
+                : ParameterVerdict.Refuse("is not an LSN, such as 16/B374D848"),
             "recovery_target_name" => Encoding.UTF8.GetByteCount(value) < 64
                 ? ParameterVerdict.Accept(value)
                 : ParameterVerdict.Refuse("is longer than 63 bytes"),
             "recovery_target_time" => value.Length == 0 ? ParameterVerdict.Accept("")
             : value is "now" or "today" or "tomorrow" or "yesterday" ? ParameterVerdict.Refuse("depends on when the server reads it")
-            : ParameterVerdict.Leave("is a time, whose zones and abbreviations the server knows"),
+            : ParameterVerdict.Leave("is a timestamp, whose time zone only the server can validate"),
             "recovery_target_timeline" => value is "current" or "latest" || FitsUnsigned(value)
                 ? ParameterVerdict.Accept(value)
-                : ParameterVerdict.Refuse("is neither \"current\", \"latest\" nor a number"),
+                : ParameterVerdict.Refuse("must be \"current\", \"latest\" or a number"),
             "recovery_target_xid" => value.Length == 0 || FitsUnsigned(value)
                 ? ParameterVerdict.Accept(value)
-                : ParameterVerdict.Refuse("is no transaction's number"),
+                : ParameterVerdict.Refuse("is not a transaction ID"),
             "restrict_nonsystem_relation_kind" => Words(value, version, "view", "foreign-table"),
             "search_path" or "temp_tablespaces" => IdentifierList.Split(value, version) is null
                 ? ParameterVerdict.Refuse(NotAList)
@@ -152,14 +150,15 @@ internal static class ParameterChecks
                 : ParameterVerdict.Refuse("is not of the form \"ANY 1 (a, b)\", \"FIRST 1 (a, b)\" or \"a, b\" with a number above 0"),
             "timezone_abbreviations" => value is "Default"
                 ? ParameterVerdict.Accept(value)
-                : ParameterVerdict.Leave("names a file of the server"),
+                : ParameterVerdict.Leave("refers to a file on the server"),
             "wal_consistency_checking" => ResourceManagers(value, version),
             _ => ParameterVerdict.Accept(value),
         };
 
-    private const string NotAList = "is not a list of names apart by commas; a name with anything odd in it needs double quotes";
+    private const string NotAList =
+        "is not a comma-separated list of names. Enclose names that contain special characters in double quotes";
 
-    private const string NotASlot = "is no name of a slot: lower-case letters, digits and underscores, at most 63";
+    private const string NotASlot = "is not a valid slot name. Use at most 63 lowercase letters, digits and underscores";
 
     private static ParameterVerdict Words(string value, int version, params string[] words)
     {
@@ -168,7 +167,7 @@ internal static class ParameterChecks
         string? unknown = list.FirstOrDefault(w => !words.Any(k => LibcParsing.EqualsIgnoringCase(k, w)));
         return unknown is null
             ? ParameterVerdict.Accept(value)
-            : ParameterVerdict.Refuse($"has the unknown word \"{unknown}\"; it takes {string.Join(", ", words)}");
+            : ParameterVerdict.Refuse($"contains the unknown keyword \"{unknown}\". Valid keywords are {string.Join(", ", words)}");
     }
 
     /// <summary>validate_log_connections_options: a switch alone, or aspects.</summary>
@@ -176,7 +175,9 @@ internal static class ParameterChecks
     {
         string[] switches = ["off", "false", "no", "0", "on", "true", "yes", "1"];
         if (IdentifierList.Split(value, version) is { Count: > 0 } list && switches.Any(s => LibcParsing.EqualsIgnoringCase(s, list[0])))
-            return list.Count == 1 ? ParameterVerdict.Accept(value) : ParameterVerdict.Refuse($"has \"{list[0]}\" beside other words");
+            return list.Count == 1
+                ? ParameterVerdict.Accept(value)
+                : ParameterVerdict.Refuse($"cannot combine \"{list[0]}\" with other keywords");
         return Words(value, version, "receipt", "authentication", "authorization", "setup_durations", "all");
     }
 
@@ -185,7 +186,7 @@ internal static class ParameterChecks
         string[] known = ["all", "heap2", "heap", "btree", "hash", "gin", "gist", "sequence", "spgist", "brin", "generic"];
         return IdentifierList.Split(value, version) is not IReadOnlyList<string> list ? ParameterVerdict.Refuse(NotAList)
             : list.All(w => known.Any(k => LibcParsing.EqualsIgnoringCase(k, w))) ? ParameterVerdict.Accept(value)
-            : ParameterVerdict.Leave("names a resource manager that a library may bring");
+            : ParameterVerdict.Leave("refers to a resource manager that a library may provide");
     }
 
     private static ParameterVerdict SlotList(string value, int version) =>
@@ -196,7 +197,7 @@ internal static class ParameterChecks
     private static ParameterVerdict TimeZone(string value) =>
         LibcParsing.EqualsIgnoringCase(value, "GMT") ? ParameterVerdict.Accept("GMT")
         : value.Length > 255 ? ParameterVerdict.Refuse("is longer than 255 bytes")
-        : ParameterVerdict.Leave("names a time zone that the image may have or not");
+        : ParameterVerdict.Leave("refers to a time zone whose availability depends on the image");
 
     private static bool IsSlotName(string name) =>
         name.Length is > 0 and < 64 && name.All(static c => c is (>= 'a' and <= 'z') or (>= '0' and <= '9') or '_');

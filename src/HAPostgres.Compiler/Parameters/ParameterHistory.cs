@@ -35,8 +35,8 @@ internal static class ParameterHistory
         ["force_parallel_mode"] = "debug_parallel_query",
         ["sort_mem"] = "work_mem",
         ["ssl_ecdh_curve"] = "ssl_groups",
-        ["standby_mode"] = "nothing: Patroni keeps standbys",
-        ["stats_temp_directory"] = "nothing: statistics are in shared memory since 15",
+        ["standby_mode"] = "Patroni's management of replicas",
+        ["stats_temp_directory"] = "shared-memory statistics in PostgreSQL 15",
         ["vacuum_mem"] = "maintenance_work_mem",
         ["wal_keep_segments"] = "wal_keep_size",
     };
@@ -45,13 +45,13 @@ internal static class ParameterHistory
     public static string? Of(string name, int version)
     {
         int[] having = [.. ParameterCatalog.Versions.Where(v => ParameterCatalog.Of(v)!.Find(name) is not null)];
-        string successor = s_successors.TryGetValue(name, out string? other) ? $"; its successor is {other}" : "";
+        string successor = s_successors.TryGetValue(name, out string? other) ? $" and replaced by {other}" : "";
         if (having.Length == 0)
-            return successor.Length > 0 ? $"it is gone{successor}" : null;
+            return successor.Length > 0 ? $"The parameter was removed{successor}" : null;
         if (having[0] > version)
-            return $"it is new in {Changed(name, having[0])}";
+            return $"The parameter was added in PostgreSQL {Changed(name, having[0])}";
         int next = ParameterCatalog.Versions.First(v => v > having[having.Length - 1]);
-        return $"it is gone since {Changed(name, next)}{successor}";
+        return $"The parameter was removed in PostgreSQL {Changed(name, next)}{successor}";
     }
 
     private static int Changed(string name, int version) => version == 17 && s_changedIn16.Contains(name) ? 16 : version;

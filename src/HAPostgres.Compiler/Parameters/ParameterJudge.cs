@@ -8,9 +8,9 @@ internal static class ParameterJudge
     public static ParameterVerdict Judge(ParameterFacts facts, int version, string value)
     {
         if (facts.Context == ParameterContext.Internal)
-            return ParameterVerdict.Refuse("cannot be set at all: PostgreSQL only shows this parameter");
+            return ParameterVerdict.Refuse("cannot be set, because the parameter is read-only");
         if (value.Contains('\0'))
-            return ParameterVerdict.Refuse("holds a zero byte, which no file of settings can");
+            return ParameterVerdict.Refuse("contains a NUL byte, which postgresql.conf does not allow");
         if (ParameterChecks.Unjudged(facts.Name) is string reason)
             return ParameterVerdict.Leave(reason);
         return facts.Type switch
@@ -43,10 +43,8 @@ internal static class ParameterJudge
     private static ParameterVerdict Bool(ParameterFacts facts, string value) =>
         ReadBool(value) switch
         {
-            null => ParameterVerdict.Refuse(
-                "is neither on nor off (PostgreSQL takes on, off, true, false, yes, no, 1, 0 and beginnings of them)"
-            ),
-            true when facts.Name == "bonjour" => ParameterVerdict.Refuse("needs Bonjour, which PostgreSQL has on macOS only"),
+            null => ParameterVerdict.Refuse("is not a Boolean. Use on, off, true, false, yes, no, 1, 0 or an unambiguous prefix"),
+            true when facts.Name == "bonjour" => ParameterVerdict.Refuse("requires Bonjour, which PostgreSQL supports only on macOS"),
             true => ParameterVerdict.Accept("on"),
             false => ParameterVerdict.Accept("off"),
         };
@@ -76,39 +74,35 @@ internal static class ParameterJudge
         string? shown = HiddenChoices.Find(facts, value) ?? facts.Choices.FirstOrDefault(c => LibcParsing.EqualsIgnoringCase(c, value));
         if (shown is not null)
             return ParameterVerdict.Accept(shown);
-        string meant = Names.Spelling.Nearest(value, facts.Choices) is string near ? $"; did you mean \"{near}\"?" : "";
+        string meant = Names.Spelling.Nearest(value, facts.Choices) is string near ? $". Did you mean \"{near}\"?" : "";
         return ParameterVerdict.Refuse(
-            $"is none of {string.Join(", ", facts.Choices.Select(static c => c.Length == 0 ? "\"\"" : c))}{meant}"
+            $"must be one of {string.Join(", ", facts.Choices.Select(static c => c.Length == 0 ? "\"\"" : c))}{meant}"
         );
     }
 
     private static ParameterVerdict Fault(NumberFault fault, ParameterFacts facts, string value) =>
         fault switch
         {
-            NumberFault.DependsOnLibrary => ParameterVerdict.Leave("is a binary number, which only some C libraries read"),
-            NumberFault.TakesNoUnit => ParameterVerdict.Refuse("has a unit, and this parameter takes none"),
-            NumberFault.UnknownUnit => ParameterVerdict.Refuse(
-                $"has no unit that PostgreSQL knows{MeantUnit(facts, value)}; {UnitsText(facts)}"
-            ),
-            NumberFault.Overflow => ParameterVerdict.Refuse($"exceeds 32 bits; {RangeText(facts)}"),
-            _ => ParameterVerdict.Refuse(
-                $"is not {(facts.Type == ParameterType.Integer ? "a whole number" : "a number")}; {RangeText(facts)}"
-            ),
+            NumberFault.DependsOnLibrary => ParameterVerdict.Leave("is a binary number, which only some C libraries accept"),
+            NumberFault.TakesNoUnit => ParameterVerdict.Refuse("must not have a unit"),
+            NumberFault.UnknownUnit => ParameterVerdict.Refuse($"has an invalid unit{MeantUnit(facts, value)}. {UnitsText(facts)}"),
+            NumberFault.Overflow => ParameterVerdict.Refuse($"exceeds 32 bits. {RangeText(facts)}"),
+            _ => ParameterVerdict.Refuse($"is not {(facts.Type == ParameterType.Integer ? "an integer" : "a number")}. {RangeText(facts)}"),
         };
 
     private static ParameterVerdict OutOfRange(ParameterFacts facts, string amount) =>
-        ParameterVerdict.Refuse($"is {amount}, outside of the range; {RangeText(facts)}");
+        ParameterVerdict.Refuse($"{amount} is out of range. {RangeText(facts)}");
 
     private static string RangeText(ParameterFacts facts)
     {
         string range =
-            $"it takes {Amount(ParameterNumber.Format(facts.Minimum, facts.Type), facts)} to "
+            $"The valid range is {Amount(ParameterNumber.Format(facts.Minimum, facts.Type), facts)} to "
             + $"{Amount(ParameterNumber.Format(facts.Maximum, facts.Type), facts)}";
-        return facts.Unit.Length == 0 ? range : $"{range}, {UnitsText(facts)}";
+        return facts.Unit.Length == 0 ? range : $"{range}. {UnitsText(facts)}";
     }
 
     private static string UnitsText(ParameterFacts facts) =>
-        $"units are {string.Join(", ", facts.Units)}; a number without one counts {facts.Unit}";
+        $"Valid units are {string.Join(", ", facts.Units)}. The default unit is {facts.Unit}";
 
     /// <summary>"4gb" and "10 seconds": units depend on case and have one spelling.</summary>
     private static string MeantUnit(ParameterFacts facts, string value)
@@ -123,7 +117,7 @@ internal static class ParameterJudge
             ?? facts.Units.FirstOrDefault(u =>
                 written.Length > 0 && LibcParsing.EqualsIgnoringCase(u.Substring(0, 1), written.Substring(0, 1))
             );
-        return meant is null ? "" : $"; did you mean \"{meant}\"?";
+        return meant is null ? "" : $" (did you mean \"{meant}\"?)";
     }
 
     private static string Amount(string number, ParameterFacts facts) =>

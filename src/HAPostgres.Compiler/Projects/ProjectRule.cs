@@ -10,7 +10,7 @@ internal abstract class ProjectRule
 
     /// <summary>Where the clusters of two manifests do not meet.</summary>
     protected static string Otherwise(string setting) =>
-        $"give one of them another {setting}, or name the swarms apart with \"swarm\" if they do not run in the same one";
+        $"Use a different {setting} for one of the clusters. If they run in separate swarms, give them different \"swarm\" " + "values";
 }
 
 /// <param name="At">Settings of the second manifest, the likeliest first.</param>

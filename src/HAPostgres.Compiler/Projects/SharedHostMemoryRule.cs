@@ -3,7 +3,7 @@ namespace HAPostgres.Projects;
 internal sealed class SharedHostMemoryRule : ProjectRule
 {
     public override RuleDescriptor Descriptor { get; } =
-        new("HAPG7102", "The limits of several clusters on a host add up to more than its memory", RuleSeverity.Error)
+        new("HAPG7102", "The combined memory limits of several clusters exceed a host's memory", RuleSeverity.Error)
         {
             Suppressible = true,
         };
@@ -37,9 +37,9 @@ internal sealed class SharedHostMemoryRule : ProjectRule
                     continue;
                 yield return new Conflict(
                     Descriptor,
-                    $"memory limits on \"{host.Key.Name}\" add up to {string.Join(" + ", parts)} = {sum}, more than its {memory}; under "
-                        + "load the kernel kills one of them. Lower the limits, or name the swarms apart with \"swarm\" if these are "
-                        + "different hosts",
+                    $"memory limits on \"{host.Key.Name}\" add up to {string.Join(" + ", parts)} = {sum}, but the host has "
+                        + $"{memory}. Under load, the kernel's OOM killer can terminate a service. Lower the limits. If the clusters "
+                        + "run in separate swarms, give them different \"swarm\" values",
                     manifest,
                     EquatableArray.Of(FormattableString.Invariant($"hosts[{index}].memory")),
                     first,

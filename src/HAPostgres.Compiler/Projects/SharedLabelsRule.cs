@@ -8,6 +8,6 @@ internal sealed class SharedLabelsRule : ClaimRule
         [new Claim(topology.LabelPrefix, "labelPrefix", topology.LabelPrefix)];
 
     protected override string Describe(string second, string first, IReadOnlyList<string> claims) =>
-        $"{second} and {first} both find their hosts by labels that start with \"{claims[0]}\", so the poolers and proxies of each run on "
-        + $"the hosts of both, and removing the labels of one stops the services of the other; {Otherwise("labelPrefix")}";
+        $"{second} and {first} both use the node label prefix \"{claims[0]}\". Each cluster would run PgBouncer and HAProxy on "
+        + $"the hosts of both, and removing one cluster's labels would stop the other's services. {Otherwise("labelPrefix")}";
 }

@@ -23,7 +23,7 @@ internal sealed class SharedPortRule : ClaimRule
     }
 
     protected override string Describe(string second, string first, IReadOnlyList<string> claims) =>
-        $"{second} and {first} both publish {string.Join(", ", claims)}, and one port of a host can be published only once; "
+        $"{second} and {first} both publish {string.Join(", ", claims)}, but a port can be published only once per host. "
         + $"{Otherwise("port")}";
 
     private static IEnumerable<Claim> Claims(EquatableArray<string> hosts, int port, string setting) =>

@@ -3,7 +3,7 @@ namespace HAPostgres.Projects;
 internal sealed class SharedRemoteRepositoryRule : ClaimRule
 {
     public override RuleDescriptor Descriptor { get; } =
-        new("HAPG9110", "Two clusters keep their backups at the same path of a bucket or a server", RuleSeverity.Warning);
+        new("HAPG9110", "Two clusters use the same path in a remote repository", RuleSeverity.Warning);
 
     /// <summary>A bucket is the same one from wherever it is reached.</summary>
     protected override string ScopeOf(ClusterTopology topology) => "";
@@ -19,6 +19,7 @@ internal sealed class SharedRemoteRepositoryRule : ClaimRule
             ));
 
     protected override string Describe(string second, string first, IReadOnlyList<string> claims) =>
-        $"{second} and {first} both keep their backups in {string.Join(", ", claims)}: the credentials with which one writes there read "
-        + $"and delete the backups of the other. Give each a path of its own, such as /{second}, and credentials for that path alone";
+        $"{second} and {first} both store their backups in {string.Join(", ", claims)}, so each cluster's credentials can read "
+        + $"and delete the other's backups. Give each cluster a separate path, such as /{second}, and restrict its credentials to "
+        + "that path";
 }

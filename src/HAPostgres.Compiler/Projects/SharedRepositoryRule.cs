@@ -13,6 +13,6 @@ internal sealed class SharedRepositoryRule : ClaimRule
             .Select(static r => new Claim(r.Repository.Place, r.Setting, r.Repository.Place));
 
     protected override string Describe(string second, string first, IReadOnlyList<string> claims) =>
-        $"{second} and {first} both keep their backups in {string.Join(", ", claims)}: the service of the one that starts later waits for "
-        + $"the other's lock; {Otherwise("backup.repositories[].directory")}";
+        $"{second} and {first} both store their backups in {string.Join(", ", claims)}. The backup service that starts second "
+        + $"would block on the repository lock. {Otherwise("backup.repositories[].directory")}";
 }

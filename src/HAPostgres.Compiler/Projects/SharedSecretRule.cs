@@ -8,6 +8,6 @@ internal sealed class SharedSecretRule : ClaimRule
         topology.Secrets.Select(static s => new Claim(s.Name, $"secrets.names.{s.Key}", s.Name));
 
     protected override string Describe(string second, string first, IReadOnlyList<string> claims) =>
-        $"{second} and {first} both use the secret {string.Join(", ", claims)}: who knows it for one knows it for both, and remove "
-        + $"--all-data of one takes it from the other; {Otherwise("secret")}";
+        $"{second} and {first} both use the secret {string.Join(", ", claims)}. A leak would compromise both clusters, and "
+        + $"'remove --all-data' on either cluster deletes the shared secret. {Otherwise("secret")}";
 }

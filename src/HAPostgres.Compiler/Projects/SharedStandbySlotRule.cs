@@ -14,6 +14,6 @@ internal sealed class SharedStandbySlotRule : ClaimRule
             : [];
 
     protected override string Describe(string second, string first, IReadOnlyList<string> claims) =>
-        $"{second} and {first} both stream by the slot {claims[0]}, which serves one at a time: the other cannot follow. Give each a "
-        + "slot of its own there";
+        $"{second} and {first} both stream from the slot {claims[0]}, but a slot supports only one consumer at a time. Declare "
+        + "a separate slot for each standby cluster";
 }

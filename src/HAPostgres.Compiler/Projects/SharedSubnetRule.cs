@@ -13,5 +13,6 @@ internal sealed class SharedSubnetRule : ClaimRule
             .Select(static n => new Claim(n.Subnet!, $"{n.Setting}.subnet", n.Subnet!));
 
     protected override string Describe(string second, string first, IReadOnlyList<string> claims) =>
-        $"{second} and {first} both use {string.Join(", ", claims)}, and Swarm assigns a subnet to one network only; {Otherwise("subnet")}";
+        $"{second} and {first} both use {string.Join(", ", claims)}, but Swarm assigns a subnet to only one network. "
+        + $"{Otherwise("subnet")}";
 }

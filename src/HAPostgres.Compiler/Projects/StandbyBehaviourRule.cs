@@ -5,7 +5,7 @@ namespace HAPostgres.Projects;
 internal sealed class StandbyBehaviourRule : StandbyRule
 {
     public override RuleDescriptor Descriptor { get; } =
-        new("HAPG9317", "A promoted standby cluster would answer its clients in another way", RuleSeverity.Warning);
+        new("HAPG9317", "A standby cluster would behave differently after promotion", RuleSeverity.Warning);
 
     protected override IEnumerable<Difference> Differences(ClusterTopology standby, StandbyTopology followed, ClusterTopology other)
     {
@@ -20,7 +20,8 @@ internal sealed class StandbyBehaviourRule : StandbyRule
         if (differ.Length > 0)
             yield return new(
                 string.Join(", ", differ.Select(d => $"{d.Path.Split('.').Last()} is \"{d.Here}\" here and \"{d.There}\" in {other.Name}"))
-                    + $": once {standby.Name} is promoted, the same statements mean something else. Write the same in both",
+                    + $". After {standby.Name} is promoted, the same statements would behave differently. Use the same values in "
+                    + "both manifests",
                 paths,
                 paths
             );
@@ -34,8 +35,9 @@ internal sealed class StandbyBehaviourRule : StandbyRule
         ];
         if (lines.Length > 0)
             yield return new(
-                $"{other.Name} has lines of pg_hba.conf that {standby.Name} lacks (\"{lines[0]}\"): once it is promoted, whom they "
-                    + "refuse is let in by a password, and whom they let in otherwise is asked for one. Write them in both",
+                $"{other.Name} has pg_hba.conf lines that are missing from {standby.Name} (\"{lines[0]}\"). After promotion, "
+                    + "connections that these lines reject or authenticate by another method would use password authentication. Add "
+                    + "the lines to both manifests",
                 ["postgres.hba"],
                 ["postgres.hba"]
             );

@@ -3,7 +3,7 @@ namespace HAPostgres.Projects;
 internal sealed class StandbyDiffersRule : ProjectRule
 {
     public override RuleDescriptor Descriptor { get; } =
-        new("HAPG9303", "A standby cluster does not fit the cluster that it follows", RuleSeverity.Error);
+        new("HAPG9303", "A standby cluster is incompatible with its primary cluster", RuleSeverity.Error);
 
     public override IEnumerable<Conflict> Check(IReadOnlyList<ProjectManifest> manifests)
     {
@@ -35,26 +35,29 @@ internal sealed class StandbyDiffersRule : ProjectRule
             yield return (
                 setting,
                 setting,
-                $"{setting} is {here}, and {there} in {other.Name}, whose data {standby.Name} copies byte for byte: write {there}"
+                $"{setting} is {here} here and {there} in {other.Name}, but {standby.Name} is a physical copy of that cluster. "
+                    + $"Set it to {there}"
             );
         if (followed.Hosts.Count > 0 && other.HAProxy.Unpublished)
             yield return (
                 "standbyOf.hosts",
                 "haproxy.published",
-                $"{other.Name} publishes no port of its leader, and {standby.Name} could not reach it: leave haproxy.published out there"
+                $"{other.Name} does not publish its leader port, so {standby.Name} cannot connect. Remove haproxy.published "
+                    + $"from {other.Name}"
             );
         else if (followed.Hosts.Count > 0 && followed.Port != other.HAProxy.PrimaryPort)
             yield return (
                 "standbyOf.port",
                 "haproxy.primaryPort",
-                $"{other.Name} publishes its leader on port {other.HAProxy.PrimaryPort}, not on {followed.Port}"
+                $"{other.Name} publishes its leader on port {other.HAProxy.PrimaryPort}, not on {followed.Port}. Set "
+                    + $"standbyOf.port to {other.HAProxy.PrimaryPort}"
             );
         if (followed.Slot is { } slot && !other.Patroni.Slots.Any(s => s.Name == slot && s.Database is null))
             yield return (
                 "standbyOf.slot",
                 "patroni.slots",
-                $"{other.Name} has no physical slot \"{slot}\", and {standby.Name} could not stream: add {{ \"name\": \"{slot}\" }} to its "
-                    + "patroni.slots"
+                $"{other.Name} has no physical slot \"{slot}\", so {standby.Name} cannot stream. Add {{ \"name\": \"{slot}\" }} "
+                    + $"to patroni.slots in {other.Name}"
             );
         if (followed.Repository is not { } repository)
             yield break;
@@ -63,14 +66,19 @@ internal sealed class StandbyDiffersRule : ProjectRule
             yield return (
                 "standbyOf.repository",
                 "backup.repositories",
-                $"{other.Name} keeps no backups in {repository.Source.Place}"
-                    + (places.Length > 0 ? $", but in {string.Join(" and in ", places)}" : ": give it a repository there")
+                $"{other.Name} does not store backups in {repository.Source.Place}"
+                    + (
+                        places.Length > 0
+                            ? $". Use one of its repositories: {string.Join(", ", places)}"
+                            : ". Add this repository to its backup.repositories"
+                    )
             );
         else if (other.Backup is { } backup && repository.Encrypted != backup.Encrypted)
             yield return (
                 "standbyOf.repository.encrypted",
                 "backup.encrypted",
-                $"the repository of {other.Name} is {(backup.Encrypted ? "encrypted: write true" : "not encrypted: write false")}"
+                $"the repository of {other.Name} is {(backup.Encrypted ? "encrypted" : "not encrypted")}. Set "
+                    + $"standbyOf.repository.encrypted to {(backup.Encrypted ? "true" : "false")}"
             );
     }
 }

@@ -3,7 +3,7 @@ namespace HAPostgres.Projects;
 internal sealed class StandbyHostsRule : StandbyRule
 {
     public override RuleDescriptor Descriptor { get; } =
-        new("HAPG9313", "standbyOf names a host that does not publish the other cluster's leader", RuleSeverity.Warning);
+        new("HAPG9313", "standbyOf lists a host that does not run HAProxy", RuleSeverity.Warning);
 
     protected override IEnumerable<Difference> Differences(ClusterTopology standby, StandbyTopology followed, ClusterTopology other)
     {
@@ -12,8 +12,8 @@ internal sealed class StandbyHostsRule : StandbyRule
             string name = followed.Hosts[i];
             if (Knows(other, name) is string known && !other.HAProxy.Hosts.Contains(known))
                 yield return new(
-                    $"the host \"{known}\" of {other.Name} has no proxy, and so publishes no leader that {standby.Name} could follow. "
-                        + $"Name hosts of its haproxy.hosts: {string.Join(", ", other.HAProxy.Hosts)}",
+                    $"the host \"{known}\" of {other.Name} does not run HAProxy, so {standby.Name} cannot reach the leader "
+                        + $"through it. Use the hosts in haproxy.hosts: {string.Join(", ", other.HAProxy.Hosts)}",
                     [FormattableString.Invariant($"standbyOf.hosts[{i}]")],
                     ["haproxy.hosts", "hosts"]
                 );

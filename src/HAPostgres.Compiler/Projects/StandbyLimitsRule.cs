@@ -3,7 +3,7 @@ namespace HAPostgres.Projects;
 internal sealed class StandbyLimitsRule : StandbyRule
 {
     public override RuleDescriptor Descriptor { get; } =
-        new("HAPG9311", "A standby cluster has lower limits than the cluster that it follows", RuleSeverity.Warning);
+        new("HAPG9311", "A standby cluster has lower limits than its primary cluster", RuleSeverity.Warning);
 
     protected override IEnumerable<Difference> Differences(ClusterTopology standby, StandbyTopology followed, ClusterTopology other)
     {
@@ -17,9 +17,9 @@ internal sealed class StandbyLimitsRule : StandbyRule
             yield break;
         string[] paths = [.. lower.Select(static l => $"postgres.parameters.{l.Name}")];
         yield return new(
-            $"{string.Join(", ", lower.Select(l => $"{l.Name} is {l.Here} here and {l.There} in {other.Name}"))}: PostgreSQL replays "
-                + $"the WAL of {other.Name} only with as much, and stops following it with less. Write "
-                + string.Join(", ", lower.Select(static l => $"{l.Name} {l.There}")),
+            $"{string.Join(", ", lower.Select(l => $"{l.Name} is {l.Here} here and {l.There} in {other.Name}"))}. PostgreSQL "
+                + $"stops replaying WAL from {other.Name} if the standby's value is lower. Set "
+                + string.Join(", ", lower.Select(static l => $"{l.Name} to {l.There}")),
             paths,
             [.. paths, "hosts"]
         );

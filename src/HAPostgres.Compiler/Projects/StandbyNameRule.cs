@@ -4,8 +4,7 @@ namespace HAPostgres.Projects;
 
 internal sealed class StandbyNameRule : ProjectRule
 {
-    public override RuleDescriptor Descriptor { get; } =
-        new("HAPG9315", "standbyOf names a cluster that the project nearly has", RuleSeverity.Warning);
+    public override RuleDescriptor Descriptor { get; } = new("HAPG9315", "standbyOf.cluster may be misspelled", RuleSeverity.Warning);
 
     public override IEnumerable<Conflict> Check(IReadOnlyList<ProjectManifest> manifests)
     {
@@ -17,8 +16,8 @@ internal sealed class StandbyNameRule : ProjectRule
             if (Spelling.Nearest(followed.Cluster, others.Select(static m => m.Topology.Name)) is string meant)
                 yield return new Conflict(
                     Descriptor,
-                    $"there is no cluster \"{followed.Cluster}\" in this project: did you mean \"{meant}\"? Its name is also that of "
-                        + "the backups that are read, and nothing can be compared with it",
+                    $"there is no cluster \"{followed.Cluster}\" in this project; did you mean \"{meant}\"? The name identifies "
+                        + "the primary cluster's backups and the manifest to compare with",
                     standby,
                     EquatableArray.Of("standbyOf.cluster"),
                     others.First(m => m.Topology.Name == meant),

@@ -6,23 +6,23 @@ namespace HAPostgres.Projects;
 internal sealed class StandbySuccessionRule : StandbyRule
 {
     public override RuleDescriptor Descriptor { get; } =
-        new("HAPG9312", "A standby cluster could not take the place of the cluster that it follows", RuleSeverity.Warning);
+        new("HAPG9312", "A standby cluster cannot fully replace its primary cluster", RuleSeverity.Warning);
 
     protected override IEnumerable<Difference> Differences(ClusterTopology standby, StandbyTopology followed, ClusterTopology other)
     {
         string[] libraries = [.. Libraries(other).Except(Libraries(standby))];
         if (libraries.Length > 0)
             yield return new(
-                $"{other.Name} loads {string.Join(", ", libraries)} at its start, and {standby.Name} does not: its databases have what "
-                    + $"needs that, and it fails once {standby.Name} is promoted. Write shared_preload_libraries as {other.Name} has it",
+                $"{other.Name} preloads {string.Join(", ", libraries)}, but {standby.Name} does not. Extensions that require "
+                    + $"preloading would fail after promotion. Set shared_preload_libraries to the same value as in {other.Name}",
                 ["postgres.parameters.shared_preload_libraries", "postgres.databases"],
                 ["postgres.parameters.shared_preload_libraries", "postgres.databases"]
             );
         else if (Name(standby.Patroni.Image) != Name(other.Patroni.Image))
             yield return new(
-                $"the members of {other.Name} run {other.Patroni.Image}, and those of {standby.Name} {standby.Patroni.Image}: an "
-                    + $"extension or a locale that only the first has is missing once {standby.Name} is promoted. Name the same image "
-                    + "in both",
+                $"{other.Name} uses the image {other.Patroni.Image}, but {standby.Name} uses {standby.Patroni.Image}. "
+                    + "Extensions and locales that exist only in the first image would be missing after promotion. Use the same "
+                    + "image in both manifests",
                 ["patroni.image"],
                 ["patroni.image"]
             );
@@ -46,23 +46,23 @@ internal sealed class StandbySuccessionRule : StandbyRule
             yield return Missing("extension", string.Join(", ", extensions), standby, other);
         if (SmallestDisk(standby) is ByteSize here && SmallestDisk(other) is ByteSize there && here < there / 10 * 9)
             yield return new(
-                $"the smallest disk of {standby.Name} has {here}, and {other.Name} has room for {there} of data: once there is more "
-                    + $"than fits here, {standby.Name} stops. Use disks of the same size, or lower \"disk\" in {other.Name} to what it "
-                    + "may use",
+                $"the smallest disk of {standby.Name} has {here}, but {other.Name} can store {there}. If the data outgrows the "
+                    + $"smaller disk, {standby.Name} stops. Use disks of the same size, or lower \"disk\" in {other.Name} to the "
+                    + "space it may use",
                 ["hosts"],
                 ["hosts"]
             );
         if (Memory(standby) is ByteSize small && Memory(other) is ByteSize large && small < large / 4)
             yield return new(
-                $"the smallest host of {standby.Name} has {small} of memory, and that of {other.Name} {large}: what is read from memory "
-                    + $"there comes from the disk once {standby.Name} is promoted, and its applications wait. Use hosts of a similar size",
+                $"the smallest host of {standby.Name} has {small} of memory, compared with {large} in {other.Name}. After "
+                    + "promotion, less data would be cached and queries would be slower. Use hosts of a similar size",
                 ["hosts"],
                 ["hosts"]
             );
         if (standby.Patroni.Slots.Any(static s => s.Database is not null) && other.Postgres.Setting("wal_level") != "logical")
             yield return new(
-                $"{standby.Name} has logical slots, and the WAL of {other.Name} does not hold what decoding needs: write wal_level "
-                    + "\"logical\" there, too",
+                $"{standby.Name} has logical slots, but the WAL of {other.Name} does not support logical decoding. Set "
+                    + $"wal_level to \"logical\" in {other.Name}",
                 ["patroni.slots"],
                 ["postgres.parameters.wal_level"]
             );
@@ -75,21 +75,23 @@ internal sealed class StandbySuccessionRule : StandbyRule
         ];
         if (slots.Length > 0)
             yield return new(
-                $"{other.Name} has the logical slot {string.Join(", ", slots)}, and {standby.Name} none of that name: what reads from "
-                    + $"it finds nothing once {standby.Name} is promoted. Declare it in both",
+                $"{other.Name} has the logical slot {string.Join(", ", slots)}, but {standby.Name} does not. Consumers would "
+                    + "not find the slot after promotion. Declare it in both manifests",
                 ["patroni.slots"],
                 ["patroni.slots"]
             );
         else if (other.Postgres.Setting("wal_level") == "logical" && standby.Postgres.Setting("wal_level") != "logical")
             yield return new(
-                $"wal_level is logical in {other.Name} and {standby.Postgres.Setting("wal_level")} here: once {standby.Name} is promoted, "
-                    + "nothing can subscribe to it or decode its WAL, and a change needs a restart. Write wal_level \"logical\"",
+                $"wal_level is logical in {other.Name} and {standby.Postgres.Setting("wal_level")} here. After {standby.Name} "
+                    + "is promoted, logical replication and decoding would require a configuration change and a restart. Set "
+                    + "wal_level to \"logical\"",
                 ["postgres.parameters.wal_level", "postgres"],
                 ["postgres.parameters.wal_level"]
             );
         if (Shared(standby, other) is string shared)
             yield return new(
-                $"{standby.Name} and {other.Name} are both on {shared}: what takes it takes both. Place the standby cluster elsewhere",
+                $"{standby.Name} and {other.Name} both use {shared}, so a single failure would affect both clusters. Place the "
+                    + "standby cluster elsewhere",
                 ["hosts"],
                 ["hosts"]
             );
@@ -97,8 +99,8 @@ internal sealed class StandbySuccessionRule : StandbyRule
 
     private static Difference Missing(string kind, string names, ClusterTopology standby, ClusterTopology other) =>
         new(
-            $"the {kind} {names} is declared here alone, and all that {standby.Name} has are copies of {other.Name}: it will not "
-                + $"exist. Declare it in {other.Name}, or remove it",
+            $"the {kind} {names} is declared only in {standby.Name}, which is a read-only copy of {other.Name}, so it will not "
+                + $"be created. Declare it in {other.Name}, or remove it",
             [kind == "role" ? "postgres.roles" : "postgres.databases"],
             [kind == "role" ? "postgres.roles" : "postgres.databases"]
         );

@@ -3,7 +3,7 @@ namespace HAPostgres.Projects;
 internal sealed class StandbyWayDiffersRule : StandbyRule
 {
     public override RuleDescriptor Descriptor { get; } =
-        new("HAPG9318", "standbyOf and the cluster that it names go past each other", RuleSeverity.Warning);
+        new("HAPG9318", "standbyOf does not match the primary cluster's settings", RuleSeverity.Warning);
 
     protected override IEnumerable<Difference> Differences(ClusterTopology standby, StandbyTopology followed, ClusterTopology other)
     {
@@ -11,16 +11,17 @@ internal sealed class StandbyWayDiffersRule : StandbyRule
         // Without a repository HAPG9302 has it.
         if (followed is { Slot: null, Repository: not null, Hosts.Count: > 0 } && unread.Length == 1)
             yield return new(
-                $"{other.Name} keeps WAL in the slot {unread[0]}, and {standby.Name} does not stream by it: what nobody reads fills "
-                    + $"the disk there, up to max_slot_wal_keep_size. Write \"slot\": \"{unread[0]}\", or remove it from {other.Name}",
+                $"{other.Name} retains WAL in the slot {unread[0]}, but {standby.Name} does not use it. An unused slot consumes "
+                    + $"disk space up to max_slot_wal_keep_size. Set \"slot\": \"{unread[0]}\", or remove the slot from {other.Name}",
                 ["standbyOf.slot", "standbyOf"],
                 ["patroni.slots"]
             );
         if (followed.Hosts.Count == 0 && standby.Objectives.RecoveryPoint < other.Objectives.RecoveryPoint)
             yield return new(
-                $"objectives.recoveryPoint is {standby.Objectives.RecoveryPoint} here, and {standby.Name} reads what {other.Name} "
-                    + $"archives, which may be {other.Objectives.RecoveryPoint} old: so much is lost when it is promoted. Write "
-                    + $"{standby.Objectives.RecoveryPoint} there, or stream by \"hosts\"",
+                $"objectives.recoveryPoint is {standby.Objectives.RecoveryPoint} here, but {standby.Name} replays the WAL "
+                    + $"archive of {other.Name}, which can be {other.Objectives.RecoveryPoint} behind. A promotion can lose that much "
+                    + $"data. Set the objective to {standby.Objectives.RecoveryPoint} in {other.Name}, or add \"hosts\" to use "
+                    + "streaming replication",
                 ["objectives.recoveryPoint", "standbyOf"],
                 ["objectives.recoveryPoint"]
             );
@@ -32,10 +33,10 @@ internal sealed class StandbyWayDiffersRule : StandbyRule
         BackupRepository same = other.Backup!.Repositories[index];
         foreach ((string setting, object? here, object? there) in Ways(source, same).Where(static w => !Equals(w.Here, w.There)))
             yield return new(
-                $"{other.Name} reaches this repository with another {setting} than {standby.Name}"
+                $"{other.Name} and {standby.Name} use different {setting} values for the same repository"
                     // The fingerprint is kept in another form than it is written.
                     + (setting == "fingerprint" ? "" : $" ({Text(there)} and {Text(here)})")
-                    + ": one of the two is refused. Write the same in both",
+                    + ", so one of them will fail to connect. Use the same value in both manifests",
                 [$"standbyOf.repository.{Kind(source)}.{setting}", "standbyOf.repository"],
                 [FormattableString.Invariant($"backup.repositories[{index}].{Kind(source)}.{setting}")]
             );

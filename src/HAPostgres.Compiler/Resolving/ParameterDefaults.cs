@@ -14,8 +14,8 @@ internal static class ParameterDefaults
 
     private const string Manual = "PostgreSQL manual",
         Tuner = "pgtune",
-        Own = "our own",
-        Failover = "our own, for a short failover";
+        Own = "HAPostgres",
+        Failover = "HAPostgres, for fast failover";
 
     /// <summary>What PostgreSQL allows for decoding where it is not told otherwise.</summary>
     private static readonly string[] s_plugins = ["pgoutput", "test_decoding"];
@@ -44,7 +44,8 @@ internal static class ParameterDefaults
         yield return new(
             "max_connections",
             Text(connections),
-            $"all pools, {ConnectionBudget.Direct} others and 3 reserved, in steps of 50, from {MinConnections} to {MaxConnections}",
+            $"all pools + {ConnectionBudget.Direct} direct + 3 reserved connections, in steps of 50, from {MinConnections} to "
+                + $"{MaxConnections}",
             Own
         );
         // The monitor role and PgBouncer's auth_user can log in although another role uses every other connection.
@@ -52,7 +53,8 @@ internal static class ParameterDefaults
             yield return new(
                 "reserved_connections",
                 Text(ReserveFor(input, connections)),
-                "2 for each pooler and 4 for the monitor, at most a tenth of max_connections, and no more than the pools leave",
+                "2 per PgBouncer instance + 4 for monitoring, limited to a tenth of max_connections and to the connections not "
+                    + "used by pools",
                 Own
             );
         // With PostgreSQL's 60 s a client that never authenticates holds a connection for as long.
@@ -67,8 +69,8 @@ internal static class ParameterDefaults
         yield return new(
             "effective_cache_size",
             Megabytes(memory * 7 / 10, 128),
-            "70 % of the member's memory limit",
-            $"{Manual}, 19.7.2; {Tuner} has 75 %"
+            "70% of the member's memory limit",
+            $"{Manual}, 19.7.2; {Tuner} uses 75%"
         );
         yield return new(
             "maintenance_work_mem",
@@ -79,18 +81,18 @@ internal static class ParameterDefaults
         yield return new(
             "work_mem",
             Megabytes(memory / 4 / connections, 1),
-            "a quarter of the member's memory limit, divided by max_connections: should every connection sort at once",
+            "a quarter of the member's memory limit divided by max_connections, so that all connections can sort concurrently",
             Own
         );
-        yield return new("wal_buffers", "16MB", "fixed: one segment of WAL", $"{Manual}, 19.5.1");
+        yield return new("wal_buffers", "16MB", "fixed: one WAL segment", $"{Manual}, 19.5.1");
 
         int processes = Number(stated("max_worker_processes")) ?? Math.Max(8, Cores(input));
         int parallel = Number(stated("max_parallel_workers")) ?? Math.Min(processes, Cores(input));
         int perQuery = Math.Min(parallel, Math.Min(4, Cores(input) / 2));
-        yield return new("max_worker_processes", Text(processes), "the member's processors, at least 8", Tuner);
-        yield return new("max_parallel_workers", Text(parallel), "the member's processors", Tuner);
-        yield return new("max_parallel_workers_per_gather", Text(perQuery), "half of the member's processors, at most 4", Tuner);
-        yield return new("max_parallel_maintenance_workers", Text(perQuery), "half of the member's processors, at most 4", Tuner);
+        yield return new("max_worker_processes", Text(processes), "the member's CPU count, at least 8", Tuner);
+        yield return new("max_parallel_workers", Text(parallel), "the member's CPU count", Tuner);
+        yield return new("max_parallel_workers_per_gather", Text(perQuery), "half of the member's CPU count, at most 4", Tuner);
+        yield return new("max_parallel_maintenance_workers", Text(perQuery), "half of the member's CPU count, at most 4", Tuner);
 
         ByteSize wal =
             Size(stated("max_wal_size"))
@@ -108,32 +110,32 @@ internal static class ParameterDefaults
         yield return new(
             "max_wal_size",
             wal.ToString(),
-            "a twentieth of the smallest disk, 256MB to 32GB; 2GB where no disk is stated",
-            "our own; Pigsty gives a fifth of a disk"
+            "a twentieth of the smallest disk, 256MB to 32GB; 2GB if no disk size is set",
+            "HAPostgres; Pigsty uses 20% of the disk"
         );
         // A dead replica's slot must not fill the primary's disk; it is rebuilt or rewound instead.
         yield return new(
             "max_slot_wal_keep_size",
             (input.Disk is ByteSize room ? HostSizes.WholeMegabytes(room / 5) : ByteSize.FromGigabytes(10)).ToString(),
-            "a fifth of the smallest disk; 10GB where no disk is stated",
-            "our own; Pigsty gives three tenths of a disk"
+            "a fifth of the smallest disk; 10GB if no disk size is set",
+            "HAPostgres; Pigsty uses 30% of the disk"
         );
 
         yield return new("checkpoint_completion_target", "0.9", "fixed", $"{Manual}, 19.5.2");
-        yield return new("random_page_cost", "1.1", "fixed: for solid state disks", Tuner);
-        yield return new("effective_io_concurrency", "200", "fixed: for solid state disks", Tuner);
+        yield return new("random_page_cost", "1.1", "fixed: assumes SSDs", Tuner);
+        yield return new("effective_io_concurrency", "200", "fixed: assumes SSDs", Tuner);
 
         // Patroni's own defaults of 10 are short of members, base backups and a spare from four members on.
         int senders = Math.Max(10, input.Members + input.Slots + 6);
-        yield return new("max_wal_senders", Text(senders), "members, slots and 6 for copies, at least 10", Own);
-        yield return new("max_replication_slots", Text(senders), "members, slots and 6 for copies, at least 10", Own);
+        yield return new("max_wal_senders", Text(senders), "members + slots + 6 for base backups, at least 10", Own);
+        yield return new("max_replication_slots", Text(senders), "members + slots + 6 for base backups, at least 10", Own);
         // 15.19, 17.11, 18.6 and later allow those that PostgreSQL has itself alone. Patroni leaves the parameter out for earlier ones.
         string[] plugins = [.. input.Plugins.Except(s_plugins).Distinct()];
         if (plugins.Length > 0)
             yield return new(
                 "output_plugin_libraries",
                 string.Join(", ", s_plugins.Concat(plugins)),
-                "PostgreSQL's own, and what patroni.slots decode with",
+                "the built-in plugins and the plugins used by patroni.slots",
                 $"{Manual}, 19.6.1"
             );
         // With PostgreSQL's 60 s a dead connection would be detected later than a failover takes.
@@ -142,7 +144,7 @@ internal static class ParameterDefaults
         // A replica that has just lost its leader ends this pause before it promotes itself, and before it follows the next one: with
         // PostgreSQL's 5 s every fourth switchover took that much longer. A cluster that follows another one asks its archive each time.
         if (!input.IsStandby)
-            yield return new("wal_retrieve_retry_interval", "500ms", "fixed, unless the cluster follows another one", Failover);
+            yield return new("wal_retrieve_retry_interval", "500ms", "fixed, except in a standby cluster", Failover);
         // Below the 900 s after which IPVS drops an idle connection.
         yield return new("tcp_keepalives_idle", "60", "fixed: below the 900 s after which IPVS drops an idle connection", Own);
         yield return new("tcp_keepalives_interval", "10", "fixed", Own);
@@ -157,7 +159,7 @@ internal static class ParameterDefaults
             yield return new(
                 "shared_preload_libraries",
                 string.Join(", ", libraries),
-                "what the databases' extensions, postgres.slowQueries and postgres.audit need",
+                "the libraries required by extensions, postgres.slowQueries and postgres.audit",
                 "the extensions' manuals"
             );
         if (input.SlowQueries is Duration slow)
@@ -172,13 +174,18 @@ internal static class ParameterDefaults
         if (input.ArchiveTimeout is Duration point)
         {
             // Replicas archive as well: what a lost leader had not archived yet, one of them still has.
-            yield return new("archive_mode", "always", "fixed, with a backup", Own);
-            yield return new("archive_command", ArchiveCommand, "fixed, with a backup", Own);
-            yield return new("archive_timeout", Text((int)point.Seconds), "objectives.recoveryPoint, with a backup", $"{Manual}, 19.5.3");
+            yield return new("archive_mode", "always", "fixed, if backups are configured", Own);
+            yield return new("archive_command", ArchiveCommand, "fixed, if backups are configured", Own);
+            yield return new(
+                "archive_timeout",
+                Text((int)point.Seconds),
+                "objectives.recoveryPoint, if backups are configured",
+                $"{Manual}, 19.5.3"
+            );
         }
 
         yield return new("password_encryption", "scram-sha-256", "fixed", $"{Manual}, 19.3.2");
-        yield return new("log_line_prefix", "%m [%p] %q%u@%d ", "fixed: when, who and where", Own);
+        yield return new("log_line_prefix", "%m [%p] %q%u@%d ", "fixed: time, process ID, user and database", Own);
         yield return new("log_checkpoints", "on", "fixed", $"{Manual}, 19.8.3");
         if (input.LogsLogins)
         {

@@ -31,7 +31,7 @@ public static class Sizing
             .. topology.Postgres.Parameters.Select(p => new SizedParameter(
                 p.Name,
                 p.Value,
-                Derived(p.Name) is DerivedParameter own && own.Value == p.Value ? own.Formula : "stated in the manifest"
+                Derived(p.Name) is DerivedParameter own && own.Value == p.Value ? own.Formula : "set in the manifest"
             )),
         ];
 

@@ -32,6 +32,5 @@ internal sealed record HostsAtFault(int Index, HostTopology Worst, string Others
     private static string Name(List<string> others) =>
         others.Count == 0
             ? ""
-            : " (likewise on "
-                + $"{string.Join(", ", others.Take(Shown).Select(static h => $"\"{h}\""))}{(others.Count > Shown ? ", ..." : "")})";
+            : $" (also on {string.Join(", ", others.Take(Shown).Select(static h => $"\"{h}\""))}{(others.Count > Shown ? ", ..." : "")})";
 }

@@ -16,8 +16,8 @@ internal sealed record MemberMemory(ByteSize Limit, ByteSize Expected, bool IsWr
     /// <summary>The limit, for a message that may name only what can be found in the manifest.</summary>
     public string Text =>
         IsWritten ? $"the member's memory limit of {Limit}"
-        : IsAssumed ? $"the member's memory limit of {Limit} (five eighths of {Expected}, since not every host states its \"memory\")"
-        : $"the member's memory limit of {Limit} (five eighths of the smallest host's {Expected})";
+        : IsAssumed ? $"the member's memory limit of {Limit} (5/8 of {Expected}, because not every host specifies \"memory\")"
+        : $"the member's memory limit of {Limit} (5/8 of the smallest host's {Expected})";
 
     /// <summary>The setting that decides it.</summary>
     public string Setting => IsWritten ? "patroni.resources.limits.memory" : "hosts";

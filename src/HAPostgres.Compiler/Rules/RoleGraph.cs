@@ -75,7 +75,7 @@ internal sealed class RoleGraph(ClusterTopology topology)
     /// <summary>What to do about a name that is not in <c>postgres.roles</c>. Never advises declaring a reserved name.</summary>
     public string Remedy(string name) =>
         IsReserved(name) || topology.OwnRoles.Contains(name) || name == topology.Postgres.ReplicationUser
-            ? "that name is reserved and cannot be used here. Name a role of postgres.roles"
+            ? "that name is reserved and cannot be used here. Use a role from postgres.roles"
         : _spelling.Nearest(name) is { } meant ? $"did you mean \"{meant}\"?"
         : "add it to postgres.roles";
 

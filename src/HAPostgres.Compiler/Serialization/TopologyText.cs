@@ -80,7 +80,7 @@ internal static class TopologyText
             JsonString text when plain.IsEnum && Enum.IsDefined(plain, text.Value) => Enum.Parse(plain, text.Value),
             JsonArray array when IsArray(plain) => ReadArray(array, plain),
             JsonObject source when plain.Namespace == nameof(HAPostgres) && plain.IsClass => ReadRecord(source, plain, known),
-            _ => throw new FormatException($"{node.Span.ToLocation()}: {node.Kind} is no {plain.Name}"),
+            _ => throw new FormatException($"{node.Span.ToLocation()}: expected {plain.Name}, but found {node.Kind}"),
         };
     }
 

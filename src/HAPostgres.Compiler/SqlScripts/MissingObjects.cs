@@ -85,7 +85,7 @@ internal sealed class MissingObjects
         {
             bool isType = hasColumns && IsColumnType(words, i);
             if (isType && ForeignType(words[i]) is { } type && !_created.Contains(Name(words[i])))
-                return $"PostgreSQL has no type {Name(words[i])}. Write {type}";
+                return $"PostgreSQL has no type {Name(words[i])}. Use {type}";
             string? extension = isType ? OfType(words[i]) : null;
             extension ??= OfFunctionOrOperatorClass(words[i], i + 1 < words.Length ? words[i + 1] : "");
             // An extension such as postgis_topology brings the one that its name starts with.

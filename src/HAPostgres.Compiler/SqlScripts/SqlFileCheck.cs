@@ -60,12 +60,13 @@ internal sealed class SqlFileCheck(PostgresTopology postgres, DatabaseTopology d
             ["COMMIT" or "END" or "ROLLBACK" or "ABORT", ..] or ["PREPARE", "TRANSACTION", ['\'', ..]] =>
                 $"{statement.Words[0]} ends the transaction in which deploy runs the whole file. Remove it, or split the file. Only one "
                     + "BEGIN at the start and one COMMIT at the end are allowed",
-            ["\\c" or "\\connect", ..] => "\\connect ends the transaction in which deploy runs the whole file. Remove it, and list the "
-                + "file in the sqlFiles of the database that it is for",
+            ["\\c" or "\\connect", ..] =>
+                "\\connect ends the transaction in which deploy runs the whole file. Remove it, and list the file in the sqlFiles of the "
+                    + "target database",
             var words when !statement.IsMetaCommand && words.Count(static w => w == "(") != words.Count(static w => w == ")") =>
-                "the parentheses of this statement do not match. Add the missing one",
+                "the parentheses of this statement do not match. Add the missing parenthesis",
             _ when OutsideTransaction(statement) is var (name, remedy) =>
-                $"{name} cannot run inside a transaction, and deploy runs the whole file in one. {remedy}",
+                $"{name} cannot run inside a transaction, but deploy runs each file in a single transaction. {remedy}",
             _ => null,
         };
 
@@ -84,7 +85,7 @@ internal sealed class SqlFileCheck(PostgresTopology postgres, DatabaseTopology d
             ["REINDEX", _, "CONCURRENTLY", ..] or ["REINDEX", "(", "CONCURRENTLY", ")" or ",", ..] => ("REINDEX CONCURRENTLY", Blocking),
             ["REINDEX", "SCHEMA" or "DATABASE" or "SYSTEM", ..] => ($"REINDEX {words[1]}", Psql),
             ["ALTER", "TABLE", .., "CONCURRENTLY"] when statement.Has("DETACH", "PARTITION") => ("DETACH PARTITION CONCURRENTLY", Blocking),
-            ["VACUUM", ..] => ("VACUUM", "Write ANALYZE if the file needs fresh statistics"),
+            ["VACUUM", ..] => ("VACUUM", "Use ANALYZE if the file needs fresh statistics"),
             ["CLUSTER"] or ["CLUSTER", "VERBOSE"] => ("CLUSTER without a table", "Specify the table"),
             ["CREATE", "DATABASE", ..] => ("CREATE DATABASE", "Declare the database in postgres.databases"),
             ["DROP", "DATABASE", ..] or ["CREATE" or "DROP", "TABLESPACE", ..] or ["DISCARD", "ALL"] => ($"{words[0]} {words[1]}", Psql),

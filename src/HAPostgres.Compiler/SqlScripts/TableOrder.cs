@@ -28,7 +28,7 @@ internal sealed class TableOrder
     }
 
     private string? Create(string table) =>
-        !_created.Add(table) ? $"an earlier statement already creates the table \"{table}\". Remove one of the two"
+        !_created.Add(table) ? $"an earlier statement already creates the table \"{table}\". Remove the duplicate"
         : _used.Contains(table)
             ? $"an earlier statement uses the table \"{table}\" before it exists. Change the order of the statements or of sqlFiles"
         : null;

@@ -80,7 +80,7 @@ internal sealed class YamlText
                 _emitter.Emit(new SequenceEnd());
                 break;
             case ValueType:
-                throw new NotSupportedException($"YAML has no form for {value.GetType()}.");
+                throw new NotSupportedException($"Cannot serialize {value.GetType()} as YAML.");
             default:
                 _emitter.Emit(new MappingStart());
                 foreach ((string key, PropertyInfo property) in s_properties.GetOrAdd(value.GetType(), PropertiesOf))

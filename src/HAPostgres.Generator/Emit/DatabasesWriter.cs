@@ -7,7 +7,7 @@ internal static class DatabasesWriter
     public static void Write(CodeBuilder code, string cluster, string className, ClusterNames names) =>
         code.Class(
             Nested("Databases", className),
-            "The databases, each with its owner; As gives another role.",
+            "The declared databases. Each connects as its owner unless you select another role with As.",
             () =>
             {
                 EquatableArray<DatabaseTopology> databases = names.Databases;
@@ -16,7 +16,7 @@ internal static class DatabasesWriter
                     databases.Select<DatabaseTopology, Action>(
                         (database, i) =>
                             () =>
-                                code.Summary($"The database {database.Name}, as {database.Owner} uses it.")
+                                code.Summary($"The database {database.Name}, accessed as {database.Owner}.")
                                     .Line(
                                         $"public static {TypeName.Of(typeof(ClusterDatabase))} {identifiers[i]} {{ get; }} = "
                                             + $"new({cluster}.Topology, {Literal.Of(database.Name)}, new({Literal.Of(database.Owner)}), "
@@ -30,7 +30,7 @@ internal static class DatabasesWriter
     public static void WriteRoles(CodeBuilder code, string className, EquatableArray<string> roles) =>
         code.Class(
             Nested("Roles", className),
-            "The roles of applications.",
+            "The application roles.",
             () =>
             {
                 string[] identifiers = Identifier.Distinct([.. roles], [Nested("Roles", className)]);

@@ -10,14 +10,14 @@ internal static class EndpointsWriter
     public static void Write(CodeBuilder code, ClusterEndpoints endpoints) =>
         code.Class(
             "Endpoints",
-            "The published ports, the same on every host that has them.",
+            "The cluster's endpoints. Each endpoint uses the same port on all of its hosts.",
             () =>
                 code.Separated([
                     () =>
                         WriteDatabase(
                             code,
                             "Pool",
-                            "The connection pool, which leads to the leader",
+                            "Pooled connections to the leader",
                             endpoints.PoolHosts,
                             endpoints.PoolPort,
                             Pooled(endpoints),
@@ -27,7 +27,7 @@ internal static class EndpointsWriter
                         WriteDatabase(
                             code,
                             "Primary",
-                            "The leader, without a pool",
+                            "Direct connections to the leader",
                             endpoints.ProxyHosts,
                             endpoints.PrimaryPort,
                             Literal.Of(Sessions(endpoints.DirectPoolSize))
@@ -36,7 +36,7 @@ internal static class EndpointsWriter
                         WriteDatabase(
                             code,
                             "Replicas",
-                            "The replicas, for reading",
+                            "Read-only connections to the replicas",
                             endpoints.ProxyHosts,
                             endpoints.ReplicasPort,
                             Literal.Of(Sessions(endpoints.DirectPoolSize))
@@ -44,11 +44,11 @@ internal static class EndpointsWriter
                     () =>
                         code.Class(
                             "Stats",
-                            $"The proxy's https pages /stats and /cluster, on {List(endpoints.StatsHosts)}.",
+                            $"HAProxy's HTTPS endpoints /stats and /cluster, on {List(endpoints.StatsHosts)}.",
                             () =>
                                 code.Separated([
                                     () => code.Constant("Port", endpoints.StatsPort, $"{Literal.Of(endpoints.StatsPort)}, https."),
-                                    () => code.Constant("User", endpoints.StatsUser, "The user of the basic authentication."),
+                                    () => code.Constant("User", endpoints.StatsUser, "The user name for HTTP basic authentication."),
                                 ])
                         ),
                     () => WriteConnect(code),
@@ -113,17 +113,17 @@ internal static class EndpointsWriter
     private static void WriteMode(CodeBuilder code, ClusterEndpoints endpoints)
     {
         string mode = TypeName.Of(typeof(PoolMode));
-        code.Summary("How long a client keeps its connection to PostgreSQL.")
+        code.Summary("The pool mode, which determines how long a client keeps its server connection.")
             .Line($"public const {mode} Mode = {mode}.{endpoints.PoolMode};")
             .Line()
             .Constant(
                 "KeptSettings",
                 endpoints.KeptSettings,
-                "The settings of a session that the pool keeps for each client, in every mode."
+                "The session parameters that PgBouncer tracks for each client in every pool mode."
             );
         string sessionRoles = string.Join(",", endpoints.OddRoles.Where(static r => r.Use.KeepsSessions).Select(static r => r.Name));
         if (endpoints.PoolMode != PoolMode.Session && sessionRoles != "")
-            code.Line().Constant("SessionRoles", sessionRoles, "The roles that keep it for as long as they stay.");
+            code.Line().Constant("SessionRoles", sessionRoles, "The roles that use session pooling.");
     }
 
     /// <summary>Code without nullable annotations gets no less by passing null.</summary>
@@ -131,21 +131,21 @@ internal static class EndpointsWriter
 
     private static void Verified(CodeBuilder code, string options) =>
         code.Summary(
-                "A connection string for Npgsql that names every host, so that the loss of one is survived. "
-                    + "Who answers must prove to be the host that was called (SSL Mode VerifyFull)."
+                "Builds a multi-host Npgsql connection string that tolerates a host failure. The server certificate and host name are "
+                    + "verified (SSL Mode VerifyFull)."
             )
             .Line("/// <param name=\"database\">The database to connect to.</param>")
             .Line("/// <param name=\"username\">The role that logs in.</param>")
             .Line("/// <param name=\"password\">The role's password.</param>")
-            .Line("/// <param name=\"rootCertificate\">The file of the cluster's authority, ca.crt; setup made it.</param>")
+            .Line("/// <param name=\"rootCertificate\">The path of the CA certificate (ca.crt) that setup created.</param>")
             .Line("/// <returns>The connection string.</returns>")
             .Line("public static string ConnectionString(string database, string username, string password, string rootCertificate) =>")
             .Indented(() => code.Line($"Connect(Hosts, Port, database, username, password, {Required}) + {options};"));
 
     private static void Unverified(CodeBuilder code, string options) =>
         code.Summary(
-                "As ConnectionString, without the authority's certificate: encrypted, and nothing about who answers is checked "
-                    + "(SSL Mode Require). A machine in between can take the server's place."
+                "Builds a connection string that encrypts traffic but does not verify the server (SSL Mode Require). The connection is "
+                    + "vulnerable to man-in-the-middle attacks."
             )
             .Line("/// <param name=\"database\">The database to connect to.</param>")
             .Line("/// <param name=\"username\">The role that logs in.</param>")
@@ -156,14 +156,14 @@ internal static class EndpointsWriter
 
     // Projects of the first release call it so.
     private static void Unspoken(CodeBuilder code) =>
-        code.Summary("UnverifiedConnectionString under a name that does not say what it leaves out.")
+        code.Summary("An obsolete alias of UnverifiedConnectionString.")
             .Line("/// <param name=\"database\">The database to connect to.</param>")
             .Line("/// <param name=\"username\">The role that logs in.</param>")
             .Line("/// <param name=\"password\">The role's password.</param>")
             .Line("/// <returns>The connection string.</returns>")
             .Line(
-                "[global::System.Obsolete(\"Nothing checks who answers: give the file of the cluster's authority as the fourth argument, "
-                    + "or call UnverifiedConnectionString.\")]"
+                "[global::System.Obsolete(\"This overload does not verify the server. Pass the CA certificate path as the fourth "
+                    + "argument, or call UnverifiedConnectionString.\")]"
             )
             .Line("public static string ConnectionString(string database, string username, string password) =>")
             .Indented(() => code.Line("UnverifiedConnectionString(database, username, password);"));

@@ -23,7 +23,7 @@ internal sealed class Expression
 
     /// <exception cref="NotSupportedException">The expression has several lines.</exception>
     public string Text =>
-        OnOneLine ? _first : throw new NotSupportedException($"The generator has no place here for several lines: {_first}");
+        OnOneLine ? _first : throw new NotSupportedException($"The generator requires a single-line expression here: {_first}");
 
     private bool OnOneLine => _parts.Count == 0;
 

@@ -6,7 +6,7 @@ internal static class MembersWriter
     public static void Write(CodeBuilder code, ClusterNames cluster) =>
         code.Class(
             "Members",
-            "The members, by the names of their hosts.",
+            "The Patroni members, by host name.",
             () =>
             {
                 EquatableArray<PatroniMember> members = cluster.Patroni;
@@ -27,9 +27,9 @@ internal static class MembersWriter
             $"Patroni and PostgreSQL on {member.Host}.",
             () =>
                 code.Separated([
-                    () => code.Constant("Name", member.Name, "The member's name in Patroni, and its service's name inside the stack."),
-                    () => code.Constant("Host", member.Host, "The host, by its name in the manifest."),
-                    () => code.Constant("DnsName", $"{member.Name}.{domain}", "The member's name inside the cluster's networks."),
+                    () => code.Constant("Name", member.Name, "The name of the Patroni member and of its service in the stack."),
+                    () => code.Constant("Host", member.Host, "The host name from the manifest."),
+                    () => code.Constant("DnsName", $"{member.Name}.{domain}", "The member's DNS name on the cluster networks."),
                     () => code.Constant("DataDirectory", member.DataDirectory, "The directory on the host that holds PostgreSQL's data."),
                 ])
         );
@@ -37,7 +37,7 @@ internal static class MembersWriter
     private static void WriteEtcd(CodeBuilder code, ClusterNames cluster) =>
         code.Class(
             "Etcd",
-            "The members of etcd, by the names of their hosts.",
+            "The etcd members, by host name.",
             () =>
             {
                 EquatableArray<EtcdMember> members = cluster.Etcd;
@@ -58,21 +58,16 @@ internal static class MembersWriter
                                                 code.Constant(
                                                     "Name",
                                                     member.Name,
-                                                    "The member's name in etcd, and its service's name inside the stack."
+                                                    "The name of the etcd member and of its service in the stack."
                                                 ),
-                                            () => code.Constant("Host", member.Host, "The host, by its name in the manifest."),
+                                            () => code.Constant("Host", member.Host, "The host name from the manifest."),
                                             () =>
                                                 code.Constant(
                                                     "DnsName",
                                                     $"{member.Name}.{cluster.Domain}",
-                                                    "The member's name inside the cluster's networks."
+                                                    "The member's DNS name on the cluster networks."
                                                 ),
-                                            () =>
-                                                code.Constant(
-                                                    "Volume",
-                                                    member.Volume,
-                                                    "The named volume, inside the stack, that holds the member's data."
-                                                ),
+                                            () => code.Constant("Volume", member.Volume, "The stack volume that stores the member's data."),
                                         ])
                                 )
                     )

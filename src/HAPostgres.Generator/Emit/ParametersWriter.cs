@@ -6,7 +6,7 @@ internal static class ParametersWriter
     public static void Write(CodeBuilder code, EquatableArray<SizedParameter> parameters) =>
         code.Class(
             "Parameters",
-            "PostgreSQL's parameters, as postgresql.conf spells them.",
+            "The PostgreSQL parameter values, in postgresql.conf format.",
             () =>
             {
                 string[] names = Identifier.Distinct([.. parameters.Select(static p => p.Name)], ["Parameters"]);

@@ -11,7 +11,7 @@ internal sealed class RecordType
     private RecordType(Type type)
     {
         if (type.Namespace != nameof(HAPostgres) || type.GetMethod("<Clone>$") is null)
-            throw new NotSupportedException($"The generator has no C# for {type.FullName}.");
+            throw new NotSupportedException($"The generator does not support the type {type.FullName}.");
         // A record without positional properties has the parameterless constructor.
         ParameterInfo[] parameters = type.GetConstructors().OrderBy(static c => c.GetParameters().Length).First().GetParameters();
         Positional = [.. parameters.Select(p => type.GetProperty(p.Name)!)];

@@ -31,7 +31,7 @@ internal static class ArchiveCheck
         return new Check(
             $"archive {repository.Name}",
             result.Succeeded,
-            result.Succeeded ? "a WAL file that the leader closed has arrived" : BackupProbe.Shortened(result.Error)
+            result.Succeeded ? "the leader archived a WAL segment successfully" : BackupProbe.Shortened(result.Error)
         );
     }
 }

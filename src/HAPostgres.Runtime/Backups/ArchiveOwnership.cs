@@ -27,8 +27,8 @@ internal sealed class ArchiveOwnership(CommandContext context)
     public string Unseen =>
         _unseen.Count == 0
             ? ""
-            : $" Whose archive {Names(_unseen)} holds could not be read. If another cluster still writes there, give this one another "
-                + "path or directory in backup.repositories first.";
+            : $" Could not determine which cluster owns the archive in {Names(_unseen)}. If another cluster still writes there, first "
+                + "give this cluster a different path or directory in backup.repositories.";
 
     /// <summary>An owner closes a WAL file in each recovery point, also where nothing is written.</summary>
     private TimeSpan Silence => (2 * context.Topology.Objectives.RecoveryPoint.TimeSpan) + s_slack;
@@ -46,7 +46,7 @@ internal sealed class ArchiveOwnership(CommandContext context)
         {
             if (!look.IsSeen(out string? owner, out string? reason))
             {
-                context.Report.Warn(repository.Name, $"whose archive it holds could not be read: {reason}");
+                context.Report.Warn(repository.Name, $"could not determine which cluster owns the archive: {reason}");
                 _unseen.Add(repository);
             }
             else if (owner != "ours")
@@ -54,8 +54,9 @@ internal sealed class ArchiveOwnership(CommandContext context)
         }
         return _others.Count == 0
             ? ""
-            : $" The archive in {Names(_others)} is of a cluster in another swarm. This one takes it over if no WAL arrives there for "
-                + $"{Silence.TotalMinutes:0.#} min; otherwise it archives nothing into it.";
+            : $" The archive in {Names(_others)} belongs to a cluster in another swarm. If no WAL arrives there for "
+                + $"{Silence.TotalMinutes:0.#} min, this cluster takes over the archive. Otherwise, this cluster does not archive to "
+                + "it.";
     }
 
     /// <summary>Before the data of a repository comes: that alone does not make the archive this cluster's.</summary>
@@ -67,8 +68,8 @@ internal sealed class ArchiveOwnership(CommandContext context)
                 if (!result.Succeeded)
                     throw new DeployException(
                         ExitCode.Failed,
-                        $"{r.Name} does not note that its archive is another cluster's: {BackupProbe.Shortened(result.Error)}.",
-                        $"'logs {r.Name}' shows more. Nothing was changed."
+                        $"Could not mark the archive in {r.Name} as owned by another cluster: {BackupProbe.Shortened(result.Error)}.",
+                        $"Nothing was changed. Run 'logs {r.Name}' for details."
                     );
             })
         );
@@ -88,22 +89,23 @@ internal sealed class ArchiveOwnership(CommandContext context)
         string seconds = Silence.TotalSeconds.ToString("0", CultureInfo.InvariantCulture);
         SwarmJobResult result = await context.Report.StepAsync(
             $"take over the archive in {repository.Name}",
+            $"Taking over the archive in {repository.Name} if no WAL arrives for {Silence.TotalMinutes:0.#} min",
             () => RunAsync(repository, $"take {seconds}", Silence + s_limit, cancel),
             static r => r.Succeeded
         );
         if (result.Succeeded)
-            context.Report.Good(repository.Name, "its archive is this cluster's now");
+            context.Report.Good(repository.Name, "this cluster now owns the archive");
         else
             context.Report.Warn(
                 repository.Name,
                 (
                     result.ExitCode == ForeignWal
-                        ? "another cluster writes into its archive, so this one archives nothing there. "
-                        : "its archive was not taken over, and this cluster archives nothing there: "
+                        ? "another cluster is writing to the archive, so this cluster does not archive to it. "
+                        : "could not take over the archive, so this cluster does not archive to it: "
                             + $"{BackupProbe.Shortened(result.Error)}. "
                 )
-                    + "Give this cluster another path or directory in backup.repositories; or, once the other one is gone for good, "
-                    + "'backup take-over'"
+                    + "Give this cluster a different path or directory in backup.repositories. If the other cluster is permanently "
+                    + "gone, run 'backup take-over' instead."
             );
         return result.Succeeded;
     }

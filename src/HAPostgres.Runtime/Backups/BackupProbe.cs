@@ -50,7 +50,7 @@ internal static class BackupProbe
             throw new DeployException(
                 ExitCode.Failed,
                 $"The repositories could not be read: {Shortened(result.Error)}.",
-                "'logs' of the service backup-<host> shows more."
+                "Run 'logs backup-<host>' for details."
             );
         try
         {
@@ -60,8 +60,8 @@ internal static class BackupProbe
         {
             throw new DeployException(
                 ExitCode.Failed,
-                $"pgBackRest's answer could not be read: {e.Message}",
-                "'logs' of the service backup-<host> shows more."
+                $"Could not parse the output of pgBackRest: {e.Message}",
+                "Run 'logs backup-<host>' for details."
             );
         }
     }
@@ -85,8 +85,8 @@ internal static class BackupProbe
         topology.Backup
         ?? throw new DeployException(
             ExitCode.PreconditionMissing,
-            $"{topology.Name} has no backup.",
-            "State a repository in the manifest (backup.repositories), build, and run 'setup' and 'deploy'."
+            $"{topology.Name} has no backup repository configured.",
+            "Add a repository to backup.repositories in the manifest, build, then run 'setup' and 'deploy'."
         );
 
     private static async Task<RepositoryFacts> FactsAsync(CommandContext context, BackupRepository repository, CancellationToken cancel)
@@ -164,15 +164,19 @@ internal static class BackupProbe
         (await context.Swarm.FindTasksAsync($"{context.Topology.Name}_{key}", cancel))
             ?.FirstOrDefault(static t => t.Status?.State == TaskState.Running)
             ?.NodeID
-        ?? throw new DeployException(ExitCode.Failed, $"The service {key} has no task that runs.", $"'status' and 'logs {key}' show why.");
+        ?? throw new DeployException(
+            ExitCode.Failed,
+            $"Service {key} has no running task.",
+            $"Run 'status' and 'logs {key}' to find the cause."
+        );
 
     /// <param name="role">Of the label that the host carries: "patroni" or "backup".</param>
     public static async Task<SwarmNode> NodeAsync(CommandContext context, string role, string host, CancellationToken cancel) =>
         (await context.Swarm.NodesAsync(cancel)).FirstOrDefault(n => n.Ready && n.Label(context.Topology.LabelPrefix + role) == host)
         ?? throw new DeployException(
             ExitCode.Failed,
-            $"No node that is up carries the label {context.Topology.LabelPrefix}{role}={host}.",
-            "Start its host; 'status' shows the nodes."
+            $"No ready node has the label {context.Topology.LabelPrefix}{role}={host}.",
+            "Run 'status' to list the nodes, and start the host that is down."
         );
 
     /// <summary>Of an error of many lines, what it is and its hints.</summary>

@@ -29,7 +29,7 @@ internal sealed record BackupReport(BackupSet Set, IReadOnlyDictionary<string, O
         && look.IsSeen(out RepositoryFacts? facts, out _)
         && facts.Damaged.Count > 0
             ? string.Join("; ", facts.Damaged.Select(static f => f.Text))
-            : $"'logs {damaged.Repository}' names the files";
+            : $"run 'logs {damaged.Repository}' to list the files";
 
     /// <summary>What could not be read, and why.</summary>
     public IEnumerable<string> Unseen => Facts.SelectMany(static f => f.Value.Unseen(f.Key));

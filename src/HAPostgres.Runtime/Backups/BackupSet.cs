@@ -64,7 +64,7 @@ public sealed record BackupSet(
                 (r, i) =>
                     i < answers.Count
                         ? Parse(answers[i], r.Name, repositories)
-                        : new BackupSet([new RepositoryState(r.Name, "did not answer") { Unread = true }], [], [])
+                        : new BackupSet([new RepositoryState(r.Name, "did not respond") { Unread = true }], [], [])
             ),
         ];
         return new(
@@ -83,7 +83,7 @@ public sealed record BackupSet(
         if (document.RootElement is { ValueKind: JsonValueKind.Object } failed)
             return new([new RepositoryState(asked, failed.GetProperty("fault").GetString()) { Unread = true }], [], []);
         if (document.RootElement.EnumerateArray().FirstOrDefault() is not { ValueKind: JsonValueKind.Object } stanza)
-            return new([new RepositoryState(asked, "holds no stanza yet")], [], []);
+            return new([new RepositoryState(asked, "no stanza has been created yet")], [], []);
         string NameOf(JsonElement key) => repositories.ElementAtOrDefault(key.GetInt32() - 1)?.Name ?? $"repository {key}";
         return new(
             [
@@ -144,7 +144,7 @@ public sealed record BackupSet(
         // pgBackRest shows what it read, which is no text.
         return
             message.StartsWith("[FormatError]", StringComparison.Ordinal) || message.StartsWith("[CryptoError]", StringComparison.Ordinal)
-            ? "cannot be read: it is encrypted with another passphrase than backup_passphrase, or its backup.info is damaged"
+            ? "cannot be read: backup_passphrase does not match the repository's passphrase, or backup.info is corrupt"
             : HostKey.Explain(message) ?? message;
     }
 

@@ -15,6 +15,6 @@ internal sealed record DamagedFile(string Database, string File, string Pages)
         new(file.GetProperty("database").GetString()!, file.GetProperty("file").GetString()!, file.GetProperty("pages").GetString()!);
 
     internal string Text =>
-        $"{(Relation is null ? $"file {File}" : $"{Relation} (file {File})")}"
-        + $"{(Database.Length > 0 ? $" of the database {Database}" : "")}{(Pages.Length > 0 ? $", pages {Pages}" : "")}";
+        $"{(Relation is null ? $"file {File}" : $"{Relation} (file {File})")}{(Database.Length > 0 ? $" in database {Database}" : "")}"
+        + $"{(Pages.Length > 0 ? $", pages {Pages}" : "")}";
 }

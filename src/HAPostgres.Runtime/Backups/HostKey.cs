@@ -9,8 +9,8 @@ internal static partial class HostKey
     /// <returns>What to do where the server presents another key than the manifest has; null where that is not the fault.</returns>
     public static string? Explain(string message) =>
         Mismatch().Match(message) is { Success: true } found
-            ? $"the SSH server presents the host key {Shown(found.Groups["presented"].Value)}, and the manifest's \"fingerprint\" is "
-                + $"{Shown(found.Groups["stated"].Value)}: where the server's own ssh-keygen shows the first one, write that"
+            ? $"the SSH server presented host key {Shown(found.Groups["presented"].Value)}, but \"fingerprint\" in the manifest is "
+                + $"{Shown(found.Groups["stated"].Value)}. If ssh-keygen on the server confirms the presented key, update the manifest"
             : null;
 
     // As ssh-keygen shows it, which leaves the padding away.

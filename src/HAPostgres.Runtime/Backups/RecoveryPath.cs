@@ -36,7 +36,7 @@ internal sealed record RecoveryPath(
         if (root.TryGetProperty("refused", out JsonElement reason))
             throw new DeployException(
                 root.GetProperty("mistaken").GetBoolean() ? ExitCode.BadUsage : ExitCode.PreconditionMissing,
-                $"The target cannot be reached: {reason.GetString()}.",
+                $"The recovery target cannot be reached: {reason.GetString()}.",
                 root.GetProperty("remedy").GetString()!
             );
         return root.Deserialize<RecoveryPath>(JsonSerializerOptions.Web)!;

@@ -26,8 +26,8 @@ internal static class UpstreamArchive
         return (result is { Succeeded: true, Lines: [.., var line] } ? Parse(line) : null)
             ?? throw new DeployException(
                 ExitCode.Failed,
-                $"The repository of {upstream.Stanza} gives no WAL: {BackupProbe.Shortened(result.Error)}.",
-                $"'logs {upstream.Source.Name}' shows more."
+                $"Could not read WAL from the repository of {upstream.Stanza}: {BackupProbe.Shortened(result.Error)}.",
+                $"Run 'logs {upstream.Source.Name}' for details."
             );
     }
 

@@ -17,6 +17,7 @@ internal static class Verification
         {
             VerificationResult result = await context.Report.StepAsync(
                 $"verify {repository.Name}",
+                $"Verifying the backups in {repository.Name}",
                 () => RunAsync(context, repository, cancel),
                 static r => r.Passed
             );
@@ -46,9 +47,9 @@ internal static class Verification
             : throw new DeployException(
                 ExitCode.Failed,
                 result.ExitCode == BackupProbe.Locked
-                    ? $"Another verification of {repository.Name} is under way."
-                    : $"{repository.Name} was not verified: {BackupProbe.Shortened(result.Error)}.",
-                $"'logs {repository.Name}' shows more."
+                    ? $"Another verification of {repository.Name} is in progress."
+                    : $"Could not verify {repository.Name}: {BackupProbe.Shortened(result.Error)}.",
+                $"Run 'logs {repository.Name}' for details."
             );
     }
 }

@@ -73,7 +73,7 @@ public sealed record VerificationResult(string Repository, bool Passed, string M
 
     /// <summary>One word for a table.</summary>
     internal string Outcome =>
-        Passed ? "good"
+        Passed ? "passed"
         : Inconclusive ? "unknown"
         : "FAILED";
 
@@ -87,8 +87,8 @@ public sealed record VerificationResult(string Repository, bool Passed, string M
         Heartbeats switch
         {
             null => "",
-            0 => "; there was no heartbeat to compare with",
-            _ => string.Create(CultureInfo.InvariantCulture, $"; all {Heartbeats} heartbeats until then were there{At}"),
+            0 => ", no heartbeats to compare",
+            _ => string.Create(CultureInfo.InvariantCulture, $", all {Heartbeats} heartbeats present{At}"),
         };
 
     private string At => Target is { } time ? $" at {StoredBackup.Utc(time)}" : "";

@@ -3,7 +3,7 @@
 set -euo pipefail
 
 [[ -r /usr/local/bin/archive-owner ]] || {
-  echo "the repository's image is of an older version: run 'deploy' first" >&2
+  echo "the repository runs an image from an older release: run 'deploy' first" >&2
   exit 1
 }
 read -ra words <<<"$HAPG_ACTION"

@@ -4,7 +4,7 @@
 # where KEY has a quote.
 set -euo pipefail
 
-[[ ! -e /var/lib/pgbackrest/lock/$PGBACKREST_STANZA.stop ]] || { echo "its archive is not this cluster's" >&2 && exit 1; }
+[[ ! -e /var/lib/pgbackrest/lock/$PGBACKREST_STANZA.stop ]] || { echo "the archive belongs to another cluster" >&2 && exit 1; }
 full=$(pgbackrest --log-level-console=error --output=json info | python3 -c '
 import json, sys
 # What it shows of a file that it cannot decrypt is no text.
@@ -15,11 +15,11 @@ for repository in stanza["repo"]:
     if repository["status"]["code"] > 3:
         sys.exit("the repository could not be read: " + repository["status"]["message"].splitlines()[0])
 print(max((b["label"] for b in stanza["backup"] if b["type"] == "full" and not b.get("error")), default=""))')
-[[ -n $full ]] || { echo "no backup leads to it: the first one has not ended" >&2 && exit 1; }
+[[ -n $full ]] || { echo "the first full backup has not finished yet" >&2 && exit 1; }
 
 # Nothing can be written while a backup runs. A short one is waited for.
 until pgbackrest --log-level-console=error --set="$full" --annotation="$HAPG_NOTE" annotate >/tmp/error 2>&1; do
   grep -q '\[050\]' /tmp/error || { cat /tmp/error >&2 && exit 1; }
-  ((SECONDS < 60)) || { echo "a backup is under way" >&2 && exit 1; }
+  ((SECONDS < 60)) || { echo "a backup is in progress" >&2 && exit 1; }
   sleep 1
 done

@@ -9,12 +9,12 @@ known=$(ask --output=json info | python3 -c '
 import json, sys
 sys.stdin.reconfigure(errors="replace")
 # What it shows of a file that it cannot decrypt is no text.
-stanza = next(iter(json.loads(sys.stdin.read(), strict=False)), None) or sys.exit("the repository holds no stanza")
+stanza = next(iter(json.loads(sys.stdin.read(), strict=False)), None) or sys.exit("the repository has no stanza")
 archives = [a for a in stanza["archive"] if a["max"]]
 if not archives:
     faults = [r["status"]["message"] for r in stanza["repo"]]
     if any(f.startswith(("[FormatError]", "[CryptoError]")) for f in faults):
-        sys.exit("it is encrypted with another passphrase than backup_passphrase, or its archive.info is damaged")
+        sys.exit("backup_passphrase does not match the repository passphrase, or archive.info is corrupt")
     sys.exit("; ".join(f.splitlines()[0] for f in faults))
 newest = max(archives, key=lambda a: a["database"]["id"])
 system = next(d["system-id"] for d in stanza["db"] if d["id"] == newest["database"]["id"])

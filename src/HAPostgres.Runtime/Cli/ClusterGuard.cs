@@ -2,6 +2,7 @@ using Docker.DotNet.Models;
 using HAPostgres.Runtime.Backups;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Hosts;
+using HAPostgres.Runtime.Output;
 using HAPostgres.Runtime.Patroni;
 using HAPostgres.Runtime.Proxies;
 using HAPostgres.Runtime.Swarm;
@@ -43,8 +44,8 @@ internal static class ClusterGuard
         {
             throw new DeployException(
                 ExitCode.Failed,
-                $"Another command has taken the lock of {context.Topology.Name}, so '{request.Command}' stopped where it was.",
-                "Look at 'plan' and 'status' when the other one has ended."
+                $"'{request.Command}' was interrupted because another command took the lock of {context.Topology.Name}.",
+                "Wait for the other command to finish, then check 'plan' and 'status'."
             );
         }
     }
@@ -58,7 +59,7 @@ internal static class ClusterGuard
         if (!request.Guard.WorksStopped && services.Any(StoppedService.Is))
             throw new DeployException(
                 ExitCode.Failed,
-                $"{context.Topology.Name} is stopped, and '{request.Command}' needs it running. Nothing was changed.",
+                $"{context.Topology.Name} is stopped, and '{request.Command}' requires a running cluster. Nothing was changed.",
                 $"Run 'start', then '{request.Command}' again."
             );
         // During a restore the members may be fenced, so that none can report maintenance mode.
@@ -74,7 +75,7 @@ internal static class ClusterGuard
             && services.Count > 0
             && await Poolers.ResumeAsync(context, cancel) is > 0 and var resumed
         )
-            context.Report.Warn("poolers", $"{resumed} were still paused, and are resumed");
+            context.Report.Warn("poolers", $"resumed {Plural.Of(resumed, "pooler")} that an interrupted command had left paused");
     }
 
     /// <returns>Whether a restore may be unfinished.</returns>
@@ -114,7 +115,7 @@ internal static class ClusterGuard
         string? job = await context.Jobs.RunningAsync(Switchover.Purpose, cancel);
         if (job is null)
             return;
-        context.Report.Line("switchover", $"the one-shot service {job} of another program is running; waiting for its end");
+        context.Report.Line("switchover", $"waiting for job {job}, which another command started");
         TimeSpan limit = context.Options.Timeout;
         if (
             !await Wait.UntilAsync(
@@ -126,8 +127,8 @@ internal static class ClusterGuard
         )
             throw new DeployException(
                 ExitCode.TimedOut,
-                $"A switchover is still under way after {limit.TotalSeconds:0} s: the one-shot service {job}. Nothing was changed.",
-                "It ends by itself and resumes the poolers that it paused; then run the same command again."
+                $"A switchover (job {job}) is still in progress after {limit.TotalSeconds:0} s. Nothing was changed.",
+                "Wait for the job to finish, then rerun the command. The job resumes the poolers automatically."
             );
     }
 
@@ -140,24 +141,23 @@ internal static class ClusterGuard
         if (seen)
             throw new DeployException(
                 ExitCode.Failed,
-                $"{cluster} is in Patroni's maintenance mode, and '{request.Command}' is refused in it: {request.Guard.Why}. Nothing was "
-                    + "changed.",
-                $"End it with 'resume' when the work it was begun for is done, then run '{request.Command}' again."
+                $"'{request.Command}' cannot run while {cluster} is in maintenance mode: {request.Guard.Why}. Nothing was changed.",
+                $"When the maintenance is complete, run 'resume', then '{request.Command}' again."
             );
         if (request.MaintenanceUnseen)
             context.Report.Warn(
                 "maintenance",
-                $"maintenance mode of {cluster} could not be read ({reason}); going on, as --maintenance-unseen says"
+                $"the maintenance mode of {cluster} could not be read ({reason}); continuing because of --maintenance-unseen"
             );
         else
             throw new DeployException(
                 ExitCode.PreconditionMissing,
-                $"Whether {cluster} is in Patroni's maintenance mode, in which '{request.Command}' is refused, could not be read: "
-                    + $"{reason}. Nothing was changed.",
+                $"'{request.Command}' cannot run because the maintenance mode of {cluster} could not be read: {reason}. Nothing was "
+                    + "changed.",
                 request.Guard.Maintenance == InMaintenance.RefusedWhenSeen
-                    ? "'status' and 'doctor' show what runs. If no member can answer and this is to repair that, run it with "
-                        + "--maintenance-unseen."
-                    : "'status' and 'doctor' show what runs."
+                    ? "Run 'status' and 'doctor' to find the cause. To repair a cluster in which no member responds, rerun the "
+                        + "command with --maintenance-unseen."
+                    : "Run 'status' and 'doctor' to find the cause."
             );
     }
 
@@ -172,7 +172,7 @@ internal static class ClusterGuard
             {
                 updating = Updating(context.Topology, await context.Swarm.ServicesAsync(context.Topology.Name, cancel));
                 if (updating.Count > 0 && !told)
-                    context.Report.Line("update", $"Swarm is updating {string.Join(", ", updating)}; waiting for its end");
+                    context.Report.Line("update", $"waiting for Swarm to finish updating {string.Join(", ", updating)}");
                 told = true;
                 return updating.Count == 0;
             },
@@ -181,9 +181,9 @@ internal static class ClusterGuard
         if (!quiet)
             throw new DeployException(
                 ExitCode.Failed,
-                $"A rolling update is under way: Swarm is updating {string.Join(", ", updating)}, and '{request.Command}' would take "
-                    + "another member away. Nothing was changed.",
-                "Wait until it has ended ('status' shows the tasks). 'deploy' finishes an update that was interrupted."
+                $"A rolling update is in progress: Swarm is updating {string.Join(", ", updating)}. '{request.Command}' could take "
+                    + "another member offline. Nothing was changed.",
+                "Wait for the update to finish ('status' shows the tasks). If it was interrupted, run 'deploy' to complete it."
             );
     }
 

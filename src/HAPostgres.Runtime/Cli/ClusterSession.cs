@@ -27,7 +27,7 @@ internal static class ClusterSession
         if (needsStack)
             artifacts.Check(topology, report);
         if (needsStack && compiled is null && ManifestEdits.Find(artifacts.FullPath, topology) is { } manifest)
-            report.Warn("artifacts", $"{manifest} says something else than these files: 'hapg build' renders it");
+            report.Warn("artifacts", $"{manifest} has changed since the artifacts were rendered; run 'hapg build' to update them");
         SecretsDirectory secrets = SecretsDirectory.Find(
             run.Secrets,
             topology.Name,

@@ -20,9 +20,7 @@ internal sealed record CommandDefinition(
     public static Option<bool> NewSwarm { get; } =
         new("--new-swarm")
         {
-            Description =
-                "The swarm for which the secrets on this machine were made is gone, and this one takes its place: "
-                + "give it the same passwords and certificates.",
+            Description = "Reuse this machine's passwords and certificates on a new swarm that replaces the original swarm.",
         };
 
     public required CommandGuard Guard { get; init; }
@@ -65,6 +63,20 @@ internal sealed record CommandDefinition(
         return command;
     }
 
+    /// <summary>Runs the command in an open session, with its guard and its audit record.</summary>
+    public async Task<ExitCode> RunAsync(CommandContext context, ParseResult parsed, CancellationToken cancel)
+    {
+        try
+        {
+            string line = string.Join(' ', parsed.Tokens.Select(static t => t.Value));
+            return await AuditLog.RunAsync(context, Request(parsed), line, token => Work(context, parsed, token), cancel);
+        }
+        finally
+        {
+            context.Report.Summary();
+        }
+    }
+
     private string Details() =>
         string.Concat(
             $"Examples:\n  {string.Join("\n  ", Examples)}",
@@ -75,7 +87,7 @@ internal sealed record CommandDefinition(
     private Task<int> RunAsync(ClusterTopology? compiled, ParseResult parsed, CancellationToken cancel)
     {
         RunOptions run = GlobalOptions.Read(parsed);
-        Reporter report = new(run.Json);
+        Reporter report = new(run.Json) { Verbose = run.Verbose };
         return FailureReport.GuardAsync(
             Name,
             report,
@@ -86,15 +98,7 @@ internal sealed record CommandDefinition(
                 using CommandContext context = await ClusterSession.OpenAsync(compiled, run, report, ofThisSwarm, NeedsStack, cancel);
                 using SwarmClient swarm = context.Swarm;
                 Activity.Current?.SetTag("hapostgres.cluster", context.Topology.Name);
-                try
-                {
-                    string line = string.Join(' ', parsed.Tokens.Select(static t => t.Value));
-                    return await AuditLog.RunAsync(context, Request(parsed), line, token => Work(context, parsed, token), cancel);
-                }
-                finally
-                {
-                    report.Summary();
-                }
+                return await RunAsync(context, parsed, cancel);
             },
             cancel
         );

@@ -14,7 +14,7 @@ internal sealed record CommandGuard(bool Locks, InMaintenance Maintenance, bool 
 
     /// <summary>Of whatever only looks.</summary>
     public static CommandGuard Reads { get; } =
-        new(false, InMaintenance.Allowed, false, "it changes nothing") { DuringRestore = DuringRestore.Allowed };
+        new(false, InMaintenance.Allowed, false, "it is read-only") { DuringRestore = DuringRestore.Allowed };
 }
 
 /// <summary>Whether a command runs while a restore is unfinished.</summary>

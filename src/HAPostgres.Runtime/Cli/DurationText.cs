@@ -10,7 +10,7 @@ internal static class DurationText
         string text = result.Tokens.Count > 0 ? result.Tokens[0].Value : "";
         if (Duration.TryParse(text, out Duration duration) && duration.Milliseconds > 0)
             return duration.TimeSpan;
-        result.AddError($"'{text}' is not a duration: write a whole number and s, min or h, such as 90s or 10min.");
+        result.AddError($"'{text}' is not a valid duration. Use a positive integer followed by s, min or h, such as 90s or 10min.");
         return default;
     }
 }

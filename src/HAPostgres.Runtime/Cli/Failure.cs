@@ -11,14 +11,14 @@ internal static class Failure
         "command",
         "--verbose shows",
         "--host",
-        "Run the same command again with --verbose and report what it prints."
+        "Rerun the command with --verbose and include the output in a bug report."
     );
 
     private static readonly Words s_operation = new(
         "operation",
-        "the exception's cause shows",
+        "The inner exception shows",
         $"{nameof(ClusterOptions)}.{nameof(ClusterOptions.Host)}",
-        "Report the exception's cause with its stack trace."
+        "Include the inner exception and its stack trace in a bug report."
     );
 
     /// <summary>For who typed a command.</summary>
@@ -26,8 +26,8 @@ internal static class Failure
         failure is OperationCanceledException && cancelled
             ? new DeployException(
                 ExitCode.Cancelled,
-                "Cancelled. What is done stays, and nothing goes on in the background.",
-                "Run the same command again to finish it."
+                "Canceled. Completed steps are kept, and the command does not continue in the background.",
+                "Rerun the command to finish the remaining steps."
             )
             : Explain(failure, s_command);
 
@@ -40,20 +40,21 @@ internal static class Failure
             DeployException known => known,
             DockerApiException refused => new DeployException(
                 ExitCode.Failed,
-                $"The engine refused: {EngineRefusal.Explain(refused)}",
-                $"What is done stays. Run the same {words.Work} again to continue; {words.Details} where it was refused.",
+                $"Docker rejected the request: {EngineRefusal.Explain(refused)}",
+                $"Completed steps are kept. Rerun the {words.Work} to continue. {words.Details} which request failed.",
                 failure
             ),
             _ when EngineFailure.IsFile(failure) => new DeployException(
                 ExitCode.PreconditionMissing,
-                $"A file of this machine cannot be used: {failure.Message}",
-                $"Check its permissions and the free space of its disk, then run the same {words.Work} again; what is done stays.",
+                $"Could not access a local file: {failure.Message}",
+                $"Check the file's permissions and the free disk space, then rerun the {words.Work}. Completed steps are kept.",
                 failure
             ),
             _ when EngineFailure.IsConnection(failure) => new DeployException(
                 ExitCode.EngineUnreachable,
-                $"The connection to the engine broke: {failure.GetBaseException().Message}",
-                $"Run the same {words.Work} again, with another manager ({words.Manager}) if this one is gone; what is done stays.",
+                $"The connection to Docker was lost: {failure.GetBaseException().Message}",
+                $"Rerun the {words.Work}. If this manager is unavailable, select another manager with {words.Manager}. Completed "
+                    + "steps are kept.",
                 failure
             ),
             _ => new DeployException(

@@ -10,48 +10,53 @@ internal static class GlobalOptions
     private static readonly Option<string?> s_host = new("--host")
     {
         Description =
-            "The engine of any manager: unix:///path or tcp://address:port. Default: DOCKER_HOST, then the docker context, then the "
-            + "default socket.",
+            "Docker endpoint of a Swarm manager: unix:///path or tcp://address:port. Default: DOCKER_HOST, then the Docker "
+            + "context, then the default socket.",
         HelpName = "address",
         Recursive = true,
     };
     private static readonly Option<string?> s_artifacts = new("--artifacts")
     {
         Description =
-            "The directory of the rendered files. Default: artifacts/<cluster> here or above, then beside the program or above it. "
-            + "hapg: this directory, or the only one of artifacts/, here or above.",
+            "Directory of the rendered files. Default: the current directory, or the only cluster in the nearest artifacts/ "
+            + "directory. A deployment project searches for artifacts/<cluster> upward from the current directory, then from its "
+            + "executable.",
         HelpName = "directory",
         Recursive = true,
     };
     private static readonly Option<string?> s_secrets = new("--secrets")
     {
         Description =
-            "The directory of passwords and certificates. Default: HAPOSTGRES_SECRETS, "
-            + "then hapostgres/<cluster> in XDG_CONFIG_HOME or in ~/.config (Windows: %APPDATA%).",
+            "Directory of passwords and certificates. Default: HAPOSTGRES_SECRETS, then hapostgres/<cluster> in XDG_CONFIG_HOME or "
+            + "~/.config (Windows: %APPDATA%).",
         HelpName = "directory",
         Recursive = true,
     };
     private static readonly Option<TimeSpan?> s_timeout = new("--timeout")
     {
-        Description = "How long a wait for the cluster may last, such as 90s. Default: 10min.",
+        Description = "Time limit for each wait on the cluster, such as 90s. Default: 10min.",
         HelpName = "duration",
         Recursive = true,
         CustomParser = static r => DurationText.Parse(r),
     };
     private static readonly Option<bool> s_yes = new("--yes", "-y")
     {
-        Description = "Agree to every question but the deletion of data.",
+        Description = "Answer yes to all yes/no prompts. Destructive operations still require --confirm.",
         Recursive = true,
     };
     private static readonly Option<bool> s_json = new("--json")
     {
-        Description = "Results as one JSON document on standard output; progress goes to standard error.",
+        Description = "Write the result to standard output as one JSON document. Progress goes to standard error.",
         Recursive = true,
     };
-    private static readonly Option<bool> s_verbose = new("--verbose") { Description = "Details of unexpected failures.", Recursive = true };
+    private static readonly Option<bool> s_verbose = new("--verbose")
+    {
+        Description = "Also print per-service progress, step durations and stack traces of unexpected errors.",
+        Recursive = true,
+    };
     private static readonly Option<string[]> s_map = new("--map")
     {
-        Description = "Which swarm node a host of the manifest is, where the names differ. Repeatable.",
+        Description = "Map a host in the manifest to a Swarm node with a different name. Repeatable.",
         HelpName = "host=node",
         Recursive = true,
         AllowMultipleArgumentsPerToken = false,
@@ -61,7 +66,7 @@ internal static class GlobalOptions
         s_map.Validators.Add(static result =>
         {
             foreach (Token token in result.Tokens.Where(static t => t.Value.Split('=') is not [{ Length: > 0 }, { Length: > 0 }]))
-                result.AddError($"--map {token.Value}: write host=node, such as --map node1=db-server-a.");
+                result.AddError($"--map {token.Value}: expected host=node, such as --map node1=db-server-a.");
         });
 
     public static IEnumerable<Option> All => [s_host, s_artifacts, s_secrets, s_timeout, s_yes, s_json, s_verbose, s_map];

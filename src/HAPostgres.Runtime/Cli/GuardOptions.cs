@@ -8,12 +8,13 @@ internal static class GuardOptions
     private static readonly Option<bool> s_breakLock = new("--break-lock")
     {
         Description =
-            "Take the lock of another command at once, and so end that command. One whose program died is taken over without this.",
+            "Take the cluster lock immediately, which interrupts the command that holds it. The lock of a dead process is taken "
+            + "over without this option.",
     };
 
     private static readonly Option<bool> s_maintenanceUnseen = new("--maintenance-unseen")
     {
-        Description = "Go on although maintenance mode could not be read: to repair a cluster that does not answer.",
+        Description = "Continue even if the maintenance mode could not be read. Use this to repair a cluster that does not respond.",
     };
 
     public static IEnumerable<Option> Of(CommandGuard guard)

@@ -35,7 +35,7 @@ internal static class MaintenanceMode
         Observation<ClusterView> look = await context.Observer.LookAsync(cancel);
         if (look is Observation<ClusterView>.NotSeen && await AnyStartsAsync(context, members, cancel))
         {
-            context.Report.Line("maintenance", "members are starting; waiting until one of them shows the cluster");
+            context.Report.Line("maintenance", "members are starting; waiting for a member to report the cluster state");
             await Wait.UntilAsync(
                 context.Clock,
                 s_starting,

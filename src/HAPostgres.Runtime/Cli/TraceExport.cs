@@ -25,7 +25,7 @@ internal static class TraceExport
         }
         catch (Exception e) when (e is ArgumentException or InvalidOperationException or IOException)
         {
-            await Console.Error.WriteLineAsync($"warning: this command has no trace: {e.Message}");
+            await Console.Error.WriteLineAsync($"warning: tracing is disabled for this command: {e.Message}");
             return await command();
         }
         TracerProvider provider = Sdk.CreateTracerProviderBuilder()
@@ -44,8 +44,8 @@ internal static class TraceExport
         // Not disposed: that would wait again.
         if (!provider.Shutdown((int)s_patience.TotalMilliseconds) || exporter.Failed)
             await Console.Error.WriteLineAsync(
-                $"warning: {Endpoint} did not take the trace of this command within {s_patience.TotalSeconds:0} s; "
-                    + "it is asked by gRPC unless OTEL_EXPORTER_OTLP_PROTOCOL is http/protobuf"
+                $"warning: could not export the trace to {Endpoint} within {s_patience.TotalSeconds:0} s. The exporter uses gRPC "
+                    + "unless OTEL_EXPORTER_OTLP_PROTOCOL is http/protobuf."
             );
         return exitCode;
     }
@@ -55,7 +55,7 @@ internal static class TraceExport
         Uri.TryCreate(Environment.GetEnvironmentVariable(Endpoint), UriKind.Absolute, out Uri? address)
         && (address.Scheme == Uri.UriSchemeHttp || address.Scheme == Uri.UriSchemeHttps)
             ? new OtlpExporterOptions()
-            : throw new InvalidOperationException($"{Endpoint} is no address such as http://collector:4317");
+            : throw new InvalidOperationException($"{Endpoint} must be a URL such as http://collector:4317");
 
     /// <summary>The library tells nobody that a collector refused.</summary>
     private sealed class Exporter(OtlpExporterOptions options) : OtlpTraceExporter(options)

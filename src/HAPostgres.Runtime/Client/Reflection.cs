@@ -6,8 +6,8 @@ namespace HAPostgres.Runtime.Client;
 internal static class Reflection
 {
     public const string Needed =
-        "This program was published trimmed or ahead of time, which HAPostgres does not support: it reads and writes JSON by reflection. "
-        + "Publish it without PublishTrimmed and PublishAot.";
+        "HAPostgres.Runtime does not support trimming or native AOT, because it uses reflection for JSON. Publish the application "
+        + "without PublishTrimmed and PublishAot.";
 
     public static bool IsThere => JsonSerializer.IsReflectionEnabledByDefault;
 }

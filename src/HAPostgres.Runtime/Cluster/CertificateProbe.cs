@@ -88,8 +88,8 @@ internal static class CertificateProbe
         if (found.Count == 0)
             throw new DeployException(
                 ExitCode.Failed,
-                $"The Swarm secret {held.Name} holds no certificate in PEM.",
-                $"It is {held.File} of the cluster: docs/certificates.md says what it has to be."
+                $"Swarm secret {held.Name} does not contain a PEM certificate.",
+                $"The secret must contain the cluster's {held.File}. See docs/certificates.md for the requirements."
             );
         foreach (X509Certificate2 certificate in found)
         {

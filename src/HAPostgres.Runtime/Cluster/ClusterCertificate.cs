@@ -63,15 +63,16 @@ internal sealed record ClusterCertificate(
 
     public string End(DateTimeOffset now) =>
         HasEnded(now)
-            ? string.Create(CultureInfo.InvariantCulture, $"ended on {Ends.UtcDateTime:yyyy-MM-dd}")
-            : string.Create(CultureInfo.InvariantCulture, $"ends on {Ends.UtcDateTime:yyyy-MM-dd}, in {(Ends - now).Days} days");
+            ? string.Create(CultureInfo.InvariantCulture, $"expired on {Ends.UtcDateTime:yyyy-MM-dd}")
+            : string.Create(CultureInfo.InvariantCulture, $"expires on {Ends.UtcDateTime:yyyy-MM-dd}, in {(Ends - now).Days} days");
 
     /// <param name="topology">Says which certificates come from elsewhere.</param>
     public string Remedy(ClusterTopology topology) =>
-        File == Authority ? "'certs rotate-ca' gives the cluster another authority, and certificates of it (docs/certificates.md)."
+        File == Authority ? "Run 'certs rotate-ca' to replace the CA and the certificates that it signed (docs/certificates.md)."
         : topology.Secrets.Any(s => s.Key == File && s.Given)
-            ? "Get the new one from whoever runs that server, and name a new Swarm secret for it in secrets.names (docs/certificates.md)."
-        : "'certs renew' replaces it (docs/certificates.md).";
+            ? "Get a new certificate from the server's operator, and set a new Swarm secret name for it in secrets.names "
+                + "(docs/certificates.md)."
+        : "Run 'certs renew' to replace the certificate (docs/certificates.md).";
 
     /// <returns>What to say to a person; null where it is valid for longer.</returns>
     public string? Due(ClusterTopology topology, DateTimeOffset now) => IsDue(now) ? $"{End(now)}. {Remedy(topology)}" : null;

@@ -130,27 +130,27 @@ internal sealed class ClusterLock : IAsyncDisposable
         SwarmService? now = first;
         if (!breakLock)
         {
-            _context.Report.Line("lock", $"held by {Holder(first)}; checking whether that program still runs");
+            _context.Report.Line("lock", $"held by {Holder(first)}, checking whether that command is still running");
             await Wait.UntilAsync(_context.Clock, s_patience, async () => Beat(now = await FindAsync(cancel)) != Beat(first), cancel);
             if (now is not null && Beat(now) != Beat(first))
                 throw new DeployException(
                     ExitCode.Failed,
-                    $"Another command is running on {cluster}: {Holder(now)}, holds the lock. Nothing was changed.",
-                    "Wait until it has ended, then look at 'status' and 'plan'. A lock whose holder died is taken over by itself; "
-                        + "--break-lock takes one at once, and ends the other command."
+                    $"Another command is running on {cluster}: {Holder(now)} holds the lock. Nothing was changed.",
+                    "Wait for it to finish, then check 'status' and 'plan'. A stale lock is taken over automatically. To take the lock "
+                        + "immediately and abort the other command, use --break-lock."
                 );
         }
         bool mine = now is null ? await CreateAsync(cancel) : await RenewAsync(now, cancel);
         if (!mine)
             throw new DeployException(
                 ExitCode.Failed,
-                $"Another command has just begun on {cluster}. Nothing was changed.",
-                "Wait until it has ended, then look at 'status' and 'plan'."
+                $"Another command has just started on {cluster}. Nothing was changed.",
+                "Wait for it to finish, then check 'status' and 'plan'."
             );
         if (now is null)
             return;
         DeadOwner = breakLock ? null : Label(now, OwnerLabel);
-        _context.Report.Warn("lock", $"taken over from {Holder(now)}, {(breakLock ? "as asked for" : "whose program no longer runs")}");
+        _context.Report.Warn("lock", $"taken over from {Holder(now)}, {(breakLock ? "as requested" : "which is no longer running")}");
     }
 
     private async Task BeatAsync()
@@ -226,7 +226,8 @@ internal sealed class ClusterLock : IAsyncDisposable
     private static string? Beat(SwarmService? service) => Label(service, BeatLabel);
 
     private static string Holder(SwarmService? service) =>
-        $"'{Label(service, CommandLabel) ?? "deploy"}' of {Label(service, HolderLabel) ?? "somebody"}, since {Label(service, SinceLabel)}";
+        $"'{Label(service, CommandLabel) ?? "deploy"}' ({Label(service, HolderLabel) ?? "unknown user"}, since "
+        + $"{Label(service, SinceLabel)})";
 
     private static string? Label(SwarmService? service, string name) =>
         service?.Spec?.Labels?.TryGetValue(name, out string? value) == true ? value : null;

@@ -31,15 +31,15 @@ internal sealed class ClusterObserver : IDisposable
         if (passwords.Count == 0)
             throw new DeployException(
                 ExitCode.PreconditionMissing,
-                $"{env.Path} has no {variable}, without which the cluster's state cannot be read.",
-                "Run 'setup' for a new cluster, and 'secrets fetch' for one that was set up from another machine."
+                $"{env.Path} does not contain {variable}, which is required to read the cluster state.",
+                "For a new cluster, run 'setup'. If the cluster was set up from another machine, run 'secrets fetch'."
             );
         if (!File.Exists(context.Secrets.CaPath))
         {
             throw new DeployException(
                 ExitCode.PreconditionMissing,
-                $"{context.Secrets.CaPath} is missing, without which no server of the cluster can be trusted.",
-                "Run 'setup' for a new cluster, and 'secrets fetch' for one that was set up from another machine."
+                $"{context.Secrets.CaPath} is missing. The CA certificate is required to verify the cluster's servers.",
+                "For a new cluster, run 'setup'. If the cluster was set up from another machine, run 'secrets fetch'."
             );
         }
         HAProxyTopology proxy = context.Topology.HAProxy;
@@ -52,13 +52,18 @@ internal sealed class ClusterObserver : IDisposable
     /// <summary>Reads the view once, for a command that needs it.</summary>
     /// <exception cref="DeployException">No source shows the cluster.</exception>
     public static async Task<ClusterView> SeeAsync(CommandContext context, CancellationToken cancel) =>
-        (await context.Observer.LookAsync(cancel)).Need("The cluster", "'status' shows what runs; 'deploy' rolls the cluster out.");
+        (await context.Observer.LookAsync(cancel)).Need(
+            "The cluster state",
+            "Run 'status' to check the services. If the cluster is not deployed yet, run 'deploy'."
+        );
 
     /// <summary>The view that a status port shows; where none does, the members' own, asked from inside the cluster's network.</summary>
     public async Task<Observation<ClusterView>> LookAsync(CancellationToken cancel)
     {
         bool asked = _failed is not { } failed || _context.Clock.GetElapsedTime(failed) > s_unreachable;
-        Observation<ClusterView> ports = asked ? await LookAtPortsAsync(cancel) : Observation.NotSeen<ClusterView>("not asked again");
+        Observation<ClusterView> ports = asked
+            ? await LookAtPortsAsync(cancel)
+            : Observation.NotSeen<ClusterView>("skipped after a recent failure");
         if (ports.IsSeen(out _, out string? unreachable))
             return ports;
         Observation<ClusterView> inside = await MemberProbe.LookAsync(_context, cancel);
@@ -80,7 +85,7 @@ internal sealed class ClusterObserver : IDisposable
     {
         IReadOnlyList<SwarmNode> hosts = await HostsAsync(cancel);
         if (hosts.Count == 0)
-            return Observation.NotSeen<ClusterView>($"no node that is up carries the label {Label}");
+            return Observation.NotSeen<ClusterView>($"no ready node has the label {Label}");
         // All at once: a host that does not answer holds up none of the others.
         using CancellationTokenSource enough = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         Dictionary<Task<Observation<ClusterView>>, SwarmNode> looks = hosts.ToDictionary(h => _port.LookAsync(h.Address, enough.Token));
@@ -94,7 +99,7 @@ internal sealed class ClusterObserver : IDisposable
                 _failed = null;
                 return await look;
             }
-            reasons.Add($"{looks[look].Hostname} ({looks[look].Address}:{_port.Port}) {reason}");
+            reasons.Add($"{looks[look].Hostname} ({looks[look].Address}:{_port.Port}): {reason}");
         }
         _failed = _context.Clock.GetTimestamp();
         return Observation.NotSeen<ClusterView>(string.Join("; ", reasons.Order(StringComparer.Ordinal)));
@@ -123,7 +128,7 @@ internal sealed class ClusterObserver : IDisposable
         _warned = true;
         _context.Report.Warn(
             "patroni",
-            "asked from inside the cluster, which takes some seconds each time; this machine sees it at none of its status ports: "
+            "could not read any status port from this machine, so Patroni is queried from inside the cluster, which is slower: "
                 + $"{unreachable}"
         );
     }

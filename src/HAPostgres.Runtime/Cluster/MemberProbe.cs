@@ -49,7 +49,7 @@ internal static class MemberProbe
     internal static MemberAnswers Read(IReadOnlyList<string> members, IReadOnlyDictionary<string, string> ended, SwarmJobResult result)
     {
         List<string[]> rows = [.. result.Lines.Select(static l => l.Split('|'))];
-        string unseen = result.Succeeded ? "it was not asked" : $"the one-shot service that asks failed: {result.Error}";
+        string unseen = result.Succeeded ? "not queried" : $"the probe job failed: {result.Error}";
         Dictionary<string, Observation<MemberLife>> lives = members.ToDictionary(
             static m => m,
             m =>
@@ -69,7 +69,7 @@ internal static class MemberProbe
                             .Select(static l =>
                                 $"{l.Key}: {(l.Value.IsSeen(out MemberLife? life, out string? reason) ? life.Detail : reason)}"
                             )
-                            .DefaultIfEmpty("the swarm has no member of Patroni")
+                            .DefaultIfEmpty("the swarm has no Patroni members")
                 )
             );
         return new MemberAnswers(cluster, lives);

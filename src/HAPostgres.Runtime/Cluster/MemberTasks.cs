@@ -22,5 +22,5 @@ internal static class MemberTasks
             || (t.Status?.State is TaskState.Ready or TaskState.Starting && !ready.Contains(t.NodeID ?? ""))
         )
             ? null
-            : $"no container of it serves ({(tasks.Count == 0 ? "it has no task" : TaskFailure.Describe(tasks[0]))})";
+            : $"no running container ({(tasks.Count == 0 ? "no task" : TaskFailure.Describe(tasks[0]))})";
 }

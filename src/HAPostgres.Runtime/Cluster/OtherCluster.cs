@@ -18,8 +18,8 @@ internal static class OtherCluster
         if (topology.Name == context.Topology.Name)
             throw new DeployException(
                 ExitCode.BadUsage,
-                $"{artifacts.FullPath} holds the files of {topology.Name} itself.",
-                "Name another cluster, or the directory of its rendered files."
+                $"{artifacts.FullPath} contains the artifacts of {topology.Name} itself.",
+                "Specify a different cluster or its artifacts directory."
             );
         var directory = SecretsDirectory.OfOther(secrets, topology.Name, artifacts.FullPath);
         new SecretsOwner(topology.Name, context.Swarm.SwarmId).Check(directory.FullPath);

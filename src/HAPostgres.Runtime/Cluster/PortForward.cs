@@ -162,9 +162,9 @@ internal sealed class PortForward(CommandContext context) : IDisposable
                 await ImageAsync(engine, [.. images.OfType<string>()], cancel)
                 ?? throw new DeployException(
                     ExitCode.PreconditionMissing,
-                    $"No host publishes this port of {topology.Name}, and the manager {context.Swarm.Endpoint} has no image of the cluster "
-                        + "to forward it.",
-                    "Name a manager that runs a part of the cluster with --host."
+                    $"No host publishes this port of {topology.Name}. The port cannot be forwarded, because manager "
+                        + $"{context.Swarm.Endpoint} has none of the cluster's images.",
+                    "Use --host to connect to a manager that runs a service of the cluster."
                 );
             CreateContainerResponse made = await engine.Containers.CreateContainerAsync(
                 new CreateContainerParameters

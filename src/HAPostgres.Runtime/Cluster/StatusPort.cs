@@ -63,12 +63,12 @@ internal sealed class StatusPort : IDisposable
             {
                 HttpStatusCode.OK => Observation.Seen(ClusterView.Parse(await response.Content.ReadAsStringAsync(cancel))),
                 HttpStatusCode.Unauthorized => Observation.NotSeen<ClusterView>(
-                    "refuses the password HAPROXY_STATS_PASSWORD of .env: the swarm's secret holds another one ('secrets fetch')"
+                    "HAPROXY_STATS_PASSWORD in .env was rejected because it differs from the Swarm secret (run 'secrets fetch')"
                 ),
                 HttpStatusCode.ServiceUnavailable => Observation.NotSeen<ClusterView>(
-                    "answers 503: its proxy reaches no member of Patroni"
+                    "HTTP 503, the proxy cannot reach any Patroni member"
                 ),
-                _ => Observation.NotSeen<ClusterView>($"answers {(int)response.StatusCode}"),
+                _ => Observation.NotSeen<ClusterView>($"HTTP {(int)response.StatusCode}"),
             };
         }
         catch (Exception e)
@@ -106,17 +106,17 @@ internal sealed class StatusPort : IDisposable
         (e, e.GetBaseException()) switch
         {
             // The limit of the connection is as long as that of the request: either may end first.
-            (OperationCanceledException, _) or (_, TimeoutException) => $"no answer within {_http.Timeout.TotalSeconds:0.#} s",
-            (JsonException, _) => "answers with something that is not Patroni's view of a cluster",
+            (OperationCanceledException, _) or (_, TimeoutException) => $"no response within {_http.Timeout.TotalSeconds:0.#} s",
+            (JsonException, _) => "the response is not a Patroni cluster status",
             (_, AuthenticationException) when _refused.TryGetValue(address, out string? why) => why,
-            (_, SocketException { SocketErrorCode: SocketError.ConnectionRefused }) => "the connection is refused",
+            (_, SocketException { SocketErrorCode: SocketError.ConnectionRefused }) => "connection refused",
             (_, var cause) => cause.Message.TrimEnd('.'),
         };
 
     private bool Trusts(string address, X509Certificate? certificate)
     {
         if (certificate is null)
-            return Refuse("shows no certificate");
+            return Refuse("the server presented no certificate");
         using X509Chain chain = new();
         chain.ChainPolicy.TrustMode = X509ChainTrustMode.CustomRootTrust;
         chain.ChainPolicy.CustomTrustStore.AddRange(_authorities);
@@ -127,9 +127,9 @@ internal sealed class StatusPort : IDisposable
             return true;
         return Refuse(
             chain.ChainStatus.All(static s => s.Status == X509ChainStatusFlags.NotTimeValid)
-                ? $"its certificate is valid from {leaf.NotBefore:yyyy-MM-dd} to {leaf.NotAfter:yyyy-MM-dd}, and this machine's clock "
-                    + $"says {DateTime.Now:yyyy-MM-dd}"
-                : $"its certificate is not signed by {_caPath}"
+                ? $"the server certificate is valid from {leaf.NotBefore:yyyy-MM-dd} to {leaf.NotAfter:yyyy-MM-dd}, but the date on this "
+                    + $"machine is {DateTime.Now:yyyy-MM-dd}"
+                : $"the server certificate is not signed by {_caPath}"
         );
 
         bool Refuse(string why)

@@ -55,8 +55,8 @@ internal sealed class StoredList<T>(CommandContext context, string kind)
         {
             throw new DeployException(
                 ExitCode.Failed,
-                $"The config {config.Name} cannot be read: {e.Message}",
-                $"'docker config rm {config.Name}' forgets what it holds; the cluster runs without it."
+                $"Could not parse Swarm config {config.Name}: {e.Message}",
+                $"To discard the records in it, run 'docker config rm {config.Name}'. The cluster runs without this config."
             );
         }
     }

@@ -22,7 +22,7 @@ look() { # MEMBER
   if ask "$1" /patroni "$work/$1.status"; then
     echo "member|$1|answers|$(base64 --wrap 0 "$work/$1.status")"
   elif refuses "$1" "$HAPG_REST_PORT" && refuses "$1" "$HAPG_POSTGRES_PORT"; then
-    echo "member|$1|down|refuses connections to Patroni and to PostgreSQL"
+    echo "member|$1|down|connection refused by both Patroni and PostgreSQL"
     return
   else
     echo "member|$1|silent|$(why "$work/$1.status")"

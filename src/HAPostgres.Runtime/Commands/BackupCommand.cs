@@ -15,20 +15,23 @@ internal static class BackupCommand
     private static readonly Argument<string?> s_action = new("action")
     {
         Description =
-            "check: take no backup, and check that WAL arrives in every repository. take-over: take no backup, and let this cluster write "
-            + "into the archive of a cluster in another swarm that is gone for good.",
+            "check: verify that WAL is archived to every repository. take-over: take ownership of the archive of a permanently "
+            + "lost cluster in another swarm. Neither action takes a backup.",
         Arity = ArgumentArity.ZeroOrOne,
     };
-    private static readonly Option<bool> s_full = new("--full") { Description = "A copy of everything." };
-    private static readonly Option<bool> s_differential = new("--diff") { Description = "What changed since the last full backup." };
+    private static readonly Option<bool> s_full = new("--full") { Description = "Take a full backup." };
+    private static readonly Option<bool> s_differential = new("--diff")
+    {
+        Description = "Take a differential backup: changes since the last full backup.",
+    };
     private static readonly Option<bool> s_incremental = new("--incr")
     {
-        Description = "What changed since the last backup of any kind (the default).",
+        Description = "Take an incremental backup: changes since the last backup of any type (default).",
     };
 
     private static readonly Option<string?> s_confirm = new("--confirm")
     {
-        Description = "For take-over: the name of the cluster, in place of the question.",
+        Description = "Confirm take-over with the cluster name instead of a prompt.",
         HelpName = "cluster",
     };
 
@@ -37,7 +40,7 @@ internal static class BackupCommand
     public static CommandDefinition Definition { get; } =
         new(
             "backup",
-            "Take a backup now, in every repository.",
+            "Take a backup in every repository.",
             static (context, parsed, cancel) =>
                 Kinds(parsed) switch
                 {
@@ -47,20 +50,20 @@ internal static class BackupCommand
                     [var kind] when parsed.GetValue(s_action) is null => RunAsync(context, kind, cancel),
                     _ => throw new DeployException(
                         ExitCode.BadUsage,
-                        "check, take-over, --full, --diff and --incr exclude each other.",
-                        "Give one of them, or none for an incremental backup."
+                        "check, take-over, --full, --diff and --incr are mutually exclusive.",
+                        "Specify only one of them, or none for an incremental backup."
                     ),
                 }
         )
         {
-            Guard = new(false, InMaintenance.Allowed, false, "it reads the data, and pgBackRest lets one backup run at a time"),
+            Guard = new(false, InMaintenance.Allowed, false, "it only reads data, and pgBackRest prevents concurrent backups"),
             Arguments = [s_action],
             Options = [s_full, s_differential, s_incremental, s_confirm],
             Examples =
             [
-                "backup --full                        before a large migration",
-                "backup check                         whether WAL arrives",
-                "backup take-over                     after disaster recovery, where the lost cluster still seemed to archive",
+                "backup --full                        take a full backup",
+                "backup check                         check WAL archiving",
+                "backup take-over                     take over the archive after disaster recovery",
             ],
         };
 
@@ -79,7 +82,11 @@ internal static class BackupCommand
     {
         BackupTopology backup = BackupProbe.Stated(context.Topology);
         foreach (BackupRepository repository in backup.Repositories)
-            await context.Report.StepAsync($"{kind} backup to {repository.Name}", () => RunAsync(context, repository, kind, cancel));
+            await context.Report.StepAsync(
+                $"{kind} backup to {repository.Name}",
+                $"Backing up to {repository.Name} ({kind})",
+                () => RunAsync(context, repository, kind, cancel)
+            );
         BackupSet set = await BackupProbe.LookAsync(context, cancel);
         List<StoredBackup> newest =
         [
@@ -89,6 +96,7 @@ internal static class BackupCommand
             context.Report.Json(newest);
         else
             BackupsCommand.Table(context, newest);
+        context.Report.Good("backup", $"completed in {string.Join(", ", backup.Repositories.Select(static r => r.Name))}");
         return ExitCode.Success;
     }
 
@@ -106,11 +114,15 @@ internal static class BackupCommand
         if (result.Succeeded)
             return;
         throw result.ExitCode == BackupProbe.Locked
-            ? new DeployException(ExitCode.Failed, "Another backup is under way.", "Wait for it; 'backups' shows it when it has ended.")
+            ? new DeployException(
+                ExitCode.Failed,
+                "Another backup is in progress.",
+                "Wait for it to finish. 'backups' lists completed backups."
+            )
             : new DeployException(
                 ExitCode.Failed,
-                $"pgBackRest made no backup: {BackupProbe.Shortened(result.Error.Length > 0 ? result.Error : result.Output)}.",
-                $"'logs {repository.Name}' shows more."
+                $"The backup failed: {BackupProbe.Shortened(result.Error.Length > 0 ? result.Error : result.Output)}.",
+                $"Run 'logs {repository.Name}' for details."
             );
     }
 }

@@ -11,12 +11,12 @@ internal static class BackupsCommand
     public static CommandDefinition Definition { get; } =
         new(
             "backups",
-            "Show the backups, their sizes, and since when the cluster can be restored.",
+            "List the backups, their sizes and the earliest point-in-time recovery (PITR) target.",
             static (context, _, cancel) => RunAsync(context, cancel)
         )
         {
             Guard = CommandGuard.Reads,
-            Examples = ["backups --json                       for a monitor"],
+            Examples = ["backups --json                       list the backups as JSON"],
         };
 
     public static async Task<ExitCode> RunAsync(CommandContext context, CancellationToken cancel)
@@ -63,14 +63,14 @@ internal static class BackupsCommand
 
     public static void Table(CommandContext context, IReadOnlyList<StoredBackup> backups) =>
         context.Report.Table(
-            "backups",
-            ["repository", "backup", "kind", "began", "ended", "database", "stored"],
+            "Backups",
+            ["repository", "backup", "type", "started", "finished", "database size", "stored size"],
             backups.Select(static b =>
                 new[]
                 {
                     b.Repository,
                     b.Label,
-                    b.Kind + (b.Faulty ? ", damaged pages" : "") + (b.Bad is null ? "" : ", bad"),
+                    b.Kind + (b.Faulty ? ", corrupt pages" : "") + (b.Bad is null ? "" : ", bad"),
                     StoredBackup.Utc(b.Start),
                     StoredBackup.Utc(b.Stop),
                     Size(b.DatabaseBytes),
@@ -86,7 +86,7 @@ internal static class BackupsCommand
         foreach (StoredBackup damaged in set.Damaged)
             context.Report.Bad(
                 damaged.Repository,
-                $"its newest backup met damaged pages: {report.PagesOf(damaged)}; 'doctor' says what to do"
+                $"the latest backup contains corrupt pages: {report.PagesOf(damaged)}. Run 'doctor' for repair steps."
             );
         foreach (StoredBackup bad in set.Bad)
         {
@@ -101,7 +101,7 @@ internal static class BackupsCommand
             if (repository.Fault is { } fault)
                 context.Report.Bad(repository.Name, fault);
             else if (set.RestorableOf(repository.Name).FirstOrDefault() is { } oldest)
-                context.Report.Good(repository.Name, $"restores to any time since {StoredBackup.Utc(oldest.Stop)}");
+                context.Report.Good(repository.Name, $"can restore to any time since {StoredBackup.Utc(oldest.Stop)}");
         }
         foreach (IGrouping<string, RestorePoint> point in set.RestorePoints.GroupBy(static p => p.Name))
             context.Report.Line("restore point", $"{point.Key}, {StoredBackup.Utc(point.Last().Time)}, at {point.Last().Position}");
@@ -117,9 +117,9 @@ internal static class BackupsCommand
         foreach (ArchivedWal archive in set.Archives)
             context.Report.Line(archive.Repository, $"WAL {archive.First} to {archive.Last}");
         foreach ((string repository, ArchiveGap gap) in report.MissingWal)
-            context.Report.Bad(repository, $"WAL {gap.First} to {gap.Last} is missing or corrupt: no restore goes across it");
+            context.Report.Bad(repository, $"WAL {gap.First} to {gap.Last} is missing or corrupt; recovery cannot cross this gap");
         foreach (string unseen in report.Unseen)
-            context.Report.Warn("not read", unseen);
+            context.Report.Warn("could not read", unseen);
     }
 
     private static string Size(long bytes) =>

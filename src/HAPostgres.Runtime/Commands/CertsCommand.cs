@@ -14,13 +14,13 @@ internal static class CertsCommand
     private static readonly Argument<string?> s_action = new("action")
     {
         Description =
-            $"{Renew}: sign new certificates for new keys, by the same authority. {RotateAuthority}: replace the authority, in two runs. "
-            + "Without one, the certificates are shown.",
+            $"{Renew}: issue new keys and certificates from the same CA. {RotateAuthority}: replace the CA, which takes two runs. "
+            + "Default: list the certificates.",
         Arity = ArgumentArity.ZeroOrOne,
     };
     private static readonly Argument<string[]> s_names = new("name")
     {
-        Description = $"For {Renew}: certificates, such as pgbouncer. Default: all but the authority's.",
+        Description = "Certificates to renew, such as pgbouncer. Default: all except the CA certificate.",
         Arity = ArgumentArity.ZeroOrMore,
     };
 
@@ -29,8 +29,8 @@ internal static class CertsCommand
     public static CommandDefinition Definition { get; } =
         new(
             "certs",
-            "Show the cluster's certificates: who holds each, for which names, until when. Or replace them, member by member; a change "
-                + "that was cut short goes on where it was.",
+            "List or renew the TLS certificates, or rotate the CA. Affected services restart one at a time. Rerun the command to "
+                + "resume an interrupted renewal or rotation.",
             static (context, parsed, cancel) =>
                 (parsed.GetValue(s_action), parsed.GetValue(s_names) ?? []) switch
                 {
@@ -38,22 +38,22 @@ internal static class CertsCommand
                     (RotateAuthority, []) => RotateAuthorityCommand.RunAsync(context, cancel),
                     (RotateAuthority, _) => throw new DeployException(
                         ExitCode.BadUsage,
-                        "Another authority signs all certificates anew, and names are given.",
-                        "Leave them away."
+                        "'certs rotate-ca' reissues all certificates and does not accept names.",
+                        "Omit the certificate names."
                     ),
                     _ => RunAsync(context, cancel),
                 }
         )
         {
-            Guard = new(true, InMaintenance.Refused, false, "Patroni does not start the PostgreSQL of a member that was restarted"),
+            Guard = new(true, InMaintenance.Refused, false, "Patroni would not start PostgreSQL on a restarted member"),
             Arguments = [s_action, s_names],
             LesserGuard = static parsed => parsed.GetValue(s_action) is null ? CommandGuard.Reads : null,
             Examples =
             [
-                "certs                                who holds what, until when",
-                "certs renew                          all but the authority's",
-                "certs renew pgbouncer postgresql     those that clients of a new host meet",
-                "certs rotate-ca                      another authority",
+                "certs                                list certificates and expiration dates",
+                "certs renew                          renew all except the CA certificate",
+                "certs renew pgbouncer postgresql     renew these two after adding a host",
+                "certs rotate-ca                      rotate the CA",
             ],
         };
 
@@ -78,7 +78,7 @@ internal static class CertsCommand
             return ExitCode.Success;
         context.Report.Table(
             "Certificates",
-            ["certificate", "ends", "held by", "signed by", "names"],
+            ["certificate", "expires", "used by", "issuer", "names"],
             all.Select(static c =>
                 new[]
                 {

@@ -11,22 +11,23 @@ namespace HAPostgres.Runtime.Commands;
 /// <summary>The one command that needs no swarm: it looks at manifests alone.</summary>
 internal static class CheckCommand
 {
-    private static readonly Option<bool> s_sarif = new("--sarif") { Description = "Findings as SARIF 2.1.0 on standard output." };
+    private static readonly Option<bool> s_sarif = new("--sarif") { Description = "Write diagnostics to standard output as SARIF 2.1.0." };
 
     /// <param name="compiled">The cluster that the program was compiled for; null for one that reads the rendered files of any.</param>
     public static Command Build(ClusterTopology? compiled)
     {
         DetailedCommand command = new(
             "check",
-            "Check the manifest again and show every finding. A build with nothing to compile repeats no warning. "
-                + "Names rendered files that were edited. Needs no engine.",
+            "Validate the manifest and print all diagnostics, including warnings that an incremental build does not repeat. Also "
+                + "reports edited artifacts. Does not require Docker.",
             """
             Examples:
-              check                                for a person
-              check --sarif > findings.sarif       for code scanning
+              check                                print all diagnostics
+              check --sarif > findings.sarif       write a report for code scanning
               check --manifest a.hapg.json --manifest b.hapg.json
 
-            Exit codes: 0 no errors; 1 errors, or a rendered file that was edited; 3 bad usage, or a manifest that cannot be read.
+            Exit codes: 0 no errors; 1 errors or edited artifacts; 3 invalid usage or
+            unreadable manifest.
             """
         );
         foreach (Option option in ManifestOptions.All.Append(s_sarif))
@@ -46,8 +47,8 @@ internal static class CheckCommand
                         if (run.Json && sarif)
                             throw new DeployException(
                                 ExitCode.BadUsage,
-                                "--json and --sarif are two forms of the same.",
-                                "State one of the two."
+                                "--json and --sarif are mutually exclusive.",
+                                "Specify only one of these options."
                             );
                         ManifestCheck check = await ManifestCheck.RunAsync(() => ManifestOptions.Read(parsed, compiled?.Name), cancel);
                         await Console.Out.WriteAsync(
@@ -83,7 +84,7 @@ internal static class CheckCommand
     {
         string[] edited = [.. artifacts.SelectMany(static a => ArtifactSums.Edited(a.FullPath).Select(a.File))];
         foreach (string file in edited)
-            report.Bad("artifacts", $"{file} was edited: no deployment takes it, and the next build writes it again");
+            report.Bad("artifacts", $"{file} was edited. 'deploy' rejects it, and the next build overwrites it.");
         return edited.Length > 0;
     }
 
@@ -95,8 +96,8 @@ internal static class CheckCommand
             )
         )
             report.Warn(
-                "program",
-                "it was compiled from another state of this manifest, or for another environment; 'dotnet build' brings them together"
+                "executable",
+                "built from a different version of this manifest or for another environment; run 'dotnet build' to update it"
             );
     }
 }

@@ -9,22 +9,21 @@ internal static class CommandLine
     public const string ExitCodes = """
 
 
-        Exit codes: 0 done; 1 the operation or a check failed; 3 bad usage;
-        4 no engine answers; 5 no swarm, or not a manager; 6 the artifacts do not fit
-        the program; 7 something is missing that setup or you provide; 8 a wait
-        reached its limit; 9 not confirmed; 130 cancelled. (plan: 2 there are changes.)
+        Exit codes: 0 success; 1 operation or check failed; 2 changes pending (plan);
+        3 invalid usage; 4 Docker unreachable; 5 not a Swarm manager; 6 artifact
+        mismatch; 7 missing prerequisite; 8 timeout; 9 not confirmed; 130 canceled.
         """;
 
     private const string Examples = """
         Examples:
-          setup --yes                          prepare swarm and hosts
-          plan                                 what deploy would change and cause
-          deploy                               roll out and wait until the cluster works
-          verify --json                        prove it, for a pipeline
-          status --host tcp://manager:2376     look at it from anywhere
-          switchover                           hand the leader's role to a replica
-          doctor                               what is wrong, and what to do about it
-          up --yes                             all of it, for a first try
+          setup --yes                          prepare the swarm and the hosts
+          plan                                 preview changes and their impact
+          deploy                               apply changes with a rolling update
+          verify --json                        check the cluster and print JSON
+          status --host tcp://manager:2376     show the status of a remote cluster
+          switchover                           switch over to a replica
+          doctor                               diagnose problems and suggest fixes
+          up --yes                             run setup, deploy and verify
         """;
 
     /// <summary>Those that work with a swarm.</summary>
@@ -65,8 +64,8 @@ internal static class CommandLine
     public static RootCommand Build(ClusterTopology? compiled)
     {
         RootCommand root = new(
-            $"Deploys and operates {compiled?.Name ?? "the cluster of --artifacts"}, a PostgreSQL cluster on Docker Swarm. "
-                + "More about a command: --help after it."
+            $"Deploy and operate {(compiled is null ? "a" : $"{compiled.Name}, a")} PostgreSQL cluster on Docker Swarm. Add --help "
+                + "to a command for details."
         );
         DetailedHelp.Install(root, Examples + ExitCodes);
         root.Options.OfType<VersionOption>().Single().Action = new ProgramVersion(compiled);

@@ -7,7 +7,7 @@ namespace HAPostgres.Runtime.Commands;
 internal static class CompletionCommand
 {
     private const string Bash = """
-        # Completion of @NAME@ for bash: source this, or write it to a file in /etc/bash_completion.d.
+        # Bash completion for @NAME@. Source this script, or save it in /etc/bash_completion.d.
         _hapostgres_@ID@() {
           local IFS=$'\n'
           COMPREPLY=($(compgen -W "$(@PROGRAM@ "[suggest:$COMP_POINT]" "$COMP_LINE" 2>/dev/null)" -- "${COMP_WORDS[COMP_CWORD]}"))
@@ -17,16 +17,16 @@ internal static class CompletionCommand
 
     public static Command Build()
     {
-        Argument<string> shell = new("shell") { Description = "bash" };
+        Argument<string> shell = new("shell") { Description = "Shell to generate the script for. Only bash is supported." };
         shell.AcceptOnlyFromAmong("bash");
         DetailedCommand command = new(
             "completion",
-            "Write a script that completes this program's commands, options and values.",
+            "Print a shell completion script for commands, options and values.",
             """
             Examples:
-              source <(./Deploy completion bash)   for this shell
+              source <(hapg completion bash)       enable completion in this shell
 
-            Exit codes: 0 done; 3 bad usage.
+            Exit codes: 0 success; 3 invalid usage.
             """
         )
         {

@@ -20,19 +20,19 @@ internal static class DemoteCommand
     private static readonly Option<bool> s_discardWrites = new("--discard-writes")
     {
         Description =
-            "Follow the other cluster although it was promoted already, and delete what was written here "
-            + "since. On a standby cluster, after a restore of the cluster that it follows: copy all data anew.",
+            "Replicate from the other cluster even though it was already promoted, and discard the writes that did not reach it. "
+            + "On a standby cluster whose primary cluster was restored, copy all data again.",
     };
     private static readonly Option<string?> s_confirm = new("--confirm")
     {
-        Description = "This cluster's name, for --discard-writes, where there is no terminal to type it on.",
+        Description = "Confirm --discard-writes with this cluster's name instead of a prompt.",
         HelpName = "cluster",
     };
 
     public static CommandDefinition Definition { get; } =
         new(
             "demote",
-            "Stop the writes to this cluster and let it follow its standby cluster. Run 'promote' there next, so that writes go on.",
+            "Stop accepting writes and become a standby of the other cluster. Then run 'promote' for the other cluster to resume writes.",
             static (context, parsed, cancel) => RunAsync(context, parsed.GetValue(s_discardWrites), parsed.GetValue(s_confirm), cancel)
         )
         {
@@ -40,8 +40,8 @@ internal static class DemoteCommand
             Options = [s_discardWrites, s_confirm],
             Examples =
             [
-                "demote                               before 'promote' of the other cluster",
-                "demote --discard-writes              after it was lost, and the other one was promoted; or restored",
+                "demote                               start a planned switchover between clusters",
+                "demote --discard-writes              rejoin after the other cluster was promoted or restored",
             ],
         };
 
@@ -66,19 +66,19 @@ internal static class DemoteCommand
         if (other.Hosts.Count == 0)
             throw new DeployException(
                 ExitCode.PreconditionMissing,
-                $"Of {other.Cluster} only a repository is known, which does not say whether all writes of {topology.Name} have "
-                    + "arrived there. Nothing was changed.",
-                $"Name hosts that publish the leader of {other.Cluster} (standbyOf.hosts), build, and run 'deploy'."
+                $"standbyOf specifies only a repository for {other.Cluster}, so 'demote' cannot verify that all writes of "
+                    + $"{topology.Name} have been replicated. Nothing was changed.",
+                $"Set standbyOf.hosts to hosts that publish the leader of {other.Cluster}, build, and run 'deploy'."
             );
         if (view.ServingLeader is not { } leader)
-            throw new DeployException(ExitCode.Failed, $"{topology.Name} has no leader.", "'status' and 'doctor' show why.");
+            throw new DeployException(ExitCode.Failed, $"{topology.Name} has no leader.", "Run 'status' and 'doctor' to find the cause.");
         JsonNode upstream = DesiredState.Of(topology).Dynamic[DynamicConfiguration.Standby]!.DeepClone();
         (WalPosition here, WalPosition there) = await PositionsAsync(context, other, leader.Name, cancel);
         if (TakesWrites(context.Topology, other, here, there, discardWrites))
         {
             context.Report.ConfirmTyped(
-                $"{other.Cluster} takes writes, and {topology.Name} will follow it: whatever was written to {topology.Name} and did not "
-                    + $"reach {other.Cluster} before that one was promoted is deleted.",
+                $"{other.Cluster} accepts writes, and {topology.Name} will become its standby. All writes to {topology.Name} that "
+                    + $"did not reach {other.Cluster} before its promotion will be deleted.",
                 topology.Name,
                 confirm
             );
@@ -89,16 +89,20 @@ internal static class DemoteCommand
         else
         {
             context.Report.Confirm(
-                $"Stop the writes of {topology.Name}, and let it follow {other.Cluster}? No cluster takes writes until 'promote' is run "
-                    + "there.",
+                $"Stop writes to {topology.Name} and make it a standby of {other.Cluster}? Neither cluster accepts writes until you "
+                    + $"run 'promote' for {other.Cluster}.",
                 context.Options.Yes
             );
             await HandOverAsync(context, other, leader.Name, here.History, upstream, cancel);
         }
-        await context.Report.StepAsync("follow", () => FollowsAsync(context, other, cancel));
+        await context.Report.StepAsync(
+            "follow",
+            $"Waiting for replication from {other.Cluster}",
+            () => FollowsAsync(context, other, cancel)
+        );
         context.Report.Good(
             "demoted",
-            $"{topology.Name} follows {other.Cluster}{(discardWrites ? "" : "; run 'promote' there, so that writes go on")}"
+            $"{topology.Name} is a standby of {other.Cluster}{(discardWrites ? "" : "; run 'promote' for that cluster to resume writes")}"
         );
         context.Report.Json(new { Follows = other.Cluster });
         return ExitCode.Success;
@@ -116,11 +120,19 @@ internal static class DemoteCommand
     {
         PatroniTopology patroni = context.Topology.Patroni;
         JsonObject configuration = await DynamicConfiguration.ReadAsync(context, cancel);
-        await context.Report.StepAsync("stop", () => StopAsync(context, leader, cancel));
+        await context.Report.StepAsync("stop", "Stopping all members", () => StopAsync(context, leader, cancel));
         try
         {
-            long end = await context.Report.StepAsync("last position", () => LastPosition.ReadAsync(context, leader, cancel));
-            await context.Report.StepAsync($"arrival at {other.Cluster}", () => ArrivedAsync(context, other, leader, history, end, cancel));
+            long end = await context.Report.StepAsync(
+                "last position",
+                $"Reading the final WAL position of {leader}",
+                () => LastPosition.ReadAsync(context, leader, cancel)
+            );
+            await context.Report.StepAsync(
+                $"arrival at {other.Cluster}",
+                $"Waiting for {other.Cluster} to receive all WAL",
+                () => ArrivedAsync(context, other, leader, history, end, cancel)
+            );
             configuration[DynamicConfiguration.Standby] = upstream;
             // While no Patroni runs: one that leads would stop its PostgreSQL at once, without waiting for anybody.
             await new EtcdAdministration(context).PutAsync(
@@ -144,8 +156,8 @@ internal static class DemoteCommand
         topology.StandbyOf
         ?? throw new DeployException(
             ExitCode.PreconditionMissing,
-            $"The manifest of {topology.Name} names no cluster that it can follow.",
-            "State it (standbyOf), build, and run 'deploy'."
+            $"The manifest of {topology.Name} does not specify a cluster to replicate from.",
+            "Set standbyOf, build, and run 'deploy'."
         );
 
     private static async Task<bool> FollowsByConfigurationAsync(CommandContext context, CancellationToken cancel) =>
@@ -161,13 +173,18 @@ internal static class DemoteCommand
     {
         (Observation<WalPosition> own, Observation<WalPosition> theirs) = await WalPosition.AskAsync(context, other, leader, cancel);
         if (!own.IsSeen(out WalPosition? here, out string? reason))
-            throw new DeployException(ExitCode.Failed, $"{leader} does not say how far its WAL reaches: {reason}.", "'doctor' shows why.");
+            throw new DeployException(
+                ExitCode.Failed,
+                $"The WAL position of {leader} could not be read: {reason}.",
+                "Run 'doctor' to find the cause."
+            );
         return theirs.IsSeen(out WalPosition? there, out string? unseen)
             ? (here, there)
             : throw new DeployException(
                 ExitCode.PreconditionMissing,
-                $"{other.Cluster} could not be read ({unseen}), and nobody would take writes. Nothing was changed.",
-                "Its hosts and port are those of standbyOf; 'status' there shows whether it has a leader."
+                $"The state of {other.Cluster} could not be read ({unseen}), so demotion could leave no cluster that accepts "
+                    + "writes. Nothing was changed.",
+                "Check the hosts and port in standbyOf. Run 'status' for the other cluster to check that it has a leader."
             );
     }
 
@@ -185,22 +202,22 @@ internal static class DemoteCommand
                 ? true
                 : throw new DeployException(
                     ExitCode.Failed,
-                    $"{other.Cluster} takes writes of its own: it does not follow {topology.Name}. Nothing was changed.",
-                    $"Where it was promoted while this cluster was lost, 'demote --discard-writes' lets {topology.Name} follow it, and "
-                        + "deletes what was written here since."
+                    $"{other.Cluster} accepts writes and is not a standby of {topology.Name}. Nothing was changed.",
+                    $"If it was promoted while this cluster was down, run 'demote --discard-writes' to make {topology.Name} its "
+                        + "standby. This deletes the writes that were not replicated."
                 );
         if (there.HasLeft(here))
             throw new DeployException(
                 ExitCode.Failed,
-                $"{other.Cluster} does not have what was written to {topology.Name}: it "
-                    + $"{new FollowedHistory(topology.Name, there, here)}. Nothing was changed.",
-                $"'demote --discard-writes' for {other.Cluster} copies the data of {topology.Name} anew; then run 'demote' again."
+                $"{other.Cluster} has diverged from {topology.Name}: it {new FollowedHistory(topology.Name, there, here)}. Nothing "
+                    + "was changed.",
+                $"Run 'demote --discard-writes' for {other.Cluster} to rebuild it from {topology.Name}, then run 'demote' again."
             );
         if (here.Bytes - there.Bytes > CaughtUp)
             throw new DeployException(
                 ExitCode.Failed,
-                $"{other.Cluster} lacks {here.Bytes - there.Bytes} bytes of WAL. Nothing was changed.",
-                "Wait until it has caught up; 'status' there shows whether it streams."
+                $"{other.Cluster} is {here.Bytes - there.Bytes} bytes of WAL behind. Nothing was changed.",
+                "Wait for it to catch up. Run 'status' for that cluster to check that it is streaming."
             );
         return false;
     }
@@ -227,8 +244,8 @@ internal static class DemoteCommand
                 bool same = answered && there!.History.SharedWith(history) > end;
                 seen =
                     !answered ? unseen!
-                    : same ? $"it lacks {end - there!.Bytes} bytes"
-                    : $"it is on timeline {there!.History.Timeline}, which left that of {context.Topology.Name}";
+                    : same ? $"it is {end - there!.Bytes} bytes behind"
+                    : $"it is on timeline {there!.History.Timeline}, which has diverged from {context.Topology.Name}";
                 return same && there!.Bytes > end;
             },
             cancel
@@ -236,9 +253,9 @@ internal static class DemoteCommand
         if (!arrived)
             throw new DeployException(
                 ExitCode.TimedOut,
-                $"Not all WAL has arrived at {other.Cluster} after {context.Options.Timeout.TotalSeconds:0} s ({seen}). "
-                    + $"{context.Topology.Name} starts again and takes writes as before.",
-                "'status' there shows whether it streams; then run 'demote' again."
+                $"{other.Cluster} has not received all WAL after {context.Options.Timeout.TotalSeconds:0} s ({seen}). "
+                    + $"{context.Topology.Name} is restarting and will accept writes again.",
+                "Run 'status' for the other cluster to check that it is streaming, then run 'demote' again."
             );
     }
 
@@ -249,8 +266,8 @@ internal static class DemoteCommand
         if (!(await ClusterObserver.SeeAsync(context, cancel)).IsStandby)
             throw new DeployException(
                 ExitCode.Failed,
-                $"{context.Topology.Name} leads, and does not follow {other.Cluster}.",
-                "'logs' of its members shows why; run 'demote' again."
+                $"{context.Topology.Name} is still a primary cluster and does not replicate from {other.Cluster}.",
+                "Check the members' 'logs', then run 'demote' again."
             );
     }
 

@@ -6,6 +6,7 @@ using HAPostgres.Runtime.Commands.Rotation;
 using HAPostgres.Runtime.Commands.Setup;
 using HAPostgres.Runtime.Hosts;
 using HAPostgres.Runtime.Membership;
+using HAPostgres.Runtime.Output;
 using HAPostgres.Runtime.Patroni;
 using HAPostgres.Runtime.Planning;
 using HAPostgres.Runtime.Rollout;
@@ -20,90 +21,86 @@ internal static class DeployCommand
     public static Option<bool> RemoveMembers { get; } =
         new("--remove-members")
         {
-            Description =
-                "Remove members that left the manifest: they leave the cluster, then their services are removed. Their data "
-                + "stays on the host.",
+            Description = "Remove members that are no longer in the manifest, including their services. Their data is kept on the host.",
         };
 
     /// <summary>Shared with <c>up</c>.</summary>
     public static Option<bool> DeleteData { get; } =
         new("--delete-data")
         {
-            Description = "With --remove-members: also delete the data of the members that leave. Asks to type each member's name.",
+            Description = "With --remove-members, also delete the data of the removed members. Prompts for each member's name.",
         };
 
     /// <summary>Shared with <c>up</c>.</summary>
-    public static Option<string[]> Confirm { get; } =
-        new("--confirm")
-        {
-            Description =
-                "The typed name of a member for --delete-data, of a role or database for --drop, or of "
-                + "the cluster for --unchecked, without a terminal. Repeatable.",
-            HelpName = "name",
-            AllowMultipleArgumentsPerToken = false,
-        };
+    private static readonly Option<string[]> s_confirm = new("--confirm")
+    {
+        Description =
+            "Confirm without a prompt: the member name for --delete-data, the role or database name for --drop, or the cluster "
+            + "name for --unchecked. Repeatable.",
+        HelpName = "name",
+        AllowMultipleArgumentsPerToken = false,
+    };
 
     private static readonly Option<bool> s_drop = new("--drop")
     {
         Description =
-            "Drop roles and databases that an earlier deployment declared and the manifest has no more, "
-            + "with all data in them. Asks to type the name of each.",
+            "Drop previously deployed roles and databases that are no longer in the manifest, including their data. Prompts for each name.",
     };
 
     private static readonly Option<bool> s_rollback = new("--rollback")
     {
-        Description = "Return to the stack that was deployed before, its settings included, by the same rolling update.",
+        Description = "Roll back to the previous deployment, including its settings, with a rolling update.",
     };
 
     private static readonly Option<bool> s_unchecked = new(Blocker.Unchecked)
     {
         Description =
-            "Change the cluster although what was deployed last, or what its databases use, cannot be read, so that no rule compares "
-            + "it with the manifest. Asks to type the cluster's name.",
+            "Deploy even if the previous deployment or the features that its databases use cannot be read. This skips the safety "
+            + "checks that compare them with the manifest. Prompts for the cluster name.",
     };
 
     public static CommandDefinition Definition { get; } =
         new(
             "deploy",
-            "Show the plan, ask, and apply it one after the other: etcd, settings and members, proxies, poolers. Stops at the first that "
-                + "does not come back.",
+            "Show the plan and, after confirmation, apply it as a rolling update: etcd, settings and members, proxies, then "
+                + "poolers. Stops if a service does not become healthy.",
             static async (context, parsed, cancel) =>
             {
-                IReadOnlyList<RolloutStep> steps = await RunAsync(context, Read(parsed), cancel);
+                IReadOnlyList<RolloutStep> steps = await RunAsync(context, Read(parsed, s_confirm), cancel);
                 context.Report.Json(new { Cluster = context.Topology.Name, Steps = PlanJson.Steps(steps) });
                 return ExitCode.Success;
             }
         )
         {
-            Guard = new(true, InMaintenance.RefusedWhenSeen, false, "Patroni does not start the PostgreSQL of a member that was restarted"),
+            Guard = new(true, InMaintenance.RefusedWhenSeen, false, "Patroni would not start PostgreSQL on a restarted member"),
             NeedsStack = true,
-            Options = [RemoveMembers, DeleteData, s_drop, Confirm, s_rollback, s_unchecked],
+            Options = [RemoveMembers, DeleteData, s_drop, s_confirm, s_rollback, s_unchecked],
             Examples =
             [
-                "deploy                               roll out and wait until the cluster works",
-                "deploy --yes                         for a pipeline",
-                "deploy --rollback                    return to what ran before",
-                "deploy --timeout 30min               for a cluster that has much to copy",
+                "deploy                               deploy and wait until the cluster is ready",
+                "deploy --yes                         deploy without a prompt",
+                "deploy --rollback                    return to the previous deployment",
+                "deploy --timeout 30min               allow more time to copy a large database",
             ],
         };
 
-    public static DeployOptions Read(ParseResult parsed) =>
+    public static DeployOptions Read(ParseResult parsed, Option<string[]> confirm) =>
         parsed.GetValue(s_drop) && parsed.GetValue(s_rollback)
             ? throw new DeployException(
                 ExitCode.BadUsage,
-                "--rollback changes no roles and databases, and --drop is given.",
-                "Give one of the two."
+                "--drop cannot be combined with --rollback, which does not change roles or databases.",
+                "Specify only one of these options."
             )
         : parsed.GetValue(DeleteData) && !parsed.GetValue(RemoveMembers)
             ? throw new DeployException(
                 ExitCode.BadUsage,
-                "--delete-data deletes the data of members that are removed, and --remove-members is not given.",
-                "Give both, or neither."
+                "--delete-data requires --remove-members.",
+                "Add --remove-members, or omit --delete-data."
             )
         : new()
         {
             RemoveMembers = parsed.GetValue(RemoveMembers),
-            Data = new DataDeletion(parsed.GetValue(DeleteData), parsed.GetValue(Confirm) ?? []),
+            Data = new DataDeletion(parsed.GetValue(DeleteData), parsed.GetValue(confirm) ?? []),
             Drop = parsed.GetValue(s_drop),
             Rollback = parsed.GetValue(s_rollback),
             Unchecked = parsed.GetValue(s_unchecked),
@@ -136,16 +133,16 @@ internal static class DeployCommand
         catch (OperationCanceledException) when (cancel.IsCancellationRequested)
         {
             context.Report.Warn(
-                "left",
-                "what is done stays, and services that were created go on starting by themselves; 'deploy' again finishes the rest, "
-                    + "'deploy --rollback' goes back"
+                "interrupted",
+                "completed steps are kept, and Swarm continues to start the services that were created. Run 'deploy' to finish or "
+                    + "'deploy --rollback' to revert."
             );
             throw;
         }
     }
 
     private static Task CheckAsync(CommandContext context, CancellationToken cancel) =>
-        context.Report.StepAsync("check", () => Preconditions.CheckAsync(context, cancel));
+        context.Report.StepAsync("check", "Checking prerequisites", () => Preconditions.CheckAsync(context, cancel));
 
     private static async Task<IReadOnlyList<RolloutStep>> DeployAsync(
         CommandContext context,
@@ -157,7 +154,11 @@ internal static class DeployCommand
         DeploymentHistory records = new(context);
         PlanBasisReader reader = new(context);
         Leadership? leadership = await LeadershipAsync(context, cancel);
-        PlanBasis before = await context.Report.StepAsync("plan", () => reader.ReadAsync(cancel));
+        PlanBasis before = await context.Report.StepAsync(
+            "plan",
+            "Comparing the cluster with the desired state",
+            () => reader.ReadAsync(cancel)
+        );
         before = options.Rollback ? before with { KeepsObjects = true } : await DueCertificates.AddToAsync(context, before, cancel);
         desired = desired.WithHostNames(context.Topology, before.State.Nodes);
         Plan plan = Planner.Make(context.Topology, desired, before);
@@ -165,15 +166,16 @@ internal static class DeployCommand
         Refuse(plan, options);
         if (plan.Blockers.Any(static b => b.Flag == Blocker.Unchecked))
             context.Report.ConfirmTyped(
-                "Not all that is deployed was compared with the manifest: members, data directories, versions and extensions may be lost.",
+                "The deployed cluster could not be fully compared with the manifest. Unchecked changes to members, data "
+                    + "directories, versions or extensions can cause data loss.",
                 context.Topology.Name,
                 options.Data.Typed.FirstOrDefault(t => t.Trim() == context.Topology.Name)
             );
         if (leadership is Leadership.Led && before.State is { IsAsked: true, UnseenForOrder: { Count: > 0 } unseen })
             throw new DeployException(
                 ExitCode.Failed,
-                $"Nothing was changed, because not all of the running cluster could be read: {string.Join("; ", unseen)}.",
-                "Run deploy again when the cause is gone; 'status' and 'doctor' show more."
+                $"Part of the cluster state could not be read: {string.Join("; ", unseen)}. Nothing was changed.",
+                "Run 'status' and 'doctor' to find the cause. Then run 'deploy' again."
             );
         MemberRemoval removal = new(context, options.Data);
         if (options.RemoveMembers)
@@ -181,14 +183,14 @@ internal static class DeployCommand
         ObjectRemoval? dropped = options.Drop ? await ObjectRemoval.ConfirmAsync(context, options.Data.Typed, cancel) : null;
         if (!plan.IsEmpty && before.Services.Count > 0)
             context.Report.Confirm(
-                options.Rollback ? "Go back to that stack, one after the other?" : "Apply it, one after the other?",
+                options.Rollback ? "Roll back to the previous deployment?" : "Apply these changes?",
                 context.Options.Yes
             );
         if (NewImages.IsNeeded(plan))
-            await context.Report.StepAsync("images", () => NewImages.BringAsync(context, cancel));
+            await context.Report.StepAsync("images", "Pulling missing images", () => NewImages.BringAsync(context, cancel));
         // What a rollback returns to has run.
         if (NewImages.IsNeeded(plan) && !options.Rollback)
-            await context.Report.StepAsync("check images", () => NewImages.CheckAsync(context, plan, cancel));
+            await context.Report.StepAsync("check images", "Checking images", () => NewImages.CheckAsync(context, plan, cancel));
         await MonitoringPasswords.CreateMissingAsync(context, cancel);
         DeploymentRecord record = await records.BeginAsync(desired, options.Rollback, cancel);
         TaskWatch watch = await TaskWatch.BeginAsync(context, desired, cancel);
@@ -199,7 +201,7 @@ internal static class DeployCommand
         {
             if (!plan.IsEmpty)
                 await context.Report.StepAsync("apply", () => update.RunAsync(before, cancel));
-            await context.Report.StepAsync("wait", () => readiness.WaitAsync(cancel));
+            await context.Report.StepAsync("wait", "Waiting for the cluster to be ready", () => readiness.WaitAsync(cancel));
             await update.FinishAsync(before, cancel);
         }
         catch (ServiceFailure failure)
@@ -208,12 +210,12 @@ internal static class DeployCommand
                 await ShowLogAsync(context, watch, service, cancel);
             throw failure.ToDeployException(
                 before.Services.Count > 0
-                    ? " What comes after it was left as it was, and 'deploy --rollback' returns to what ran before."
+                    ? " The remaining steps were not applied. Run 'deploy --rollback' to return to the previous deployment."
                     : ""
             );
         }
         if (dropped is not null)
-            await context.Report.StepAsync("drop", () => dropped.RunAsync(cancel));
+            await context.Report.StepAsync("drop", "Dropping roles and databases", () => dropped.RunAsync(cancel));
         await records.CompleteAsync(record, cancel);
         await applier.RemoveUnusedAsync(Planner.Unused(context.Topology, desired, await reader.ReadSwarmAsync(cancel)), cancel);
         await EarlierSecrets.RemoveAsync(context, cancel);
@@ -223,6 +225,10 @@ internal static class DeployCommand
             await DueCertificates.RenewAsync(context, renewal, update.Taken.Count, cancel);
         }
         await WarnOfCertificatesAsync(context, cancel);
+        context.Report.Good(
+            options.Rollback ? "rolled back" : "deployed",
+            $"{context.Topology.Name} is ready ({(plan.IsEmpty ? "no changes" : Plural.Of(plan.Changes.Count, "change"))})"
+        );
         return update.Taken;
     }
 
@@ -236,7 +242,7 @@ internal static class DeployCommand
         )
             CertificateProbe.Warn(context.Report, context.Topology, certificates);
         else
-            context.Report.Warn("certificates", $"whether one ends soon is not known: {unseen}");
+            context.Report.Warn("certificates", $"could not check certificate expiration: {unseen}");
     }
 
     private static async Task<DesiredState> PreviousAsync(CommandContext context, DeploymentHistory records, CancellationToken cancel)
@@ -246,22 +252,23 @@ internal static class DeployCommand
             RollbackTarget.Of(all)
             ?? throw new DeployException(
                 ExitCode.Failed,
-                "There is no earlier stack to go back to: there was none, or services have come or gone since, such as members or metrics.",
-                "Build the earlier manifest and run 'deploy'."
+                "There is no previous deployment to roll back to. Either this is the first deployment, or services such as members "
+                    + "or exporters have been added or removed.",
+                "Build the previous manifest and run 'deploy'."
             );
         // Members come and go by a protocol of their own, and the way back needs the earlier manifest.
         HashSet<string> now = [.. all[^1].State.Services.Select(static s => s.Name!)];
         if (previous.Services.Select(static s => s.Name!).FirstOrDefault(s => !now.Contains(s)) is { } gone)
             throw new DeployException(
                 ExitCode.Failed,
-                $"{context.Topology.Name} had {gone} then, which has left since: members do not come back by a rollback.",
-                "Build the earlier manifest and run 'deploy'."
+                $"{gone} was removed from {context.Topology.Name} after the previous deployment, and a rollback cannot add members.",
+                "Build the previous manifest and run 'deploy'."
             );
         if (now.FirstOrDefault(s => previous.Services.All(p => p.Name != s)) is { } added)
             throw new DeployException(
                 ExitCode.Failed,
-                $"{context.Topology.Name} had no {added} then: members do not leave by a rollback.",
-                "Build the earlier manifest and run 'deploy --remove-members'."
+                $"{added} was added to {context.Topology.Name} after the previous deployment, and a rollback cannot remove members.",
+                "Build the previous manifest and run 'deploy --remove-members'."
             );
         return previous;
     }
@@ -276,7 +283,7 @@ internal static class DeployCommand
             )
         )
             return null;
-        Leadership leadership = await context.Report.StepAsync("leader", () => Leadership.WaitAsync(context, cancel));
+        Leadership leadership = await context.Report.StepAsync("leader", "Finding the leader", () => Leadership.WaitAsync(context, cancel));
         return leadership is Leadership.NotSeen notSeen
             ? throw await Leadership.NotSeenAsync(context, notSeen, "Nothing was changed", cancel)
             : leadership;
@@ -308,7 +315,7 @@ internal static class DeployCommand
         }
         if (suspect is not { ID: { } task })
         {
-            context.Report.Bad(service, "none of its tasks has a container, so there is no log");
+            context.Report.Bad(service, "no log is available because no task has a container");
             return;
         }
         string which = $"task {task} ({TaskFailure.Describe(suspect)})";
@@ -319,10 +326,13 @@ internal static class DeployCommand
             )
         )
         {
-            context.Report.Bad(service, $"the log of its {which} could not be read: {reason}");
+            context.Report.Bad(service, $"the log of {which} could not be read: {reason}");
             return;
         }
-        context.Report.Bad(service, lines.Count == 0 ? $"its {which} wrote no log" : $"the last {lines.Count} log lines of its {which}:");
+        context.Report.Bad(
+            service,
+            lines.Count == 0 ? $"{which} wrote no log" : $"the last {Plural.Of(lines.Count, "log line")} of {which}:"
+        );
         foreach (string line in lines)
             context.Report.Line("log", line);
     }

@@ -2,6 +2,7 @@ using System.CommandLine;
 using HAPostgres.Runtime.Cli;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Hosts;
+using HAPostgres.Runtime.Output;
 using HAPostgres.Runtime.Status.Doctor;
 
 namespace HAPostgres.Runtime.Commands;
@@ -12,25 +13,26 @@ internal static class DoctorCommand
     private static readonly Option<bool> s_updates = new("--updates")
     {
         Description =
-            "Ask Debian's package servers, from the hosts, which running images lack security updates. doctor, plan and setup name them "
-            + "from then on.",
+            "Check the running images for missing security updates. The hosts query Debian's package servers. Later runs of "
+            + "doctor, plan and setup repeat the result.",
     };
 
     public static CommandDefinition Definition { get; } =
         new(
             "doctor",
-            "Examine the swarm, the hosts and the cluster, and report each problem with its remedy. Resumes poolers that a killed "
-                + "switchover left paused.",
+            "Diagnose the swarm, the hosts and the cluster, and suggest a fix for each problem. Also resumes poolers that an "
+                + "interrupted switchover left paused.",
             static (context, parsed, cancel) => RunAsync(context, parsed.GetValue(s_updates), cancel)
         )
         {
-            Guard = CommandGuard.Reads with
-            {
-                Why = "it only looks; to resume paused poolers it takes the lock itself, where that is free",
-            },
+            Guard = CommandGuard.Reads with { Why = "it is read-only, except that it resumes paused poolers if the lock is free" },
             Options = [s_updates],
-            ExitCodes = "doctor: 1 where something does not work; warnings and advice alone end with 0.",
-            Examples = ["doctor                               examine everything", "doctor --json                        for a monitor"],
+            ExitCodes = "doctor: 1 if there are problems; 0 if there are only warnings or advice.",
+            Examples =
+            [
+                "doctor                               run all diagnostics",
+                "doctor --json                        print the findings as JSON",
+            ],
         };
 
     /// <returns>Failed where something does not work; warnings and advice alone are a success.</returns>
@@ -51,7 +53,8 @@ internal static class DoctorCommand
                     f.Remedy,
                 })
             );
-        foreach (Finding finding in findings)
+        List<Finding> grouped = [.. Diagnosis.Grouped(findings)];
+        foreach (Finding finding in grouped)
         {
             string text = $"{finding.What}. What to do: {finding.Remedy}";
             if (finding.Severity == Severity.Problem)
@@ -61,11 +64,14 @@ internal static class DoctorCommand
             else
                 context.Report.Line(finding.Where, text);
         }
-        int problems = findings.Count(static f => f.Severity == Severity.Problem);
+        int problems = grouped.Count(static f => f.Severity == Severity.Problem);
         if (problems == 0)
-            context.Report.Good("doctor", findings.Count == 0 ? "nothing is wrong" : $"no problem; {findings.Count} things to know");
+            context.Report.Good(
+                "doctor",
+                grouped.Count == 0 ? "no problems found" : $"no problems, {Plural.Of(grouped.Count, "other finding")}"
+            );
         else
-            context.Report.Bad("doctor", $"{problems} problems, {findings.Count - problems} other things to know");
+            context.Report.Bad("doctor", $"{Plural.Of(problems, "problem")}, {Plural.Of(grouped.Count - problems, "other finding")}");
         return problems == 0 ? ExitCode.Success : ExitCode.Failed;
     }
 }

@@ -19,15 +19,15 @@ internal static class DrillCommand
     private static readonly Option<string[]> s_only = new("--only")
     {
         Description =
-            "Only this fault: switchover; the container of a replica, pooler or proxy is killed; the "
-            + "leader's PostgreSQL is killed (postgres), or its container. Repeatable.",
-        HelpName = "fault",
+            "Run only this scenario. switchover is a planned switchover. replica, pooler and proxy kill that container. postgres "
+            + "kills PostgreSQL on the leader, and container kills the leader's container. Repeatable.",
+        HelpName = "scenario",
         AllowMultipleArgumentsPerToken = true,
     };
 
     private static readonly Option<int> s_runs = new("--runs")
     {
-        Description = "How often each fault is caused, 1 to 100.",
+        Description = "Number of runs per scenario, from 1 to 100.",
         HelpName = "number",
         DefaultValueFactory = static _ => 1,
     };
@@ -41,26 +41,26 @@ internal static class DrillCommand
                 result.Tokens is [var token]
                 && !(int.TryParse(token.Value, NumberStyles.None, CultureInfo.InvariantCulture, out int runs) && runs is >= 1 and <= 100)
             )
-                result.AddError($"--runs takes a number from 1 to 100, not '{token.Value}'.");
+                result.AddError($"--runs must be an integer from 1 to 100, not '{token.Value}'.");
         });
     }
 
     public static CommandDefinition Definition { get; } =
         new(
             "drill",
-            "Cause real faults on the running cluster, under writes through the pool, and compare the outage with the "
-                + "objectives. Asks first. 'status' shows the results from then on.",
+            "Inject real failures into the running cluster while writing through PgBouncer, and compare the downtime with the "
+                + "objectives. Prompts for confirmation. 'status' shows the saved results.",
             static (context, parsed, cancel) => RunAsync(context, parsed.GetValue(s_only) ?? [], parsed.GetValue(s_runs), cancel)
         )
         {
-            Guard = new(true, InMaintenance.Refused, true, "it causes faults, and there would be no failover"),
+            Guard = new(true, InMaintenance.Refused, true, "it injects failures, and automatic failover is disabled"),
             Options = [s_only, s_runs],
-            ExitCodes = "drill: 1 where an objective is missed or an acknowledged row is lost.",
+            ExitCodes = "drill: 1 if an objective is missed or an acknowledged row is lost.",
             Examples =
             [
-                "drill                                every fault once, after a question",
-                "drill --only replica --runs 5        a replica's container is killed five times",
-                "drill --only switchover --yes        a planned switchover, no crash",
+                "drill                                run every scenario once",
+                "drill --only replica --runs 5        kill a replica's container five times",
+                "drill --only switchover --yes        measure only a planned switchover",
             ],
         };
 
@@ -91,13 +91,13 @@ internal static class DrillCommand
         if (view.Paused || ClusterHealth.Missing(topology, view) is not null)
             throw new DeployException(
                 ExitCode.Failed,
-                "A drill begins with a healthy cluster: "
+                "A drill requires a healthy cluster: "
                     + $"{(view.Paused ? "it is in maintenance mode" : ClusterHealth.Missing(topology, view))}.",
-                "'doctor' shows what is wrong."
+                "Run 'doctor' to find the cause."
             );
         context.Report.Confirm(
-            $"Run on {topology.Name}, for real{(runs == 1 ? "" : $" and {runs} times each")}: {string.Join(", ", faults)}? Clients will "
-                + "notice.",
+            $"Run these scenarios on {topology.Name}{(runs == 1 ? "" : $", {runs} times each")}: {string.Join(", ", faults)}? They "
+                + "interrupt client connections.",
             context.Options.Yes
         );
         List<SwarmNode> nodes =
@@ -107,8 +107,8 @@ internal static class DrillCommand
         if (nodes.Count == 0)
             throw new DeployException(
                 ExitCode.PreconditionMissing,
-                $"No node that is ready carries the label {topology.LabelPrefix}pgbouncer, and a drill writes through the pool.",
-                "'setup' labels the nodes."
+                $"A drill writes through PgBouncer, but no ready node has the label {topology.LabelPrefix}pgbouncer.",
+                "Run 'setup' to label the nodes."
             );
         Database database = new(context);
         List<DrillResult> results = [];
@@ -118,15 +118,21 @@ internal static class DrillCommand
             try
             {
                 foreach (string fault in faults.SelectMany(f => Enumerable.Repeat(f, runs)))
-                    results.Add(await context.Report.StepAsync(fault, () => FaultAsync(context, writer, nodes, fault, cancel)));
+                    results.Add(
+                        await context.Report.StepAsync(
+                            fault,
+                            $"Running scenario {fault}",
+                            () => FaultAsync(context, writer, nodes, fault, cancel)
+                        )
+                    );
             }
             finally
             {
                 if (!await writer.RemoveTableAsync(CancellationToken.None))
                     context.Report.Warn(
                         "drill",
-                        $"its table {DrillWriter.Table} in the database {topology.Postgres.MonitorUser} could not be removed; the next "
-                            + "drill does it"
+                        $"could not drop the table {DrillWriter.Table} in database {topology.Postgres.MonitorUser}; the next drill "
+                            + "will drop it"
                     );
             }
         }
@@ -134,8 +140,8 @@ internal static class DrillCommand
         {
             throw new DeployException(
                 ExitCode.Failed,
-                $"The drill's own session through the pool failed: {database.Explain(e)}.",
-                "'doctor' shows what is wrong."
+                $"The drill's connection through PgBouncer failed: {database.Explain(e)}.",
+                "Run 'doctor' to find the cause."
             );
         }
         finally
@@ -145,11 +151,16 @@ internal static class DrillCommand
             if (results.Count > 0)
                 await Cleanup.TryAsync(
                     context.Report,
-                    "'status' will not show this drill, because its results could not be kept",
+                    "'status' will not show this drill because its results could not be saved",
                     () => new DrillHistory(context).WriteAsync([.. results.Select(static r => r.Run)], CancellationToken.None)
                 );
         }
-        return results.All(static r => r.Passed) ? ExitCode.Success : ExitCode.Failed;
+        int failed = results.Count(static r => !r.Passed);
+        if (failed == 0)
+            context.Report.Good("drill", $"{Plural.Of(results.Count, "run")} passed");
+        else
+            context.Report.Bad("drill", $"{failed} of {Plural.Of(results.Count, "run")} missed an objective or lost rows");
+        return failed == 0 ? ExitCode.Success : ExitCode.Failed;
     }
 
     private static async Task<DrillResult> FaultAsync(
@@ -161,7 +172,7 @@ internal static class DrillCommand
     )
     {
         if (!await writer.WaitForRowsAsync(RowsAround, context.Options.Timeout, cancel))
-            throw new DeployException(ExitCode.TimedOut, "The pool takes no writes.", "'doctor' shows what is wrong.");
+            throw new DeployException(ExitCode.TimedOut, "Writes through PgBouncer are failing.", "Run 'doctor' to find the cause.");
         ClusterView before = await QuorumReplicas.WaitAsync(context, cancel);
         TimeSpan begin = writer.Now;
         int failures = writer.Failures;
@@ -170,8 +181,8 @@ internal static class DrillCommand
             before.Leader?.Name
             ?? throw new DeployException(
                 ExitCode.Failed,
-                "There is no leader, so no fault can be caused.",
-                "'doctor' shows what is wrong."
+                "The drill cannot continue because there is no leader.",
+                "Run 'doctor' to find the cause."
             );
         await CauseAsync(context, before, poolers.First(n => n.Address == writer.Host), fault, cancel);
         bool writes = await writer.WaitForRowsAsync(RowsAround, context.Options.Timeout, cancel);
@@ -206,8 +217,8 @@ internal static class DrillCommand
                     view.Replicas.OrderByDescending(static m => m.IsSynchronous).FirstOrDefault()
                     ?? throw new DeployException(
                         ExitCode.Failed,
-                        "There is no replica, so this fault cannot be caused.",
-                        "Name other faults with --only."
+                        "The replica scenario cannot run because there is no replica.",
+                        "Select other scenarios with --only."
                     );
                 await KillMemberAsync(context, replica, fault, cancel);
                 break;
@@ -225,8 +236,8 @@ internal static class DrillCommand
             (await context.Swarm.NodesAsync(cancel)).FirstOrDefault(n => n.Label($"{topology.LabelPrefix}patroni") == host)
             ?? throw new DeployException(
                 ExitCode.PreconditionMissing,
-                $"No node carries the label of host {host}.",
-                "'setup' labels the nodes."
+                $"No node is labeled as host {host}.",
+                "Run 'setup' to label the nodes."
             );
         await KillAsync(context, node, member.Name, fault, cancel);
     }
@@ -250,8 +261,8 @@ internal static class DrillCommand
         if (!result.Succeeded)
             throw new DeployException(
                 ExitCode.Failed,
-                $"For the fault {fault}, {service} on {node.Hostname} could not be killed: {result.Error}.",
-                "Nothing was done to it."
+                $"Scenario {fault} could not kill {service} on {node.Hostname}: {result.Error}.",
+                "The service was not affected."
             );
     }
 
@@ -274,8 +285,18 @@ internal static class DrillCommand
         if (!context.Options.Json)
         {
             context.Report.Table(
-                "drill",
-                ["fault", "leader before", "after", "longest gap", "objective", "worst case", "failed statements", "lost rows", "result"],
+                "Drill results",
+                [
+                    "scenario",
+                    "leader before",
+                    "leader after",
+                    "downtime",
+                    "objective",
+                    "worst case",
+                    "failed statements",
+                    "lost rows",
+                    "result",
+                ],
                 results.Select(static r =>
                     new[]
                     {

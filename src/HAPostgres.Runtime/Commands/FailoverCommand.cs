@@ -11,30 +11,25 @@ internal static class FailoverCommand
 {
     private static readonly Option<string?> s_to = new("--to")
     {
-        Description = "The member to promote. Default: the one that was synchronous, of a quorum the one that received most.",
+        Description = "Member to promote. Default: the synchronous replica or, in quorum mode, the replica that has received the most WAL.",
         HelpName = "member",
     };
     private static readonly Option<string?> s_confirm = new("--confirm")
     {
-        Description = "The member's name once more, where rows may be lost and there is no terminal to type it on.",
+        Description = "Confirm possible data loss with the member name instead of a prompt.",
         HelpName = "member",
     };
 
     public static CommandDefinition Definition { get; } =
         new(
             "failover",
-            "Make a member the leader of a cluster that has none. While a leader runs, use 'switchover'.",
+            "Promote a replica when the cluster has no leader. If a leader is running, use 'switchover'.",
             static (context, parsed, cancel) => RunAsync(context, parsed.GetValue(s_to), parsed.GetValue(s_confirm), cancel)
         )
         {
-            Guard = new(
-                true,
-                InMaintenance.Allowed,
-                false,
-                "a cluster without leader may have lost it in maintenance mode or in a rollout"
-            ),
+            Guard = new(true, InMaintenance.Allowed, false, "a leader can fail during maintenance or a rolling update"),
             Options = [s_to, s_confirm],
-            Examples = ["failover --to patroni-node2          when no member is promoted by itself"],
+            Examples = ["failover --to patroni-node2          promote this member manually"],
         };
 
     /// <param name="confirm">The member's name, typed once more, where rows may be lost; null to ask for it.</param>
@@ -44,12 +39,12 @@ internal static class FailoverCommand
         Candidate candidate = await ChooseAsync(context, view, to, cancel);
         if (candidate.HasEveryRow)
             context.Report.Confirm(
-                $"Make {candidate.Name} the leader? {candidate.Because}: it has every acknowledged row.",
+                $"Promote {candidate.Name}? {candidate.Because}, so it has every acknowledged commit.",
                 context.Options.Yes
             );
         else
             context.Report.ConfirmTyped(
-                $"{candidate.Because}: rows that were acknowledged and did not reach it are lost for good.",
+                $"{candidate.Because}. Acknowledged commits that did not reach it will be permanently lost.",
                 candidate.Name,
                 confirm
             );
@@ -59,21 +54,27 @@ internal static class FailoverCommand
         if (candidate.HasEveryRow && !now.HasEveryRow)
             throw new DeployException(
                 ExitCode.NotConfirmed,
-                $"{now.Because}, unlike when you were asked: rows may be lost. Nothing was changed.",
-                "Run 'failover' again: it looks anew which member has every row."
+                $"The cluster state changed after the confirmation, and commits could now be lost: {now.Because}. Nothing was changed.",
+                "Run 'failover' again to reevaluate the candidates."
             );
         string body = JsonSerializer.Serialize(new { candidate = candidate.Name });
         await context.Report.StepAsync(
             "failover",
+            $"Promoting {candidate.Name}",
             async () =>
             {
                 PatroniAnswer answer = (
                     await PatroniApi.AskAsync(context, "POST", "/failover", body, [candidate.Name], TimeSpan.FromSeconds(60), cancel)
                 ).Succeeded("The failover");
-                context.Report.Good("failover", answer.Text);
+                context.Report.Detail("failover", answer.Text);
             }
         );
-        await context.Report.StepAsync("replicas", () => ClusterHealth.WaitAsync(context, Away(context.Topology, view), cancel));
+        await context.Report.StepAsync(
+            "replicas",
+            "Waiting for the replicas",
+            () => ClusterHealth.WaitAsync(context, Away(context.Topology, view), cancel)
+        );
+        context.Report.Good("failover", $"{candidate.Name} is the leader");
         context.Report.Json(new { Leader = candidate.Name });
         return ExitCode.Success;
     }
@@ -94,8 +95,8 @@ internal static class FailoverCommand
         if (view.ServingLeader is { } leader)
             throw new DeployException(
                 ExitCode.Failed,
-                $"{leader.Name} leads and runs; a failover is for a cluster without leader.",
-                "'switchover' hands its role to another member without loss."
+                $"{leader.Name} is the leader and is running. 'failover' is only for a cluster without a leader.",
+                "Run 'switchover' to change the leader without data loss."
             );
         // The mode that runs, not the manifest's: an edit that is not deployed changes nothing about who has a row.
         bool quorum = view.Members.Any(static m => m.IsOfQuorum);
@@ -106,8 +107,8 @@ internal static class FailoverCommand
             member.Name,
             complete,
             !quorum ? $"{member.Name} {(complete ? "was" : "was not")} synchronous"
-                : complete ? $"{member.Name} has received as much as every other replica of the quorum"
-                : $"{member.Name} is not known to have received as much as every other replica of the quorum ({wal})"
+                : complete ? $"{member.Name} has received at least as much WAL as every other quorum replica"
+                : $"{member.Name} may have received less WAL than another quorum replica ({wal})"
         );
     }
 
@@ -121,8 +122,8 @@ internal static class FailoverCommand
             .FirstOrDefault()
         ?? throw new DeployException(
             ExitCode.Failed,
-            "No member is there that could lead.",
-            "'status' shows which services run, 'logs <member>' why one does not."
+            "No member is eligible for promotion.",
+            "Run 'status' to see which services are running, and 'logs <member>' to see why a member is not."
         );
 
     /// <param name="Because">Why it has, or may not have, every acknowledged row; a sentence without a full stop.</param>

@@ -12,35 +12,37 @@ internal static class HistoryCommand
 {
     private static readonly Option<bool> s_commands = new("--commands")
     {
-        Description = "Only the commands, which needs no running member. Without it --json has only the changes of leader.",
+        Description =
+            "Show only the command history, which does not require a running member. Without this option, --json contains only "
+            + "leader changes.",
     };
 
     public static CommandDefinition Definition { get; } =
         new(
             "history",
-            "Show who ran which command that may change the cluster, and every change of leader: when, to which member, and why.",
+            "Show who ran commands that can change the cluster, and the time, new leader and reason of each leader change.",
             static (context, parsed, cancel) => parsed.GetValue(s_commands) ? CommandsAsync(context, cancel) : RunAsync(context, cancel)
         )
         {
             Guard = CommandGuard.Reads,
             Options = [s_commands],
-            Examples = ["history --json                       one object for each timeline that ended"],
+            Examples = ["history --json                       print one object per timeline switch"],
         };
 
     public static async Task<ExitCode> RunAsync(CommandContext context, CancellationToken cancel)
     {
         if (!context.Options.Json)
             await CommandsAsync(context, cancel);
-        PatroniAnswer answer = (await PatroniApi.AskAnyAsync(context, "GET", "/history", "", cancel)).Succeeded("The history");
+        PatroniAnswer answer = (await PatroniApi.AskAnyAsync(context, "GET", "/history", "", cancel)).Succeeded("The history request");
         IReadOnlyList<TimelineEnd> history = Parse(answer.Text);
         if (context.Options.Json)
             context.Report.Json(history);
         else if (history.Count == 0)
-            context.Report.Good("history", "the leader's role never moved");
+            context.Report.Good("history", "the leader has never changed");
         else
             context.Report.Table(
-                "history",
-                ["timeline", "ended at", "when", "new leader", "reason"],
+                "Leader changes",
+                ["timeline", "end LSN", "time", "new leader", "reason"],
                 history.Select(static h => new[] { $"{h.Timeline}", h.Position, h.At, h.Leader, h.Reason })
             );
         return ExitCode.Success;
@@ -52,11 +54,11 @@ internal static class HistoryCommand
         if (context.Options.Json)
             context.Report.Json(records);
         else if (records.Count == 0)
-            context.Report.Line("commands", "none is recorded");
+            context.Report.Line("commands", "none recorded");
         else
             context.Report.Table(
-                "commands",
-                ["when", "who", "command", "result"],
+                "Commands",
+                ["time", "user", "command", "result"],
                 records.Select(static r => new[] { $"{r.At:u}", $"{r.User}@{r.Machine}", r.Command, Result(r.ExitCode) })
             );
         return ExitCode.Success;
@@ -64,8 +66,8 @@ internal static class HistoryCommand
         static string Result(int? code) =>
             code switch
             {
-                null => "running, or killed",
-                0 => "done",
+                null => "running or killed",
+                0 => "succeeded",
                 _ => $"exit code {code}",
             };
     }

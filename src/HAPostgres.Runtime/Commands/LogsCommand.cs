@@ -15,28 +15,28 @@ internal static class LogsCommand
 {
     private static readonly Argument<string?> s_service = new("service")
     {
-        Description = "A service of the stack, such as patroni-node1, etcd1, pgbouncer or haproxy. Default: all.",
+        Description = "Service name, such as patroni-node1, etcd1, pgbouncer or haproxy. Default: all services.",
         Arity = ArgumentArity.ZeroOrOne,
     };
-    private static readonly Option<bool> s_follow = new("--follow", "-f") { Description = "Go on until Ctrl-C." };
+    private static readonly Option<bool> s_follow = new("--follow", "-f") { Description = "Stream new lines until you press Ctrl-C." };
     private static readonly Option<TimeSpan?> s_since = new("--since")
     {
-        Description = "Only lines that are not older, such as 10min.",
+        Description = "Show only lines newer than this duration, such as 10min.",
         HelpName = "duration",
         CustomParser = static r => DurationText.Parse(r),
     };
     private static readonly Option<int?> s_tail = new("--tail")
     {
-        Description = "Only this many of the last lines of each task.",
+        Description = "Number of lines to show from the end of each task's log.",
         HelpName = "lines",
     };
     private static readonly Option<string?> s_level = new("--level")
     {
-        Description = "error, warning or info: only lines that are as serious. Those of which that is not known are shown, too.",
+        Description = "Minimum severity: info, warning or error. Lines of unknown severity are always shown.",
     };
     private static readonly Option<Regex?> s_grep = new("--grep")
     {
-        Description = "Only lines whose text has this regular expression of .NET; (?i) before it ignores case.",
+        Description = "Show only lines that match this .NET regular expression. Prefix it with (?i) to ignore case.",
         HelpName = "expression",
         CustomParser = static r => Expression(r),
     };
@@ -46,13 +46,13 @@ internal static class LogsCommand
     public static CommandDefinition Definition { get; } =
         new(
             "logs",
-            "Show the logs of services, of every host, merged in the order of time.",
+            "Show service logs from all hosts in chronological order.",
             static (context, parsed, cancel) =>
                 parsed.GetValue(s_follow) && context.Options.Json
                     ? throw new DeployException(
                         ExitCode.BadUsage,
-                        "--follow has no one JSON document to write.",
-                        "Leave one of --follow and --json out."
+                        "--follow cannot be combined with --json.",
+                        "Specify only one of these options."
                     )
                     : RunAsync(
                         context,
@@ -74,10 +74,10 @@ internal static class LogsCommand
             Options = [s_follow, s_since, s_tail, s_level, s_grep],
             Examples =
             [
-                "logs patroni-node1 --tail 50         the last lines of one",
-                "logs --since 10min                   all of them, from the last ten minutes",
-                "logs --since 1h --level error        what failed, on every host",
-                "logs patroni-node1 --grep deadlock   the lines of one with a word",
+                "logs patroni-node1 --tail 50         show the last 50 lines of a member",
+                "logs --since 10min                   show the last ten minutes of all services",
+                "logs --since 1h --level error        show errors from all hosts",
+                "logs patroni-node1 --grep deadlock   search a member's log",
             ],
         };
 
@@ -106,7 +106,7 @@ internal static class LogsCommand
             .. (await context.Swarm.ServicesAsync(context.Topology.Name, cancel)).Select(s => s.Spec!.Name![prefix.Length..]),
         ];
         if (names.Count == 0)
-            throw new DeployException(ExitCode.Failed, $"The swarm has no service of {context.Topology.Name}.", "'deploy' makes them.");
+            throw new DeployException(ExitCode.Failed, $"{context.Topology.Name} is not deployed in this swarm.", "Run 'deploy' first.");
         if (request.Service is { } asked && !names.Contains(asked))
             throw new DeployException(ExitCode.BadUsage, $"There is no service '{asked}'.", $"Services: {string.Join(", ", names)}.");
         List<string> wanted = request.Service is null ? names : [request.Service];

@@ -11,12 +11,12 @@ internal static class PauseCommand
     public static CommandDefinition Definition { get; } =
         new(
             "pause",
-            "Begin Patroni's maintenance mode: no failover and no restart until 'resume'.",
+            "Enable Patroni's maintenance mode, which disables automatic failover and restarts until 'resume'.",
             static (context, _, cancel) => SetAsync(context, paused: true, cancel)
         )
         {
-            Guard = new(true, InMaintenance.Allowed, true, "a member that a rollout restarts would stay down in maintenance mode"),
-            Examples = ["pause --yes                          before work on etcd or on the network"],
+            Guard = new(true, InMaintenance.Allowed, true, "a member that a rolling update restarts would stay down in maintenance mode"),
+            Examples = ["pause --yes                          pause before etcd or network maintenance"],
         };
 
     public static async Task<ExitCode> SetAsync(CommandContext context, bool paused, CancellationToken cancel)
@@ -29,10 +29,10 @@ internal static class PauseCommand
             "maintenance",
             (paused, isSet) switch
             {
-                (true, true) => "the cluster is in maintenance mode already",
-                (true, false) => "begun: Patroni leaves the cluster alone until 'resume'",
+                (true, true) => "the cluster is already in maintenance mode",
+                (true, false) => "enabled; Patroni does not manage the cluster until you run 'resume'",
                 (false, true) => "the cluster is not in maintenance mode",
-                (false, false) => "ended: Patroni manages the cluster again",
+                (false, false) => "disabled; Patroni manages the cluster again",
             }
         );
         context.Report.Json(new { Paused = paused });
@@ -42,12 +42,10 @@ internal static class PauseCommand
     private static async Task ChangeAsync(CommandContext context, bool paused, CancellationToken cancel)
     {
         if (paused)
-            context.Report.Confirm(
-                "Begin maintenance mode? Until 'resume', no failover happens: a leader that fails stays failed.",
-                context.Options.Yes
-            );
+            context.Report.Confirm("Enable maintenance mode? There is no automatic failover until you run 'resume'.", context.Options.Yes);
+        context.Report.Step(paused ? "Enabling maintenance mode" : "Disabling maintenance mode");
         (await PatroniApi.AskAnyAsync(context, "PATCH", "/config", paused ? """{"pause":true}""" : """{"pause":null}""", cancel)).Succeeded(
-            paused ? "Maintenance mode" : "The end of maintenance mode"
+            paused ? "The request to enable maintenance mode" : "The request to disable maintenance mode"
         );
         if (
             !await Wait.UntilAsync(
@@ -59,15 +57,15 @@ internal static class PauseCommand
         )
             throw new DeployException(
                 ExitCode.TimedOut,
-                $"The members did not confirm it within {context.Options.Timeout.TotalSeconds:0} s.",
-                "'status' shows which of them answer."
+                $"The members did not confirm the change of maintenance mode within {context.Options.Timeout.TotalSeconds:0} s.",
+                "Run 'status' to see which members respond."
             );
     }
 
     /// <summary>A member goes by the setting from its next loop on, and would undo what a person does until then.</summary>
     private static async Task WaitForEachAsync(CommandContext context, bool paused, CancellationToken cancel)
     {
-        Dictionary<string, string> left = context.Topology.Patroni.Members.ToDictionary(static m => m.Name, static _ => "no answer");
+        Dictionary<string, string> left = context.Topology.Patroni.Members.ToDictionary(static m => m.Name, static _ => "no response");
         await Wait.UntilAsync(
             context.Clock,
             context.Topology.Patroni.Ttl.TimeSpan,
@@ -86,9 +84,9 @@ internal static class PauseCommand
                 foreach (PatroniAnswer answer in answers)
                 {
                     if (answer.Status is not (200 or 503))
-                        left[answer.Member] = $"it answers with status {answer.Status}";
+                        left[answer.Member] = $"Patroni responded with status {answer.Status}";
                     else if (((bool?)JsonNode.Parse(answer.Text)!["pause"] == true) != paused)
-                        left[answer.Member] = "it has not read it in etcd yet";
+                        left[answer.Member] = "it has not read the change from etcd yet";
                     else
                         left.Remove(answer.Member);
                 }

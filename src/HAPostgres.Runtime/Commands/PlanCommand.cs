@@ -12,8 +12,8 @@ internal static class PlanCommand
     public static CommandDefinition Definition { get; } =
         new(
             "plan",
-            "Show what deploy would change, and what each change causes: nothing, a reload, a restart, a switchover, data at risk. "
-                + "Changes nothing.",
+            "Preview the changes that 'deploy' would apply and their impact, such as a reload, a restart, a switchover or a risk "
+                + "of data loss.",
             static (context, _, cancel) => RunAsync(context, cancel)
         )
         {
@@ -21,10 +21,10 @@ internal static class PlanCommand
             NeedsStack = true,
             Examples =
             [
-                "plan                                                  before a deploy",
-                "plan --json | jq '.changes[] | select(.byHand)'       what was changed by hand",
+                "plan                                                  preview a deployment",
+                "plan --json | jq '.changes[] | select(.byHand)'       list manual changes (drift)",
             ],
-            ExitCodes = "plan: 0 no change; 1 something could not be read, and no change was found; 2 there are changes.",
+            ExitCodes = "plan: 0 no changes; 1 no changes found, but some state could not be read;\n2 changes pending.",
         };
 
     public static async Task<ExitCode> RunAsync(CommandContext context, CancellationToken cancel)
@@ -60,7 +60,7 @@ internal static class PlanCommand
             }
             : plan with
             {
-                Unseen = [.. plan.Unseen, $"which hosts have the new images: {reason}"],
+                Unseen = [.. plan.Unseen, $"the images on the hosts: {reason}"],
             };
     }
 }

@@ -13,23 +13,23 @@ internal static class PromoteCommand
 {
     private static readonly Option<string?> s_confirm = new("--confirm")
     {
-        Description = "The other cluster's name, where that one is lost and there is no terminal to type it on.",
+        Description = "If the primary cluster is unreachable, confirm possible data loss with that cluster's name instead of a prompt.",
         HelpName = "cluster",
     };
 
     public static CommandDefinition Definition { get; } =
         new(
             "promote",
-            "Let a standby cluster take writes. While the cluster that it follows still does, run 'demote' there first.",
+            "Promote a standby cluster so that it accepts writes. If the primary cluster is still running, run 'demote' for it first.",
             static (context, parsed, cancel) => RunAsync(context, parsed.GetValue(s_confirm), cancel)
         )
         {
-            Guard = new(true, InMaintenance.Refused, true, "Patroni promotes nobody in it"),
+            Guard = new(true, InMaintenance.Refused, true, "Patroni would not promote a member"),
             Options = [s_confirm],
             Examples =
             [
-                "promote                              after 'demote' of the other cluster: nothing is lost",
-                "promote --confirm orders             orders is lost; says what may be missing",
+                "promote                              promote without data loss after 'demote'",
+                "promote --confirm orders             promote after losing the primary cluster orders",
             ],
         };
 
@@ -42,25 +42,26 @@ internal static class PromoteCommand
             throw new DeployException(
                 ExitCode.Failed,
                 $"{context.Topology.Name} has no leader to promote.",
-                "'status' and 'doctor' show why."
+                "Run 'status' and 'doctor' to find the cause."
             );
         if (!view.IsStandby)
         {
-            context.Report.Good("leader", $"{leader.Name} takes writes already");
+            context.Report.Good("leader", $"{leader.Name} already accepts writes");
             context.Report.Json(new { Leader = leader.Name });
             return ExitCode.Success;
         }
         await context.Report.StepAsync(
             $"compare with {other.Cluster}",
+            $"Comparing the WAL position with {other.Cluster}",
             () =>
                 other is { Hosts.Count: 0, Repository: { } upstream }
                     ? ReplayedAsync(context, other, upstream, leader.Name, confirm, cancel)
                     : CompareAsync(context, other, leader.Name, confirm, cancel)
         );
         (await PatroniApi.AskAnyAsync(context, "PATCH", "/config", """{"standby_cluster":null}""", cancel)).Succeeded("The promotion");
-        string promoted = await context.Report.StepAsync("promote", () => PromotedAsync(context, cancel));
-        await context.Report.StepAsync("replicas", () => ClusterHealth.WaitAsync(context, cancel));
-        context.Report.Good("promoted", $"{promoted} takes writes; {other.Cluster} can follow it: state that in its manifest (standbyOf)");
+        string promoted = await context.Report.StepAsync("promote", "Waiting for the promotion", () => PromotedAsync(context, cancel));
+        await context.Report.StepAsync("replicas", "Waiting for the replicas", () => ClusterHealth.WaitAsync(context, cancel));
+        context.Report.Good("promoted", $"{promoted} accepts writes. To use {other.Cluster} as a standby, set standbyOf in its manifest.");
         context.Report.Json(new { Leader = promoted });
         return ExitCode.Success;
     }
@@ -90,10 +91,10 @@ internal static class PromoteCommand
                 if (!theirs.IsSeen(out WalPosition? there, out string? unseen))
                 {
                     context.Report.ConfirmTyped(
-                        $"{other.Cluster} could not be read ({unseen}). The last transaction that arrived from it is of "
-                            + $"{LastTransaction(here)}: what it acknowledged after that is lost. Whether it was restored to an earlier "
-                            + "time since is not known. Should it still run and take writes, there will be two clusters with different "
-                            + "data: make sure that it is down, or reached by no client",
+                        $"The state of {other.Cluster} could not be read ({unseen}). The last replicated transaction was committed "
+                            + $"at {LastTransaction(here)}. Later commits will be lost. It is unknown whether {other.Cluster} has since "
+                            + "been restored to an earlier time. To prevent split-brain, make sure that it is down or that no client can "
+                            + "reach it.",
                         other.Cluster,
                         confirm
                     );
@@ -103,8 +104,8 @@ internal static class PromoteCommand
                 if (!there.IsStandby)
                     throw new DeployException(
                         ExitCode.Failed,
-                        $"{other.Cluster} still takes writes, and two clusters must not. Nothing was changed.",
-                        $"Run 'demote' for {other.Cluster} first: it stops its writes, and sees to it that all of them have arrived here."
+                        $"{other.Cluster} still accepts writes, so a promotion would cause split-brain. Nothing was changed.",
+                        $"Run 'demote' for {other.Cluster} first. That command stops writes and waits until all of them are replicated."
                     );
                 behind = $"{there.Bytes - here.Bytes} bytes of WAL";
                 return here.Bytes >= there.Bytes;
@@ -114,8 +115,8 @@ internal static class PromoteCommand
         if (!complete)
             throw new DeployException(
                 ExitCode.TimedOut,
-                $"{leader} still lacks {behind} of {other.Cluster} after {context.Options.Timeout.TotalSeconds:0} s. Nothing was changed.",
-                "'status' shows whether it streams; run 'promote' again when it has caught up."
+                $"{leader} is still {behind} behind {other.Cluster} after {context.Options.Timeout.TotalSeconds:0} s. Nothing was changed.",
+                "Run 'status' to check that it is streaming. Run 'promote' again when it has caught up."
             );
     }
 
@@ -151,20 +152,20 @@ internal static class PromoteCommand
         if (!complete)
             throw new DeployException(
                 ExitCode.TimedOut,
-                $"{leader} still lacks {there!.Bytes - here!.Bytes} bytes of the WAL that {other.Cluster} has archived after "
+                $"{leader} is still {there!.Bytes - here!.Bytes} bytes of WAL behind the archive of {other.Cluster} after "
                     + $"{context.Options.Timeout.TotalSeconds:0} s. Nothing was changed.",
-                $"'logs {leader}' shows what it replays; run 'promote' again when it has caught up."
+                $"Run 'logs {leader}' to check WAL replay. Run 'promote' again when it has caught up."
             );
         context.Report.ConfirmTyped(
             (
                 asked
                     ? ""
-                    : $"The repository of {other.Cluster} could not be read ({unseen}): what it has archived last, and whether it was "
-                        + "restored to an earlier time, is not known. "
+                    : $"The repository of {other.Cluster} could not be read ({unseen}). It may contain newer WAL, or the cluster "
+                        + "may have been restored to an earlier time. "
             )
-                + $"Only the archive of {other.Cluster} is known here, not whether it still takes writes. The last transaction that "
-                + $"arrived is of {LastTransaction(here!)}: what it acknowledged after that is lost. Make sure that it is down, or "
-                + "reached by no client",
+                + $"This cluster replicates only from the archive, so it is unknown whether {other.Cluster} still accepts writes. "
+                + $"The last replicated transaction was committed at {LastTransaction(here!)}. Later commits will be lost. To "
+                + $"prevent split-brain, make sure that {other.Cluster} is down or that no client can reach it.",
             other.Cluster,
             confirm
         );
@@ -178,7 +179,7 @@ internal static class PromoteCommand
         if (!history.Follows && (!there.IsStandby || there.HasLeft(here)))
             throw new DeployException(
                 ExitCode.Failed,
-                $"{topology.Name} {history}. It lacks what was written there since. Nothing was changed.",
+                $"{topology.Name} {history}. {topology.Name} is missing the writes since then. Nothing was changed.",
                 $"{FollowedHistory.Remedy(topology)} Then run 'promote' again."
             );
     }
@@ -188,8 +189,8 @@ internal static class PromoteCommand
             ? here
             : throw new DeployException(
                 ExitCode.Failed,
-                $"{leader} does not say how far it has replayed: {reason}.",
-                "'doctor' shows why."
+                $"The replay position of {leader} could not be read: {reason}.",
+                "Run 'doctor' to find the cause."
             );
 
     private static string LastTransaction(WalPosition here) =>
@@ -215,8 +216,8 @@ internal static class PromoteCommand
             ? leader!.Name
             : throw new DeployException(
                 ExitCode.TimedOut,
-                $"No member takes writes {context.Options.Timeout.TotalSeconds:0} s after the promotion.",
-                "'status' and 'logs' of the members show why."
+                $"No member accepts writes {context.Options.Timeout.TotalSeconds:0} s after the promotion.",
+                "Check 'status' and the members' 'logs'."
             );
     }
 }

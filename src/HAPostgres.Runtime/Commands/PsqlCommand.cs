@@ -14,25 +14,26 @@ internal static class PsqlCommand
 {
     private static readonly Option<string?> s_database = new("--database", "-d")
     {
-        Description = "Default: the monitor role's own, or postgres.",
+        Description = "Database to connect to. Default: the monitoring database for the monitor role, otherwise postgres.",
         HelpName = "name",
     };
     private static readonly Option<string?> s_user = new("--user", "-U")
     {
-        Description = "A role; those of the manifest need no password to be typed where .env has it. Default: the monitor role.",
+        Description =
+            "Role to connect as. For roles in the manifest, the password is read from .env if present. Default: the monitor role.",
         HelpName = "role",
     };
-    private static readonly Option<bool> s_replica = new("--replica") { Description = "A replica instead of the leader." };
+    private static readonly Option<bool> s_replica = new("--replica") { Description = "Connect to a replica instead of the leader." };
     private static readonly Argument<string[]> s_arguments = new("arguments")
     {
-        Description = "For psql itself, after --.",
+        Description = "Arguments to pass to psql, after --.",
         Arity = ArgumentArity.ZeroOrMore,
     };
 
     public static CommandDefinition Definition { get; } =
         new(
             "psql",
-            "Open a session with the psql of this machine, at the leader or at a replica, through whichever proxy answers.",
+            "Connect the local psql to the leader or a replica through any available HAProxy instance.",
             static (context, parsed, cancel) =>
                 RunAsync(
                     context,
@@ -47,15 +48,15 @@ internal static class PsqlCommand
                 )
         )
         {
-            Guard = CommandGuard.Reads with { Why = "what the operator does in the session is the operator's own" },
+            Guard = CommandGuard.Reads with { Why = "it only opens a session" },
             OwnsTerminal = true,
             Arguments = [s_arguments],
             Options = [s_database, s_user, s_replica],
             Examples =
             [
-                "psql                                 a session at the leader",
-                "psql --user postgres --database odoo as the superuser",
-                "psql --replica -- -c 'SELECT 1'      one statement",
+                "psql                                 connect to the leader",
+                "psql -U postgres -d odoo             connect as the superuser",
+                "psql --replica -- -c 'SELECT 1'      run one statement on a replica",
             ],
         };
 
@@ -74,8 +75,8 @@ internal static class PsqlCommand
         if (hosts.Count == 0)
             throw new DeployException(
                 ExitCode.PreconditionMissing,
-                "No host that is up carries the label of a proxy.",
-                "'setup' labels the hosts."
+                "No ready node has the HAProxy label.",
+                "Run 'setup' to label the nodes."
             );
         int port = request.Replica ? topology.HAProxy.ReplicasPort : topology.HAProxy.PrimaryPort;
         List<(string, int)> ways = [];
@@ -105,8 +106,8 @@ internal static class PsqlCommand
         {
             throw new DeployException(
                 ExitCode.PreconditionMissing,
-                "This machine has no psql.",
-                $"Install it (on Debian: apt-get install postgresql-client), or run psql in a member's container, on its host."
+                "psql was not found on this machine.",
+                "Install it (on Debian: apt-get install postgresql-client), or run psql inside a member's container."
             );
         }
     }
@@ -117,7 +118,8 @@ internal static class PsqlCommand
         (user == topology.Postgres.Superuser || user == topology.Postgres.MonitorUser)
         && database != "postgres"
         && database != topology.Postgres.MonitorUser
-            ? $"warning: your statements can run code of the database's owner as {user}. If you distrust the owner, log in as that role."
+            ? $"warning: your statements can execute the database owner's code as {user}. If you do not trust the owner, log in as "
+                + "the owner instead."
             : null;
 
     internal static string ConnectionString(
@@ -154,10 +156,10 @@ internal static class PsqlCommand
         if (missing.Length > 0)
             throw new DeployException(
                 ExitCode.PreconditionMissing,
-                $"{user} logs in with its password and the cluster's client certificate, and this machine lacks "
+                $"{user} requires the cluster's client certificate in addition to its password. Missing on this machine: "
                     + $"{string.Join(" and ", missing)}.",
-                "Put them back, name them in TLS_INTERNAL_CLIENT_CRT_FILE and TLS_INTERNAL_CLIENT_KEY_FILE, or run psql in a member's "
-                    + "container."
+                "Restore the files, set TLS_INTERNAL_CLIENT_CRT_FILE and TLS_INTERNAL_CLIENT_KEY_FILE to their paths, or run psql "
+                    + "inside a member's container."
             );
         return [authority, ("sslcert", certificate), ("sslkey", key)];
     }

@@ -41,7 +41,7 @@ internal sealed record ReceivedWal(IReadOnlyDictionary<string, (long Timeline, l
 
     public override string ToString() =>
         Positions.Count == 0
-            ? "none says how much"
+            ? "no replica reported its position"
             : string.Join(
                 ", ",
                 Positions.OrderBy(static p => p.Key, StringComparer.Ordinal).Select(static p => $"{p.Key}: {Shown(p.Value)}")

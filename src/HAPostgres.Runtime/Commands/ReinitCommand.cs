@@ -8,27 +8,24 @@ namespace HAPostgres.Runtime.Commands;
 /// <summary>Deletes a replica's data and copies it anew, from the leader or the newest backup.</summary>
 internal static class ReinitCommand
 {
-    private static readonly Argument<string> s_member = new("member")
-    {
-        Description = "The replica whose data is deleted and copied anew.",
-    };
+    private static readonly Argument<string> s_member = new("member") { Description = "Replica to reinitialize." };
     private static readonly Option<string?> s_confirm = new("--confirm")
     {
-        Description = "The member's name once more, where there is no terminal to type it on.",
+        Description = "Confirm with the member name instead of a prompt.",
         HelpName = "member",
     };
 
     public static CommandDefinition Definition { get; } =
         new(
             "reinit",
-            "Delete the data of a replica and copy it anew, from the leader or the newest backup. Asks to type the member's name.",
+            "Delete a replica's data and rebuild it from the leader or the latest backup. Prompts for the member name.",
             static (context, parsed, cancel) => RunAsync(context, parsed.GetValue(s_member)!, parsed.GetValue(s_confirm), cancel)
         )
         {
             Guard = new(true, InMaintenance.Refused, true, "it deletes a member's data, and Patroni would not start the copy"),
             Arguments = [s_member],
             Options = [s_confirm],
-            Examples = ["reinit patroni-node2                 a replica that cannot catch up any more"],
+            Examples = ["reinit patroni-node2                 rebuild a replica that cannot catch up"],
         };
 
     /// <param name="confirm">The member's name, typed once more; null to ask for it.</param>
@@ -39,20 +36,21 @@ internal static class ReinitCommand
         if (member.IsLeader)
             throw new DeployException(
                 ExitCode.BadUsage,
-                $"{name} is the leader: there is nothing to copy its data from.",
-                "Hand its role over with 'switchover' first."
+                $"{name} is the leader. Only a replica can be reinitialized.",
+                "Run 'switchover' first."
             );
         if (view.ServingLeader is not { } leader)
             throw new DeployException(
                 ExitCode.Failed,
-                $"There is no leader to copy from; the data of {name} stays as it is.",
-                "Find or make one first: 'status', 'failover'."
+                $"There is no leader to copy from. The data of {name} was not changed.",
+                "Check 'status', and run 'failover' if no member is promoted automatically."
             );
-        string source = context.Topology.Backup is null ? leader.Name : $"{leader.Name} or the newest backup";
-        context.Report.ConfirmTyped($"All data of {name} will be deleted and copied anew from {source}.", name, confirm);
+        string source = context.Topology.Backup is null ? leader.Name : $"{leader.Name} or the latest backup";
+        context.Report.ConfirmTyped($"All data of {name} will be deleted and copied again from {source}.", name, confirm);
+        context.Report.Step($"Reinitializing {name}");
         (
             await PatroniApi.AskAsync(context, "POST", "/reinitialize", """{"force":true}""", [name], TimeSpan.FromSeconds(60), cancel)
-        ).Succeeded($"The copy of {name}");
+        ).Succeeded($"The reinitialization of {name}");
         // Until Patroni has begun, the replica still streams as before.
         await Wait.UntilAsync(
             context.Clock,
@@ -62,7 +60,12 @@ internal static class ReinitCommand
                 && now.Members.FirstOrDefault(m => m.Name == name) is not { State: "streaming" or "running" },
             cancel
         );
-        await context.Report.StepAsync($"reinit {name}", () => ClusterHealth.WaitAsync(context, cancel));
+        await context.Report.StepAsync(
+            $"reinit {name}",
+            $"Waiting for {name} to copy the data and catch up",
+            () => ClusterHealth.WaitAsync(context, cancel)
+        );
+        context.Report.Good("reinitialized", name);
         context.Report.Json(new { Reinitialized = name });
         return ExitCode.Success;
     }

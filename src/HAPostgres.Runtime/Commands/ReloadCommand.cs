@@ -10,20 +10,20 @@ internal static class ReloadCommand
 {
     private static readonly Argument<string[]> s_members = new("member")
     {
-        Description = "The members to reload. Default: all.",
+        Description = "Members to reload. Default: all members.",
         Arity = ArgumentArity.ZeroOrMore,
     };
 
     public static CommandDefinition Definition { get; } =
         new(
             "reload",
-            "Let Patroni and PostgreSQL read their configuration again, without a restart.",
+            "Reload the Patroni and PostgreSQL configuration without a restart.",
             static (context, parsed, cancel) => RunAsync(context, parsed.GetValue(s_members) ?? [], cancel)
         )
         {
             Guard = new(true, InMaintenance.Allowed, false, "it restarts nothing"),
             Arguments = [s_members],
-            Examples = ["reload                               all members"],
+            Examples = ["reload                               reload all members"],
         };
 
     public static async Task<ExitCode> RunAsync(CommandContext context, IReadOnlyCollection<string> names, CancellationToken cancel)
@@ -34,16 +34,18 @@ internal static class ReloadCommand
                 .Of(context.Topology, await ClusterObserver.SeeAsync(context, cancel), names, null, pendingOnly: false)
                 .Select(static m => m.Name),
         ];
+        context.Report.Step("Reloading the configuration");
         IReadOnlyList<PatroniAnswer> answers = await PatroniApi.AskEachAsync(context, "POST", "/reload", "", members, cancel);
         foreach (PatroniAnswer answer in answers)
-            context.Report.Good(answer.Member, answer.Succeeded($"The reload of {answer.Member}").Text);
+            context.Report.Detail(answer.Member, answer.Succeeded($"The reload of {answer.Member}").Text);
         context.Report.Json(new { Reloaded = answers.Select(static a => a.Member) });
         if (members.Except(answers.Select(static a => a.Member)).ToList() is { Count: > 0 } silent)
             throw new DeployException(
                 ExitCode.Failed,
-                $"Patroni does not answer on {string.Join(", ", silent)}.",
-                "'logs <member>' shows why; then 'reload' again."
+                $"Patroni did not respond on {string.Join(", ", silent)}.",
+                "Check 'logs <member>', then run 'reload' again."
             );
+        context.Report.Good("reload", $"requested on {string.Join(", ", members)}");
         return ExitCode.Success;
     }
 }

@@ -5,6 +5,7 @@ using HAPostgres.Runtime.Cli;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Commands.Setup;
 using HAPostgres.Runtime.Hosts;
+using HAPostgres.Runtime.Output;
 using HAPostgres.Runtime.Swarm;
 using Spectre.Console;
 
@@ -15,19 +16,20 @@ internal static class RemoveCommand
 {
     private static readonly Option<bool> s_keepData = new("--keep-data")
     {
-        Description = "Remove services, networks and configs only (the default).",
+        Description = "Remove only services, networks and configs (default).",
     };
     private static readonly Option<bool> s_etcdVolumes = new("--etcd-volumes")
     {
-        Description = "Also remove the volumes of etcd. PostgreSQL's data stays.",
+        Description = "Also remove the etcd volumes. PostgreSQL data is kept.",
     };
     private static readonly Option<bool> s_allData = new("--all-data")
     {
-        Description = $"Also delete all data on every host, the secrets and the application network. Asks to type {Confirmation}.",
+        Description =
+            $"Also delete all data on every host, the Swarm secrets and the application network. Prompts for the text {Confirmation}.",
     };
     private static readonly Option<string?> s_confirm = new("--confirm")
     {
-        Description = $"The typed confirmation, for --all-data without a terminal: \"{Confirmation}\".",
+        Description = $"Confirm --all-data with \"{Confirmation}\" instead of a prompt.",
         HelpName = "text",
     };
     private static readonly Option<bool> s_labels = new("--labels") { Description = "Also remove the cluster's labels from the nodes." };
@@ -35,7 +37,7 @@ internal static class RemoveCommand
     public static CommandDefinition Definition { get; } =
         new(
             "remove",
-            "Remove the stack; data only when asked for.",
+            "Remove the stack. Data is kept by default.",
             static async (context, parsed, cancel) =>
             {
                 await RunAsync(context, Read(parsed), cancel);
@@ -43,15 +45,15 @@ internal static class RemoveCommand
             }
         )
         {
-            Guard = new(true, InMaintenance.Allowed, false, "it takes the whole stack away, whatever its state") { WorksStopped = true },
+            Guard = new(true, InMaintenance.Allowed, false, "it removes the stack in any state") { WorksStopped = true },
             // Without --all-data the record of an unfinished restore would be removed, and the members' different data would stay.
             LesserGuard = static parsed =>
                 parsed.GetValue(s_allData) ? Definition!.Guard with { DuringRestore = DuringRestore.Allowed } : null,
             Options = [s_keepData, s_etcdVolumes, s_allData, s_confirm, s_labels],
             Examples =
             [
-                "remove                               services, networks and configs; all data stays",
-                "remove --all-data                    everything, after a typed confirmation",
+                "remove                               remove the stack and keep all data",
+                "remove --all-data                    remove the stack and delete all data",
             ],
         };
 
@@ -63,8 +65,8 @@ internal static class RemoveCommand
         if (keep && (etcd || all))
             throw new DeployException(
                 ExitCode.BadUsage,
-                "--keep-data contradicts --etcd-volumes and --all-data.",
-                "State one of the three."
+                "--keep-data cannot be combined with --etcd-volumes or --all-data.",
+                "Specify only one of these options."
             );
         return new RemoveOptions
         {
@@ -87,36 +89,51 @@ internal static class RemoveCommand
             ConfirmDeletion(context, options);
         else
             context.Report.Confirm(
-                $"Remove the stack {topology.Name}{(options.EtcdVolumes ? " and the volumes of etcd" : "")}? PostgreSQL's data stays.",
+                $"Remove the stack {topology.Name}{(options.EtcdVolumes ? " and the etcd volumes" : "")}? PostgreSQL data is kept.",
                 context.Options.Yes
             );
         if (options.EtcdVolumes)
             CheckReachable(topology, hosts);
         if (options.AllData)
-            CheckMarks(topology, await context.Report.StepAsync("inspect hosts", () => HostProbe.AllAsync(context, hosts, cancel)));
+            CheckMarks(
+                topology,
+                await context.Report.StepAsync("inspect hosts", "Inspecting hosts", () => HostProbe.AllAsync(context, hosts, cancel))
+            );
 
-        await context.Report.StepAsync("remove services", () => RemoveServicesAsync(context, cancel));
-        await context.Report.StepAsync("remove networks and configs", () => RemoveObjectsAsync(context, cancel));
-        if (options.EtcdVolumes)
-            await context.Report.StepAsync("delete data", () => DataRemover.RunAsync(context, hosts, options.AllData, cancel));
-        if (options.AllData)
-            await context.Report.StepAsync("remove secrets and network", () => RemoveSharedAsync(context, cancel));
-        if (options.Labels)
-            await context.Report.StepAsync("remove labels", () => RemoveLabelsAsync(context, nodes, cancel));
-        context.Report.Good(
-            "removed",
-            options.AllData
-                ? $"{topology.Name} and all its data; the passwords and certificates in {context.Secrets.FullPath} stay, "
-                    + "delete them yourself if nothing needs them"
-                : $"{topology.Name}; its data stays: {(options.EtcdVolumes ? "" : "etcd's volumes and ")}PostgreSQL's directories, "
-                    + "secrets and the application network. 'deploy' brings it back."
+        await context.Report.StepAsync("remove services", "Removing services", () => RemoveServicesAsync(context, cancel));
+        await context.Report.StepAsync(
+            "remove networks and configs",
+            "Removing networks and configs",
+            () => RemoveObjectsAsync(context, cancel)
         );
+        if (options.EtcdVolumes)
+            await context.Report.StepAsync(
+                "delete data",
+                $"Deleting {(options.AllData ? "all data" : "the etcd volumes")}",
+                () => DataRemover.RunAsync(context, hosts, options.AllData, cancel)
+            );
+        if (options.AllData)
+            await context.Report.StepAsync(
+                "remove secrets and network",
+                "Removing secrets and the application network",
+                () => RemoveSharedAsync(context, cancel)
+            );
+        if (options.Labels)
+            await context.Report.StepAsync("remove labels", "Removing node labels", () => RemoveLabelsAsync(context, nodes, cancel));
         if (options.AllData && topology.Backup is { } backup)
             context.Report.Line(
                 "backups",
-                $"stay: {string.Join("; ", backup.Repositories.Select(static r => r.Place))}"
-                    + (backup.Encrypted ? $". Only the passphrase in {context.Secrets.FullPath} opens them: keep it" : "")
+                $"kept: {string.Join("; ", backup.Repositories.Select(static r => r.Place))}"
+                    + (backup.Encrypted ? $". Keep the passphrase in {context.Secrets.FullPath}, which is required to decrypt them." : "")
             );
+        context.Report.Good(
+            "removed",
+            options.AllData
+                ? $"{topology.Name} and all its data. The passwords and certificates in {context.Secrets.FullPath} are kept. Delete "
+                    + "them if you no longer need them."
+                : $"{topology.Name}. The {(options.EtcdVolumes ? "" : "etcd volumes, ")}PostgreSQL data directories, secrets and "
+                    + "application network are kept. Run 'deploy' to recreate the stack."
+        );
     }
 
     private static void ConfirmDeletion(CommandContext context, RemoveOptions options)
@@ -124,14 +141,14 @@ internal static class RemoveCommand
         string? typed = options.Confirm;
         if (typed is null && context.Report.Interactive)
         {
-            context.Report.Bad("warning", $"this deletes every database of {context.Topology.Name} on every host, permanently");
-            typed = context.Report.Console.Ask<string>($"Type {Confirmation} to go on:");
+            context.Report.Bad("warning", $"This permanently deletes every database of {context.Topology.Name} on every host.");
+            typed = context.Report.Console.Ask<string>($"Type {Confirmation} to continue:");
         }
         if (typed?.Trim() != Confirmation)
             throw new DeployException(
                 ExitCode.NotConfirmed,
-                $"Nothing was removed: the deletion of all data was not confirmed{(typed is null ? "" : $" (you wrote '{typed}')")}.",
-                $"Type {Confirmation}, or give --confirm \"{Confirmation}\". --yes does not stand for it."
+                $"Nothing was removed: the deletion of all data was not confirmed{(typed is null ? "" : $" (you entered '{typed}')")}.",
+                $"Type {Confirmation} at the prompt, or pass --confirm \"{Confirmation}\". --yes is not sufficient."
             );
     }
 
@@ -143,14 +160,14 @@ internal static class RemoveCommand
             if (!hosts.TryGetValue(host, out SwarmNode? node))
                 throw new DeployException(
                     ExitCode.PreconditionMissing,
-                    $"No node is labelled as host '{host}', so its data cannot be found. Nothing was removed.",
-                    "Label it again ('setup'), or remove without data."
+                    $"No node is labeled as host '{host}', so its data cannot be found. Nothing was removed.",
+                    "Run 'setup' to label the node, or run 'remove --keep-data'."
                 );
             if (!node.Ready)
                 throw new DeployException(
                     ExitCode.PreconditionMissing,
                     $"Node {node.Hostname} (host '{host}') is down, so its data cannot be removed. Nothing was removed.",
-                    "Bring it back, or remove without data."
+                    "Start the node, or run 'remove --keep-data'."
                 );
         }
     }
@@ -163,9 +180,9 @@ internal static class RemoveCommand
         {
             throw new DeployException(
                 ExitCode.PreconditionMissing,
-                $"Nothing was removed: there is no mark of the member in {string.Join(", ", unmarked)}, so that may be somebody else's "
-                    + "data.",
-                "If it is this cluster's, 'setup' marks it; run that first. If not, remove without --all-data."
+                $"The member's ownership marker is missing in {string.Join(", ", unmarked)}, so the data may not belong to this "
+                    + "cluster. Nothing was removed.",
+                "If the data belongs to this cluster, run 'setup' first to mark it. Otherwise, omit --all-data."
             );
         }
     }
@@ -178,7 +195,7 @@ internal static class RemoveCommand
         foreach (SwarmService service in services.OrderBy(static s => s.Spec!.Mode?.Global is null ? 1 : 0))
         {
             await IgnoreMissing(context.Swarm.Api.Swarm.RemoveServiceAsync(service.ID!, cancel));
-            context.Report.Line("service", $"{service.Spec!.Name} removed");
+            context.Report.Detail("service", $"{service.Spec!.Name} removed");
         }
         TimeSpan limit = context.Topology.Patroni.StopGracePeriod.TimeSpan + TimeSpan.FromMinutes(1);
         IReadOnlyList<TaskResponse> left = [];
@@ -196,8 +213,8 @@ internal static class RemoveCommand
         if (!gone)
             throw new DeployException(
                 ExitCode.TimedOut,
-                $"{left.Count} containers of {stack} still run {limit.TotalSeconds:0} s after their services were removed.",
-                "Run remove again; it continues."
+                $"{stack} still has {Plural.Of(left.Count, "running container")} {limit.TotalSeconds:0} s after its services were removed.",
+                "Run 'remove' again to continue."
             );
     }
 
@@ -246,9 +263,9 @@ internal static class RemoveCommand
             cancel
         );
         if (gone)
-            context.Report.Line("network", $"{name} removed");
+            context.Report.Detail("network", $"{name} removed");
         else
-            context.Report.Warn("network", $"{name} stays: {reason}");
+            context.Report.Warn("network", $"{name} could not be removed: {reason}");
     }
 
     private static async Task RemoveSharedAsync(CommandContext context, CancellationToken cancel)
@@ -276,7 +293,7 @@ internal static class RemoveCommand
             if (own.Count == 0)
                 continue;
             await NodeLabels.RemoveAsync(context.Swarm, node, own, cancel);
-            context.Report.Line("label", $"{node.Hostname}: {string.Join(", ", own)} removed");
+            context.Report.Detail("label", $"{node.Hostname}: {string.Join(", ", own)} removed");
         }
     }
 

@@ -20,9 +20,9 @@ internal static class RenewCommand
             if (authorities.Count > 1)
                 throw new DeployException(
                     ExitCode.PreconditionMissing,
-                    $"The authority of {context.Topology.Name} is being replaced, and clients may not trust certificates of the new one "
-                        + "yet. Nothing was changed.",
-                    "'certs rotate-ca' replaces all certificates, and ends that."
+                    $"A CA rotation of {context.Topology.Name} is incomplete, and clients may not trust the new CA yet. Nothing was "
+                        + "changed.",
+                    "Run 'certs rotate-ca' to finish the rotation, which also renews all certificates."
                 );
             authorities.CheckDeployed(await CertificateProbe.ReadAsync(context, cancel));
             await ChangeAsync(context, rotation, others, cancel);

@@ -11,21 +11,23 @@ internal static class RestartCommand
 {
     private static readonly Argument<string[]> s_members = new("member")
     {
-        Description = "The members to restart. Default: all.",
+        Description = "Members to restart. Default: all members.",
         Arity = ArgumentArity.ZeroOrMore,
     };
-    private static readonly Option<string?> s_role = new("--role") { Description = "Only members of this role: leader or replica." };
-    private static readonly Option<bool> s_pending = new("--pending")
+    private static readonly Option<string?> s_role = new("--role")
     {
-        Description = "Only members whose changed settings wait for a restart.",
+        Description = "Restart only members with this role: leader or replica.",
     };
+    private static readonly Option<bool> s_pending = new("--pending") { Description = "Restart only members with a pending restart." };
     private static readonly Option<bool> s_inPlace = new("--in-place")
     {
-        Description = "Restart the leader as leader: an outage as long as its restart. Without it, the leader hands its role over.",
+        Description = "Restart the leader without a switchover. Writes are unavailable during the restart.",
     };
     private static readonly Option<bool> s_poolers = new("--poolers")
     {
-        Description = "Restart PgBouncer instead, host by host: after a migration, so that statements are prepared anew.",
+        Description =
+            "Restart PgBouncer instead of PostgreSQL, one host at a time. Use this after a schema migration to discard prepared "
+            + "statements.",
     };
 
     static RestartCommand() => s_role.AcceptOnlyFromAmong("leader", "replica");
@@ -33,8 +35,8 @@ internal static class RestartCommand
     public static CommandDefinition Definition { get; } =
         new(
             "restart",
-            "Restart PostgreSQL member by member: replicas first, each streaming again before the next, the leader last and by a "
-                + "switchover.",
+            "Perform a rolling restart of PostgreSQL. Each replica must be streaming again before the next member restarts. The "
+                + "leader restarts last, with a switchover.",
             static (context, parsed, cancel) =>
                 RunAsync(
                     context,
@@ -50,14 +52,14 @@ internal static class RestartCommand
                 )
         )
         {
-            Guard = new(true, InMaintenance.Refused, true, "there would be no failover should a restart fail"),
+            Guard = new(true, InMaintenance.Refused, true, "there would be no failover if a restart failed"),
             Arguments = [s_members],
             Options = [s_role, s_pending, s_inPlace, s_poolers],
             Examples =
             [
-                "restart --pending --yes              after a change that needs it",
-                "restart patroni-node2                one member",
-                "restart --poolers --yes              as the last step of a migration",
+                "restart --pending --yes              apply settings that require a restart",
+                "restart patroni-node2                restart one member",
+                "restart --poolers --yes              restart PgBouncer after a migration",
             ],
         };
 
@@ -69,13 +71,13 @@ internal static class RestartCommand
         if (view.Paused)
             throw new DeployException(
                 ExitCode.Failed,
-                "The cluster is in maintenance mode: there would be no failover should a restart fail.",
-                "End it with 'resume' first."
+                "The cluster is in maintenance mode, so there would be no failover if a restart failed.",
+                "Run 'resume' first."
             );
         IReadOnlyList<MemberView> members = MemberChoice.Of(context.Topology, view, request.Members, request.Role, request.Pending);
         if (members.Count == 0)
         {
-            context.Report.Good("restart", request.Pending ? "no member waits for a restart" : "no member matches");
+            context.Report.Good("restart", request.Pending ? "no member has a pending restart" : "no member matches");
             context.Report.Json(new { Restarted = members.Select(static m => m.Name) });
             return ExitCode.Success;
         }
@@ -95,22 +97,24 @@ internal static class RestartCommand
                 (await QuorumReplicas.WaitAsync(context, cancel)).Leader?.Name
                 ?? throw new DeployException(
                     ExitCode.Failed,
-                    $"There is no leader, and each member may be the next one; not restarted: {string.Join(", ", left)}.",
-                    "'doctor' shows what is wrong."
+                    $"There is no leader, and a restart could interrupt a promotion. Not restarted: {string.Join(", ", left)}.",
+                    "Run 'doctor' to find the cause."
                 );
             string member = left.Find(m => m != leader) ?? left[0];
             left.Remove(member);
             if (member == leader && request.Role == "replica")
             {
-                context.Report.Warn("restart", $"{member} is not restarted: it has become the leader, and --role replica was given");
+                context.Report.Warn("restart", $"skipping {member} because it has become the leader and --role replica was specified");
                 continue;
             }
             await context.Report.StepAsync(
                 $"restart {member}",
+                $"Restarting {member}",
                 () => RestartAsync(context, member, handOver: member == leader && !request.InPlace, cancel)
             );
             restarted.Add(member);
         }
+        context.Report.Good("restarted", restarted.Count > 0 ? string.Join(", ", restarted) : "no members");
         context.Report.Json(new { Restarted = restarted });
         return ExitCode.Success;
     }
@@ -120,17 +124,18 @@ internal static class RestartCommand
         if (request is not { Members.Count: 0, Role: null, Pending: false, InPlace: false })
             throw new DeployException(
                 ExitCode.BadUsage,
-                "--poolers restarts all poolers and no PostgreSQL, so it takes no member, --role, --pending or --in-place.",
-                "Run two commands."
+                "--poolers cannot be combined with a member name, --role, --pending or --in-place.",
+                "Restart PgBouncer and PostgreSQL with separate commands."
             );
-        context.Report.Confirm("Restart the poolers, one after the other? Their clients connect anew.", context.Options.Yes);
-        await context.Report.StepAsync("restart poolers", () => PoolerRestart.RunAsync(context, cancel));
+        context.Report.Confirm("Restart the poolers one at a time? Their clients must reconnect.", context.Options.Yes);
+        await context.Report.StepAsync("restart poolers", "Restarting the poolers", () => PoolerRestart.RunAsync(context, cancel));
+        context.Report.Good("restarted", "all poolers");
         context.Report.Json(new { Restarted = (string[])[ServiceNames.PgBouncer] });
         return ExitCode.Success;
     }
 
     private static string Describe(MemberView member, RestartRequest request) =>
-        member.IsLeader && !request.InPlace ? $"{member.Name} (the leader, by a switchover)" : member.Name;
+        member.IsLeader && !request.InPlace ? $"{member.Name} (the leader, with a switchover)" : member.Name;
 
     private static async Task RestartAsync(CommandContext context, string member, bool handOver, CancellationToken cancel)
     {

@@ -15,25 +15,33 @@ internal static class RestoreCommand
 
     private static readonly Option<DateTimeOffset?> s_time = new("--time")
     {
-        Description = "The last moment to keep, with its offset from UTC, such as \"2026-11-30 10:42:00+00\".",
+        Description = "Restore to this time, which must include a UTC offset, such as \"2026-11-30 10:42:00+00\".",
         HelpName = "time",
         CustomParser = ParseTime,
     };
-    private static readonly Option<string?> s_name = new("--name") { Description = "A restore point.", HelpName = "name" };
-    private static readonly Option<string?> s_position = new("--lsn") { Description = "A position in the WAL.", HelpName = "position" };
+    private static readonly Option<string?> s_name = new("--name")
+    {
+        Description = "Restore to this named restore point.",
+        HelpName = "name",
+    };
+    private static readonly Option<string?> s_position = new("--lsn")
+    {
+        Description = "Restore to this WAL position (LSN).",
+        HelpName = "position",
+    };
     private static readonly Option<string?> s_backup = new("--backup")
     {
-        Description = "The moment at which this backup ended; 'backups' lists them.",
+        Description = "Restore to the end of this backup. 'backups' lists the labels.",
         HelpName = "label",
     };
     private static readonly Option<string?> s_member = new("--member")
     {
-        Description = "The member to restore first, which leads afterwards. Default: the leader.",
+        Description = "Member to restore first, which becomes the leader. Default: the current leader.",
         HelpName = "member",
     };
     private static readonly Option<bool> s_discard = new("--discard")
     {
-        Description = "Delete the data that earlier restores have put aside, instead of a restore.",
+        Description = "Delete the data directories that previous restores kept. Does not restore.",
     };
     private static readonly Option<bool> s_abandon = new("--abandon")
     {
@@ -43,23 +51,24 @@ internal static class RestoreCommand
     };
     private static readonly Option<bool> s_verify = new("--verify")
     {
-        Description = "Restore a copy beside each repository, check it, and delete it. The cluster is not touched.",
+        Description =
+            "Test the backups: restore a temporary copy on each repository's host, check it, and delete it. The cluster is not affected.",
     };
     private static readonly Option<string?> s_to = new("--to")
     {
         Description =
-            "Another cluster of this swarm, which gets the data; this one is not touched. Its name, where its rendered files lie beside "
-            + "those of this one, or their directory.",
+            "Restore into another cluster in this swarm, without affecting this cluster. Specify its artifacts directory, or its "
+            + "name if both clusters' artifacts share a parent directory.",
         HelpName = "cluster",
     };
     private static readonly Option<string?> s_toSecrets = new("--to-secrets")
     {
-        Description = "The directory of that cluster's passwords and certificates. Default: as --secrets has it for its name.",
+        Description = "Secrets directory of the --to cluster. Default: that cluster's default secrets directory.",
         HelpName = "directory",
     };
     private static readonly Option<string?> s_confirm = new("--confirm")
     {
-        Description = "The name of the cluster whose data is replaced, in place of the question.",
+        Description = "Confirm with the name of the cluster whose data is replaced, instead of a prompt.",
         HelpName = "cluster",
     };
 
@@ -76,7 +85,8 @@ internal static class RestoreCommand
     public static CommandDefinition Definition { get; } =
         new(
             Name,
-            "Take the whole cluster back to a point in time, from its backups. All members stop meanwhile; the current data is put aside.",
+            "Restore the cluster from its backups, with point-in-time recovery (PITR). All members stop during the restore. The "
+                + "current data directories are renamed and kept.",
             RunAsync
         )
         {
@@ -89,12 +99,12 @@ internal static class RestoreCommand
             Options = [s_time, s_name, s_position, s_backup, s_member, s_to, s_toSecrets, s_verify, s_discard, s_abandon, s_confirm],
             Examples =
             [
-                "restore --time \"2026-11-30 10:41:59+00\"    before the table was dropped",
-                "restore                                    to the end of the archive, or finish an unfinished restore",
+                "restore --time \"2026-11-30 10:41:59+00\"    restore to a point in time",
+                "restore                                    replay all archived WAL, or resume an unfinished restore",
                 "restore --abandon                          keep the previous data after an interrupted restore",
-                "restore --to orders-copy                   the same data in another cluster",
+                "restore --to orders-copy                   restore into another cluster",
                 "restore --verify                           check that the backups can be restored",
-                "restore --discard                          when the previous data is no longer needed",
+                "restore --discard                          delete the previous data",
             ],
         };
 
@@ -137,8 +147,8 @@ internal static class RestoreCommand
         if (others > 1 || (others == 1 && (given.Count > 0 || elsewhere || parsed.GetValue(s_member) is not null)))
             throw new DeployException(
                 ExitCode.BadUsage,
-                "--verify and --discard restore nothing: they take no target, no member and no other cluster, and exclude each other.",
-                "Give one of them alone, or leave both out."
+                "--verify and --discard cannot be combined with each other, a target, --member or --to.",
+                "Run 'restore --verify' or 'restore --discard' without these options."
             );
         if (parsed.GetValue(s_abandon) && (others > 0 || given.Count > 0 || parsed.GetValue(s_member) is not null))
             throw new DeployException(
@@ -147,15 +157,15 @@ internal static class RestoreCommand
                 "Run 'restore --abandon' without these options."
             );
         if (parsed.GetValue(s_toSecrets) is not null && !elsewhere)
-            throw new DeployException(ExitCode.BadUsage, "--to-secrets is for the cluster of --to.", "Give --to too, or --secrets.");
+            throw new DeployException(ExitCode.BadUsage, "--to-secrets requires --to.", "Add --to, or use --secrets for this cluster.");
         return given.Count switch
         {
             0 => null,
             1 => given[0],
             _ => throw new DeployException(
                 ExitCode.BadUsage,
-                "--time, --name, --lsn and --backup exclude each other.",
-                "Give one of them, or none for the end of the archive."
+                "--time, --name, --lsn and --backup are mutually exclusive.",
+                "Specify one target, or none to restore to the end of the archive."
             ),
         };
     }
@@ -174,7 +184,7 @@ internal static class RestoreCommand
             )
         )
             return time;
-        result.AddError($"'{text}' is not a time with its offset from UTC: write it as \"2026-11-30 10:42:00+00\".");
+        result.AddError($"'{text}' is not a time with a UTC offset. Use the format \"2026-11-30 10:42:00+00\".");
         return null;
     }
 
@@ -182,11 +192,23 @@ internal static class RestoreCommand
     {
         ClusterTopology topology = context.Topology;
         if (request.Verify)
-            return await Verification.RunAsync(context, cancel);
+        {
+            ExitCode result = await Verification.RunAsync(context, cancel);
+            if (result == ExitCode.Success)
+                context.Report.Good("verification", "all repositories passed");
+            else
+                context.Report.Bad("verification", "at least one repository did not pass");
+            return result;
+        }
         if (request.Discard)
         {
-            context.Report.ConfirmTyped("The data that restores have put aside is deleted on every host.", topology.Name, request.Confirm);
+            context.Report.ConfirmTyped(
+                "The data directories that previous restores kept will be deleted on every host.",
+                topology.Name,
+                request.Confirm
+            );
             await new InPlaceRestore(context).DiscardAsync(cancel);
+            context.Report.Good("discarded", $"the data that previous restores of {topology.Name} kept");
             context.Report.Json(new { Discarded = true });
             return ExitCode.Success;
         }
@@ -219,9 +241,9 @@ internal static class RestoreCommand
         string others = await archives.LookAsync(cancel);
         workflow.Confirm(
             restore,
-            $"All members of {topology.Name} are stopped, and the cluster goes back to {restore.Target.Text}, from "
-                + $"{Origin(restore.Path)}. What was written after that is gone from it. The current data is put aside on each host. "
-                + $"{restore.Member} is restored first and leads afterwards.{others}{archives.Unseen}",
+            $"All members of {topology.Name} will stop, and the cluster will be restored to {restore.Target.Text}, from "
+                + $"{Origin(restore.Path)}. Later writes will be lost. The current data directories are renamed and kept. "
+                + $"{restore.Member} is restored first and becomes the leader.{others}{archives.Unseen}",
             request.Confirm
         );
         await archives.LeaveAsync(cancel);
@@ -238,9 +260,9 @@ internal static class RestoreCommand
 
     /// <summary>What a restore begins with, for the one who confirms it.</summary>
     public static string Origin(RecoveryPath path) =>
-        $"{path.Repository}'s backup {path.Backup}"
-        + (path.Damaged ? ", which HOLDS DAMAGED PAGES ('logs' of the repository's service names their files)" : "")
-        + (path.Bad.Length > 0 ? $", which FAILED ITS VERIFICATION ({path.Bad})" : "");
+        $"backup {path.Backup} in {path.Repository}"
+        + (path.Damaged ? ", which CONTAINS CORRUPT PAGES (the repository's 'logs' list the files)" : "")
+        + (path.Bad.Length > 0 ? $", which FAILED VERIFICATION ({path.Bad})" : "");
 
     /// <summary>The member to restore first: the one that is named, or the leader.</summary>
     /// <exception cref="DeployException">It may not lead, or it could not be seen which one leads.</exception>
@@ -251,14 +273,15 @@ internal static class RestoreCommand
             return topology.Patroni.Members.FirstOrDefault(m => m.Name == name && m.MayLead)
                 ?? throw new DeployException(
                     ExitCode.BadUsage,
-                    $"{name} is not a member that may lead.",
-                    $"Members: {string.Join(", ", topology.Patroni.Members.Where(static m => m.MayLead).Select(static m => m.Name))}."
+                    $"{name} is not a member that can become the leader.",
+                    "Eligible members: "
+                        + $"{string.Join(", ", topology.Patroni.Members.Where(static m => m.MayLead).Select(static m => m.Name))}."
                 );
         if (!(await context.Observer.LookAsync(cancel)).IsSeen(out ClusterView? view, out string? reason))
             throw new DeployException(
                 ExitCode.PreconditionMissing,
-                $"Which member leads could not be read ({reason}), and that one is restored first.",
-                "Name the member to restore first: --member NAME."
+                $"The leader is restored first by default, but the cluster state could not be read: {reason}.",
+                "Specify the member to restore first with --member NAME."
             );
         string? leader = view.Leader?.Name;
         return topology.Patroni.Members.FirstOrDefault(m => m.Name == leader) ?? topology.Patroni.Members.First(static m => m.MayLead);

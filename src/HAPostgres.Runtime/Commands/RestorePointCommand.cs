@@ -10,18 +10,21 @@ namespace HAPostgres.Runtime.Commands;
 /// <summary>Gives a name to this moment, to which the cluster can be restored.</summary>
 internal static class RestorePointCommand
 {
-    private static readonly Argument<string> s_name = new("name") { Description = "The name, for 'restore --name'." };
+    private static readonly Argument<string> s_name = new("name")
+    {
+        Description = "Name of the restore point, for use with 'restore --name'.",
+    };
 
     public static CommandDefinition Definition { get; } =
         new(
             "restore-point",
-            "Name this moment, so that the cluster can be restored to it. Of several points with one name the first counts.",
+            "Create a named restore point. If several restore points have the same name, recovery stops at the first.",
             static (context, parsed, cancel) => RunAsync(context, parsed.GetValue(s_name)!, cancel)
         )
         {
             Guard = new(false, InMaintenance.Allowed, false, "it writes one record into the WAL"),
             Arguments = [s_name],
-            Examples = ["restore-point before-release-42      then 'restore --name before-release-42'"],
+            Examples = ["restore-point before-release-42      create a target for 'restore --name'"],
         };
 
     /// <summary>PostgreSQL's MAXFNAMELEN, without the byte at its end.</summary>
@@ -37,9 +40,10 @@ internal static class RestorePointCommand
         if (name.Length == 0 || System.Text.Encoding.UTF8.GetByteCount(name) > LongestName)
             throw new DeployException(
                 ExitCode.BadUsage,
-                $"'{name}' is not a name for a restore point: it has 1 to {LongestName} bytes.",
-                "Choose another one."
+                $"'{name}' is not a valid restore point name. It must be 1 to {LongestName} bytes long.",
+                "Choose a different name."
             );
+        context.Report.Step($"Creating restore point {name}");
         SwarmJobResult result = await InternalJob.RunAsync(
             context,
             "restore-point",
@@ -59,11 +63,11 @@ internal static class RestorePointCommand
         if (!result.Succeeded || result.Lines.Select(static l => l.Split('|')).FirstOrDefault() is not [var position, var time])
             throw new DeployException(
                 ExitCode.Failed,
-                $"No restore point was made: {BackupProbe.Shortened(result.Error)}.",
-                "'status' shows whether the cluster has a leader."
+                $"Could not create the restore point: {BackupProbe.Shortened(result.Error)}.",
+                "Run 'status' to check that the cluster has a leader."
             );
-        context.Report.Good("restore point", $"{name} is at {position}, {time} UTC; 'restore --name {name}' goes back to it");
         await Task.WhenAll(backup.Repositories.Select(r => NoteAsync(context, r, name, position, time, cancel)));
+        context.Report.Good("restore point", $"created {name} at {position}, {time} UTC. To restore to it, run 'restore --name {name}'.");
         context.Report.Json(
             new
             {
@@ -108,7 +112,8 @@ internal static class RestorePointCommand
         if (fault is not null)
             context.Report.Warn(
                 repository.Name,
-                $"where {name} is could not be written there ({fault}): after the next backup, 'restore --lsn {position}' goes back to it"
+                $"could not record the position of {name} ({fault}). After the next backup, use 'restore --lsn {position}' to "
+                    + "restore to it."
             );
     }
 }

@@ -7,11 +7,14 @@ internal static class ResumeCommand
     public static CommandDefinition Definition { get; } =
         new(
             "resume",
-            "End Patroni's maintenance mode.",
+            "Disable Patroni's maintenance mode.",
             static (context, _, cancel) => PauseCommand.SetAsync(context, paused: false, cancel)
         )
         {
-            Guard = new(true, InMaintenance.Allowed, false, "it ends maintenance mode") { DuringRestore = DuringRestore.IfInMaintenance },
-            Examples = ["resume                               Patroni fails over again"],
+            Guard = new(true, InMaintenance.Allowed, false, "it disables maintenance mode")
+            {
+                DuringRestore = DuringRestore.IfInMaintenance,
+            },
+            Examples = ["resume                               enable automatic failover again"],
         };
 }

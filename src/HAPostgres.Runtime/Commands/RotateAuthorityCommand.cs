@@ -31,7 +31,8 @@ internal static class RotateAuthorityCommand
             {
                 await RefuseClientsAsync(context, authority, cancel);
                 context.Report.Confirm(
-                    $"Does everybody who connects to {context.Topology.Name} have {trusted.Path}? Others cannot connect any more.",
+                    $"Do all clients of {context.Topology.Name} have the updated {trusted.Path}? Clients without it will be unable "
+                        + "to connect.",
                     context.Options.Yes
                 );
                 List<SecretFile> left = [.. SignedByAnother(pairs, deployed, trusted)];
@@ -41,9 +42,9 @@ internal static class RotateAuthorityCommand
                 if (left.Count > 0)
                     throw new DeployException(
                         ExitCode.Failed,
-                        "Containers still have certificates of the earlier authority "
-                            + $"({string.Join(", ", left.Select(static s => s.Key))}), so it stays trusted.",
-                        "'certs' shows who holds them. Run 'certs rotate-ca' again: it goes on."
+                        "The old CA remains trusted because containers still use its certificates: "
+                            + $"{string.Join(", ", left.Select(static s => s.Key))}.",
+                        "Run 'certs' to see which services use them. Run 'certs rotate-ca' again to continue."
                     );
                 await rotation.ChangeAsync([authority], () => certificates.KeepNewest(next), cancel);
             }
@@ -68,17 +69,17 @@ internal static class RotateAuthorityCommand
     {
         ClusterTopology topology = context.Topology;
         if (topology.StandbyOf is { } other)
-            throw Refuse($"{topology.Name} and {other.Cluster} have one authority, since one can follow the other (standbyOf).");
+            throw Refuse($"{topology.Name} and {other.Cluster} share a CA for replication (standbyOf).");
         IReadOnlyList<string> others = await Followers.NamesAsync(context, cancel);
         if (others.Count > 0)
-            throw Refuse($"{string.Join(", ", others)} streams from {topology.Name}, and is no member of it.");
+            throw Refuse($"{topology.Name} has replication clients that are not members: {string.Join(", ", others)}.");
     }
 
     private static DeployException Refuse(string why) =>
         new(
             ExitCode.Failed,
-            $"{why} With another authority it could not connect any more. Nothing was changed.",
-            "Take the standby cluster away first, and set it up again afterwards, with the new ca.crt and ca.key (docs/standby.md)."
+            $"{why} Rotating the CA would break replication. Nothing was changed.",
+            "Remove the standby cluster first. After the rotation, set it up again with the new ca.crt and ca.key (docs/standby.md)."
         );
 
     /// <exception cref="DeployException">Services of others have the Swarm secret with the earlier authority alone.</exception>
@@ -87,8 +88,8 @@ internal static class RotateAuthorityCommand
         if (await ClientsAsync(context, authority, cancel) is { Count: > 0 } clients)
             throw new DeployException(
                 ExitCode.PreconditionMissing,
-                $"{string.Join(", ", clients.Select(static c => c.Service))} could not connect any more: what it mounts has the earlier "
-                    + "authority alone. Nothing was changed.",
+                "These services mount only the old CA certificate and would be unable to connect: "
+                    + $"{string.Join(", ", clients.Select(static c => c.Service))}. Nothing was changed.",
                 string.Join(Environment.NewLine, clients.Select(static c => c.Command))
             );
     }
@@ -134,29 +135,23 @@ internal static class RotateAuthorityCommand
         if (ended)
         {
             context.Report.Good(
-                "authority",
-                $"only the new one is trusted. Clients that have the file with both need nothing; give new ones {trusted.Path}, and keep "
-                    + "ca.key in a safe place"
+                "CA",
+                "the rotation is complete, and only the new CA is trusted. Clients that trust both CAs need no change. Give "
+                    + $"{trusted.Path} to new clients, and store ca.key securely."
             );
             return;
         }
-        context.Report.Good(
-            "authority",
-            "the cluster trusts the earlier one and the new one; its certificates are still the earlier one's"
-        );
+        context.Report.Good("CA", "the cluster now trusts both the old and the new CA, and still uses certificates from the old CA");
         string[] holders =
         [
             "every application, as its root certificate",
-            .. context.Topology.Monitoring is { Prometheus: null } ? ["Prometheus, beside prometheus.yml"] : Array.Empty<string>(),
+            .. context.Topology.Monitoring is { Prometheus: null } ? ["Prometheus, next to prometheus.yml"] : Array.Empty<string>(),
             "other operators and pipelines, with the rest of the secrets directory",
         ];
         foreach (string holder in holders)
-            context.Report.Line("give", $"{trusted.Path} to {holder}");
+            context.Report.Line("copy", $"{trusted.Path} to {holder}");
         foreach ((_, string command) in clients)
-            context.Report.Line("give", command);
-        context.Report.Line(
-            "then",
-            "run 'certs rotate-ca' again: it replaces all certificates, and ends the trust in the earlier authority"
-        );
+            context.Report.Line("run", command);
+        context.Report.Line("then", "run 'certs rotate-ca' again to reissue all certificates and stop trusting the old CA");
     }
 }

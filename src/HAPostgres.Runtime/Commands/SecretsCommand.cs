@@ -12,18 +12,19 @@ internal static class SecretsCommand
 
     private static readonly Argument<string> s_action = new("action")
     {
-        Description = $"rotate: change passwords. {Fetch}: write what the swarm's secrets hold into the secrets directory of this machine.",
+        Description = $"rotate: change passwords. {Fetch}: copy Swarm secrets into the local secrets directory.",
     };
     private static readonly Argument<string[]> s_names = new("name")
     {
         Description =
-            "Secrets as in secrets.names, or roles of the manifest. Default: all that only the cluster itself uses; for "
-            + $"{Fetch}, the three that deploy, status and verify need.",
+            $"Keys of secrets.names, or roles in the manifest. Default for rotate: all internal passwords. Default for {Fetch}: the "
+            + "three secrets that deploy, status and verify need.",
         Arity = ArgumentArity.ZeroOrMore,
     };
     private static readonly Option<bool> s_rollback = new("--rollback")
     {
-        Description = "Return to the passwords that the last change from this machine replaced: to all of them, or to those named.",
+        Description =
+            "Restore the passwords that the last rotation from this machine replaced. Specify names to restore only those passwords.",
     };
 
     static SecretsCommand() => s_action.AcceptOnlyFromAmong("rotate", Fetch);
@@ -31,15 +32,15 @@ internal static class SecretsCommand
     public static CommandDefinition Definition { get; } =
         new(
             "secrets",
-            "Change passwords everywhere: in PostgreSQL, in the swarm, in what runs, member by member, "
-                + "and in .env. One that was cut short goes on where it was. Or fetch secrets for another operator's machine.",
+            "Rotate passwords in PostgreSQL, Swarm secrets and .env, or fetch secrets to this machine. A rotation restarts "
+                + "affected services one at a time. Rerun the command to resume an interrupted rotation.",
             static (context, parsed, cancel) =>
                 (parsed.GetValue(s_action), parsed.GetValue(s_rollback), parsed.GetValue(s_names) ?? []) switch
                 {
                     (Fetch, true, _) => throw new DeployException(
                         ExitCode.BadUsage,
-                        $"--rollback is for rotate, not {Fetch}.",
-                        "Leave it away."
+                        $"--rollback cannot be used with 'secrets {Fetch}'.",
+                        "Omit --rollback."
                     ),
                     (Fetch, _, var names) => FetchAsync(context, names, cancel),
                     (_, true, var names) => RollBackAsync(context, names, cancel),
@@ -47,7 +48,7 @@ internal static class SecretsCommand
                 }
         )
         {
-            Guard = new(true, InMaintenance.Refused, false, "Patroni does not start the PostgreSQL of a member that was restarted"),
+            Guard = new(true, InMaintenance.Refused, false, "Patroni would not start PostgreSQL on a restarted member"),
             Arguments = [s_action, s_names],
             Options = [s_rollback],
             // Under the lock no other command changes what is fetched, and 'history' shows who has fetched it.
@@ -55,10 +56,10 @@ internal static class SecretsCommand
                 parsed.GetValue(s_action) == Fetch ? CommandGuard.Reads with { Locks = true, WorksStopped = true } : null,
             Examples =
             [
-                "secrets rotate                       all of the cluster's own passwords",
-                "secrets rotate shop                  that of an application's role",
-                "ROLE_SHOP_PASSWORD_NEXT_FILE=/dev/stdin ./Deploy secrets rotate shop --yes <new.txt",
-                "secrets fetch                        on another operator's machine, before the first deploy",
+                "secrets rotate                       rotate all internal passwords",
+                "secrets rotate shop                  rotate the password of an application role",
+                "ROLE_SHOP_PASSWORD_NEXT_FILE=/dev/stdin hapg secrets rotate shop --yes <new.txt",
+                "secrets fetch                        set up another operator's machine",
             ],
         };
 
@@ -91,8 +92,9 @@ internal static class SecretsCommand
         if (await FollowedPasswords.AreAsync(context, cancel))
             throw new DeployException(
                 ExitCode.PreconditionMissing,
-                $"{context.Topology.Name} has the passwords of {context.Topology.StandbyOf!.Cluster}. Nothing was changed.",
-                "Run 'secrets rotate --rollback' for that cluster, then 'secrets rotate' for this one."
+                $"{context.Topology.Name} is a standby cluster and uses the passwords of {context.Topology.StandbyOf!.Cluster}. "
+                    + "Nothing was changed.",
+                "Run 'secrets rotate --rollback' for the primary cluster, then 'secrets rotate' for this cluster."
             );
         SecretRotation rotation = new(context, back: true);
         // Where that was a rollback, nothing is left to do after it.
@@ -102,9 +104,11 @@ internal static class SecretsCommand
         if (changed is [] || asked.Except(changed).Any())
             throw new DeployException(
                 ExitCode.PreconditionMissing,
-                $"{context.Secrets.EnvPath} has no earlier value of {asked.Except(changed).FirstOrDefault()?.Key ?? "any password"}: "
-                    + "it keeps those of the last change alone.",
-                "Run it on the machine that made the change, or give the earlier value as NAME_NEXT to 'secrets rotate'."
+                $"{context.Secrets.EnvPath} has no previous value of "
+                    + $"{asked.Except(changed).FirstOrDefault()?.Key ?? "any password"}. It keeps only the values that the last rotation "
+                    + "replaced.",
+                "Run the command on the machine that performed the rotation, or set NAME_NEXT to the previous value and run "
+                    + "'secrets rotate'."
             );
         await ChangeAsync(context, rotation, chosen, cancel);
         context.Report.Json(new { Changed = changed.Select(static s => s.Key) });
@@ -127,8 +131,8 @@ internal static class SecretsCommand
         if (followers.Count > 0)
             context.Report.Warn(
                 "secrets",
-                $"{string.Join(", ", followers)} of another cluster streams from here with the earlier passwords: run "
-                    + "'secrets rotate' for that cluster, too, before its next restart"
+                $"another cluster ({string.Join(", ", followers)}) is replicating with the old passwords; run 'secrets rotate' for "
+                    + "that cluster before its next restart"
             );
         return chosen;
     }
@@ -145,7 +149,7 @@ internal static class SecretsCommand
         if (changed.Count > 0)
             await rotation.ChangeAsync(changed, () => theirs.Take(changed), cancel);
         else
-            context.Report.Good("secrets", $"{context.Topology.Name} has the passwords of {context.Topology.StandbyOf!.Cluster}");
+            context.Report.Good("secrets", $"{context.Topology.Name} already has the passwords of {context.Topology.StandbyOf!.Cluster}");
         return changed;
     }
 }

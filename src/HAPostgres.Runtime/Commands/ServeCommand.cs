@@ -15,7 +15,7 @@ internal static class ServeCommand
             async () =>
             {
                 using StatusServer server = new(new LivePage(feed), context.Report, port);
-                context.Report.Good("status", $"{server.Address} shows {context.Topology.Name} until Ctrl-C");
+                context.Report.Good("status", $"{server.Address} shows the status of {context.Topology.Name}. Press Ctrl-C to stop.");
                 await Wait.FirstAsync(cancel, feed.WatchAsync, feed.ExamineAsync, server.RunAsync);
             },
             cancel

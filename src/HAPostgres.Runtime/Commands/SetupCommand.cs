@@ -18,8 +18,8 @@ internal static class SetupCommand
         new("--take-data")
         {
             Description =
-                "Accept the data in this member's directory as its own, where neither the file .hapostgres nor a node label "
-                + "says so. Repeatable.",
+                "Adopt the existing data in this member's directory, even though neither a .hapostgres marker file nor a node "
+                + "label identifies its owner. Repeatable.",
             HelpName = "member",
             AllowMultipleArgumentsPerToken = false,
         };
@@ -27,8 +27,8 @@ internal static class SetupCommand
     public static CommandDefinition Definition { get; } =
         new(
             "setup",
-            "Map hosts, label nodes, make directories, secrets, certificates and network. Changes only what is missing, and advises on "
-                + "the swarm's heartbeat.",
+            "Prepare the swarm: label nodes and create missing directories, secrets, certificates and the application network. "
+                + "Also checks the Swarm heartbeat period.",
             static async (context, parsed, cancel) =>
             {
                 await RunAsync(context, parsed.GetValue(TakeData) ?? [], cancel);
@@ -45,8 +45,8 @@ internal static class SetupCommand
             Options = [CommandDefinition.NewSwarm, TakeData],
             Examples =
             [
-                "setup                                shows what it will do, and asks",
-                "setup --yes --map node1=db-a         where a host has another name in the swarm",
+                "setup                                show the changes and prompt before applying them",
+                "setup --yes --map node1=db-a         map a host to a node with a different name",
             ],
         };
 
@@ -56,6 +56,7 @@ internal static class SetupCommand
         IReadOnlyDictionary<string, SwarmNode> hosts = await context.Report.StepAsync("map hosts", () => MapAsync(context, cancel));
         IReadOnlyDictionary<string, HostState> states = await context.Report.StepAsync(
             "inspect hosts",
+            "Inspecting hosts",
             () => HostProbe.AllAsync(context, hosts, cancel)
         );
         bool deployed = (await context.Swarm.ServicesAsync(context.Topology.Name, cancel)).Count > 0;
@@ -65,7 +66,7 @@ internal static class SetupCommand
         foreach (string gap in plan.Gaps)
             context.Report.Warn(
                 "secrets",
-                $"the swarm has a value that {context.Secrets.FullPath} lacks: {gap}. 'secrets fetch NAME' gets it."
+                $"{context.Secrets.FullPath} is missing {gap}. Run 'secrets fetch NAME' to retrieve it from the swarm."
             );
         foreach (string warning in plan.Upkeep.Warnings())
             context.Report.Warn("secrets", warning);
@@ -75,19 +76,24 @@ internal static class SetupCommand
             context.Report.Warn("swarm", $"{history.What}. {history.Remedy}");
         foreach (string note in await SecurityUpdates.NotesAsync(context, cancel))
             context.Report.Warn("images", note);
-        if (plan.IsEmpty)
-            context.Report.Good("setup", "everything is there already; nothing to change");
-        else
+        if (!plan.IsEmpty)
         {
             foreach (string line in plan.Describe())
                 context.Report.Line("will", line);
-            context.Report.Confirm("Make these changes?", context.Options.Yes);
-            await context.Report.StepAsync("apply", () => plan.ApplyAsync(context, cancel));
+            context.Report.Confirm("Apply these changes?", context.Options.Yes);
+            await context.Report.StepAsync("apply", "Applying the changes", () => plan.ApplyAsync(context, cancel));
         }
         // Only now every host has them.
         await context.Report.StepAsync(
             "check images",
+            "Checking images",
             () => ImageContents.CheckAsync(context, ImageContents.Named(context.Topology), hosts, cancel)
+        );
+        context.Report.Good(
+            "setup",
+            plan.IsEmpty
+                ? "nothing to change"
+                : $"{context.Topology.Name} is ready to deploy. Its secrets directory is {context.Secrets.Chosen}"
         );
     }
 
@@ -101,18 +107,18 @@ internal static class SetupCommand
         );
         foreach ((string host, SwarmNode node) in map)
         {
-            context.Report.Line("host", $"{host} is node {node.Hostname} ({node.Address})");
+            context.Report.Detail("host", $"{host} is node {node.Hostname} ({node.Address})");
             NodeLabels.Missing(context.Topology, host, node);
             if (!node.Ready)
                 throw new DeployException(
                     ExitCode.PreconditionMissing,
-                    $"Node {node.Hostname}, which is host '{host}', is down.",
-                    "Bring its engine back ('docker node ls' shows it as Ready), or map the host to another node."
+                    $"Node {node.Hostname} (host '{host}') is down.",
+                    "Start Docker on the node and wait until 'docker node ls' shows it as Ready, or map the host to another node."
                 );
             if (node.Availability != "active")
                 throw new DeployException(
                     ExitCode.PreconditionMissing,
-                    $"Node {node.Hostname}, which is host '{host}', takes no tasks (availability: {node.Availability}).",
+                    $"Node {node.Hostname} (host '{host}') does not accept tasks (availability: {node.Availability}).",
                     $"docker node update --availability active {node.Hostname}"
                 );
         }
@@ -124,8 +130,8 @@ internal static class SetupCommand
         if (free.Count == 0)
             throw new DeployException(
                 ExitCode.PreconditionMissing,
-                $"No node of the swarm is left for host '{host}'.",
-                "Join another node, or take the host out of the manifest."
+                $"No unassigned Swarm node is available for host '{host}'.",
+                "Join another node to the swarm, or remove the host from the manifest."
             );
         return context.Report.Console.Prompt(
             new SelectionPrompt<SwarmNode>()

@@ -17,7 +17,7 @@ internal static class StartCommand
     public static CommandDefinition Definition { get; } =
         new(
             "start",
-            "Start a cluster that 'stop' has stopped. The member that led leads again.",
+            "Start a cluster after 'stop'. The previous leader becomes the leader again.",
             static async (context, _, cancel) =>
             {
                 await RunAsync(context, cancel);
@@ -25,8 +25,11 @@ internal static class StartCommand
             }
         )
         {
-            Guard = new(true, InMaintenance.Allowed, false, "no member runs that could be in maintenance mode") { WorksStopped = true },
-            Examples = ["start                                and wait until the cluster serves"],
+            Guard = new(true, InMaintenance.Allowed, false, "the members are stopped, so maintenance mode does not apply")
+            {
+                WorksStopped = true,
+            },
+            Examples = ["start                                start and wait until the cluster is ready"],
         };
 
     public static async Task RunAsync(CommandContext context, CancellationToken cancel)
@@ -34,7 +37,7 @@ internal static class StartCommand
         string cluster = context.Topology.Name;
         IReadOnlyList<SwarmService> services = await context.Swarm.ServicesAsync(cluster, cancel);
         if (services.Count == 0)
-            throw new DeployException(ExitCode.Failed, $"{cluster} is not deployed.", "'deploy' makes it.");
+            throw new DeployException(ExitCode.Failed, $"{cluster} is not deployed.", "Run 'deploy' first.");
         if (!services.Any(StoppedService.Is))
         {
             context.Report.Good("started", $"{cluster} is not stopped");
@@ -47,6 +50,7 @@ internal static class StartCommand
         {
             await context.Report.StepAsync(
                 $"start {StopOrders.Text(group.Key)}",
+                $"Starting {StopOrders.Text(group.Key)}",
                 async () =>
                 {
                     foreach (SwarmService service in group)
@@ -99,9 +103,9 @@ internal static class StartCommand
         if (!has)
             throw new DeployException(
                 ExitCode.TimedOut,
-                $"etcd has no quorum {context.Options.Timeout.TotalSeconds:0} s after its start, and without it nobody can lead: "
+                $"etcd has no quorum {context.Options.Timeout.TotalSeconds:0} s after it was started, so no leader can be elected: "
                     + $"{missing}.",
-                "'status' shows which hosts are down; run 'start' again when they are back."
+                "Run 'status' to see which hosts are down. Run 'start' again when they are available."
             );
     }
 
@@ -116,8 +120,9 @@ internal static class StartCommand
         if (!leads)
             throw new DeployException(
                 ExitCode.TimedOut,
-                $"{member} led when the cluster was stopped, and does not lead {context.Options.Timeout.TotalSeconds:0} s after its start.",
-                $"'logs {member}' shows why. Where it does not come back, 'failover' lets another member lead."
+                $"The previous leader, {member}, has not become the leader {context.Options.Timeout.TotalSeconds:0} s after it was "
+                    + "started.",
+                $"Check 'logs {member}'. If the member cannot be recovered, run 'failover' to promote another member."
             );
     }
 }

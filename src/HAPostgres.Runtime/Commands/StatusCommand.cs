@@ -14,14 +14,17 @@ internal static class StatusCommand
 
     private static readonly TimeSpan s_pause = TimeSpan.FromSeconds(5);
 
-    private static readonly Option<bool> s_watch = new("--watch", "-w") { Description = "Refresh every few seconds, until Ctrl-C." };
+    private static readonly Option<bool> s_watch = new("--watch", "-w")
+    {
+        Description = "Refresh every few seconds until you press Ctrl-C.",
+    };
     private static readonly Option<bool> s_serve = new("--serve")
     {
-        Description = "Serve a page for browsers on this machine that shows it all and every change, until Ctrl-C.",
+        Description = "Serve a live status page on localhost until you press Ctrl-C.",
     };
     private static readonly Option<int?> s_port = new("--port")
     {
-        Description = $"Of the page. Default: {DefaultPort}.",
+        Description = $"Port for --serve. Default: {DefaultPort}.",
         HelpName = "port",
     };
 
@@ -29,7 +32,7 @@ internal static class StatusCommand
         s_port.Validators.Add(static result =>
         {
             if (result.Tokens is [var token] && int.TryParse(token.Value, out int port) && port is < 1 or > 65535)
-                result.AddError($"--port {port}: write a port from 1 to 65535.");
+                result.AddError($"--port {port}: expected a port from 1 to 65535.");
         });
 
     public static CommandDefinition Definition { get; } =
@@ -43,10 +46,10 @@ internal static class StatusCommand
             Options = [s_watch, s_serve, s_port],
             Examples =
             [
-                "status                               once",
-                "status --watch                       until Ctrl-C",
-                $"status --serve                       as a page: http://localhost:{DefaultPort}/",
-                "status --host tcp://manager:2376     from anywhere",
+                "status                               show the current status",
+                "status --watch                       refresh continuously",
+                $"status --serve                       serve a page at http://localhost:{DefaultPort}/",
+                "status --host tcp://manager:2376     query a remote swarm",
             ],
         };
 
@@ -54,14 +57,18 @@ internal static class StatusCommand
     {
         (bool watch, bool serve, int? port) = (parsed.GetValue(s_watch), parsed.GetValue(s_serve), parsed.GetValue(s_port));
         if (port is not null && !serve)
-            throw new DeployException(ExitCode.BadUsage, "--port is the page's, and there is none.", "Add --serve, or leave --port out.");
+            throw new DeployException(ExitCode.BadUsage, "--port requires --serve.", "Add --serve, or omit --port.");
         if (watch && serve)
-            throw new DeployException(ExitCode.BadUsage, "--watch and --serve are two ways to show it.", "Leave one of them out.");
+            throw new DeployException(
+                ExitCode.BadUsage,
+                "--watch and --serve are mutually exclusive.",
+                "Specify only one of these options."
+            );
         if ((watch || serve) && context.Options.Json)
             throw new DeployException(
                 ExitCode.BadUsage,
-                $"{(watch ? "--watch" : "--serve")} has no one JSON document to write.",
-                $"Leave one of {(watch ? "--watch" : "--serve")} and --json out."
+                $"{(watch ? "--watch" : "--serve")} cannot be combined with --json.",
+                "Specify only one of these options."
             );
         return serve ? ServeCommand.RunAsync(context, port ?? DefaultPort, cancel)
             : watch ? WatchAsync(context, s_pause, cancel)
@@ -90,7 +97,10 @@ internal static class StatusCommand
                     if (context.Report.Interactive)
                         context.Report.Console.Clear(home: true);
                     Show(context.Report, status);
-                    context.Report.Line("status", $"as of {Time(DateTime.UtcNow)}; again in {pause.TotalSeconds:0} s, until Ctrl-C");
+                    context.Report.Line(
+                        "status",
+                        $"updated {Time(DateTime.UtcNow)}, refreshing every {pause.TotalSeconds:0} s. Press Ctrl-C to stop."
+                    );
                     await Task.Delay(pause, cancel);
                 }
             },
@@ -100,7 +110,7 @@ internal static class StatusCommand
     private static void Show(Reporter report, StatusReport status)
     {
         if (status.Stopped)
-            report.Warn("stopped", $"{status.Cluster} is stopped; 'start' brings it back");
+            report.Warn("stopped", $"{status.Cluster} is stopped; run 'start' to start it");
         if (status.UnfinishedRestores.IsSeen(out IReadOnlyList<RestoreStatus>? restores, out _) && restores is [var restore])
             report.Bad("restore", $"{restore.Description}. {restore.Remedy}");
         report.Table(
@@ -128,7 +138,7 @@ internal static class StatusCommand
         Table(
             report,
             "etcd",
-            ["member", "host", "healthy", "leader", "database", "version"],
+            ["member", "host", "healthy", "leader", "database size", "version"],
             status.Etcd,
             static e =>
                 new[]
@@ -161,20 +171,20 @@ internal static class StatusCommand
         if (status.Standby.IsSeen(out IReadOnlyList<StandbyStatus>? standby, out _) && standby.Count > 0)
             report.Table(
                 "Standby",
-                ["follows", "on its history", "seen"],
-                standby.Select(static s => new[] { s.Follows, s.OnItsHistory ? "yes" : "NO: 'doctor' says what to do", s.Detail })
+                ["primary cluster", "same history", "details"],
+                standby.Select(static s => new[] { s.Follows, s.OnItsHistory ? "yes" : "NO (run 'doctor')", s.Detail })
             );
         Table(
             report,
             "Pools",
-            ["host", "database", "user", "clients", "waiting", "servers active", "idle", "longest wait", "mode"],
+            ["host", "database", "user", "clients", "waiting", "active servers", "idle servers", "longest wait", "mode"],
             status.Pools,
             static p => new[] { p.Host, p.Database, p.User, p.Active, p.Waiting, p.ServersActive, p.ServersIdle, p.MaxWait + " s", p.Mode }
         );
         Table(
             report,
             "Connections",
-            ["endpoint", "works", "latency", "seen"],
+            ["endpoint", "ok", "latency", "details"],
             status.Connections,
             static c =>
                 new[]
@@ -188,7 +198,7 @@ internal static class StatusCommand
         Table(
             report,
             "Backups",
-            ["repository", "restores since", "newest backup", "ended", "newest WAL", "gaps", "verified", "fault"],
+            ["repository", "restorable since", "latest backup", "finished", "latest WAL", "WAL gaps", "verified", "error"],
             status.Backups,
             static b =>
                 new[]
@@ -207,7 +217,7 @@ internal static class StatusCommand
         {
             report.Table(
                 "Drills",
-                ["fault", "last", "runs", "longest gap", "objective", "lost rows", "result"],
+                ["scenario", "last run", "runs", "downtime", "objective", "lost rows", "result"],
                 drills.Select(static d =>
                     new[]
                     {
@@ -239,7 +249,7 @@ internal static class StatusCommand
         );
         report.Table(
             "Recent task failures",
-            ["when", "service", "node", "error"],
+            ["time", "service", "node", "error"],
             status.Failures.Select(static f => new[] { Time(f.When), f.Service, f.Node, f.Error })
         );
         if (status.Certificates.IsSeen(out IReadOnlyList<CertificateStatus>? certificates, out _))
@@ -248,7 +258,7 @@ internal static class StatusCommand
                 report.Warn(due.File, due.Due!);
         }
         foreach (string unseen in status.Gaps)
-            report.Warn("not read", unseen);
+            report.Warn("could not read", unseen);
     }
 
     // A part that was not seen has no table: an empty one would say that there is nothing.

@@ -11,14 +11,14 @@ internal static class StopCommand
 {
     private static readonly Option<string?> s_confirm = new("--confirm")
     {
-        Description = "This cluster's name, where there is no terminal to type it on.",
+        Description = "Confirm with the cluster name instead of a prompt.",
         HelpName = "cluster",
     };
 
     public static CommandDefinition Definition { get; } =
         new(
             "stop",
-            "Stop the whole cluster, in the order that loses nothing. All data stays, and 'start' brings it back.",
+            "Shut down the cluster cleanly. All data is kept. Run 'start' to start it again.",
             static async (context, parsed, cancel) =>
             {
                 await RunAsync(context, parsed.GetValue(s_confirm), cancel);
@@ -26,12 +26,12 @@ internal static class StopCommand
             }
         )
         {
-            Guard = new(true, InMaintenance.Refused, true, "Patroni would end and leave its PostgreSQL running") { WorksStopped = true },
+            Guard = new(true, InMaintenance.Refused, true, "Patroni would exit without stopping PostgreSQL") { WorksStopped = true },
             Options = [s_confirm],
             Examples =
             [
-                "stop                                 before all hosts are switched off",
-                "stop --confirm orders                without a terminal",
+                "stop                                 stop before powering off all hosts",
+                "stop --confirm orders                stop without a prompt",
             ],
         };
 
@@ -41,10 +41,10 @@ internal static class StopCommand
         string cluster = context.Topology.Name;
         IReadOnlyList<SwarmService> services = await context.Swarm.ServicesAsync(cluster, cancel);
         if (services.Count == 0)
-            throw new DeployException(ExitCode.Failed, $"{cluster} is not deployed.", "'deploy' makes it.");
+            throw new DeployException(ExitCode.Failed, $"{cluster} is not deployed.", "Run 'deploy' first.");
         string? leader = await LeaderAsync(context, services, cancel);
         context.Report.ConfirmTyped(
-            $"This ends all connections to {cluster}, and nobody can read or write until 'start'. All data stays.",
+            $"All connections to {cluster} will be closed, and the cluster will be unavailable until you run 'start'. All data is kept.",
             cluster,
             confirm
         );
@@ -52,6 +52,7 @@ internal static class StopCommand
         {
             await context.Report.StepAsync(
                 $"stop {StopOrders.Text(group.Key)}",
+                $"Stopping {StopOrders.Text(group.Key)}",
                 async () =>
                 {
                     foreach (SwarmService service in group)
@@ -61,7 +62,7 @@ internal static class StopCommand
                 }
             );
         }
-        context.Report.Good("stopped", $"{cluster}; its data stays, and 'start' brings it back");
+        context.Report.Good("stopped", $"{cluster}. Its data is kept. Run 'start' to start it again.");
         context.Report.Json(new { Stopped = true });
     }
 
@@ -72,7 +73,7 @@ internal static class StopCommand
             return null;
         ClusterView view = await ClusterObserver.SeeAsync(context, cancel);
         if (view.Leader is null)
-            context.Report.Warn("leader", "nobody leads; 'start' lets the members find one");
+            context.Report.Warn("leader", "the cluster has no leader; the members will hold an election after 'start'");
         return view.Leader?.Name;
     }
 }

@@ -14,7 +14,7 @@ internal static class SwitchoverCommand
 {
     private static readonly Option<string?> s_to = new("--to")
     {
-        Description = "The member to promote. Default: the synchronous replica with the least lag.",
+        Description = "Member to promote. Default: the synchronous replica with the least lag.",
         HelpName = "member",
     };
     private static readonly Option<bool> s_noPause = new("--no-pause")
@@ -25,18 +25,18 @@ internal static class SwitchoverCommand
     public static CommandDefinition Definition { get; } =
         new(
             "switchover",
-            "Hand the leader's role to a replica as planned; no acknowledged row is lost. The poolers are paused meanwhile: queries wait, "
-                + "and in session pooling new sessions do.",
+            "Promote a replica in a planned switchover, without losing acknowledged commits. PgBouncer is paused during the "
+                + "switchover, so queries wait. With session pooling, new sessions wait.",
             static (context, parsed, cancel) =>
                 RunAsync(context, new SwitchoverRequest { To = parsed.GetValue(s_to), Pause = !parsed.GetValue(s_noPause) }, cancel)
         )
         {
-            Guard = new(true, InMaintenance.Refused, true, "Patroni would not start the old leader's PostgreSQL again"),
+            Guard = new(true, InMaintenance.Refused, true, "Patroni would not restart PostgreSQL on the old leader"),
             Options = [s_to, s_noPause],
             Examples =
             [
-                "switchover                           to the best replica, after a question",
-                "switchover --to patroni-node2 --yes  to this member, without a question",
+                "switchover                           switch over to the best replica",
+                "switchover --to patroni-node2 --yes  switch over to this member without a prompt",
             ],
         };
 
@@ -61,20 +61,26 @@ internal static class SwitchoverCommand
     {
         ClusterView view = await ClusterObserver.SeeAsync(context, cancel);
         MemberView candidate = CandidateChoice.ForSwitchover(context.Topology, view, request.To);
-        context.Report.Confirm($"Hand the leader's role from {view.Leader!.Name} to {candidate.Name}?", context.Options.Yes);
+        context.Report.Confirm($"Switch over from {view.Leader!.Name} to {candidate.Name}?", context.Options.Yes);
         SwitchoverResult result = await context.Report.StepAsync(
             "switchover",
+            "Starting the switchover",
             () => Switchover.RunAsync(context, request with { To = candidate.Name }, cancel)
         );
         foreach (string warning in result.Warnings)
             context.Report.Warn("switchover", warning);
+        foreach (var phase in result.Phases)
+            context.Report.Detail("switchover", $"{phase.Reached} after {Reporter.Seconds(phase.Time)}");
+        await context.Report.StepAsync(
+            "replicas",
+            $"Waiting for the replicas to stream from the new leader {result.To}",
+            () => ClusterHealth.WaitAsync(context, cancel)
+        );
         context.Report.Good(
             "leader",
-            $"{result.To}, which served clients {Reporter.Seconds(result.Gap)} after "
-                + $"{(result.Paused ? "the poolers began to pause" : "the request")}: "
-                + $"{string.Join(", ", result.Phases.Select(static p => $"{p.Reached} after {Reporter.Seconds(p.Time)}"))}"
+            $"{result.To} is the leader. It served clients {Reporter.Seconds(result.Gap)} after "
+                + $"{(result.Paused ? "the poolers started to pause" : "the request")}."
         );
-        await context.Report.StepAsync("replicas", () => ClusterHealth.WaitAsync(context, cancel));
         return result;
     }
 }

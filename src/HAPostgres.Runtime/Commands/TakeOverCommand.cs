@@ -10,12 +10,13 @@ internal static class TakeOverCommand
     {
         string name = BackupProbe.Stated(context.Topology).Stanza;
         ArchiveOwnership archives = new(context);
+        context.Report.Step("Checking archive ownership");
         string others = await archives.LookAsync(cancel);
         if (others.Length > 0)
-            context.Report.ConfirmTyped($"{others.Trim()} The cluster that has it now archives nothing there from then on.", name, confirm);
+            context.Report.ConfirmTyped($"{others.Trim()} The current owner will no longer be able to archive there.", name, confirm);
         bool taken = await archives.TakeAsync(cancel);
         if (taken && others.Length == 0)
-            context.Report.Good("archives", "all are this cluster's already");
+            context.Report.Good("archives", "this cluster already owns all archives");
         context.Report.Json(new { Taken = taken });
         return taken ? ExitCode.Success : ExitCode.Failed;
     }

@@ -6,40 +6,48 @@ namespace HAPostgres.Runtime.Commands;
 
 internal static class UpCommand
 {
+    private static readonly Option<string[]> s_confirm = new("--confirm")
+    {
+        Description = "Confirm --delete-data with the member name instead of a prompt. Repeatable.",
+        HelpName = "name",
+        AllowMultipleArgumentsPerToken = false,
+    };
+
     private static readonly Option<string?> s_restore = new("--restore")
     {
         Description =
-            "Put the newest data of the backup repositories into the cluster before verify: for one whose hosts are lost. The value is the "
-            + "cluster's name, as the confirmation that its data is replaced.",
+            "Restore the latest data from the backup repositories before 'verify', for disaster recovery on new hosts. Specify the "
+            + "cluster name to confirm that its data is replaced.",
         HelpName = "cluster",
     };
 
     public static CommandDefinition Definition { get; } =
         new(
             "up",
-            "setup, deploy and verify.",
+            "Run setup, deploy and verify in sequence.",
             static async (context, parsed, cancel) =>
             {
                 string? restore = parsed.GetValue(s_restore);
                 if (restore is not null && restore != context.Topology.Name)
                     throw new DeployException(
                         ExitCode.NotConfirmed,
-                        $"--restore {restore} does not name this cluster. Nothing was changed.",
-                        $"Write --restore {context.Topology.Name}."
+                        $"--restore {restore} does not match the cluster name. Nothing was changed.",
+                        $"Use --restore {context.Topology.Name}."
                     );
                 // If the restore of a previous 'up --restore' is unfinished, the cluster is already deployed.
                 if (await UnfinishedRestore.ReadAsync(context, cancel) is null)
                 {
                     await SetupCommand.RunAsync(context, parsed.GetValue(SetupCommand.TakeData) ?? [], cancel);
-                    await DeployCommand.RunAsync(context, DeployCommand.Read(parsed), cancel);
+                    await DeployCommand.RunAsync(context, DeployCommand.Read(parsed, s_confirm), cancel);
                 }
                 if (restore is not null)
                     await RestoreCommand.RestoreAsync(context, new RestoreRequest { Confirm = restore }, cancel);
+                context.Report.Step("Verifying the cluster");
                 return await VerifyCommand.RunAsync(context, cancel);
             }
         )
         {
-            Guard = new(true, InMaintenance.RefusedWhenSeen, false, "Patroni does not start the PostgreSQL of a member that was restarted"),
+            Guard = new(true, InMaintenance.RefusedWhenSeen, false, "Patroni would not start PostgreSQL on a restarted member"),
             LesserGuard = static parsed =>
                 parsed.GetValue(s_restore) is null ? null : Definition!.Guard with { DuringRestore = DuringRestore.Allowed },
             NeedsStack = true,
@@ -47,15 +55,15 @@ internal static class UpCommand
             [
                 DeployCommand.RemoveMembers,
                 DeployCommand.DeleteData,
-                DeployCommand.Confirm,
+                s_confirm,
                 CommandDefinition.NewSwarm,
                 SetupCommand.TakeData,
                 s_restore,
             ],
             Examples =
             [
-                "up --yes                             all of it, for a first try",
-                "up --yes --restore orders            all of it on new hosts, with the data of the backups",
+                "up --yes                             create and verify a cluster",
+                "up --yes --restore orders            recover from backups on new hosts",
             ],
         };
 }

@@ -24,8 +24,8 @@ internal static class VerifyCommand
             Guard = CommandGuard.Reads,
             Examples =
             [
-                "verify                               every check with its result",
-                "verify --json                        for a pipeline",
+                "verify                               run all checks",
+                "verify --json                        print the results as JSON",
             ],
         };
 
@@ -44,9 +44,9 @@ internal static class VerifyCommand
             );
         else
             context.Report.Table(
-                $"verify {context.Topology.Name}",
-                ["check", "result", "seen"],
-                checks.Select(static c => new[] { c.Name, c.Passed ? "pass" : "FAIL", c.Detail })
+                $"Checks for {context.Topology.Name}",
+                ["check", "result", "details"],
+                CheckGroups.Of(checks).Select(static c => new[] { c.Name, c.Passed ? "pass" : "FAIL", c.Detail })
             );
         if (passed)
             context.Report.Good("verify", $"all {checks.Count} checks passed");
@@ -128,8 +128,8 @@ internal static class VerifyCommand
             "certificates",
             !all.Any(c => c.HasEnded(now)),
             all.MinBy(static c => c.Ends) is { } first
-                ? $"the first of {all.Count} to end, {first.File}, {first.End(now)}"
-                : "there is none"
+                ? $"{first.File} {first.End(now)} (earliest of {all.Count})"
+                : "no certificates found"
         );
 
     internal static Check Port(PortResult port) =>
@@ -138,10 +138,10 @@ internal static class VerifyCommand
             port.State == PortState.Answers,
             port.State switch
             {
-                PortState.Answers => $"{port.Purpose} answers at {port.Address}",
+                PortState.Answers => $"the {port.Purpose} port responds at {port.Address}",
                 PortState.InsideOnly =>
-                    $"{port.Purpose} answers within the swarm, but not to this machine at {port.Address}: {port.Detail}",
-                _ => $"no answer from {port.Address}: {port.Detail}",
+                    $"{port.Purpose} responds inside the swarm, but is unreachable from this machine at {port.Address}: {port.Detail}",
+                _ => $"no response from {port.Address}: {port.Detail}",
             }
         );
 
@@ -151,7 +151,7 @@ internal static class VerifyCommand
         int healthy = members.Count - silent.Count;
         string detail = $"{healthy} of {members.Count} members healthy";
         if (silent.Count > 0)
-            detail += $", not {string.Join(", ", silent)}{(healthy < quorum ? ": no quorum" : "")}";
+            detail += $"; unhealthy: {string.Join(", ", silent)}{(healthy < quorum ? "; no quorum" : "")}";
         string? alarm = EtcdHealth.Alarm(members);
         return new Check("etcd", silent.Count == 0 && alarm is null, alarm is null ? detail : $"{detail}; {alarm}");
     }

@@ -3,7 +3,7 @@
 # shellcheck disable=SC2154 # find-socket.sh, which is put before this, sets socket.
 set -uo pipefail
 
-[[ -n $socket ]] || { echo "no engine socket at /run/docker.sock" >&2; exit 1; }
+[[ -n $socket ]] || { echo "no Docker socket at /run/docker.sock" >&2; exit 1; }
 
 api() {
   curl --silent --show-error --fail-with-body --max-time 20 --unix-socket "$socket" "$@"
@@ -23,7 +23,7 @@ else
   command=$(api --header 'Content-Type: application/json' \
     --data '{"AttachStdout":true,"AttachStderr":true,"User":"999:999","Cmd":["bash","-c","kill -KILL $(head -n 1 /var/lib/postgresql/data/postmaster.pid)"]}' \
     "http://docker/containers/$container/exec" | id_in)
-  [[ -n $command ]] || { echo "nothing could be run in $container" >&2; exit 1; }
+  [[ -n $command ]] || { echo "could not execute a command in $container" >&2; exit 1; }
   api --header 'Content-Type: application/json' --data '{"Detach":false}' --output /dev/null "http://docker/exec/$command/start"
   api "http://docker/exec/$command/json" | grep -q '"ExitCode":0' || { echo "the postmaster could not be killed" >&2; exit 1; }
 fi

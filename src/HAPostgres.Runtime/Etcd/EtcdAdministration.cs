@@ -48,9 +48,8 @@ internal sealed class EtcdAdministration(CommandContext context)
             ? Read(result.Lines)
             : throw new DeployException(
                 ExitCode.Failed,
-                $"etcd did not take 'etcdctl {change}': {result.Error}.",
-                "Nothing else was changed since. Look at etcd with 'status', and run deploy again when the cause is gone; it continues "
-                    + "here."
+                $"'etcdctl {change}' failed: {result.Error}.",
+                "No further changes were made. Check etcd with 'status', fix the cause, then run 'deploy' again to resume."
             );
     }
 
@@ -71,14 +70,14 @@ internal sealed class EtcdAdministration(CommandContext context)
         string? reason = result.Succeeded ? null : result.Error;
         EtcdCluster? live = null;
         if (reason is null && (await LookAsync(names, s_changePatience, stored: false, cancel)).IsSeen(out live, out reason) && live.Full)
-            reason = $"more than etcd.quotaBackend ({Topology.Etcd.QuotaBackend}) is in use";
+            reason = $"the stored data exceeds etcd.quotaBackend ({Topology.Etcd.QuotaBackend})";
         return live is { Full: false }
             ? live
             : throw new DeployException(
                 ExitCode.Failed,
-                $"etcd's database is full, so that it takes no writes, and no space could be freed: {reason}.",
-                "Bring all members of etcd back where one is away. Where more is stored than the quota allows, something else than this "
-                    + "cluster writes to it: delete that, or raise etcd.quotaBackend; then run deploy again."
+                $"The etcd database is full and rejects writes. Could not free any space: {reason}.",
+                "If an etcd member is down, bring it back. If the data exceeds the quota, another application is writing to etcd: "
+                    + "delete its keys or raise etcd.quotaBackend. Then run 'deploy' again."
             );
     }
 
@@ -90,8 +89,8 @@ internal sealed class EtcdAdministration(CommandContext context)
         if (!result.Succeeded)
             throw new DeployException(
                 ExitCode.Failed,
-                $"etcd did not take the key {key}: {result.Error}.",
-                "'status' shows which of its members are healthy."
+                $"Could not write etcd key {key}: {result.Error}.",
+                "Run 'status' to check the etcd members."
             );
     }
 

@@ -10,7 +10,7 @@ internal static class EtcdHealth
     public static string? Missing(Observation<IReadOnlyList<EtcdView>> look, IReadOnlySet<string> due)
     {
         if (!look.IsSeen(out IReadOnlyList<EtcdView>? members, out string? reason))
-            return $"the health of etcd's members could not be read ({reason})";
+            return $"the health of the etcd members could not be read ({reason})";
         if (Alarm(members) is { } alarm)
             return alarm;
         List<string> ill = [.. members.Where(m => !m.Healthy && !due.Contains(m.Name)).Select(static m => m.Name)];
@@ -22,6 +22,6 @@ internal static class EtcdHealth
     /// <returns>Why etcd takes no writes although its members answer; null where it does.</returns>
     public static string? Alarm(IReadOnlyList<EtcdView> members) =>
         members.SelectMany(static m => m.Alarms).Distinct().ToList() is { Count: > 0 } alarms
-            ? $"etcd takes no writes: the alarm {string.Join(" and ", alarms)} is on"
+            ? $"etcd rejects writes (active alarm: {string.Join(" and ", alarms)})"
             : null;
 }

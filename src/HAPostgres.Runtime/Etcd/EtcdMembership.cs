@@ -40,7 +40,10 @@ internal sealed class EtcdMembership(CommandContext context)
         IReadOnlyList<DeployedMember> deployed = await DeployedAsync(cancel);
         if (deployed.Count == 0)
             return [];
-        EtcdCluster live = (await LookAsync(deployed, stored: true, cancel)).Need("etcd", "'status' shows which of its members are away.");
+        EtcdCluster live = (await LookAsync(deployed, stored: true, cancel)).Need(
+            "The etcd member list",
+            "Run 'status' to check the etcd members."
+        );
         return EtcdSteps.Of(Wanted, live, await ServicesAsync(deployed, live, cancel), remove ? MayLeave.All : MayLeave.Nobody);
     }
 
@@ -59,7 +62,10 @@ internal sealed class EtcdMembership(CommandContext context)
     public async Task AddHostUrlsAsync(CancellationToken cancel)
     {
         IReadOnlyList<DeployedMember> deployed = await DeployedAsync(cancel);
-        EtcdCluster live = (await LookAsync(deployed, stored: false, cancel)).Need("etcd", "'status' shows which of its members are away.");
+        EtcdCluster live = (await LookAsync(deployed, stored: false, cancel)).Need(
+            "The etcd member list",
+            "Run 'status' to check the etcd members."
+        );
         IReadOnlyList<EtcdStep> steps = EtcdSteps.Of(Wanted, live, await ServicesAsync(deployed, live, cancel), MayLeave.Nobody);
         foreach (EtcdStep step in steps.Where(static s => s.Kind == EtcdStepKind.AddHostUrl))
         {
@@ -76,7 +82,7 @@ internal sealed class EtcdMembership(CommandContext context)
             return;
         if (!(await LookAsync(deployed, stored: true, cancel)).IsSeen(out EtcdCluster? live, out string? reason))
         {
-            context.Report.Warn("etcd", $"its list of members could not be read, and stays as it is: {reason}");
+            context.Report.Warn("etcd", $"could not read the member list, so membership is left unchanged: {reason}");
             return;
         }
         while (true)
@@ -119,7 +125,7 @@ internal sealed class EtcdMembership(CommandContext context)
             ? [.. live.Members.Where(static m => m.StoredAsLearner).Select(static m => m.Name)]
             : throw new DeployException(
                 ExitCode.Failed,
-                "the database of no member of etcd could be read, so it is not known whether a member would lose its vote with etcd 3.6"
+                "could not read the database of any etcd member, so it is unknown whether a member would lose its vote with etcd 3.6"
             );
 
     /// <summary>Before members restart in another image: refuses where a vote would be lost by it.</summary>
@@ -132,26 +138,26 @@ internal sealed class EtcdMembership(CommandContext context)
         {
             context.Report.Warn(
                 "etcd",
-                $"whether a vote would be lost by another image was not checked, since no quorum answers: {reason}"
+                $"could not reach a quorum to check whether a member would lose its vote with the new image: {reason}"
             );
             return;
         }
         if (!live.DatabaseRead)
             throw new DeployException(
                 ExitCode.PreconditionMissing,
-                "The database of no member of etcd could be read, so it is not known whether a member would lose its vote with etcd 3.6 "
-                    + "(etcd issue 19557). No member of etcd was updated.",
-                "The image that the members run with needs etcdctl and etcdutl, and the hosts' engines room for a copy of the database. "
-                    + "Then run deploy again."
+                "Could not read the database of any etcd member, so it is unknown whether a member would lose its vote with etcd 3.6 "
+                    + "(etcd issue 19557). No etcd member was updated.",
+                "Check that the running etcd image contains etcdctl and etcdutl, and that Docker has disk space for a copy of the "
+                    + "database on each host. Then run 'deploy' again."
             );
         if (live.Members.Where(static m => m.StoredAsLearner).Select(static m => m.Name).ToList() is { Count: > 0 } names)
             throw new DeployException(
                 ExitCode.PreconditionMissing,
-                $"etcd's database still has {string.Join(", ", names)} as {(names.Count == 1 ? "a learner" : "learners")}, although "
-                    + $"{(names.Count == 1 ? "it votes" : "they vote")}: etcd 3.5.1 to 3.5.19 does not store a promotion, and with 3.6 "
-                    + "the vote would be lost. No member of etcd was updated.",
-                "'deploy' of the manifest with the previous image corrects it once an odd number of members votes and all of them "
-                    + "answer; etcd 3.5.26 or later corrects it when it starts."
+                $"The etcd database still records {string.Join(", ", names)} as {(names.Count == 1 ? "a learner" : "learners")}, "
+                    + $"although {(names.Count == 1 ? "it votes" : "they vote")}. etcd 3.5.1 to 3.5.19 does not persist a promotion, so "
+                    + "the vote would be lost with etcd 3.6. No etcd member was updated.",
+                "To repair the record, run 'deploy' with the previous etcd image. This requires an odd number of voting members, all of "
+                    + "them healthy. Alternatively, update to etcd 3.5.26 or later, which repairs the record at startup."
             );
     }
 
@@ -203,6 +209,7 @@ internal sealed class EtcdMembership(CommandContext context)
     private async Task<EtcdCluster> JoinedAsync(EtcdStep step, CancellationToken cancel)
     {
         EtcdCluster? joined = null;
+        WaitProgress progress = new(context.Report, context.Clock);
         string url = Wanted.Single(w => w.Name == step.Member).PeerUrl;
         await Wait.UntilAsync(
             context.Clock,
@@ -214,6 +221,7 @@ internal sealed class EtcdMembership(CommandContext context)
                     && live.At(url) is { Started: true, Healthy: true }
                 )
                     joined = live;
+                progress.Report(joined is null ? $"{step.Member} has not joined the etcd cluster yet" : null);
                 return joined is not null;
             },
             cancel
@@ -222,9 +230,8 @@ internal sealed class EtcdMembership(CommandContext context)
             ?? throw new ServiceFailure(
                 $"{Topology.Name}_{step.Member}",
                 ExitCode.TimedOut,
-                $"{step.Member} has not joined etcd within {context.Options.Timeout.TotalSeconds:0} s.",
-                "The others go on as before: the quorum is as large as without it. Run deploy again when the cause is gone; it continues "
-                    + "here."
+                $"{step.Member} did not join the etcd cluster within {context.Options.Timeout.TotalSeconds:0} s.",
+                "The other members and the quorum size are unaffected. Fix the cause, then run 'deploy' again to resume."
             );
     }
 
@@ -235,9 +242,8 @@ internal sealed class EtcdMembership(CommandContext context)
         {
             throw new DeployException(
                 ExitCode.PreconditionMissing,
-                $"etcd's list of members cannot be changed, since no quorum answers ({reason}), and the manifest asks for other members "
-                    + "than it has. Nothing was changed.",
-                "Bring its members back ('status' shows which are away), or deploy the manifest as it was first."
+                $"The manifest changes the etcd membership, but no quorum responded ({reason}). Nothing was changed.",
+                "Run 'status' to find the etcd members that are down and bring them back, or deploy the previous manifest first."
             );
         }
         return live;

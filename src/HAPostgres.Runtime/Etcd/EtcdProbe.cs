@@ -39,8 +39,8 @@ internal static class EtcdProbe
         if (!result.Succeeded)
             throw new DeployException(
                 ExitCode.Failed,
-                $"etcd could not be read: {result.Error}.",
-                "See the services' tasks with 'status'."
+                $"Could not read the etcd status: {result.Error}.",
+                "Run 'status' to check the services."
             );
         return Read(topology, result);
     }
@@ -60,7 +60,7 @@ internal static class EtcdProbe
                     // A truncated answer must not be taken for members that are not healthy.
                     : throw new DeployException(
                         ExitCode.Failed,
-                        $"etcd could not be read: the answer lacks {m.Name}.",
+                        $"Could not read the etcd status: {m.Name} is missing from the response.",
                         "Run the command again."
                     )
             ),

@@ -49,7 +49,25 @@ internal sealed record EtcdStep(EtcdStepKind Kind, string Member, string Id = ""
     public bool Leaves { get; init; }
 
     /// <summary>What is done with the member.</summary>
-    public string Describe() =>
+    public string Describe() => Reason.Length > 0 ? $"{Title} ({Reason})" : Title;
+
+    public string Title =>
+        Kind switch
+        {
+            EtcdStepKind.FreeRoom => "compact and defragment the full database, and clear the alarm",
+            EtcdStepKind.Remove or EtcdStepKind.RemoveLost => "remove from the member list",
+            EtcdStepKind.Add => "add as a learner",
+            EtcdStepKind.AddVoter => "add as a voting member",
+            EtcdStepKind.Start => "start and join the cluster",
+            EtcdStepKind.Place => "move to another host",
+            EtcdStepKind.Promote => "promote to a voting member",
+            EtcdStepKind.AddHostUrl => "add the host address as a peer URL",
+            EtcdStepKind.RemoveHostUrl => "remove the host address from the peer URLs",
+            _ => "take over as etcd leader",
+        };
+
+    /// <summary>Part of <see cref="Planning.RolloutStep.SpanName"/>, not display text.</summary>
+    public string SpanName =>
         Kind switch
         {
             EtcdStepKind.FreeRoom => "is full and takes no writes: its history is compacted, each member defragmented, and the alarm ended",

@@ -6,8 +6,7 @@ namespace HAPostgres.Runtime.Etcd;
 /// </summary>
 internal static class EtcdSteps
 {
-    private const string DemotedReason =
-        "etcd's database still has it as a learner, and it would lose its vote with etcd 3.6; it joins anew";
+    private const string DemotedReason = "it is recorded as a learner and must rejoin to keep its vote with etcd 3.6";
 
     /// <param name="wanted">The manifest's members.</param>
     /// <param name="live">etcd's own list.</param>
@@ -69,14 +68,14 @@ internal static class EtcdSteps
                 ? leave == MayLeave.Nobody
                     ? null
                     : member.Started
-                        ? "it does not answer, and the manifest does not have it"
-                        : "it never started, and the manifest does not have it"
+                        ? "it does not respond and is not in the manifest"
+                        : "it never started and is not in the manifest"
                 : !member.Started
                     ? null
                     : services.TryGetValue(keeper.Name, out EtcdService? service) && service.Host != keeper.Host
-                        ? $"it does not answer on {service.Host}, and the manifest has it on {keeper.Host}"
+                        ? $"it does not respond on {service.Host}, and the manifest places it on {keeper.Host}"
                         : service is { LostData: true }
-                            ? "its data is gone, so it would vote anew under its old name"
+                            ? "it has lost its data and must rejoin as a new member"
                             : null;
             if (reason is not null)
                 return new EtcdStep(EtcdStepKind.RemoveLost, NameOf(member, wanted), Guarded(live, member).Id, reason);
@@ -104,7 +103,7 @@ internal static class EtcdSteps
                         EtcdStepKind.Remove,
                         member.Name,
                         registered.Id,
-                        $"it is to join on {member.Host}, not on {service.Host}"
+                        $"it must join on {member.Host} instead of {service.Host}"
                     );
             }
             if (registered is null)
@@ -112,10 +111,10 @@ internal static class EtcdSteps
                     ? new EtcdStep(live.Voters.Count() % 2 == 0 ? EtcdStepKind.AddVoter : EtcdStepKind.Add, member.Name)
                     : throw new DeployException(
                         ExitCode.PreconditionMissing,
-                        $"{member.Name} cannot join etcd: {NameOf(silent, wanted)} does not answer, and etcd adds no member while a "
-                            + "voting member is down.",
-                        $"Bring {NameOf(silent, wanted)} back; or, if it is gone for good, take it out of the manifest and deploy with "
-                            + "--remove-members, or give its host to another node with 'setup --map'."
+                        $"{member.Name} cannot join etcd, because {NameOf(silent, wanted)} does not respond. etcd does not add members "
+                            + "while a voting member is down.",
+                        $"Bring {NameOf(silent, wanted)} back. If it is permanently lost, remove it from the manifest and run 'deploy "
+                            + "--remove-members', or map its host to another node with 'setup --map'."
                     );
             if (!registered.Started || !registered.Healthy)
                 return new EtcdStep(EtcdStepKind.Start, member.Name, registered.Id);
@@ -187,10 +186,10 @@ internal static class EtcdSteps
         return next is null
             ? throw new DeployException(
                 ExitCode.PreconditionMissing,
-                $"{name} is the last member of etcd that answers; it cannot leave.",
-                "Give etcd the members that it should have first, and remove this one then."
+                $"Cannot remove {name}, because it is the last healthy etcd member.",
+                "Add the new etcd members first, then remove this member."
             )
-            : new EtcdStep(EtcdStepKind.MoveLeader, NameOf(next, wanted), next.Id, $"{name} leads, and leaves");
+            : new EtcdStep(EtcdStepKind.MoveLeader, NameOf(next, wanted), next.Id, $"the current leader {name} is being removed");
     }
 
     private static RegisteredMember Guarded(EtcdCluster live, RegisteredMember leaving) =>
@@ -198,11 +197,10 @@ internal static class EtcdSteps
             ? leaving
             : throw new DeployException(
                 ExitCode.PreconditionMissing,
-                $"Without {leaving.Name} etcd would have no quorum: of its other voting members only "
-                    + $"{live.Voters.Count(v => v != leaving && v.Healthy)} of {live.Voters.Count(v => v != leaving)} answer "
-                    + $"({string.Join(", ", live.Voters.Where(static v => !v.Healthy).Select(static v => v.Name))} do not). Nothing was "
-                    + "changed.",
-                "Bring those back first, or replace them first."
+                $"Removing {leaving.Name} would leave etcd with no quorum: only {live.Voters.Count(v => v != leaving && v.Healthy)} of "
+                    + $"{live.Voters.Count(v => v != leaving)} other voting members respond (not responding: "
+                    + $"{string.Join(", ", live.Voters.Where(static v => !v.Healthy).Select(static v => v.Name))}). Nothing was changed.",
+                "Bring back or replace those members first."
             );
 
     private static EtcdCluster After(EtcdStep step, IReadOnlyList<WantedEtcdMember> wanted, EtcdCluster live) =>

@@ -11,7 +11,7 @@ number() { # JSON FIELD
 followers=() leader=''
 for endpoint in $HAPG_ENDPOINTS; do
   status=$(timeout 6 etcdctl --endpoints="$endpoint" --command-timeout=5s endpoint status -w json 2>/dev/null) ||
-    { echo "$endpoint does not answer, and with another member away the quorum would be at risk" >&2; exit 1; }
+    { echo "$endpoint does not respond, so defragmenting another member would risk the quorum" >&2; exit 1; }
   if [[ $(number "$status" member_id) == "$(number "$status" leader)" ]]; then leader=$endpoint; else followers+=("$endpoint"); fi
 done
 [[ -n $leader ]] || { echo "etcd has no leader" >&2; exit 1; }

@@ -7,7 +7,7 @@
 
 export ETCDCTL_API=3 ETCDCTL_CACERT=/run/secrets/ca.crt
 export ETCDCTL_CERT=/run/secrets/internal-client.crt ETCDCTL_KEY=/run/secrets/internal-client.key
-error="no member answers"
+error="no member responded"
 anywhere() {
   local endpoint said=
   for endpoint in ${HAPG_AT:-$HAPG_ENDPOINTS}; do

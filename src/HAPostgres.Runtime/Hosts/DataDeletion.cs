@@ -14,7 +14,7 @@ public sealed record DataDeletion(bool Wanted, IReadOnlyList<string> Typed)
     {
         if (Wanted)
             context.Report.ConfirmTyped(
-                $"The data of {member.Name} on {member.Host} ({member.Data}) will be deleted permanently; without --delete-data it stays.",
+                $"The data of {member.Name} on {member.Host} ({member.Data}) will be deleted permanently. To keep it, omit --delete-data.",
                 member.Name,
                 Typed.FirstOrDefault(t => t.Trim() == member.Name)
             );
@@ -27,9 +27,9 @@ public sealed record DataDeletion(bool Wanted, IReadOnlyList<string> Typed)
         if (node is not { Ready: true })
             throw new DeployException(
                 ExitCode.PreconditionMissing,
-                $"The data of {member.Name} cannot be deleted: "
-                    + $"{(node is null ? $"no node is labelled as {member.Host}" : $"node {node.Hostname} is down")}.",
-                "Run deploy without --delete-data: the member is removed, and its data stays where it is."
+                $"Cannot delete the data of {member.Name}: "
+                    + $"{(node is null ? $"no node is labeled as {member.Host}" : $"node {node.Hostname} is down")}.",
+                "Run 'deploy' without --delete-data to remove the member and keep its data."
             );
         bool volume = member.Kind == MemberKind.Etcd;
         string problem = await DataRemover.RunAsync(
@@ -44,8 +44,7 @@ public sealed record DataDeletion(bool Wanted, IReadOnlyList<string> Typed)
             throw new DeployException(
                 ExitCode.Failed,
                 $"The data of {member.Name} could not be deleted: {problem}.",
-                "Remove the cause and run the same command again; it continues. Without --delete-data the member is removed, and its "
-                    + "data stays."
+                "Fix the cause, then run the command again to resume. To remove the member and keep its data, omit --delete-data."
             );
     }
 }

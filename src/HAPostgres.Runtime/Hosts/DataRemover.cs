@@ -30,8 +30,8 @@ internal static class DataRemover
         if (failed.Count > 0)
             throw new DeployException(
                 ExitCode.Failed,
-                $"Not all data could be deleted: {string.Join("; ", failed)}.",
-                "Remove the cause and run the same command again; it continues."
+                $"Some data could not be deleted: {string.Join("; ", failed)}.",
+                "Fix the cause, then run the command again to resume."
             );
     }
 

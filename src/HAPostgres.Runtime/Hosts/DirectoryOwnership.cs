@@ -16,9 +16,9 @@ internal static class DirectoryOwnership
             if (state.Mark is { } mark && mark != MarkOf(topology, directory))
             {
                 throw Refuse(
-                    $"{directory.Path} on host '{host}' belongs to the member {mark.Member} of the cluster '{mark.Cluster}' (its file "
-                        + ".hapostgres).",
-                    "Give the manifest another patroni.dataDirectory, or map the host to another node."
+                    $"{directory.Path} on host '{host}' belongs to member {mark.Member} of cluster '{mark.Cluster}', according to its "
+                        + ".hapostgres marker file.",
+                    "Change patroni.dataDirectory in the manifest, or map the host to another node."
                 );
             }
         }
@@ -39,7 +39,7 @@ internal static class DirectoryOwnership
         {
             throw new DeployException(
                 ExitCode.BadUsage,
-                $"--take-data {unknown}: the manifest has no such member of Patroni.",
+                $"--take-data {unknown}: the manifest has no Patroni member with this name.",
                 $"Members: {string.Join(", ", topology.Patroni.Members.Select(static m => m.Name))}."
             );
         }
@@ -50,9 +50,9 @@ internal static class DirectoryOwnership
             if (Doubt(topology, directory, state, nodes[host]) is { } doubt)
             {
                 throw Refuse(
-                    $"{directory.Path} on host '{host}' is not empty, and is not known to be the member's: {doubt}.",
-                    "Give the manifest another patroni.dataDirectory, or move away what is there. "
-                        + $"If all of it is this member's: 'setup --take-data {directory.Member}'; 'remove --all-data' deletes it then."
+                    $"{directory.Path} on host '{host}' is not empty and may not belong to this member: {doubt}.",
+                    "Change patroni.dataDirectory in the manifest, or move the contents elsewhere. If all of the contents belong to "
+                        + $"this member, run 'setup --take-data {directory.Member}'. A later 'remove --all-data' will then delete them."
                 );
             }
         }
@@ -77,15 +77,15 @@ internal static class DirectoryOwnership
     private static string? Doubt(ClusterTopology topology, MemberDirectory directory, DirectoryState state, SwarmNode node)
     {
         if (state.Others.Count > 0)
-            return $"it holds {string.Join(", ", state.Others)}, which no member makes";
+            return $"it contains unexpected files ({string.Join(", ", state.Others)})";
         if (state.HoldsDatabase && state.Cluster != topology.Patroni.Scope)
-            return "its database cluster does not name this cluster (cluster_name)";
+            return "its cluster_name setting does not match this cluster";
         if (state.Owner != HostNeeds.Owner)
             return $"its owner and mode are {state.Owner}, not {HostNeeds.Owner}";
         string label = $"{topology.LabelPrefix}patroni";
         return topology.Patroni.Members.Any(m => m.Name == directory.Member && m.Host == node.Label(label))
             ? null
-            : $"node {node.Hostname} does not carry the label {label} of its host, which an earlier setup set";
+            : $"node {node.Hostname} does not have the {label} label that a previous 'setup' would have set for this host";
     }
 
     private static DirectoryMark MarkOf(ClusterTopology topology, MemberDirectory directory) => new(topology.Name, directory.Member);

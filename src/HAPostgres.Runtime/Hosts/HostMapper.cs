@@ -22,8 +22,8 @@ internal sealed class HostMapper(ClusterTopology topology, IReadOnlyList<SwarmNo
         foreach (string unknown in explicitly.Keys.Where(h => topology.Hosts.All(t => t.Name != h)))
             throw new DeployException(
                 ExitCode.BadUsage,
-                $"--map names the host '{unknown}', which the manifest does not have.",
-                $"Hosts of the manifest: {string.Join(", ", topology.Hosts.Select(static h => h.Name))}."
+                $"--map refers to host '{unknown}', which is not in the manifest.",
+                $"Hosts in the manifest: {string.Join(", ", topology.Hosts.Select(static h => h.Name))}."
             );
         Dictionary<string, SwarmNode> map = [];
         foreach (HostTopology host in topology.Hosts)
@@ -35,9 +35,9 @@ internal sealed class HostMapper(ClusterTopology topology, IReadOnlyList<SwarmNo
                 node
                 ?? throw new DeployException(
                     ExitCode.PreconditionMissing,
-                    $"The swarm has no node named '{host.Name}', and none is labelled as it. Nodes of the swarm: "
+                    $"The swarm has no node named or labeled '{host.Name}'. Available nodes: "
                         + $"{string.Join(", ", nodes.Select(static n => n.Hostname))}.",
-                    $"Say which node it is with --map {host.Name}=<node>, or join the host to the swarm under that name."
+                    $"Select a node with --map {host.Name}=<node>, or join the host to the swarm under that name."
                 );
         }
         CheckDistinct(map);
@@ -52,7 +52,7 @@ internal sealed class HostMapper(ClusterTopology topology, IReadOnlyList<SwarmNo
             throw new DeployException(
                 ExitCode.BadUsage,
                 $"--map {host}={explicitly}: the swarm has no node '{explicitly}'.",
-                $"Nodes of the swarm: {string.Join(", ", nodes.Select(static n => n.Hostname))}."
+                $"Available nodes: {string.Join(", ", nodes.Select(static n => n.Hostname))}."
             );
         if (labelled is null || named is null || labelled == named)
             return labelled ?? named;
@@ -64,13 +64,13 @@ internal sealed class HostMapper(ClusterTopology topology, IReadOnlyList<SwarmNo
             $"docker node update {string.Join(' ', LabelsOf(labelled, host).Select(static l => $"--label-rm {l}"))} {labelled.Hostname}";
         throw new DeployException(
             ExitCode.PreconditionMissing,
-            $"Host '{host}' would be node {named.Hostname}{(explicitly is null ? " by its name" : " by --map")}, but the label {labels} "
-                + $"is on node {labelled.Hostname}, where the member's data may be. Nothing was changed.",
+            $"Host '{host}' maps to node {named.Hostname}{(explicitly is null ? " by name" : " by --map")}, but node {labelled.Hostname} "
+                + $"is labeled {labels} and may hold the member's data. Nothing was changed.",
             explicitly is null
-                ? $"If the data is on {labelled.Hostname}, run again with --map {host}={labelled.Hostname}. If the label is wrong: "
-                    + $"{removal}"
-                : $"If {labelled.Hostname} is lost for good, stop its engine, or wait until the swarm sees it as down, and run again: its "
-                    + $"members are then built anew on {named.Hostname}. If the label is wrong, remove it: {removal}"
+                ? $"If the data is on {labelled.Hostname}, run the command again with --map {host}={labelled.Hostname}. If the label is "
+                    + $"wrong, remove it: {removal}"
+                : $"If {labelled.Hostname} is permanently lost, stop its Docker Engine or wait until the swarm reports it as down. Then "
+                    + $"run the command again to rebuild its members on {named.Hostname}. If the label is wrong, remove it: {removal}"
         );
     }
 
@@ -81,9 +81,9 @@ internal sealed class HostMapper(ClusterTopology topology, IReadOnlyList<SwarmNo
         return found.Count > 1
             ? throw new DeployException(
                 ExitCode.PreconditionMissing,
-                $"More than one node is labelled as host '{host}': {string.Join(", ", labels)}.",
-                $"Remove the wrong label: docker node update --label-rm {LabelsOf(found[^1], host).First()} {found[^1].Hostname} (or on "
-                    + "the other node)."
+                $"More than one node is labeled as host '{host}': {string.Join(", ", labels)}.",
+                $"Remove the label from the wrong node, for example: docker node update --label-rm {LabelsOf(found[^1], host).First()} "
+                    + $"{found[^1].Hostname}"
             )
             : found.FirstOrDefault();
     }
@@ -100,7 +100,7 @@ internal sealed class HostMapper(ClusterTopology topology, IReadOnlyList<SwarmNo
             ? throw new DeployException(
                 ExitCode.PreconditionMissing,
                 $"The swarm has {ready.Count} ready nodes named '{name}'.",
-                $"Name the one that is meant by its id: --map {name}=<id> ({string.Join(", ", ready.Select(static n => n.Id))})."
+                $"Select a node by its ID: --map {name}=<id> ({string.Join(", ", ready.Select(static n => n.Id))})."
             )
             : ready.FirstOrDefault() ?? found.FirstOrDefault();
     }
@@ -114,10 +114,10 @@ internal sealed class HostMapper(ClusterTopology topology, IReadOnlyList<SwarmNo
         {
             throw new DeployException(
                 ExitCode.PreconditionMissing,
-                $"The hosts {string.Join(" and ", shared.Select(static m => $"'{m.Key}'"))} would be the same node, "
+                $"Hosts {string.Join(" and ", shared.Select(static m => $"'{m.Key}'"))} map to the same node, "
                     + $"{shared.First().Value.Hostname}. Nothing was changed.",
-                $"Look at its labels with 'docker node inspect {shared.First().Value.Hostname} --format {{{{.Spec.Labels}}}}' and remove "
-                    + "the wrong one with 'docker node update --label-rm', or say which node is which with --map."
+                $"Check its labels with 'docker node inspect {shared.First().Value.Hostname} --format {{{{.Spec.Labels}}}}' and remove "
+                    + "the wrong label with 'docker node update --label-rm', or assign the nodes with --map."
             );
         }
     }

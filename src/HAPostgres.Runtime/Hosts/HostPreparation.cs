@@ -36,8 +36,8 @@ internal static class HostPreparation
         if (!result.Succeeded)
             throw new DeployException(
                 ExitCode.Failed,
-                $"Node {node.Hostname} could not be made ready: {result.Error}.",
-                "Run setup again; what is done already is kept."
+                $"Could not prepare node {node.Hostname}: {result.Error}.",
+                "Run 'setup' again to resume."
             );
     }
 }

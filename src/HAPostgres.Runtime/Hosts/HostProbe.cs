@@ -31,11 +31,8 @@ internal static class HostProbe
             hosts.Select(h => RunAsync(context.Jobs, context.Topology, context.Topology.Name, h.Key, h.Value, cancel))
         );
         Dictionary<string, HostState> byHost = hosts.Keys.Zip(states).ToDictionary(static p => p.First, static p => p.Second);
-        foreach ((string host, _) in byHost.Where(static s => !s.Value.EngineReached))
-            context.Report.Warn(
-                "host",
-                $"{host}: no engine socket at /run/docker.sock, so images and volumes of this host are not checked"
-            );
+        if (byHost.Where(static s => !s.Value.EngineReached).Select(static s => s.Key).ToList() is { Count: > 0 } skipped)
+            context.Report.Warn(string.Join(", ", skipped), "no Docker socket at /run/docker.sock, so images and volumes were not checked");
         return byHost;
     }
 
@@ -74,7 +71,7 @@ internal static class HostProbe
             throw Failure(
                 result with
                 {
-                    Error = $"its engine does not say whether it has {undecided}",
+                    Error = $"Docker Engine did not report whether {undecided} exists",
                 },
                 topology.Patroni.Image,
                 host,
@@ -87,7 +84,7 @@ internal static class HostProbe
             : throw Failure(
                 result with
                 {
-                    Error = $"its answer is incomplete: {result.Output.Trim()}",
+                    Error = $"the probe returned incomplete output: {result.Output.Trim()}",
                 },
                 topology.Patroni.Image,
                 host,
@@ -129,9 +126,9 @@ internal static class HostProbe
             ? ImageCheck.Missing([(image, node.Hostname)])
             : new DeployException(
                 ExitCode.PreconditionMissing,
-                $"Host '{host}' (node {node.Hostname}) could not be read: {result.Error}.",
-                $"A one-shot service of {image} runs there as root with the host's file system mounted. See 'docker node ps "
-                    + $"{node.Hostname}' for more."
+                $"Could not inspect host '{host}' (node {node.Hostname}): {result.Error}.",
+                $"The inspection job runs {image} as root with the host's file system mounted. Run 'docker node ps {node.Hostname}' for "
+                    + "details."
             );
 }
 

@@ -35,7 +35,8 @@ internal sealed record ImageContents(IReadOnlyList<string> Lacks, IReadOnlyList<
             throw new DeployException(
                 ExitCode.PreconditionMissing,
                 $"{string.Join("; ", found)}. No service was changed.",
-                "Build FROM the cluster's own image, or leave the setting out. The rendered images/README.md says what one needs."
+                "Build the custom image FROM the cluster's default image, or remove the setting. The generated images/README.md lists "
+                    + "the requirements."
             );
 
         async Task<string?> FaultAsync(ServiceKind kind, string image)
@@ -53,9 +54,9 @@ internal sealed record ImageContents(IReadOnlyList<string> Lacks, IReadOnlyList<
                         $"{image} does not contain the module {CommitModule.Library}: {CommitModule.Risk}. Rebuild the image from this "
                             + "release's Patroni image."
                     );
-                return seen.Lacks.Count == 0 ? null : $"The image {image} lacks {string.Join(", ", seen.Lacks)}";
+                return seen.Lacks.Count == 0 ? null : $"Image {image} is missing {string.Join(", ", seen.Lacks)}";
             }
-            context.Report.Warn("images", $"whether {image} has all that the stack needs is not known: {why}");
+            context.Report.Warn("images", $"could not check the contents of {image}: {why}");
             return null;
         }
     }
@@ -77,7 +78,7 @@ internal sealed record ImageContents(IReadOnlyList<string> Lacks, IReadOnlyList<
     )
     {
         if (node is null)
-            return Observation.NotSeen<ImageContents>("no host that is up has it");
+            return Observation.NotSeen<ImageContents>("no available host has the image");
         SwarmJob job = new()
         {
             Purpose = "image",

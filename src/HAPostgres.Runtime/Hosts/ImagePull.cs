@@ -94,14 +94,14 @@ internal static class ImagePull
     /// <summary>What <see cref="RunAsync"/> will do about a missing image, for a plan.</summary>
     public static string Describe(string image, string host) =>
         OwnImages.IsLocal(image)
-            ? $"{host} is missing {image}: build or load it there, unless the host has {OwnImages.Unqualified(image)}, which will be tagged"
-        : OwnImages.IsUnqualified(image) ? $"{host} is missing {image}: build or load it there"
+            ? $"tag {OwnImages.Unqualified(image)} as {image} on {host} (if the host has neither image, build or load it there first)"
+        : OwnImages.IsUnqualified(image) ? $"require {image} on {host}, where it is missing: build or load it there first"
         : $"pull {image} on {host}";
 
     private static DeployException Failure(SwarmNode node, string image, SwarmJobResult result) =>
         new(
             ExitCode.Failed,
-            $"{node.Hostname} could not get {image}: {result.Error}.",
-            "Run the same command again when the cause is gone; what is done already is kept."
+            $"Could not pull or tag {image} on {node.Hostname}: {result.Error}.",
+            "Fix the cause, then run the command again to resume."
         );
 }

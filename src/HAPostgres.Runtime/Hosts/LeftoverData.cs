@@ -20,22 +20,26 @@ internal static class LeftoverData
                 h.Value.Directories.Where(static d => d.Content == "file").Select(d => (h.Key, d))
             )
         )
-            throw new DeployException(ExitCode.PreconditionMissing, $"{file.Path} on host '{host}' is not a directory.", "Move it away.");
+            throw new DeployException(
+                ExitCode.PreconditionMissing,
+                $"{file.Path} on host '{host}' is not a directory.",
+                "Move or rename the file."
+            );
         foreach ((string host, DirectoryState directory) in found)
         {
             if (directory.Version != topology.Postgres.Version.ToString(System.Globalization.CultureInfo.InvariantCulture))
                 throw Refuse(
-                    $"{directory.Path} on host '{host}' holds data of PostgreSQL {directory.Version}, and the manifest says "
+                    $"{directory.Path} on host '{host}' contains PostgreSQL {directory.Version} data, but the manifest specifies version "
                         + $"{topology.Postgres.Version}."
                 );
             if (directory.Cluster.Length > 0 && directory.Cluster != topology.Patroni.Scope)
                 throw Refuse(
-                    $"{directory.Path} on host '{host}' holds the data of another cluster, '{directory.Cluster}' (this one is "
+                    $"{directory.Path} on host '{host}' contains the data of another cluster, '{directory.Cluster}' (expected "
                         + $"'{topology.Patroni.Scope}')."
                 );
             // Patroni neither starts nor replaces such a directory: the member would wait for ever.
             if (directory.System.Length == 0)
-                throw Refuse($"{directory.Path} on host '{host}' holds a database cluster whose control file cannot be read.");
+                throw Refuse($"{directory.Path} on host '{host}' contains a database cluster whose control file cannot be read.");
         }
         List<IGrouping<string, (string Host, DirectoryState Directory)>> systems =
         [
@@ -43,7 +47,7 @@ internal static class LeftoverData
         ];
         IEnumerable<string> places = systems.Select(static s => $"{s.Key} on {string.Join(", ", s.Select(static f => f.Host))}");
         if (systems.Count > 1)
-            throw Refuse($"The hosts hold data of {systems.Count} different database clusters: {string.Join("; ", places)}.");
+            throw Refuse($"The hosts contain data from {systems.Count} different database clusters: {string.Join("; ", places)}.");
         List<string> volumes =
         [
             .. hosts.Where(static h => h.Value.Volumes.Count > 0).Select(static h => $"{string.Join(", ", h.Value.Volumes)} on {h.Key}"),
@@ -52,9 +56,9 @@ internal static class LeftoverData
         {
             throw new DeployException(
                 ExitCode.PreconditionMissing,
-                $"etcd's volumes of an earlier cluster are still there ({string.Join("; ", volumes)}), while no host has its data: "
-                    + "Patroni would wait for ever for a leader that is gone.",
-                "If that data is really gone, remove the volumes with 'remove --etcd-volumes' and run again."
+                $"Found etcd volumes from a previous cluster ({string.Join("; ", volumes)}), but no host has its PostgreSQL data. "
+                    + "Patroni would wait indefinitely for the previous leader.",
+                "If the PostgreSQL data is permanently gone, run 'remove --etcd-volumes', then run this command again."
             );
         }
     }
@@ -63,7 +67,7 @@ internal static class LeftoverData
         new(
             ExitCode.PreconditionMissing,
             message + " Nothing was changed.",
-            "Move that directory away if it is still needed; or delete all data of this cluster with 'remove --all-data'; or give the "
-                + "manifest another patroni.dataDirectory."
+            "If you still need the data, move the directory elsewhere or change patroni.dataDirectory in the manifest. To delete all "
+                + "data of this cluster, run 'remove --all-data'."
         );
 }

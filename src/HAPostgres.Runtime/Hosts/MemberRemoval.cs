@@ -32,9 +32,9 @@ internal sealed class MemberRemoval(CommandContext context, DataDeletion deletio
             Successor(view)
             ?? throw new DeployException(
                 ExitCode.Failed,
-                $"{leader.Name} leads and leaves the manifest, and no member that stays can take over ({string.Join("; ", view.Members)}). "
-                    + "No member was changed.",
-                "Run deploy again when one of them streams and is synchronous; 'status' shows them."
+                $"The leader {leader.Name} is no longer in the manifest, and no remaining member can be promoted "
+                    + $"({string.Join("; ", view.Members)}). No member was changed.",
+                "Wait until 'status' shows a remaining member as a streaming, synchronous replica, then run 'deploy' again."
             );
         await HandOverAsync(leader, next, cancel);
     }
@@ -73,13 +73,16 @@ internal sealed class MemberRemoval(CommandContext context, DataDeletion deletio
                 cancel
             )
         )
-            context.Report.Warn(member.Name, $"Patroni still lists it {limit.TotalSeconds:0} s after its end; it forgets it by itself");
+            context.Report.Warn(
+                member.Name,
+                $"still listed by Patroni {limit.TotalSeconds:0} s after it stopped. The entry expires automatically."
+            );
         await HealthyAsync(static _ => true, cancel);
     }
 
     private async Task HandOverAsync(MemberView leader, MemberView next, CancellationToken cancel)
     {
-        context.Report.Line("patroni", $"{leader.Name} hands over to {next.Name}");
+        context.Report.Line("patroni", $"switching over from {leader.Name} to {next.Name}");
         await Switchover.RunAsync(context, next.Name, cancel);
     }
 
@@ -95,19 +98,21 @@ internal sealed class MemberRemoval(CommandContext context, DataDeletion deletio
     {
         ClusterView? healthy = null;
         string missing = "";
+        WaitProgress progress = new(context.Report, context.Clock);
         await Wait.UntilAsync(
             context.Clock,
             context.Options.Timeout,
             async () =>
             {
                 if (!(await context.Observer.LookAsync(cancel)).IsSeen(out ClusterView? view, out string? reason))
-                    missing = $"the cluster could not be read ({reason})";
+                    missing = $"the cluster state could not be read ({reason})";
                 else if (ClusterHealth.Missing(Topology, view) is { } lacking)
                     missing = lacking;
                 else if (!condition(view))
-                    missing = $"none of those that stay can take over ({string.Join("; ", view.Members)})";
+                    missing = $"no remaining member can be promoted ({string.Join("; ", view.Members)})";
                 else
                     healthy = view;
+                progress.Report(healthy is null ? missing : null);
                 return healthy is not null;
             },
             cancel
@@ -115,8 +120,8 @@ internal sealed class MemberRemoval(CommandContext context, DataDeletion deletio
         return healthy
             ?? throw new DeployException(
                 ExitCode.TimedOut,
-                $"No more members were removed: {missing} after {context.Options.Timeout.TotalSeconds:0} s.",
-                "Run deploy again when the cause is gone; it continues."
+                $"Member removal timed out after {context.Options.Timeout.TotalSeconds:0} s: {missing}. No more members were removed.",
+                "Fix the cause, then run 'deploy' again to resume."
             );
     }
 
@@ -137,8 +142,7 @@ internal sealed class MemberRemoval(CommandContext context, DataDeletion deletio
         }
         context.Report.Good(
             "removed",
-            $"{member.Name}; "
-                + $"{(deletion.Wanted ? "its data is deleted" : $"its data stays: {member.Data} on {node?.Hostname ?? member.Host}")}"
+            $"{member.Name} ({(deletion.Wanted ? "data deleted" : $"data kept in {member.Data} on {node?.Hostname ?? member.Host}")})"
         );
     }
 

@@ -70,9 +70,9 @@ internal static class NodeLabels
             {
                 throw new DeployException(
                     ExitCode.PreconditionMissing,
-                    $"Node {node.Hostname}, which is to be host '{host}', is already labelled {name}={other}: the data of another member "
-                        + "may be there. Nothing was changed.",
-                    $"If the label is wrong: docker node update --label-rm {name} {node.Hostname}. If it is right, choose another node "
+                    $"Cannot use node {node.Hostname} as host '{host}': it is already labeled {name}={other} and may hold another "
+                        + "member's data. Nothing was changed.",
+                    $"If the label is wrong, run 'docker node update --label-rm {name} {node.Hostname}'. Otherwise, choose another node "
                         + $"for '{host}' with --map."
                 );
             }

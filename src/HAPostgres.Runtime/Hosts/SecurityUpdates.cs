@@ -11,7 +11,7 @@ namespace HAPostgres.Runtime.Hosts;
 /// </summary>
 internal static class SecurityUpdates
 {
-    public const string Remedy = "Build the images anew (images/build.sh --no-cache --tag TAG), name TAG as images.tag, and deploy.";
+    public const string Remedy = "Rebuild the images with 'images/build.sh --no-cache --tag TAG', set images.tag to TAG, and deploy.";
 
     /// <summary>Asks in each image, on one host that runs it. Of one that gets no answer the earlier answer stays.</summary>
     /// <returns>What could not be found out, and why.</returns>
@@ -19,7 +19,7 @@ internal static class SecurityUpdates
     {
         Dictionary<string, string> running = await RunningAsync(context, cancel);
         if (running.Count == 0)
-            return ["security updates: no container of the cluster runs; images/build.sh --updates asks without one"];
+            return ["security updates: the cluster has no running container (use 'images/build.sh --updates' instead)"];
         List<ImageUpdates> found = [];
         List<string> unseen = [];
         foreach ((string image, string node) in running)
@@ -61,8 +61,8 @@ internal static class SecurityUpdates
     /// <returns>A line for each of <see cref="KnownAsync"/>.</returns>
     public static async Task<IEnumerable<string>> NotesAsync(CommandContext context, CancellationToken cancel) =>
         (await KnownAsync(context, cancel)).IsSeen(out IReadOnlyList<ImageUpdates>? known, out string? reason)
-            ? known.Select(static u => $"{u.Image} {u.Describe()}. {Remedy}")
-            : [$"whether images lack security updates is not known: {reason}"];
+            ? known.Select(static u => $"{u.Image}: {u.Describe()}. {Remedy}")
+            : [$"could not check the images for security updates: {reason}"];
 
     private static StoredList<ImageUpdates> Stored(CommandContext context) => new(context, "updates");
 
@@ -78,5 +78,5 @@ internal static class SecurityUpdates
 internal sealed record ImageUpdates(string Image, DateTimeOffset At, IReadOnlyList<string> Packages)
 {
     public string Describe() =>
-        string.Create(CultureInfo.InvariantCulture, $"lacks security updates, as of {At:yyyy-MM-dd}: {string.Join(", ", Packages)}");
+        string.Create(CultureInfo.InvariantCulture, $"security updates available as of {At:yyyy-MM-dd}: {string.Join(", ", Packages)}");
 }

@@ -29,7 +29,7 @@ internal static class ServiceScale
         foreach (string member in context.Topology.Patroni.Members.Select(static m => m.Name))
             await Cleanup.TryAsync(
                 context.Report,
-                $"{member} is still stopped; 'deploy' starts it",
+                $"could not start {member} (run 'deploy' to start it)",
                 () => SetAsync(context, $"{context.Topology.Name}_{member}", 1, CancellationToken.None)
             );
     }
@@ -51,8 +51,8 @@ internal static class ServiceScale
         if (!ended)
             throw new DeployException(
                 ExitCode.TimedOut,
-                $"{service} still runs {limit.TotalSeconds:0} s after it was told to stop.",
-                "Run the same command again; it continues."
+                $"{service} did not stop within {limit.TotalSeconds:0} s.",
+                "Run the command again to resume."
             );
     }
 

@@ -9,9 +9,9 @@ internal static class TaskHistory
     public static (string What, string Remedy)? Advice(long? limit) =>
         limit is >= 0 and < Least
             ? (
-                $"it forgets a failed task as soon as there is another (its task history limit is {limit}): 'deploy' waits until its "
-                    + "time-out instead of saying why a service does not start, and does not see that a member of etcd has lost its data",
-                "'docker swarm update --task-history-limit 5' is the engine's default, and holds for the whole swarm."
+                $"the task history limit is {limit}, so Swarm discards failed tasks. Without them, 'deploy' times out instead of "
+                    + "reporting why a service does not start, and cannot detect that an etcd member has lost its data",
+                "Run 'docker swarm update --task-history-limit 5' to restore Docker's default. The setting applies to the whole swarm."
             )
             : null;
 }

@@ -8,7 +8,7 @@
 api() { curl -s --max-time 30 --unix-socket "$socket" "$@"; }
 failed=0
 if [ -n "$HAPG_VOLUMES" ] && [ -z "$socket" ]; then
-  echo "no engine socket at /run/docker.sock" >&2
+  echo "no Docker socket at /run/docker.sock" >&2
   exit 1
 fi
 for volume in $HAPG_VOLUMES; do
@@ -33,7 +33,7 @@ for entry in $HAPG_DIRECTORIES; do
   if [ ! -e "$mark" ]; then
     # A mount point that was emptied before stays as it is.
     [ -n "$(find "/host$directory" -mindepth 1 -maxdepth 1 ! -name lost+found -print -quit)" ] || continue
-    echo "$directory has no mark of this cluster, so nothing in it was deleted" >&2
+    echo "$directory has no marker file for this cluster, so nothing in it was deleted" >&2
     failed=1
     continue
   fi
@@ -45,7 +45,7 @@ for entry in $HAPG_DIRECTORIES; do
   # A container holds the lock on its data directory until its last process is gone (images/shared/hold-directory.sh).
   exec {lock}<"/host$directory"
   if ! flock --exclusive --wait "${HAPG_LOCK_WAIT:-120}" "$lock"; then
-    holder=$(cat "/host$directory/.hapostgres.lock" 2>/dev/null || echo "a process of this host")
+    holder=$(cat "/host$directory/.hapostgres.lock" 2>/dev/null || echo "a process on this host")
     echo "$directory is still in use by $holder: nothing in it was deleted" >&2
     failed=1
     continue

@@ -19,7 +19,7 @@ for program in $HAPG_PROGRAMS; do
 done
 
 [[ -x $HAPG_BIN/postgres ]] || exit 0
-id --user --name >/dev/null 2>&1 || echo "lacks|a user with the id $EUID"
+id --user --name >/dev/null 2>&1 || echo "lacks|a user with UID $EUID"
 for locale in $HAPG_LOCALES; do
   [[ -z $(exec 2>&1; LC_ALL=$locale) ]] || echo "lacks|the locale $locale"
 done

@@ -20,7 +20,7 @@ for entry in $HAPG_DIRECTORIES; do
       *" $entry "*) ;;
       *)
         if [ -n "$found" ]; then
-          echo "$directory is not empty ($found) and has no mark of this cluster" >&2
+          echo "$directory is not empty ($found) and has no marker file for this cluster" >&2
           exit 1
         fi
         ;;
@@ -34,7 +34,7 @@ for entry in $HAPG_DIRECTORIES; do
     # A container holds the lock on its data directory until its last process is gone (images/shared/hold-directory.sh).
     exec {lock}<"/host$directory"
     flock --exclusive --nonblock "$lock" || {
-      holder=$(cat "/host$directory/.hapostgres.lock" 2>/dev/null || echo "a process of this host")
+      holder=$(cat "/host$directory/.hapostgres.lock" 2>/dev/null || echo "a process on this host")
       echo "$directory is in use by $holder: its owner and mode were not changed" >&2
       exit 1
     }

@@ -17,6 +17,6 @@ internal static class Cleanup
             CancellationToken.None
         );
         if (!done.IsSeen(out _, out string? reason))
-            report.Warn("left", $"{otherwise}: {reason}");
+            report.Warn("cleanup", $"{otherwise}: {reason}");
     }
 }

@@ -58,11 +58,21 @@ internal sealed class Reporter
     /// <summary>Whether a person sits in front of it who can answer.</summary>
     public bool Interactive { get; }
 
+    /// <summary>Whether <c>--verbose</c> was passed.</summary>
+    public bool Verbose { get; init; }
+
     public IReadOnlyList<StepResult> Steps => _steps;
 
     public TimeSpan Elapsed => _clock.Elapsed;
 
     public void Line(string subject, string text) => Write(ProgressKind.Information, subject, text);
+
+    /// <summary>Printed only with <c>--verbose</c>. Library callers always receive it.</summary>
+    public void Detail(string subject, string text)
+    {
+        if (Verbose || _progress is not null)
+            Line(subject, text);
+    }
 
     public void Good(string subject, string text) => Write(ProgressKind.Good, subject, text);
 
@@ -77,7 +87,24 @@ internal sealed class Reporter
             Console.MarkupLine($"[{colour}]{Markup.Escape(text)}[/]");
     }
 
-    /// <summary>Runs one step of a command and keeps its duration for the summary.</summary>
+    /// <summary>Prints that a step starts, such as "Stopping all members".</summary>
+    public void Step(string text) => Write(ProgressKind.Information, "step", text, showSubject: false);
+
+    /// <summary>Prints <paramref name="text"/>, then runs the step.</summary>
+    /// <param name="title">The name of the step's span, which must stay stable.</param>
+    public Task<T> StepAsync<T>(string title, string text, Func<Task<T>> work, Func<T, bool>? succeeded = null)
+    {
+        Step(text);
+        return StepAsync(title, work, succeeded);
+    }
+
+    public Task StepAsync(string title, string text, Func<Task> work)
+    {
+        Step(text);
+        return StepAsync(title, work);
+    }
+
+    /// <summary>Runs one step of a command without printing it, and keeps its duration for the summary.</summary>
     /// <param name="succeeded">Whether a step that came to its end has also found what it should; without this, every one has.</param>
     public async Task<T> StepAsync<T>(string title, Func<Task<T>> work, Func<T, bool>? succeeded = null)
     {
@@ -135,7 +162,7 @@ internal sealed class Reporter
 
     public void Summary()
     {
-        if (_steps.Count == 0)
+        if (!Verbose || _steps.Count == 0)
             return;
         if (!Interactive)
         {
@@ -232,10 +259,10 @@ internal sealed class Reporter
             throw new DeployException(
                 ExitCode.NotConfirmed,
                 $"Not confirmed: {question}",
-                "There is no terminal to ask on. Run again with --yes to agree beforehand."
+                "There is no terminal for the prompt. Rerun the command with --yes to confirm."
             );
         if (!Console.Confirm(Markup.Escape(question), defaultValue: false))
-            throw new DeployException(ExitCode.NotConfirmed, "Stopped, as you answered no. Nothing was changed by this step.");
+            throw new DeployException(ExitCode.NotConfirmed, "Canceled at the prompt. Nothing was changed by this step.");
     }
 
     /// <summary>Asks for a name to be typed, where data would be gone. <c>--yes</c> does not stand for it.</summary>
@@ -245,19 +272,21 @@ internal sealed class Reporter
         if (given is null && Interactive)
         {
             Bad("warning", warning);
-            given = Console.Ask<string>(Markup.Escape($"Type {wanted} to go on:"));
+            given = Console.Ask<string>(Markup.Escape($"Type {wanted} to continue:"));
         }
+        else if (given?.Trim() == wanted)
+            Warn("confirmed", warning);
         if (given?.Trim() != wanted)
             throw new DeployException(
                 ExitCode.NotConfirmed,
-                $"Nothing was changed, since it was not confirmed. {warning}",
-                $"Type {wanted}, or give --confirm {wanted}. --yes does not stand for it."
+                $"Nothing was changed because the operation was not confirmed. {warning}",
+                $"Type {wanted} at the prompt, or pass --confirm {wanted}. --yes is not sufficient."
             );
     }
 
     public static string Seconds(TimeSpan time) => time.TotalSeconds.ToString("0.0", CultureInfo.InvariantCulture) + " s";
 
-    private void Write(ProgressKind kind, string subject, string text)
+    private void Write(ProgressKind kind, string subject, string text, bool showSubject = true)
     {
         if (_progress is not null)
         {
@@ -272,8 +301,9 @@ internal sealed class Reporter
             _ => "grey",
         };
         string time = _clock.Elapsed.TotalSeconds.ToString("0.0", CultureInfo.InvariantCulture).PadLeft(5);
+        string label = showSubject ? $"[{colour}]{Markup.Escape(subject)}[/]: " : "";
         lock (_lock)
-            Console.MarkupLineInterpolated($"[grey][[{time}s]][/] [{colour}]{subject}[/]: {text}");
+            Console.MarkupLine($"[grey][[{time}s]][/] {label}{Markup.Escape(text)}");
     }
 }
 

@@ -15,13 +15,13 @@ internal static class CandidateChoice
             throw new DeployException(
                 ExitCode.Failed,
                 "There is no leader to switch over from.",
-                "If it does not come back by itself, 'failover --to <member>' makes another member the leader."
+                "If Patroni does not elect a leader automatically, run 'failover --to <member>'."
             );
         if (view.Paused)
             throw new DeployException(
                 ExitCode.Failed,
-                "The cluster is in maintenance mode: Patroni leaves it alone, and so does a switchover.",
-                "End it with 'resume' first."
+                "Cannot switch over while the cluster is in maintenance mode.",
+                "Run 'resume' first."
             );
         if (to is null)
         {
@@ -32,15 +32,15 @@ internal static class CandidateChoice
                 ?? throw new DeployException(
                     ExitCode.Failed,
                     $"No replica can take over from {leader.Name}: {Reasons(topology, view, leader)}.",
-                    "Look at 'status' and 'doctor'; a replica that is behind catches up by itself, a broken one is rebuilt with 'reinit'."
+                    "Check 'status' and 'doctor'. Wait for a lagging replica to catch up, or rebuild a broken replica with 'reinit'."
                 );
         }
         MemberView candidate = Find(topology, view, to);
         if (candidate.Name == leader.Name)
             throw new DeployException(
                 ExitCode.BadUsage,
-                $"{to} is the leader already.",
-                $"Leave --to out, or name another member: {Names(view.Replicas)}."
+                $"{to} is already the leader.",
+                $"Omit --to, or specify another member: {Names(view.Replicas)}."
             );
         return IneligibleBecause(topology, leader, candidate) is { } reason
             ? throw new DeployException(
@@ -58,8 +58,8 @@ internal static class CandidateChoice
             topology.Patroni.Members.Any(m => m.Name == name)
                 ? throw new DeployException(
                     ExitCode.Failed,
-                    $"{name} is down: Patroni's view of the cluster has only {Names(view.Members)}.",
-                    $"'logs {name}' shows why."
+                    $"{name} is down. Patroni lists only {Names(view.Members)}.",
+                    $"Run 'logs {name}' to find the cause."
                 )
                 : throw new DeployException(ExitCode.BadUsage, $"There is no member '{name}'.", $"Members: {Names(view.Members)}.")
         );
@@ -68,25 +68,27 @@ internal static class CandidateChoice
     public static string? IneligibleBecause(ClusterTopology topology, MemberView leader, MemberView replica)
     {
         PatroniTopology patroni = topology.Patroni;
-        return patroni.Members.FirstOrDefault(m => m.Name == replica.Name) is { NoFailover: true }
-                ? "may never lead (noFailover in the manifest)"
-            : !replica.Streams(topology.Postgres.Version) ? $"does not stream (state {replica.State})"
-            : replica.Timeline != leader.Timeline ? $"is on timeline {replica.Timeline}, the leader on {leader.Timeline}"
+        return patroni.Members.FirstOrDefault(m => m.Name == replica.Name) is { NoFailover: true } ? "has noFailover set in the manifest"
+            : !replica.Streams(topology.Postgres.Version) ? $"is not streaming (state {replica.State})"
+            : replica.Timeline != leader.Timeline ? $"is on timeline {replica.Timeline}, but the leader is on timeline {leader.Timeline}"
             // No commit of the cluster that a standby cluster follows waits for it.
             : patroni.SynchronousMode != SynchronousMode.Off && leader.Role != MemberView.StandbyLeader && !replica.IsSynchronous
-                ? "is not synchronous, so acknowledged rows could be lost"
-            : replica.Lag is not { } lag ? "does not say how far it lags"
+                ? "is not synchronous, so acknowledged commits could be lost"
+            : replica.Lag is not { } lag ? "has an unknown replication lag"
             : patroni.MaximumLagOnFailover is ByteSize limit && lag > limit.Bytes
-                ? $"lags {lag} bytes, more than maximumLagOnFailover {limit}"
+                ? $"lags by {lag} bytes, which exceeds maximumLagOnFailover ({limit})"
             // Nothing would be lost, but writes would stop until the leader has sent it all: no reason to give up a leader that works.
             : lag > topology.HAProxy.ReplicasMaximumLag.Bytes
-                ? $"lags {lag} bytes, more than replicasMaximumLag {topology.HAProxy.ReplicasMaximumLag}"
+                ? $"lags by {lag} bytes, which exceeds replicasMaximumLag ({topology.HAProxy.ReplicasMaximumLag})"
             : null;
     }
 
     private static string Reasons(ClusterTopology topology, ClusterView view, MemberView leader)
     {
-        string reasons = string.Join("; ", view.Replicas.Select(r => $"{r.Name} {IneligibleBecause(topology, leader, r) ?? "is fit"}"));
+        string reasons = string.Join(
+            "; ",
+            view.Replicas.Select(r => $"{r.Name} {IneligibleBecause(topology, leader, r) ?? "is eligible"}")
+        );
         return reasons.Length > 0 ? reasons : "there is no other member";
     }
 

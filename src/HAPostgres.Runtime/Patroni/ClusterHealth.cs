@@ -17,6 +17,7 @@ internal static class ClusterHealth
     {
         ClusterView? healthy = null;
         string? missing = null;
+        WaitProgress progress = new(context.Report, context.Clock);
         await Wait.UntilAsync(
             context.Clock,
             context.Options.Timeout,
@@ -24,6 +25,7 @@ internal static class ClusterHealth
             {
                 Observation<ClusterView> now = await context.Observer.LookAsync(cancel);
                 missing = Missing(context.Topology, now, away);
+                progress.Report(missing);
                 return missing is null && now.IsSeen(out healthy, out _);
             },
             cancel
@@ -32,15 +34,17 @@ internal static class ClusterHealth
             throw new DeployException(
                 ExitCode.TimedOut,
                 $"The cluster is not healthy after {context.Options.Timeout.TotalSeconds:0} s: {missing}.",
-                "'status' and 'doctor' show why. A member that restarts or copies data may still catch up."
+                "Run 'status' and 'doctor' to find the cause. A member that is restarting or copying data may still catch up."
             );
-        context.Report.Good("members", string.Join("; ", healthy.Members));
+        context.Report.Detail("members", string.Join("; ", healthy.Members));
         return healthy;
     }
 
     /// <returns>What is missing, or why it could not be read; null where all of it is there.</returns>
     public static string? Missing(ClusterTopology topology, Observation<ClusterView> look, IReadOnlySet<string> away) =>
-        look.IsSeen(out ClusterView? view, out string? reason) ? Missing(topology, view, away) : $"its state could not be read: {reason}";
+        look.IsSeen(out ClusterView? view, out string? reason)
+            ? Missing(topology, view, away)
+            : $"the cluster state could not be read: {reason}";
 
     /// <returns>What is missing; null where nothing is.</returns>
     public static string? Missing(ClusterTopology topology, ClusterView view) => Missing(topology, view, s_nobody);
@@ -68,7 +72,7 @@ internal static class ClusterHealth
             if (!member.Streams(topology.Postgres.Version))
                 return (name, $"{name} is {member.State}");
             if (member.Timeline != leader.Timeline)
-                return (name, $"{name} is on timeline {member.Timeline}, the leader on {leader.Timeline}");
+                return (name, $"{name} is on timeline {member.Timeline}, but the leader is on timeline {leader.Timeline}");
             if (member.Lag is not <= CaughtUp)
                 return (name, member.Lag is { } lag ? $"{name} lags by {lag} bytes" : $"the lag of {name} is unknown");
         }

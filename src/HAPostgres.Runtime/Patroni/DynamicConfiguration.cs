@@ -82,7 +82,7 @@ internal static class DynamicConfiguration
 
     private static async Task<JsonObject> RequestAsync(CommandContext context, JsonObject? patch, CancellationToken cancel)
     {
-        string what = $"{(patch is null ? "Reading" : "A change of")} Patroni's dynamic configuration";
+        string what = $"The request to {(patch is null ? "read" : "change")} Patroni's dynamic configuration";
         PatroniAnswer answer = (
             await PatroniApi.AskAnyAsync(context, patch is null ? "GET" : "PATCH", "/config", patch?.ToJsonString() ?? "", cancel)
         ).Succeeded(what);

@@ -52,10 +52,10 @@ internal abstract record Leadership
     public static async Task<DeployException> NotSeenAsync(CommandContext context, NotSeen notSeen, string so, CancellationToken cancel) =>
         new(
             ExitCode.PreconditionMissing,
-            $"{so}, because the leader of {context.Topology.Name} could not be read: {notSeen.Reason}.",
-            $"Let this machine reach the status port of one of its hosts, {await context.Observer.PortsAsync(cancel)}, or fix what keeps "
-                + "its members from answering; then run deploy again. "
-                + $"Exclude a member that is down for good: docker service scale {context.Topology.Name}_<member>=0."
+            $"{so}, because the leader of {context.Topology.Name} could not be determined: {notSeen.Reason}.",
+            $"Check that the members respond and that this machine can reach a status port: {await context.Observer.PortsAsync(cancel)}. "
+                + "Then run 'deploy' again. If a member is permanently down, exclude it with 'docker service scale "
+                + $"{context.Topology.Name}_<member>=0'."
         );
 
     /// <summary>By what the members say, asked from inside the cluster.</summary>
@@ -72,7 +72,7 @@ internal abstract record Leadership
         {
             return view.Leader is not { } holder ? new Leaderless("Patroni has no leader in etcd")
                 : view.ServingLeader is not null ? new Led(holder.Name)
-                : new Leaderless($"{holder.Name} holds the leader's lock, and its PostgreSQL is {holder.State}");
+                : new Leaderless($"{holder.Name} holds the leader lock, but PostgreSQL is {holder.State}");
         }
         // Without etcd's word each of them counts.
         List<string> unseen = [],
@@ -90,7 +90,7 @@ internal abstract record Leadership
             return new Led(leader.Name);
         // What is seen from here may be of a moment ago, or of a part of the cluster.
         Leadership asked = Of(await MemberProbe.AskAsync(context, cancel));
-        return asked is NotSeen notSeen && reason is not null ? new NotSeen($"{reason}; the members: {notSeen.Reason}") : asked;
+        return asked is NotSeen notSeen && reason is not null ? new NotSeen($"{reason}; members: {notSeen.Reason}") : asked;
     }
 
     /// <param name="Member">The one that leads.</param>

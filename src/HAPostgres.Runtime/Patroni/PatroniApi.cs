@@ -96,8 +96,9 @@ internal static class PatroniApi
             ? answers
             : throw new DeployException(
                 ExitCode.Failed,
-                $"Patroni does not answer on {string.Join(", ", members)}: {(result.Error.Length > 0 ? result.Error : "no answer")}.",
-                "'status' shows which members run, 'logs <member>' why one does not."
+                $"Could not reach the Patroni REST API on {string.Join(", ", members)}: "
+                    + $"{(result.Error.Length > 0 ? result.Error : "no response")}.",
+                "Run 'status' to check the members, and 'logs <member>' to find the cause."
             );
     }
 }
@@ -110,7 +111,7 @@ internal sealed record PatroniAnswer(string Member, int Status, string Text)
             ? this
             : throw new DeployException(
                 ExitCode.Failed,
-                $"{what} was refused by {Member}, with status {Status}: {Text}.",
-                "'status' and 'doctor' show the state of the cluster."
+                $"{what} was rejected by {Member} with status {Status}: {Text}.",
+                "Run 'status' and 'doctor' to check the cluster."
             );
 }

@@ -106,8 +106,8 @@ internal static class Switchover
         if (await context.Jobs.RunningAsync(Purpose, cancel) is { } other)
             throw new DeployException(
                 ExitCode.Failed,
-                $"Another switchover is under way: the one-shot service {other}.",
-                "It ends by itself within a few minutes and resumes the poolers that it paused; then try again."
+                $"Another switchover is in progress (job {other}).",
+                "Try again in a few minutes. The job finishes automatically and resumes the poolers that it paused."
             );
     }
 

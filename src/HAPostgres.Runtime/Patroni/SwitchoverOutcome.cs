@@ -16,7 +16,7 @@ internal static class SwitchoverOutcome
         string[][] lines = [.. result.Lines.Select(static l => l.Split('|'))];
         string reason = string.Join("; ", Texts(lines, "reason"));
         string answer = lines.FirstOrDefault(static l => l is ["answer", _, _]) is [_, var status, var text]
-            ? $"Patroni answered {status}: {text.Trim()}"
+            ? $"Patroni returned {status}: {text.Trim()}"
             : "";
         if (result.Succeeded)
             return new SwitchoverResult(from, to, paused, Phases(lines), [.. Texts(lines, "warning")]);
@@ -25,22 +25,22 @@ internal static class SwitchoverOutcome
         {
             Refused => new DeployException(
                 ExitCode.Failed,
-                $"No switchover from {from}: {why}.",
-                "Nothing has changed, and no pooler stays paused. Transactions that run for long can be waited for or ended; 'switchover "
-                    + "--no-pause' goes ahead, and cuts them."
+                $"The switchover from {from} was not started: {why}.",
+                "Nothing was changed, and no pooler remains paused. Wait for long-running transactions or terminate them. To switch "
+                    + "over anyway and abort them, run 'switchover --no-pause'."
             )
             {
                 IsTransient = true,
             },
             Late => new DeployException(
                 ExitCode.TimedOut,
-                $"The switchover from {from} to {to} did not end in time: {why}.",
-                "The poolers are resumed. 'status' shows who leads now, 'doctor' what is wrong."
+                $"The switchover from {from} to {to} timed out: {why}.",
+                "The poolers were resumed. Run 'status' to see the current leader, and 'doctor' to find the cause."
             ),
             RefusedByPatroni => new DeployException(
                 ExitCode.Failed,
-                $"Patroni did not take the switchover from {from} to {to}: {why}.",
-                "The poolers are resumed. 'status' shows who leads now, 'doctor' what is wrong."
+                $"Patroni rejected the switchover from {from} to {to}: {why}.",
+                "The poolers were resumed. Run 'status' to see the current leader, and 'doctor' to find the cause."
             )
             {
                 IsTransient = true,
@@ -48,13 +48,13 @@ internal static class SwitchoverOutcome
             // Its end was not seen, so neither was what it left behind.
             < 0 => new DeployException(
                 ExitCode.Failed,
-                $"How the switchover from {from} to {to} ended could not be read: {(why.Length > 0 ? why : result.Error)}.",
-                "'status' shows who leads now; 'doctor' resumes poolers that were left paused."
+                $"The outcome of the switchover from {from} to {to} is unknown: {(why.Length > 0 ? why : result.Error)}.",
+                "Run 'status' to see the current leader, and 'doctor' to resume any poolers that are still paused."
             ),
             _ => new DeployException(
                 ExitCode.Failed,
                 $"The switchover from {from} to {to} failed: {(why.Length > 0 ? why : result.Error)}.",
-                "The poolers are resumed. 'status' shows who leads now, 'doctor' what is wrong."
+                "The poolers were resumed. Run 'status' to see the current leader, and 'doctor' to find the cause."
             ),
         };
     }

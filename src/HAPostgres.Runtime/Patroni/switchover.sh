@@ -64,7 +64,7 @@ resume() { # POOLER
     [[ $text != *"not paused"* ]] || return 0
     rest 0.25
   done
-  tell warning "the pooler at $1 may still be paused (attempt $attempt: $text): 'doctor' resumes it"
+  tell warning "the pooler at $1 may still be paused (attempt $attempt: $text): run 'doctor' to resume it"
 }
 
 resume_all() {
@@ -112,7 +112,7 @@ hold_new_sessions() {
   for pooler in "${!input_of[@]}"; do
     # One that has not answered by now is not waited for, here or when the others are resumed.
     if [[ ! -s $work/console-$pooler ]]; then
-      tell warning "the pooler at $pooler has not answered, and was not paused: it may refuse new sessions for some seconds"
+      tell warning "the pooler at $pooler did not respond and was not paused, so it may reject new sessions for a few seconds"
       continue
     fi
     poolers+=("$pooler")
@@ -171,7 +171,7 @@ all_follow() {
 }
 
 trap finish EXIT
-trap 'tell reason "it was told to stop"; exit 12' TERM INT
+trap 'tell reason "the job was interrupted"; exit 12' TERM INT
 umask 077
 {
   password_line "$HAPG_POOL_ADMIN" pgbouncer_password
@@ -194,10 +194,10 @@ for proxy in $(addresses_of "$HAPG_PROXIES"); do
   if [[ -n ${former[$proxy]} ]]; then
     proxies+=("$proxy")
   else
-    tell warning "the proxy at $proxy does not reach the leader even now: it is not waited for"
+    tell warning "the proxy at $proxy cannot reach the current leader, so the switchover does not wait for it"
   fi
 done
-((${#proxies[@]} > 0)) || { tell reason "no proxy reaches the leader"; exit 10; }
+((${#proxies[@]} > 0)) || { tell reason "no proxy can reach the leader"; exit 10; }
 
 # A clean stop writes all changed pages first, while clients wait: what is written now need not be written then.
 if ! on_leader "$HAPG_CHECKPOINT_LIMIT" CHECKPOINT; then
@@ -205,7 +205,7 @@ if ! on_leader "$HAPG_CHECKPOINT_LIMIT" CHECKPOINT; then
   exit 10
 fi
 on_leader 10 "$HAPG_FILL_WAL" ||
-  tell warning "the leader's WAL file was not filled beforehand, so clients may wait a second longer: $(head -n 1 "$work/leader")"
+  tell warning "could not fill the leader's WAL segment in advance, so clients may wait a second longer: $(head -n 1 "$work/leader")"
 at pausing
 
 if [[ -n $HAPG_POOLERS ]]; then
@@ -223,7 +223,7 @@ if [[ -n $HAPG_POOLERS ]]; then
     case $(<"$work/paused-$pooler") in
       0) ;;
       124)
-        tell reason "the pooler at $pooler could not be paused within $HAPG_PAUSE_LIMIT s: transactions run longer than that"
+        tell reason "the pooler at $pooler could not be paused within $HAPG_PAUSE_LIMIT s because of long-running transactions"
         exit 10
         ;;
       *)
@@ -231,9 +231,9 @@ if [[ -n $HAPG_POOLERS ]]; then
           *"already suspended/paused"*) ;;
           # Whoever joins the network under the poolers' name must not be able to stop a switchover.
           *"certificate"* | *"does not support SSL"*)
-            tell warning "what answers at $pooler does not prove to be a pooler of this cluster, and was not paused: $text"
+            tell warning "the server at $pooler could not be verified as a pooler of this cluster and was not paused: $text"
             ;;
-          *"onnection refused"* | *"timeout expired"* | *"o route to host"*) tell warning "the pooler at $pooler does not answer: it serves no client, and was not paused" ;;
+          *"onnection refused"* | *"timeout expired"* | *"o route to host"*) tell warning "the pooler at $pooler is unreachable and was not paused" ;;
           *)
             tell reason "the pooler at $pooler could not be paused: $text"
             exit 10
@@ -263,7 +263,7 @@ until all_follow; do
   if ((${#behind[@]} < ${#proxies[@]})); then
     patience=${patience:-$((SECONDS + 3))}
     if ((SECONDS >= patience)); then
-      tell warning "the proxy at ${behind[*]} does not reach the new leader yet"
+      tell warning "the proxy at ${behind[*]} does not route to the new leader yet"
       break
     fi
   fi

@@ -31,9 +31,25 @@ public enum Subject
 /// since.</param>
 public sealed record Change(Subject Subject, string Name, string What, string? From, string? To, Effect Effect, bool ByHand = false)
 {
+    private const string Container = "TaskTemplate.ContainerSpec";
+
     /// <summary>Whether all of it is new.</summary>
     public bool Creates => What.Length == 0 && From is null;
 
     /// <summary>Whether all of it goes.</summary>
     public bool Removes => What.Length == 0 && To is null;
+
+    /// <summary>
+    /// The changed field of the service specification or of Patroni's dynamic configuration, otherwise empty. Match this instead of
+    /// <see cref="What"/>, which is display text.
+    /// </summary>
+    internal string Path { get; init; } = "";
+
+    internal bool IsImage => Path == $"{Container}.Image";
+
+    internal bool IsSecretMount => Path.StartsWith($"{Container}.Secrets[", StringComparison.Ordinal);
+
+    internal bool IsPgHba => Path == "postgresql.pg_hba";
+
+    internal bool IsEnvironmentVariable(string name) => Path == $"{Container}.Env[{name}]";
 }

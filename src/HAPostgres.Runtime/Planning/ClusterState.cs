@@ -74,14 +74,14 @@ internal sealed record ClusterState
             :
             [
                 .. Dynamic.Unseen("Patroni's dynamic configuration"),
-                .. Members.Unseen("the members of Patroni"),
-                .. Settings.Unseen("the settings of the members"),
+                .. Members.Unseen("Patroni members"),
+                .. Settings.Unseen("member settings"),
                 .. Settings.IsSeen(out ServerSettings? settings, out _)
                     ? settings
                         .Unseen.OrderBy(static s => s.Key, StringComparer.Ordinal)
-                        .Select(static s => $"the settings of {s.Key}: {s.Value}")
+                        .Select(static s => $"settings of {s.Key}: {s.Value}")
                     : [],
-                .. EtcdSteps.Unseen("etcd's members"),
+                .. EtcdSteps.Unseen("etcd members"),
                 .. Objects.Unseen(DeclaredObjects.Name),
             ];
 
@@ -90,14 +90,14 @@ internal sealed record ClusterState
     /// </summary>
     public IReadOnlyList<string> UnseenForOrder =>
         !IsAsked
-            ? ["no member runs"]
+            ? ["no member is running"]
             :
             [
                 .. Dynamic.Unseen("Patroni's dynamic configuration"),
-                .. Members.Unseen("the members of Patroni"),
-                .. Settings.Unseen("the settings of the members"),
+                .. Members.Unseen("Patroni members"),
+                .. Settings.Unseen("member settings"),
                 .. Leader is { } leader && Settings.IsSeen(out ServerSettings? settings, out _) && !settings.Members.ContainsKey(leader)
-                    ? [$"the settings of {leader}, which leads: {settings.Unseen.GetValueOrDefault(leader, "it does not answer")}"]
+                    ? [$"settings of the leader {leader}: {settings.Unseen.GetValueOrDefault(leader, "no response")}"]
                     : Array.Empty<string>(),
             ];
 

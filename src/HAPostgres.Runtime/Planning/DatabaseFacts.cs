@@ -28,7 +28,7 @@ internal sealed record DatabaseFacts(
         ClusterTopology topology = context.Topology;
         SwarmNode host =
             nodes.FirstOrDefault(n => n.Ready && n.Label($"{topology.LabelPrefix}haproxy") == "true")
-            ?? throw new DeployException(ExitCode.Failed, "no host with a proxy is up");
+            ?? throw new DeployException(ExitCode.Failed, "no proxy host is available");
         Database database = new(context);
         try
         {

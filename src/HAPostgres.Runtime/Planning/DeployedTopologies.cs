@@ -30,7 +30,7 @@ internal static class DeployedTopologies
                 .Where(static r => r.Done)
                 .SelectMany(static r => r.State.ConfigNames)
                 .Where(n => n.StartsWith(prefix, StringComparison.Ordinal) && candidates.All(c => c.Spec!.Name != n))
-                .Select(static n => $"what was deployed: the swarm has no config {n} any more")
+                .Select(static n => $"deployed topology: Swarm config {n} no longer exists")
         );
         List<ClusterTopology> found = [];
         foreach (SwarmConfig config in candidates)
@@ -41,7 +41,7 @@ internal static class DeployedTopologies
             }
             catch (FormatException e)
             {
-                unseen.Add($"what was deployed, from the config {config.Spec!.Name}: {e.Message}");
+                unseen.Add($"deployed topology in Swarm config {config.Spec!.Name}: {e.Message}");
             }
         }
         return found;
@@ -58,14 +58,14 @@ internal static class DeployedTopologies
         {
             return configs.FirstOrDefault(c => c.Spec?.Name == name)?.Spec?.Data is { } data
                 ? TopologyJson.Read(Encoding.UTF8.GetString([.. data]), known)
-                : throw new FormatException("the swarm does not have it");
+                : throw new FormatException("the config does not exist");
         }
         catch (FormatException e)
         {
             throw new DeployException(
                 ExitCode.Failed,
-                $"What the stack to return to was made of, the config {name}, could not be read: {e.Message}. Nothing was changed.",
-                "Build the earlier manifest and run 'deploy'."
+                $"Could not read the topology of the rollback target from Swarm config {name}: {e.Message}. Nothing was changed.",
+                "Build the previous manifest and run 'deploy'."
             );
         }
     }

@@ -24,7 +24,7 @@ internal static class DriftDetection
         return
         [
             .. changes.Select(c =>
-                (c.Subject == Subject.Service || c is { Subject: Subject.Setting, What: "" }) && !edited.Contains(Place(c))
+                (c.Subject == Subject.Service || c is { Subject: Subject.Setting, Path.Length: > 0 }) && !edited.Contains(Place(c))
                     ? c with
                     {
                         ByHand = true,
@@ -34,5 +34,5 @@ internal static class DriftDetection
         ];
     }
 
-    private static (Subject, string, string) Place(Change change) => (change.Subject, change.Name, change.What);
+    private static (Subject, string, string) Place(Change change) => (change.Subject, change.Name, change.Path);
 }

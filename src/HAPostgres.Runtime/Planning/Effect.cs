@@ -29,12 +29,12 @@ internal static class EffectText
     public static string Of(Effect effect) =>
         effect switch
         {
-            Effect.Nothing => "nothing",
+            Effect.Nothing => "no restart",
             Effect.Reload => "reload",
-            Effect.Restart => "restart, one at a time",
-            Effect.RestartOfReplica => "restart of a replica",
+            Effect.Restart => "rolling restart",
+            Effect.RestartOfReplica => "replica restart",
             Effect.Switchover => "switchover",
-            Effect.RestartOfLeader => "restart of the leader",
+            Effect.RestartOfLeader => "leader restart",
             _ => "data at risk",
         };
 
@@ -42,11 +42,11 @@ internal static class EffectText
     public static string ForClients(Effect effect) =>
         effect switch
         {
-            Effect.Nothing or Effect.Reload => "clients notice nothing",
-            Effect.Restart => "one host at a time, and the others go on",
-            Effect.RestartOfReplica => "its readers connect anew",
-            Effect.Switchover => "writers wait for a moment and connect anew",
-            Effect.RestartOfLeader => "no writes until it is back",
+            Effect.Nothing or Effect.Reload => "no client impact",
+            Effect.Restart => "one host at a time",
+            Effect.RestartOfReplica => "read-only clients reconnect",
+            Effect.Switchover => "writes pause briefly and clients reconnect",
+            Effect.RestartOfLeader => "write downtime until the leader is back",
             _ => "data at risk",
         };
 

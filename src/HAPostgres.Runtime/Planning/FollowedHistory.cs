@@ -15,17 +15,19 @@ internal sealed record FollowedHistory(string Cluster, WalPosition Own, WalPosit
 
     /// <summary>What was compared, as the predicate of a sentence about this cluster.</summary>
     public override string ToString() =>
-        Follows ? $"is on timeline {Own.History.Timeline}, {Cluster} on {Other.History.Timeline}"
-        : Own.System != Other.System ? $"has the data of another database cluster than {Cluster} has now"
-        : $"is on timeline {Own.History.Timeline} up to {TimelineHistory.Position(Own.Bytes)}, and the history of {Cluster}, which is on "
-            + $"timeline {Other.History.Timeline}, left that at {TimelineHistory.Position(Own.History.SharedWith(Other.History))}: "
-            + $"{Cluster} was restored to an earlier time, or lost its newest writes in a failover";
+        Follows ? $"is on timeline {Own.History.Timeline}, and {Cluster} is on timeline {Other.History.Timeline}"
+        : Own.System != Other.System ? $"has a different system identifier than {Cluster}"
+        : $"is at {TimelineHistory.Position(Own.Bytes)} on timeline {Own.History.Timeline}, but timeline "
+            + $"{Other.History.Timeline} of {Cluster} forked at {TimelineHistory.Position(Own.History.SharedWith(Other.History))}. "
+            + $"Either {Cluster} was restored to an earlier point, or it lost recent writes in a failover";
 
     /// <param name="topology">Of the cluster that cannot follow any more.</param>
     public static string Remedy(ClusterTopology topology)
     {
-        string copy = $"'demote --discard-writes' for {topology.Name} copies the data of {topology.StandbyOf!.Cluster} anew.";
-        return topology.StandbyOf.Hosts.Count > 0 ? $"Patroni rewinds the members within a minute where it can. Otherwise {copy}" : copy;
+        string copy = $"To copy the data from {topology.StandbyOf!.Cluster} again, run 'demote --discard-writes' for {topology.Name}.";
+        return topology.StandbyOf.Hosts.Count > 0
+            ? $"If the members can be rewound, Patroni rewinds them within a minute. Otherwise, they need a new copy. {copy}"
+            : copy;
     }
 
     /// <param name="members">This cluster's own view.</param>

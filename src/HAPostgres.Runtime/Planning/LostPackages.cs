@@ -26,18 +26,18 @@ internal static class LostPackages
             return
             [
                 new(
-                    $"The new image of PostgreSQL is without {string.Join(", ", lost)}, and whether a database needs that could not "
-                        + $"be read ({reason}). If you know that none does, deploy with {Blocker.Unchecked}.",
+                    $"The new PostgreSQL image does not include {string.Join(", ", lost)}. Could not check whether a database depends on "
+                        + $"these packages ({reason}). If you are sure that no database does, deploy with {Blocker.Unchecked}.",
                     Blocker.Unchecked
                 ),
             ];
         return uses.Where(u => u.IsMissingIn(wanted))
             .GroupBy(static u => (u.Kind, u.Name), static u => u.Database)
             .Select(static use => new Blocker(
-                $"The new image of PostgreSQL is without the {use.Key.Kind} {use.Key.Name}, which is in use in "
-                    + $"{Databases([.. use.Distinct()])}: what depends on it could not be read any more. Name it for a database of the "
+                $"The new PostgreSQL image does not include the {use.Key.Kind} {use.Key.Name}, which is in use in "
+                    + $"{Databases([.. use.Distinct()])}. Dependent objects would become unreadable. Declare it for a database in the "
                     + "manifest, or first drop "
-                    + (use.Key.Kind == "locale" ? "what has this locale." : "it there (DROP EXTENSION)."),
+                    + (use.Key.Kind == "locale" ? "the objects that use this locale." : "the extension (DROP EXTENSION)."),
                 null
             ));
     }

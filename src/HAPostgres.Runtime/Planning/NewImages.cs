@@ -12,8 +12,7 @@ internal static class NewImages
 {
     public static bool IsNeeded(Plan plan) => Changes(plan).Any();
 
-    private static IEnumerable<Change> Changes(Plan plan) =>
-        plan.Changes.Where(static c => c is { Subject: Subject.Service, What: "image", To: not null });
+    private static IEnumerable<Change> Changes(Plan plan) => plan.Changes.Where(static c => c is { IsImage: true, To: not null });
 
     /// <summary>Those that a manifest can name and that services get, each with one that they have now.</summary>
     private static IEnumerable<(ServiceKind Kind, string Image, string? Running)> Of(ClusterTopology topology, Plan plan) =>
@@ -49,18 +48,18 @@ internal static class NewImages
             var having = hosts.Where(h => !missing.Any(m => m.Node.Id == h.Value.Id && m.Images.Contains(image)));
             var next = await ImageContents.ReadAsync(context, kind, image, ImageContents.NodeFor(context.Topology, image, having), cancel);
             if (!next.IsSeen(out ImageContents? coming, out string? reason))
-                return $"which versions {image} has is not known: {reason}";
+                return $"could not read the component versions of {image}: {reason}";
             if (coming.Lacks.Count > 0)
-                return $"deploy refuses {image}: it lacks {string.Join(", ", coming.Lacks)}";
+                return $"'deploy' will reject {image}: it is missing {string.Join(", ", coming.Lacks)}";
             TaskResponse? task = tasks.FirstOrDefault(t =>
                 t is { Status.State: TaskState.Running, DesiredState: TaskState.Running }
                 && t.Spec?.ContainerSpec?.Image?.Split('@')[0] == running?.Split('@')[0]
             );
             var now = await ImageContents.ReadAsync(context, kind, task?.Spec?.ContainerSpec?.Image ?? "", task?.NodeID, cancel);
             return now.IsSeen(out ImageContents? there, out reason)
-                ? $"{image} brings {string.Join(", ", coming.Versions.Select(v => Update(v, there)))}"
-                : $"{image} has {string.Join(", ", coming.Versions.Select(static v => $"{v.Program} {v.Version}"))}; which versions run is "
-                    + $"not known: {reason}";
+                ? $"{image} contains {string.Join(", ", coming.Versions.Select(v => Update(v, there)))}"
+                : $"{image} contains {string.Join(", ", coming.Versions.Select(static v => $"{v.Program} {v.Version}"))}. Could not read "
+                    + $"the running versions: {reason}";
         }
     }
 
@@ -68,7 +67,7 @@ internal static class NewImages
         running.Versions.FirstOrDefault(v => v.Program == next.Program).Version switch
         {
             null => $"{next.Program} {next.Version}",
-            var same when same == next.Version => $"{next.Program} {same} as before",
+            var same when same == next.Version => $"{next.Program} {same} (unchanged)",
             var other => $"{next.Program} {other} -> {next.Version}",
         };
 
@@ -79,7 +78,7 @@ internal static class NewImages
         if (missing.IsSeen(out var hosts, out string? reason))
             await ImagePull.RunAsync(context, hosts, cancel);
         else
-            context.Report.Warn("images", $"which hosts lack one could not be read, so each pulls its own when it needs it: {reason}");
+            context.Report.Warn("images", $"could not check the hosts for missing images, so each host will pull them on demand: {reason}");
     }
 
     public static async Task<IReadOnlyList<(SwarmNode Node, IReadOnlyList<string> Images)>> MissingAsync(

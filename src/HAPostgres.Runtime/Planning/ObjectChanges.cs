@@ -11,7 +11,7 @@ internal static class ObjectChanges
         basis.State.Objects.IsSeen(out DeclaredObjects? there, out _)
             ? there
                 .Fixed(topology)
-                .Select(static f => $"{f.What}; {f.Remedy}")
+                .Select(static f => $"{f.What}. {f.Remedy}.")
                 .Concat(DatabaseFiles.Changed(topology, there.Found, there.Sums))
                 .Concat(there.Others(topology))
             : [];

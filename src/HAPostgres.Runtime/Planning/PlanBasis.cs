@@ -45,7 +45,7 @@ internal sealed record PlanBasis
 
     /// <summary>What the databases use; asked only where <see cref="LostPackages"/> has some.</summary>
     public Observation<IReadOnlyList<PackageUse>> PackageUse { get; init; } =
-        Observation.NotSeen<IReadOnlyList<PackageUse>>("no member runs");
+        Observation.NotSeen<IReadOnlyList<PackageUse>>("no member is running");
 
     /// <summary>Certificates that end soon and that this machine can replace.</summary>
     public Observation<IReadOnlyList<Change>> Renewals { get; init; } = Observation.Seen<IReadOnlyList<Change>>([]);
@@ -54,7 +54,7 @@ internal sealed record PlanBasis
     public bool KeepsObjects { get; init; }
 
     /// <summary>What could not be read, with the reason.</summary>
-    public IReadOnlyList<string> Unseen => [.. UnseenTopologies, .. State.Unseen, .. Renewals.Unseen("whether a certificate ends soon")];
+    public IReadOnlyList<string> Unseen => [.. UnseenTopologies, .. State.Unseen, .. Renewals.Unseen("certificate expiration")];
 
     public ServiceSpec? Service(string name) => Services.FirstOrDefault(s => s.Name == name);
 }

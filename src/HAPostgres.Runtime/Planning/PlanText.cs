@@ -18,11 +18,11 @@ internal static class PlanText
                 report.Plain($"{Sign(change)} {Describe(change)}", Colour(change.Effect));
         }
         foreach ((int number, RolloutStep step) in plan.Steps.Index())
-            report.Line($"step {number + 1}", $"{step} ({EffectText.ForClients(step.Effect)})");
+            report.Line($"step {number + 1}", $"{step.Brief} ({EffectText.ForClients(step.Effect)})");
         foreach (string note in plan.Notes)
             report.Line("note", note);
         foreach (string unseen in plan.Unseen)
-            report.Warn("not read", unseen);
+            report.Warn("could not read", unseen);
         foreach (Blocker blocker in plan.Blockers)
             report.Bad("blocked", blocker.Text);
         report.Line("plan", Summary(plan));
@@ -31,11 +31,11 @@ internal static class PlanText
     public static string Summary(Plan plan) =>
         plan.IsEmpty
             ? plan.Unseen.Count == 0
-                ? "no change"
-                : "no change found, but not everything could be read"
+                ? "no changes"
+                : "no changes found, but part of the cluster state could not be read"
             : string.Create(
                 CultureInfo.InvariantCulture,
-                $"{plan.Changes.Count} change{(plan.Changes.Count == 1 ? "" : "s")}; highest impact: {EffectText.Of(plan.Effect)}"
+                $"{plan.Changes.Count} change{(plan.Changes.Count == 1 ? "" : "s")}, highest impact: {EffectText.Of(plan.Effect)}"
             );
 
     public static string Describe(Change change)
@@ -55,7 +55,7 @@ internal static class PlanText
             ({ } from, null) => $": {Cut(from)}",
             ({ } from, { } to) => $": {Cut(from)} -> {Cut(to)}",
         };
-        string hand = change.ByHand ? " (changed by hand)" : "";
+        string hand = change.ByHand ? " (changed manually)" : "";
         return $"{subject} {change.Name}{what}{values}  [{EffectText.Of(change.Effect)}]{hand}{items}";
     }
 

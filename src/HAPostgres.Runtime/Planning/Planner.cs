@@ -41,9 +41,7 @@ internal static class Planner
                 .. findings
                     .Where(static f => f.Rule.Severity == RuleSeverity.Error)
                     .Select(static f => new Blocker($"{f.Message} ({f.Rule.Id})", f.Permission)),
-                .. basis.State.IsStopped
-                    ? [new Blocker($"{topology.Name} is stopped: 'start' comes first, and shows what its members need.", null)]
-                    : Array.Empty<Blocker>(),
+                .. basis.State.IsStopped ? [new Blocker($"{topology.Name} is stopped. Run 'start' first.", null)] : Array.Empty<Blocker>(),
                 .. Uncompared(basis, marked),
                 .. Rotating(topology, basis),
                 .. LostPackages.Blockers(topology, basis),
@@ -65,9 +63,9 @@ internal static class Planner
     {
         if (basis.UnseenTopologies.Count > 0 && changes.Count > 0)
             yield return new Blocker(
-                "What was deployed last cannot be read, so nothing says whether these changes lose data "
-                    + $"({string.Join("; ", basis.UnseenTopologies)}). Deploy with the release of HAPostgres that deployed it, or a later "
-                    + $"one. If you have compared the two manifests yourself, deploy with {Blocker.Unchecked}.",
+                "The last deployment could not be read, so these changes were not checked for data loss "
+                    + $"({string.Join("; ", basis.UnseenTopologies)}). Use the HAPostgres release that deployed the cluster, or a later "
+                    + $"release. If you have compared the two manifests yourself, deploy with {Blocker.Unchecked}.",
                 Blocker.Unchecked
             );
     }
@@ -76,7 +74,7 @@ internal static class Planner
     private static IEnumerable<Blocker> Rotating(ClusterTopology topology, PlanBasis basis)
     {
         if (basis.State.Dynamic.IsSeen(out JsonObject? dynamic, out _) && CertificateLogins.AreOpen(dynamic, topology))
-            yield return new Blocker("The cluster's own passwords are being changed: 'secrets rotate' ends that, and comes first.", null);
+            yield return new Blocker("A password rotation is incomplete. Run 'secrets rotate' to finish it, then deploy again.", null);
     }
 
     /// <summary>The changes of networks and configs: those that remove are of what no service needs any more.</summary>
@@ -91,7 +89,7 @@ internal static class Planner
     {
         string shared = topology.Networks.Application;
         if (!basis.Networks.TryGetValue(shared, out NetworkResponse? application))
-            yield return new Change(Subject.Network, shared, "", null, "made by 'setup'", Effect.Nothing);
+            yield return new Change(Subject.Network, shared, "", null, "created by 'setup'", Effect.Nothing);
         else
             // Whoever made it may have chosen the rest.
             foreach (
@@ -162,14 +160,14 @@ internal static class Planner
             yield return new Change(Subject.Config, name, "", null, $"{desired.Configs[name].Length} bytes", Effect.Nothing);
         HashSet<string> used = [.. desired.ConfigNames, .. DesiredState.MountedBy(basis.Services), .. basis.RecordedConfigs];
         foreach (string extra in basis.StackConfigs.Where(c => !used.Contains(c)).Order(StringComparer.Ordinal))
-            yield return new Change(Subject.Config, extra, "", "used by nothing", null, Effect.Nothing);
+            yield return new Change(Subject.Config, extra, "", "unused", null, Effect.Nothing);
     }
 
     private static IEnumerable<Change> Secrets(ClusterTopology topology, DesiredState desired, PlanBasis basis) =>
         desired
             .Secrets.Where(s => !basis.Secrets.Contains(s))
             .Order(StringComparer.Ordinal)
-            .Select(s => new Change(Subject.Secret, s, "", null, $"made by '{CreatorOf(topology, s)}'", Effect.Nothing));
+            .Select(s => new Change(Subject.Secret, s, "", null, $"created by '{CreatorOf(topology, s)}'", Effect.Nothing));
 
     private static string CreatorOf(ClusterTopology topology, string secret) =>
         topology.Secrets.Any(s => s.Name == secret && SecretFiles.IsCreatedByDeploy(s)) ? "deploy" : "setup";
@@ -240,14 +238,18 @@ internal static class Planner
         List<Change> unsaid = [.. changes.Where(c => c.Effect == Effect.DataAtRisk && (c.ByHand || basis.DeployedTopologies.Count == 0))];
         foreach (Change change in unsaid.Where(static c => c is { Subject: Subject.Service, Removes: true }))
             yield return new Blocker(
-                $"{change.Name} holds data and is not in the manifest: the service would go, its data would stay on the host. If you mean "
-                    + "it, deploy with --remove-members.",
+                $"{change.Name} holds data but is not in the manifest. To remove the service and keep its data on the host, deploy with "
+                    + "--remove-members.",
                 "--remove-members"
             );
         foreach (Change change in unsaid.Where(static c => c is { Subject: Subject.Service, Removes: false }))
-            yield return new Blocker($"{change.Name}: {change.What} decides where its data is; a changed one starts it without.", null);
+            yield return new Blocker(
+                $"{change.Name}: {change.What} determines where the data is stored. After this change, the service would start without "
+                    + "its data.",
+                null
+            );
         foreach (Change change in changes.Where(static c => c is { Effect: Effect.DataAtRisk, Subject: Subject.Network }))
-            yield return new Blocker($"A network cannot be changed while services use it: {change.Name}, {change.What}.", null);
+            yield return new Blocker($"Cannot change network {change.Name} ({change.What}) while services use it.", null);
         foreach (NetworksCreateParameters missing in desired.Networks.Values.Where(n => !basis.Networks.ContainsKey(n.Name!)))
         {
             if (NetworkAddresses.Conflict(missing, basis.Networks.Values) is { } conflict)

@@ -56,6 +56,8 @@ internal enum RolloutPhase
 /// <param name="Reason">What is different, or why it has to be; empty where the step says it all.</param>
 internal sealed record RolloutStep(RolloutStepKind Kind, string Subject, string Reason, Effect Effect)
 {
+    private const int MaxBriefLength = 100;
+
     /// <summary>Of <see cref="RolloutStepKind.Etcd"/>.</summary>
     public EtcdStep? OfEtcd { get; init; }
 
@@ -67,8 +69,33 @@ internal sealed record RolloutStep(RolloutStepKind Kind, string Subject, string 
 
     public RolloutPhase Phase { get; init; }
 
-    /// <summary>What happens to whom, without the reason.</summary>
-    public string Words => $"{Subject} {Action}";
+    /// <summary>The step without its reason.</summary>
+    public string Title =>
+        Kind switch
+        {
+            RolloutStepKind.Create => $"create {Subject}",
+            RolloutStepKind.Update => Effect switch
+            {
+                Effect.Nothing => $"update {Subject} without a restart",
+                Effect.RestartOfLeader => $"restart the leader {Subject}",
+                _ => $"restart {Subject}",
+            },
+            RolloutStepKind.Etcd => $"{Subject}: {OfEtcd!.Title}",
+            RolloutStepKind.Configure => "apply settings",
+            RolloutStepKind.ResetAltered => $"reset ALTER SYSTEM settings on {Subject}",
+            RolloutStepKind.RestartPostgres => $"restart PostgreSQL on {(Effect == Effect.RestartOfLeader ? "the leader " : "")}{Subject}",
+            RolloutStepKind.HandOver => $"switch over from {Subject}",
+            RolloutStepKind.Leave => $"remove member {Subject}",
+            RolloutStepKind.Remove => $"remove {Subject}",
+            RolloutStepKind.Renew => $"renew {Subject}",
+            _ => $"update {Subject}",
+        };
+
+    /// <summary>The progress line. It omits a long reason, which the plan lists change by change.</summary>
+    public string Brief => ToString() is { Length: <= MaxBriefLength } full ? full : Title;
+
+    /// <summary>The name in traces. Queries match it, so it does not change with the display text.</summary>
+    public string SpanName => $"{Subject} {Action}";
 
     private string Action =>
         Kind switch
@@ -80,7 +107,7 @@ internal sealed record RolloutStep(RolloutStepKind Kind, string Subject, string 
                 Effect.RestartOfLeader => "restarts while it leads",
                 _ => "restarts",
             },
-            RolloutStepKind.Etcd => OfEtcd!.Describe(),
+            RolloutStepKind.Etcd => OfEtcd!.SpanName,
             RolloutStepKind.Configure => "change while the members run",
             RolloutStepKind.ResetAltered => "loses what ALTER SYSTEM set",
             RolloutStepKind.RestartPostgres => Effect == Effect.RestartOfLeader
@@ -93,5 +120,8 @@ internal sealed record RolloutStep(RolloutStepKind Kind, string Subject, string 
             _ => "are brought in line with the manifest",
         };
 
-    public override string ToString() => $"{Words}{(Reason.Length > 0 ? $": {Reason}" : "")}";
+    public override string ToString() =>
+        OfEtcd is { } etcd ? $"{Subject}: {etcd.Describe()}"
+        : Reason.Length > 0 ? $"{Title}: {Reason}"
+        : Title;
 }

@@ -68,7 +68,7 @@ internal static class RolloutSteps
         if (!state.HasMembers || !state.Missing.Any(m => topology.Patroni.Members.Any(p => p.Name == m)))
             return null;
         return state.Members?.Leader is { } leader && state.Extra.ContainsKey(leader.Name)
-            ? new RolloutStep(RolloutStepKind.HandOver, leader.Name, "the manifest does not have it", Effect.Switchover)
+            ? new RolloutStep(RolloutStepKind.HandOver, leader.Name, "not in the manifest", Effect.Switchover)
             : Update(topology, state, ServiceKind.Proxy);
     }
 
@@ -132,7 +132,7 @@ internal static class RolloutSteps
         if (next is null)
             return null;
         if (next.Action == MemberAction.HandOver)
-            return new RolloutStep(RolloutStepKind.HandOver, next.Member, "it restarts next, as a replica", Effect.Switchover);
+            return new RolloutStep(RolloutStepKind.HandOver, next.Member, "it restarts next as a replica", Effect.Switchover);
         bool inPlace = next.Action == MemberAction.RestartInPlace;
         // A leader whose container is replaced loses its role to a replica that still has the greater values.
         if (due.GetValueOrDefault(next.Member) is { } service && !(inPlace && view.Members.Count > 1))
@@ -141,8 +141,8 @@ internal static class RolloutSteps
             RolloutStepKind.RestartPostgres,
             next.Member,
             inPlace && view.Members.Count > 1
-                ? "a replica does not start with less than its leader has"
-                : "for settings that PostgreSQL reads when it starts",
+                ? "the leader must apply lowered limits before its replicas"
+                : "changed settings require a restart",
             inPlace ? Effect.RestartOfLeader : Effect.RestartOfReplica
         );
 
@@ -166,7 +166,7 @@ internal static class RolloutSteps
             .Select(m => new RolloutStep(
                 RolloutStepKind.Leave,
                 m,
-                "the manifest does not have it",
+                "not in the manifest",
                 kind == MemberKind.Etcd ? Effect.Nothing
                     : state.Members?.Leader?.Name == m ? Effect.Switchover
                     : Effect.RestartOfReplica
@@ -175,7 +175,7 @@ internal static class RolloutSteps
 
     private static RolloutStep? Removed(RolloutState state) =>
         state.Extra.Keys.Order(StringComparer.Ordinal).FirstOrDefault() is { } extra
-            ? new RolloutStep(RolloutStepKind.Remove, extra, "the manifest does not have it", Effect.Nothing)
+            ? new RolloutStep(RolloutStepKind.Remove, extra, "not in the manifest", Effect.Nothing)
             : null;
 
     /// <summary>What needs a cluster that serves.</summary>

@@ -39,7 +39,10 @@ internal sealed class ServiceChanges(ClusterTopology topology, Func<string?, Eff
                 d.From,
                 d.To,
                 EffectOf(wanted.Name!, d.Path)
-            )),
+            )
+            {
+                Path = d.Path,
+            }),
         ];
     }
 

@@ -34,7 +34,10 @@ internal static class SettingChanges
                 DynamicConfiguration.At(current, path),
                 DynamicConfiguration.At(patch, path),
                 NeedsRestart(topology, path) ? restart(null) : Effect.Reload
-            ));
+            )
+            {
+                Path = path,
+            });
     }
 
     // It outranks what all members share, on one member alone: always somebody's hand.

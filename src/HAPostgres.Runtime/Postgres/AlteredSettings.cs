@@ -30,8 +30,8 @@ internal static class AlteredSettings
         if (!result.Succeeded)
             throw new DeployException(
                 ExitCode.Failed,
-                $"ALTER SYSTEM could not be taken back on {member}: {result.Error}.",
-                $"Do it by hand: ALTER SYSTEM RESET {names[0]}; SELECT pg_reload_conf();"
+                $"Could not reset the ALTER SYSTEM settings on {member}: {result.Error}.",
+                $"Reset them manually on that member: ALTER SYSTEM RESET {names[0]}; SELECT pg_reload_conf();"
             );
     }
 }

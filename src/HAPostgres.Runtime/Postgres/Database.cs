@@ -27,8 +27,8 @@ internal sealed class Database
         if (_passwords.Count == 0)
             throw new DeployException(
                 ExitCode.PreconditionMissing,
-                $"{env.Path} has no {_variable}, the password of the role {context.Topology.Postgres.MonitorUser}.",
-                "Run 'setup' for a new cluster, and 'secrets fetch' for one that was set up from another machine."
+                $"{env.Path} does not contain {_variable}, the password of role {context.Topology.Postgres.MonitorUser}.",
+                "For a new cluster, run 'setup'. If the cluster was set up from another machine, run 'secrets fetch'."
             );
     }
 
@@ -120,7 +120,7 @@ internal sealed class Database
     public static async Task<T> ScalarAsync<T>(NpgsqlConnection connection, string sql, CancellationToken cancel)
     {
         await using NpgsqlCommand command = new(sql, connection);
-        return (T)(await command.ExecuteScalarAsync(cancel) ?? throw new InvalidOperationException($"No row: {sql}"));
+        return (T)(await command.ExecuteScalarAsync(cancel) ?? throw new InvalidOperationException($"The query returned no rows: {sql}"));
     }
 
     /// <summary>
@@ -146,8 +146,8 @@ internal sealed class Database
         e switch
         {
             PostgresException p when IsPassword(p) =>
-                $"refused: {p.MessageText}. {_variable} in {_context.Secrets.EnvPath} is not the password that the cluster was made with: "
-                    + "'secrets fetch' gets the swarm's, or set it: ALTER ROLE "
+                $"login rejected: {p.MessageText}. {_variable} in {_context.Secrets.EnvPath} does not match the role's password. Run "
+                    + "'secrets fetch' to get the password from the swarm, or set it with ALTER ROLE "
                     + $"{_context.Topology.Postgres.MonitorUser} PASSWORD …",
             PostgresException p => $"{p.MessageText} ({p.SqlState})",
             _ => (e.InnerException ?? e).Message,

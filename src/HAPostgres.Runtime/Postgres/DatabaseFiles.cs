@@ -38,8 +38,8 @@ internal static class DatabaseFiles
         All(wanted)
             .Where(f => found.TryGetValue(f.Key, out string? ran) && sums.TryGetValue(f.File, out string? sum) && ran != sum)
             .Select(static f =>
-                $"{f.File} has changed since it ran in the database {f.Key.Name}, and does not run again: "
-                + "write what is new into a file of its own"
+                $"{f.File} has changed since it ran in database {f.Key.Name} and will not run again. Put the new statements in a new "
+                + "file."
             );
 
     private static IEnumerable<(ItemKey Key, string File)> All(ClusterTopology wanted) =>

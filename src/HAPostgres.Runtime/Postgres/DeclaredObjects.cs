@@ -23,7 +23,7 @@ internal sealed record DeclaredObjects(IReadOnlyDictionary<ItemKey, string> Foun
         bool follows =
             context.Topology.StandbyOf is not null
             && (await context.Observer.LookAsync(cancel))
-                .Need("Whether the cluster follows another one", "'status' shows which members run.")
+                .Need("The cluster's standby status", "Run 'status' to check the members.")
                 .IsStandby;
         return new(await RunAsync(context, "catalogue", follows ? "any" : "read-write", "", [], cancel), follows)
         {
@@ -67,7 +67,7 @@ internal sealed record DeclaredObjects(IReadOnlyDictionary<ItemKey, string> Foun
         );
         return result.Succeeded
             ? Read(result.Lines)
-            : throw new DeployException(ExitCode.Failed, result.Error, "'status' shows which members run.");
+            : throw new DeployException(ExitCode.Failed, result.Error, "Run 'status' to check the members.");
     }
 
     internal static IReadOnlyDictionary<ItemKey, string> Read(IEnumerable<string> lines) =>
@@ -87,8 +87,10 @@ internal sealed record DeclaredObjects(IReadOnlyDictionary<ItemKey, string> Foun
             ? Fixed(wanted)
                 .Prepend(
                     (
-                        $"not as the manifest says: {ObjectStep.Summary(steps)}",
-                        Follows ? "a standby cluster gets them from the one that it follows" : "'deploy' changes it"
+                        $"drift from the manifest: {ObjectStep.Summary(steps)}",
+                        Follows
+                            ? "Deploy the change to the primary cluster, from which this standby cluster replicates"
+                            : "Run 'deploy' to apply the manifest"
                     )
                 )
             : Fixed(wanted);
@@ -99,8 +101,9 @@ internal sealed record DeclaredObjects(IReadOnlyDictionary<ItemKey, string> Foun
             .Fixed(wanted, Found)
             .Select(static s =>
                 (
-                    $"the {s.Key.What} of the database {s.Key.Name} is {s.From}, and cannot become {s.To}",
-                    $"write {s.From} into the manifest, or add a database of another name and move the data by pg_dump and pg_restore"
+                    $"the {s.Key.What} of database {s.Key.Name} is {s.From} and cannot be changed to {s.To}",
+                    $"Set it to {s.From} in the manifest, or add a database with a different name and move the data with pg_dump and "
+                        + "pg_restore"
                 )
             );
 
@@ -117,16 +120,20 @@ internal sealed record DeclaredObjects(IReadOnlyDictionary<ItemKey, string> Foun
             // Whoever may create one chooses its name.
             group JsonSerializer.Serialize(key.Name) by key.Kind into names
             orderby names.Key descending
-            select $"{names.Key}s that are not in the manifest stay as they are: {string.Join(", ", names.Take(Listed))}"
+            select $"{names.Key}s that are not in the manifest are left unchanged: {string.Join(", ", names.Take(Listed))}"
                 + (names.Count() > Listed ? $" and {names.Count() - Listed} more" : "");
     }
 
     public static async Task<Check> CheckAsync(CommandContext context, CancellationToken cancel)
     {
-        string[] drift = [.. (await ReadAsync(context, cancel)).Drift(context.Topology).Select(static d => $"{d.What}; {d.Remedy}")];
+        string[] drift = [.. (await ReadAsync(context, cancel)).Drift(context.Topology).Select(static d => $"{d.What}. {d.Remedy}")];
         PostgresTopology wanted = context.Topology.Postgres;
         return drift.Length == 0
-            ? new(Name, true, $"all {wanted.Roles.Count} roles and {wanted.Databases.Count} databases are as the manifest says")
+            ? new(
+                Name,
+                true,
+                $"{Plural.Of(wanted.Roles.Count, "role")} and {Plural.Of(wanted.Databases.Count, "database")} match the manifest"
+            )
             : new(Name, false, string.Join("; ", drift));
     }
 }

@@ -50,8 +50,8 @@ internal static class DroppedSlots
         else
             context.Report.Warn(
                 "slots",
-                $"not dropped everywhere: {result.Error}. Stop what reads from it, then on that member: SELECT "
-                    + $"pg_drop_replication_slot('{slots[0]}')"
+                $"could not be dropped on every member: {result.Error}. Stop the slot's consumer, then run this on the affected member: "
+                    + $"SELECT pg_drop_replication_slot('{slots[0]}')"
             );
     }
 }

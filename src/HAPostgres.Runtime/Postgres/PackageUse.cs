@@ -22,7 +22,7 @@ internal sealed record PackageUse(string Database, string Kind, string Name)
         );
         return result.Succeeded
             ? Read(result.Lines)
-            : throw new DeployException(ExitCode.Failed, result.Error, "'status' shows which members run.");
+            : throw new DeployException(ExitCode.Failed, result.Error, "Run 'status' to check the members.");
     }
 
     public static IReadOnlyList<PackageUse> Read(IEnumerable<string> lines) =>

@@ -43,8 +43,8 @@ internal sealed record ServerSettings(
             ? Read(result.Lines)
             : throw new DeployException(
                 ExitCode.Failed,
-                $"The settings of the members could not be read: {result.Error}.",
-                "'status' shows which services run."
+                $"Could not read the member settings: {result.Error}.",
+                "Run 'status' to check the services."
             );
     }
 

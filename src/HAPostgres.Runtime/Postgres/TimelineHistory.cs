@@ -42,7 +42,7 @@ internal sealed record TimelineHistory(long Timeline, IReadOnlyList<(long Timeli
         position.Split('/') is [var high, var low]
             ? (long.Parse(high, NumberStyles.HexNumber, CultureInfo.InvariantCulture) << 32)
                 + long.Parse(low, NumberStyles.HexNumber, CultureInfo.InvariantCulture)
-            : throw new FormatException($"{position} is not a position in the WAL");
+            : throw new FormatException($"{position} is not a valid LSN");
 
     /// <summary>As PostgreSQL writes a position.</summary>
     public static string Position(long bytes) => string.Create(CultureInfo.InvariantCulture, $"{bytes >> 32:X}/{bytes & 0xFFFFFFFF:X}");

@@ -63,6 +63,6 @@ internal sealed record WalPosition(bool IsStandby, string System, TimelineHistor
                 new WalPosition(state == "standby", system, TimelineHistory.Parse(timeline, past), TimelineHistory.Bytes(position), time)
             ),
             ["silent", _, var why, ..] => Observation.NotSeen<WalPosition>(why),
-            _ => Observation.NotSeen<WalPosition>(result.Error.Length > 0 ? result.Error : "no answer"),
+            _ => Observation.NotSeen<WalPosition>(result.Error.Length > 0 ? result.Error : "no response"),
         };
 }

@@ -5,7 +5,7 @@ set -uo pipefail
 
 ask() { # HOST: drops what nobody uses, and prints what was there
   psql -X -q -A -t -v ON_ERROR_STOP=1 -v slots="{${HAPG_SLOTS// /,}}" "host=$1 port=$HAPG_PORT dbname=postgres user=$HAPG_SUPERUSER sslmode=${HAPG_SSLMODE:-verify-full}" <<'SQL'
-SELECT slot_name || CASE WHEN active THEN ' is in use' ELSE ' was made anew' END FROM pg_replication_slots WHERE slot_name = ANY (:'slots'::text[]);
+SELECT slot_name || CASE WHEN active THEN ' is in use' ELSE ' was recreated' END FROM pg_replication_slots WHERE slot_name = ANY (:'slots'::text[]);
 SELECT FROM (SELECT slot_name FROM pg_replication_slots WHERE slot_name = ANY (:'slots'::text[]) AND NOT active) AS unused,
   LATERAL pg_drop_replication_slot(slot_name) AS dropped;
 SQL
@@ -29,5 +29,5 @@ while ((SECONDS < end)); do
   fi
   sleep 1
 done
-printf '%s\n' "${left[@]:-the slots came back again and again}" >&2
+printf '%s\n' "${left[@]:-the slots were repeatedly recreated}" >&2
 exit 1

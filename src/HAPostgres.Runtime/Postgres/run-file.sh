@@ -20,7 +20,7 @@ BEGIN
     SELECT FROM pg_class JOIN pg_roles r ON r.oid = relowner JOIN pg_namespace n ON n.oid = relnamespace
     WHERE nspname = 'hapostgres' AND relname = 'sql_file' AND relkind = 'r' AND (rolsuper OR relowner = nspowner)
   ) THEN
-    RAISE 'hapostgres.sql_file must be a table of the superuser or of the database''s owner. Review it, then drop it or change its owner';
+    RAISE 'hapostgres.sql_file must be a table owned by the superuser or the database owner. Review it, then drop it or change its owner';
   END IF;
 END $$;
 GRANT SELECT ON hapostgres.sql_file TO PUBLIC;
@@ -34,7 +34,7 @@ if [[ $HAPG_OWNER == "$HAPG_SUPERUSER" ]]; then
 else
   export HAPG_AS_SUPERUSER=off PGOPTIONS="-c lock_timeout=$HAPG_LOCK_TIMEOUT"
   if grep --quiet '^SCRAM-SHA-256\$' "/run/secrets/role_${HAPG_OWNER}_password"; then
-    echo "it runs as $HAPG_OWNER, whose secret is a SCRAM verifier, and a login needs the password" >&2
+    echo "cannot log in as $HAPG_OWNER, because its secret is a SCRAM verifier instead of a password" >&2
     exit 4
   fi
   printf '*:*:*:%s:%s\n' "$HAPG_OWNER" "$(sed 's/[\\:]/\\&/g' "/run/secrets/role_${HAPG_OWNER}_password")" >/tmp/pgpass
@@ -64,7 +64,7 @@ SET default_transaction_read_only = off;
 -- A COMMIT in the file fails by this reference, which only the end fulfils.
 CREATE TEMPORARY TABLE hapg_end (reached boolean PRIMARY KEY) ON COMMIT DROP;
 CREATE TEMPORARY TABLE hapg_file (
-  reached boolean CONSTRAINT "the file runs in one transaction, and may not end it" REFERENCES pg_temp.hapg_end
+  reached boolean CONSTRAINT "the file runs in one transaction and must not commit it" REFERENCES pg_temp.hapg_end
     DEFERRABLE INITIALLY DEFERRED
 ) ON COMMIT DROP;
 INSERT INTO pg_temp.hapg_file VALUES (true);

@@ -20,6 +20,6 @@ for member in $HAPG_MEMBERS; do
     sed "s/^/setting|$member|/" "$work/$member.rows"
   else
     why=$(tail -n 1 "$work/$member.error")
-    echo "silent|$member|${why:-it does not answer within 15 s}"
+    echo "silent|$member|${why:-no response within 15 s}"
   fi
 done

@@ -35,6 +35,6 @@ for server in $HAPG_SERVERS; do
   else
     # Hints follow the first line.
     why=$(sed -n '1s/^psql: error: //; 1p' /tmp/error | tr '|' ' ')
-    echo "silent|$name|${why:-it does not answer within 15 s}"
+    echo "silent|$name|${why:-no response within 15 s}"
   fi
 done

@@ -22,8 +22,8 @@ internal static class Poolers
             ? poolers
             : throw new DeployException(
                 ExitCode.Failed,
-                $"no pooler was found under the name tasks.{context.Topology.Name}_{ServiceNames.PgBouncer} in the application network",
-                "'logs pgbouncer' shows why."
+                $"tasks.{context.Topology.Name}_{ServiceNames.PgBouncer} does not resolve to any pooler on the application network",
+                "Run 'logs pgbouncer' to find the cause."
             );
     }
 
@@ -50,7 +50,11 @@ internal static class Poolers
         SwarmJobResult result = await InternalJob.RunAsync(context, job, ["ca.crt", "pgbouncer_password"], cancel);
         if (result.Started && result.ExitCode >= 0)
             return [.. Read(result.Lines)];
-        throw new DeployException(ExitCode.Failed, $"The poolers could not be read: {result.Error}.", "'status' shows which services run.");
+        throw new DeployException(
+            ExitCode.Failed,
+            $"Could not read the pooler status: {result.Error}.",
+            "Run 'status' to check the services."
+        );
     }
 
     internal static IEnumerable<PoolerState> Read(IEnumerable<string> lines) =>

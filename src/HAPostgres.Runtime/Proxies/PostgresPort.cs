@@ -26,12 +26,12 @@ internal static class PostgresPort
             byte[] answer = new byte[1];
             return await stream.ReadAsync(answer, limit.Token) == 1 && answer[0] is (byte)'S' or (byte)'N'
                 ? null
-                : "it closes the connection: nothing serves behind it";
+                : "connection closed, no backend is available";
         }
         catch (Exception e) when (!cancel.IsCancellationRequested && e is SocketException or IOException or OperationCanceledException)
         {
             return e is OperationCanceledException
-                ? $"no answer within {s_limit.TotalSeconds:0} s"
+                ? $"no response within {s_limit.TotalSeconds:0} s"
                 : e.GetBaseException().Message.TrimEnd('.');
         }
     }

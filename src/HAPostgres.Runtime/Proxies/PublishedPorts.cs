@@ -36,12 +36,14 @@ internal sealed class PublishedPorts(CommandContext context)
     public async Task WaitAsync(string done, CancellationToken cancel)
     {
         List<PortResult> silent = [];
+        WaitProgress progress = new(context.Report, context.Clock);
         bool answered = await Wait.UntilAsync(
             context.Clock,
             context.Options.Timeout,
             async () =>
             {
                 silent = [.. (await CheckAsync(cancel)).Where(static p => p.State == PortState.Silent)];
+                progress.Report(silent is [var first, ..] ? $"no response yet from {first.Node}:{first.Port}" : null);
                 return silent.Count == 0;
             },
             cancel
@@ -49,8 +51,8 @@ internal sealed class PublishedPorts(CommandContext context)
         if (!answered)
             throw new DeployException(
                 ExitCode.TimedOut,
-                $"{done}, but no answer comes from {string.Join(", ", silent.Select(static p => $"{p.Node}:{p.Port}"))}.",
-                "'status' and 'logs haproxy' show more; there is no need to run it again."
+                $"{done}, but there is no response from {string.Join(", ", silent.Select(static p => $"{p.Node}:{p.Port}"))}.",
+                "Run 'status' and 'logs haproxy' for details. You do not need to repeat the command."
             );
     }
 
@@ -62,7 +64,7 @@ internal sealed class PublishedPorts(CommandContext context)
                 : !inside.IsSeen(out IReadOnlySet<(string, int)>? answering, out string? reason)
                     ? r with
                     {
-                        Detail = $"{r.Detail}; whether it answers within the swarm could not be read: {reason}",
+                        Detail = $"{r.Detail}; could not check the port from inside the swarm: {reason}",
                     }
                 : answering.Contains((r.Address, r.Port)) ? r with { State = PortState.InsideOnly }
                 : r

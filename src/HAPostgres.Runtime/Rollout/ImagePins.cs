@@ -35,10 +35,7 @@ internal sealed class ImagePins(CommandContext context)
         }
         if ((await context.Swarm.DigestOfAsync(image, cancel)).IsSeen(out string? digest, out string? reason))
             return $"{image}@{digest}";
-        context.Report.Warn(
-            "image",
-            $"{image} is not pinned to its content, so each host takes what the tag stands for when its task starts: {reason}"
-        );
+        context.Report.Warn("image", $"could not pin {image} to a digest, so each host resolves the tag when a task starts: {reason}");
         return image;
     }
 }

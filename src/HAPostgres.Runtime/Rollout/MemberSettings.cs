@@ -20,7 +20,7 @@ internal sealed class MemberSettings(CommandContext context)
         IReadOnlyList<string> changed = await DynamicConfiguration.ApplyAsync(context, dynamic, cancel);
         if (changed.Count == 0)
             return;
-        context.Report.Good("configuration", $"changed in the running cluster: {string.Join(", ", changed)}");
+        context.Report.Detail("configuration", $"changed in the running cluster: {string.Join(", ", changed)}");
         JsonObject parameters = dynamic["postgresql"]?["parameters"] as JsonObject ?? [];
         Dictionary<string, string?> wanted = changed
             .Where(static c => c.StartsWith(SettingChanges.Parameters, StringComparison.Ordinal))
@@ -49,8 +49,8 @@ internal sealed class MemberSettings(CommandContext context)
         if (!taken)
             context.Report.Warn(
                 "configuration",
-                $"{(unseen is null ? "not every member shows it yet" : $"whether every member shows it could not be read ({unseen})")}; "
-                    + "'verify' looks again"
+                $"{(unseen is null ? "not yet applied on every member" : $"could not confirm the change on every member ({unseen})")}. "
+                    + "Run 'verify' to check again."
             );
     }
 
@@ -87,6 +87,6 @@ internal sealed class MemberSettings(CommandContext context)
     public async Task ResetAlteredAsync(string member, IReadOnlyList<string> altered, CancellationToken cancel)
     {
         await AlteredSettings.ResetAsync(context, member, altered, cancel);
-        context.Report.Good("configuration", $"ALTER SYSTEM taken back on {member}: {string.Join(", ", altered)}");
+        context.Report.Detail("configuration", $"ALTER SYSTEM settings reset on {member}: {string.Join(", ", altered)}");
     }
 }

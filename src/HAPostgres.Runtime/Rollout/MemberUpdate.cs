@@ -44,7 +44,7 @@ internal sealed class MemberUpdate(CommandContext context, StackApplier applier,
             answer.Status == (int)HttpStatusCode.ServiceUnavailable
             && answer.Text.Contains("restart conditions are not satisfied", StringComparison.Ordinal)
         )
-            context.Report.Line(member, "waits for no restart any more");
+            context.Report.Line(member, "a restart is no longer pending");
         else
             answer.Succeeded($"The restart of {member}");
     }
@@ -67,9 +67,9 @@ internal sealed class MemberUpdate(CommandContext context, StackApplier applier,
             }
             catch (DeployException e) when (e.IsTransient && attempt < SwitchoverAttempts)
             {
-                context.Report.Warn("switchover", $"{e.Message} It is tried again.");
+                context.Report.Warn("switchover", $"{e.Message} Retrying.");
                 await Task.Delay(context.Topology.Patroni.LoopWait.TimeSpan, context.Clock, cancel);
-                ClusterView view = await readiness.WaitForMembersAsync("a switchover that was refused", new HashSet<string>(), cancel);
+                ClusterView view = await readiness.WaitForMembersAsync("a rejected switchover", new HashSet<string>(), cancel);
                 if (view.Leader?.Name is { } leader && leader != from)
                     return;
             }

@@ -47,14 +47,15 @@ internal sealed class ObjectRemoval
         // Without records: what each of the deployments had that a rollback could return to.
         ObjectRemoval removal = new(context, DeployedTopologies.Read(context.Topology, configs, [], unseen));
         foreach (string deployment in unseen)
-            context.Report.Warn("not read", $"{deployment}; what only that one declared stays");
+            context.Report.Warn("could not read", $"{deployment}. Roles and databases that only that deployment declared are kept.");
         if (removal._roles.Length + removal._databases.Length == 0)
             return Nothing(context);
         if (context.Topology.StandbyOf is { } other && (await ClusterObserver.SeeAsync(context, cancel)).IsStandby)
             throw new DeployException(
                 ExitCode.Failed,
-                $"{context.Topology.Name} follows {other.Cluster}, and has its roles and databases. Nothing was changed.",
-                $"Drop them there: 'deploy --drop' of {other.Cluster}."
+                $"{context.Topology.Name} is a standby cluster and replicates its roles and databases from {other.Cluster}. Nothing was "
+                    + "changed.",
+                $"Run 'deploy --drop' for {other.Cluster} instead."
             );
         string[][] found = await removal.RunAsync(drop: false, cancel);
         if (found.Length == 0)
@@ -62,7 +63,8 @@ internal sealed class ObjectRemoval
         // A role and its database often have one name.
         foreach (IGrouping<string, string[]> named in found.GroupBy(static f => f[1]))
             context.Report.ConfirmTyped(
-                $"{string.Join(" and ", named.Select(Describe))} left the manifest and will be dropped; without --drop it stays.",
+                $"This will drop {string.Join(" and ", named.Select(Describe))}, which the manifest no longer declares. To drop nothing, "
+                    + "omit --drop.",
                 named.Key,
                 typed.FirstOrDefault(t => t.Trim() == named.Key)
             );
@@ -77,7 +79,7 @@ internal sealed class ObjectRemoval
             throw new DeployException(
                 ExitCode.Failed,
                 $"The stack is deployed, but the server still has {string.Join(", ", left.Select(Describe))}.",
-                "Somebody else may make it at the same time: run 'deploy --drop' again."
+                "Another session may have recreated them. Run 'deploy --drop' again."
             );
         _context.Report.Good(
             "dropped",
@@ -87,7 +89,7 @@ internal sealed class ObjectRemoval
 
     private static ObjectRemoval? Nothing(CommandContext context)
     {
-        context.Report.Line("drop", "the server has no role or database that left the manifest");
+        context.Report.Line("drop", "no roles or databases to drop");
         return null;
     }
 
@@ -115,14 +117,14 @@ internal sealed class ObjectRemoval
             : throw new DeployException(
                 ExitCode.Failed,
                 drop
-                    ? $"The stack is deployed, but not all that left the manifest is dropped: {result.Error}"
-                    : $"What the server has that left the manifest could not be read: {result.Error}",
+                    ? $"The stack is deployed, but some roles or databases could not be dropped: {result.Error}"
+                    : $"Could not determine which roles and databases to drop: {result.Error}",
                 drop
                     ? LockTimeout.Remedy(result.Error)
-                        ?? "End the applications that use it, and wait for pgbouncer.serverIdleTimeout: poolers keep their connections "
-                            + "for so long. What a role owns elsewhere goes by REASSIGN OWNED and DROP OWNED. Then run 'deploy --drop' "
-                            + "again."
-                    : "'status' shows which members run."
+                        ?? "Stop the applications that use them, and wait for the poolers to close idle connections "
+                            + "(pgbouncer.serverIdleTimeout). If a role owns objects in other databases, use REASSIGN OWNED and "
+                            + "DROP OWNED. Then run 'deploy --drop' again."
+                    : "Run 'status' to check the members."
             );
     }
 }

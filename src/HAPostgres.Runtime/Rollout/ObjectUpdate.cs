@@ -7,7 +7,7 @@ namespace HAPostgres.Runtime.Rollout;
 /// <summary>Makes and alters roles, databases and what is in them, until the server has them as the manifest says.</summary>
 internal static class ObjectUpdate
 {
-    private const string Again = "Run deploy again when the cause is gone: it goes on where it ended.";
+    private const string Again = "Fix the cause, then run 'deploy' again to resume.";
 
     /// <summary>Steps of one service: an environment variable holds 128 KiB, shared definitions take 10, and the longest step 2.</summary>
     private const int AtOnce = 50;
@@ -23,7 +23,7 @@ internal static class ObjectUpdate
     {
         ClusterTopology topology = context.Topology;
         DeclaredObjects there = (await Observation.OfAsync(() => DeclaredObjects.ReadAsync(context, cancel), cancel)).Need(
-            "The stack is deployed, but what the server has of the manifest's roles and databases",
+            "The stack is deployed, but its roles and databases",
             Again
         );
         IReadOnlyList<ObjectStep> steps = there.Steps(topology, deployed);
@@ -33,7 +33,7 @@ internal static class ObjectUpdate
         {
             context.Report.Warn(
                 DeclaredObjects.Name,
-                $"not done: {ObjectStep.Summary(steps)}; a standby cluster gets them from the one that it follows"
+                $"skipped, because a standby cluster replicates them from its primary cluster: {ObjectStep.Summary(steps)}"
             );
             return;
         }
@@ -46,7 +46,7 @@ internal static class ObjectUpdate
             if (!changed.IsSeen(out there!, out string? reason))
                 throw new DeployException(
                     ExitCode.Failed,
-                    $"The stack is deployed, but its roles and databases are not all as the manifest says. {reason}.",
+                    $"The stack is deployed, but some roles or databases could not be updated: {reason}.",
                     LockTimeout.Remedy(reason) ?? Again
                 );
         }
@@ -59,11 +59,12 @@ internal static class ObjectUpdate
             throw new DeployException(
                 ExitCode.Failed,
                 $"The stack is deployed, but the server still differs from the manifest: {ObjectStep.Summary(left)}.",
-                "These changes had no effect, or another session reverted them. Run deploy again. If they remain, apply them with psql."
+                "These changes had no effect, or another session reverted them. Run 'deploy' again. If they remain, apply them with "
+                    + "psql."
             );
-        context.Report.Good(DeclaredObjects.Name, $"done: {ObjectStep.Summary(steps)}");
+        context.Report.Detail(DeclaredObjects.Name, $"applied: {ObjectStep.Summary(steps)}");
         if (stale is not null)
-            context.Report.Warn("poolers", $"{stale}; 'restart --poolers' ends that");
+            context.Report.Warn("poolers", $"{stale}. Run 'restart --poolers' to replace the pooled connections.");
     }
 
     private static Task<DeclaredObjects> ChangeAsync(CommandContext context, IReadOnlyList<ObjectStep> steps, CancellationToken cancel)

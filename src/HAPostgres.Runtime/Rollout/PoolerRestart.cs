@@ -37,7 +37,7 @@ internal static class PoolerRestart
             throw new DeployException(
                 failure.ToDeployException("").ExitCode,
                 failure.Message,
-                $"'logs {ServiceNames.PgBouncer}' shows why. Run 'restart --poolers' again when the cause is gone."
+                $"Run 'logs {ServiceNames.PgBouncer}' to find the cause. Fix it, then run 'restart --poolers' again."
             );
         }
     }
@@ -48,9 +48,9 @@ internal static class PoolerRestart
     {
         ItemKey[] changed = [.. steps.Select(static s => s.Key).Where(k => found.ContainsKey(k.Whole))];
         if (changed.Any(DatabaseFiles.IsFile) && topology.Postgres.Roles.Any(r => topology.PoolModeOf(r.Name) != PoolMode.Session))
-            return "if an SQL file changed columns, statements that were prepared before fail";
+            return "if an SQL file changed columns, existing prepared statements will fail";
         return changed.Any(static k => k.What.StartsWith("setting ", StringComparison.Ordinal))
-            ? "their open connections keep the earlier settings"
+            ? "open connections keep the previous settings"
             : null;
     }
 }

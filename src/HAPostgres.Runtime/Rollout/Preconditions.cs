@@ -25,10 +25,10 @@ internal static class Preconditions
         missing.AddRange(
             topology
                 .Secrets.Where(s => !secrets.Contains(s.Name) && !SecretFiles.IsCreatedByDeploy(s))
-                .Select(static s => $"secret {s.Name}")
+                .Select(static s => $"secret {s.Name} is missing")
         );
         if (await context.Swarm.FindNetworkAsync(topology.Networks.Application, cancel) is null)
-            missing.Add($"network {topology.Networks.Application}");
+            missing.Add($"network {topology.Networks.Application} is missing");
         if (missing.Count > 0)
             throw new DeployException(
                 ExitCode.PreconditionMissing,
@@ -41,9 +41,9 @@ internal static class Preconditions
         )
             throw new DeployException(
                 ExitCode.PreconditionMissing,
-                $"monitoring.statusPage runs on managers with a proxy, and none of {string.Join(", ", topology.HAProxy.Hosts)} is a "
-                    + "manager.",
-                "Give a manager a proxy (haproxy.hosts), promote one of these hosts (docker node promote), or leave statusPage out."
+                "monitoring.statusPage requires a Swarm manager that runs a proxy, but no proxy host "
+                    + $"({string.Join(", ", topology.HAProxy.Hosts)}) is a manager.",
+                "Add a manager to haproxy.hosts, promote a proxy host with 'docker node promote', or remove monitoring.statusPage."
             );
         IReadOnlyList<SwarmService> all = await context.Swarm.AllServicesAsync(cancel);
         CheckPorts(topology, nodes, all);
@@ -72,8 +72,8 @@ internal static class Preconditions
         if (old.Count > 0)
             throw new DeployException(
                 ExitCode.PreconditionMissing,
-                $"Docker Engine {OldestEngine} or later is needed on every host of the cluster: {string.Join(", ", old)}.",
-                "Update the engine there; one host at a time, and the managers first."
+                $"Docker Engine {OldestEngine} or later is required on every host of the cluster: {string.Join(", ", old)}.",
+                "Update Docker Engine one host at a time, starting with the managers."
             );
     }
 
@@ -83,9 +83,9 @@ internal static class Preconditions
         {
             List<SwarmNode> carriers = [.. nodes.Where(n => n.Label(label) == host)];
             if (carriers.Count == 0)
-                yield return $"no node is labelled {label}={host}";
+                yield return $"no node is labeled {label}={host}";
             else if (carriers.Count > 1)
-                yield return $"{carriers.Count} nodes are labelled {label}={host} "
+                yield return $"{carriers.Count} nodes are labeled {label}={host} "
                     + $"({string.Join(", ", carriers.Select(static n => n.Hostname))})";
             else if (!carriers[0].Ready)
                 yield return $"node {carriers[0].Hostname} ({label}={host}) is down";
@@ -96,7 +96,7 @@ internal static class Preconditions
         {
             int carriers = nodes.Count(n => n.Label(topology.LabelPrefix + role) == "true");
             if (carriers < count)
-                yield return $"{carriers} of {count} nodes are labelled {topology.LabelPrefix}{role}=true";
+                yield return $"{carriers} of {count} nodes are labeled {topology.LabelPrefix}{role}=true";
         }
     }
 
@@ -118,8 +118,8 @@ internal static class Preconditions
             {
                 throw new DeployException(
                     ExitCode.PreconditionMissing,
-                    $"Port {port.PublishedPort} is published by the service {spec.Name} already ({port.PublishMode} mode), so it is not "
-                        + $"free on {string.Join(", ", nodes.Select(static n => n.Hostname))}.",
+                    $"Port {port.PublishedPort} is already published by service {spec.Name} ({port.PublishMode} mode), so it is not "
+                        + $"available on {string.Join(", ", nodes.Select(static n => n.Hostname))}.",
                     $"Choose another port in the manifest, or remove that service: docker service rm {spec.Name}"
                 );
             }
@@ -164,8 +164,8 @@ internal static class Preconditions
         if (taken.Count > 0)
             throw new DeployException(
                 ExitCode.PreconditionMissing,
-                $"Published ports are taken already, by something that is no service of the swarm: {string.Join("; ", taken)}.",
-                "Stop it (on that host, 'ss -ltnp' names the process), or choose another port in the manifest."
+                $"Published ports are already in use by a process outside the swarm: {string.Join("; ", taken)}.",
+                "Find the process with 'ss -ltnp' on that host and stop it, or choose another port in the manifest."
             );
     }
 }

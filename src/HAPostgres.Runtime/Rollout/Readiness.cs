@@ -68,7 +68,7 @@ internal sealed record Readiness(
             return new(
                 ReadinessPart.Members,
                 look.IsAsked ? [("patroni", $"could not be read yet: {reason}")] : [],
-                $"the members of Patroni could not be read ({reason})"
+                $"the Patroni members could not be read ({reason})"
             );
         // One that leaves the cluster may lead or stream until the end.
         int wanted = topology.Patroni.Members.Count(m => m.Name != view.Leader?.Name);
@@ -83,21 +83,21 @@ internal sealed record Readiness(
             [("leader", leader), ("replicas", replicas)],
             ClusterHealth.Missing(topology, view) is null
                 ? null
-                : $"not every member of Patroni is where it should be ({leader}; {replicas})"
+                : $"not all Patroni members are ready (leader: {leader}, replicas: {replicas})"
         );
     }
 
     // A port that answers within the swarm serves; that this machine does not reach it is its own affair.
-    private static Readiness OfPorts(Observation<IReadOnlyList<PortResult>> look)
+    public static Readiness OfPorts(Observation<IReadOnlyList<PortResult>> look)
     {
         if (!look.IsSeen(out IReadOnlyList<PortResult>? ports, out string? reason))
             return new(ReadinessPart.Ports, [], $"the published ports could not be read ({reason})");
         string List(PortState state) =>
             string.Join(", ", ports.Where(p => p.State == state).Select(static p => $"{p.Node}:{p.Port} ({p.Detail})"));
-        string? silent = List(PortState.Silent) is { Length: > 0 } none ? $"no answer yet from {none}" : null;
+        string? silent = List(PortState.Silent) is { Length: > 0 } none ? $"no response yet from {none}" : null;
         string answer = List(PortState.InsideOnly) is { Length: > 0 } inside
-            ? $"all {ports.Count} published ports answer within the swarm, but not to this machine: {inside}"
-            : $"all {ports.Count} published ports answer";
+            ? $"all {ports.Count} published ports respond inside the swarm, but this machine cannot reach {inside}"
+            : $"all {ports.Count} published ports respond";
         return new(ReadinessPart.Ports, [("ports", silent ?? answer)], silent);
     }
 
@@ -108,7 +108,7 @@ internal sealed record Readiness(
         return new(
             ReadinessPart.Services,
             [.. lateFirst.Select(static s => (s.Name, s.Converged ? $"{s.Running}/{s.Desired} running" : s.Newest))],
-            late is null ? null : $"{late.Name} does not run ({late.Newest})",
+            late is null ? null : $"{late.Name} is not running ({late.Newest})",
             late?.Name
         );
     }

@@ -14,7 +14,7 @@ internal sealed class ReadinessWatch(CommandContext context, DesiredState desire
     private static readonly TimeSpan s_pause = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan s_etcdPatience = TimeSpan.FromSeconds(45);
 
-    private const string Again = "Run deploy again when the cause is gone.";
+    private const string Again = "Fix the cause, then run 'deploy' again.";
 
     private readonly StateReader _reader = new(context);
     private readonly Dictionary<string, string> _said = [];
@@ -25,6 +25,7 @@ internal sealed class ReadinessWatch(CommandContext context, DesiredState desire
     public async Task WaitAsync(CancellationToken cancel)
     {
         long begin = context.Clock.GetTimestamp();
+        WaitProgress progress = new(context.Report, context.Clock);
         PublishedPorts ports = new(context);
         ClusterState state = new();
         Task<Observation<IReadOnlyList<EtcdView>>>? etcd = null;
@@ -57,13 +58,19 @@ internal sealed class ReadinessWatch(CommandContext context, DesiredState desire
                 awaited = Awaited();
             }
             if (awaited is null)
+            {
+                if (state.Ports.IsSeen(out IReadOnlyList<PortResult>? all, out _) && all.Any(static p => p.State == PortState.InsideOnly))
+                    context.Report.Warn("ports", Readiness.OfPorts(state.Ports).Lines[0].Text);
                 return;
+            }
+            progress.Report(awaited.Missing);
             if (context.Clock.GetElapsedTime(begin) > context.Options.Timeout)
                 throw new ServiceFailure(
                     awaited.Suspect(Topology),
                     ExitCode.TimedOut,
                     $"The cluster was not ready after {context.Options.Timeout.TotalSeconds:0} s: {awaited.Missing}.",
-                    "What was made stays. 'status' shows more; run deploy again, with a longer --timeout if it was only slow."
+                    "Completed changes are kept. Check 'status', then run 'deploy' again. If the cluster was only slow, increase "
+                        + "--timeout."
                 );
             await Task.Delay(s_pause, context.Clock, cancel);
 
@@ -80,6 +87,7 @@ internal sealed class ReadinessWatch(CommandContext context, DesiredState desire
     /// <param name="turnover">Begun before the update.</param>
     public async Task WaitForTasksAsync(ServiceUpdateWait turnover, CancellationToken cancel)
     {
+        WaitProgress progress = new(context.Report, context.Clock);
         bool done = await Wait.UntilAsync(
             context.Clock,
             context.Options.Timeout,
@@ -95,7 +103,9 @@ internal sealed class ReadinessWatch(CommandContext context, DesiredState desire
                         Again
                     );
                 Say(turnover.Service, state.Newest);
-                return turnover.IsOver(await context.Swarm.TasksAsync(turnover.Service, cancel), service, state.Desired);
+                bool over = turnover.IsOver(await context.Swarm.TasksAsync(turnover.Service, cancel), service, state.Desired);
+                progress.Report(over ? null : $"{turnover.Service} is still updating ({state.Newest})");
+                return over;
             },
             cancel
         );
@@ -103,7 +113,7 @@ internal sealed class ReadinessWatch(CommandContext context, DesiredState desire
             throw new ServiceFailure(
                 turnover.Service,
                 ExitCode.TimedOut,
-                $"{turnover.Service} did not come back within {context.Options.Timeout.TotalSeconds:0} s of its update.",
+                $"{turnover.Service} was not ready within {context.Options.Timeout.TotalSeconds:0} s of its update.",
                 Again
             );
     }
@@ -118,7 +128,9 @@ internal sealed class ReadinessWatch(CommandContext context, DesiredState desire
             () => EtcdAsync(Topology.Etcd.Members.Where(m => !due.Contains(m.Name)), cancel),
             look => Readiness.OfEtcd(Topology, look).Lines,
             look => EtcdHealth.Missing(look, due),
-            missing => $"After {context.Options.Timeout.TotalSeconds:0} s {missing}; the next member is not updated, to keep quorum.",
+            missing =>
+                $"Timed out after {context.Options.Timeout.TotalSeconds:0} s: {missing}. The update was stopped to preserve the etcd "
+                + "quorum.",
             cancel
         );
 
@@ -139,8 +151,7 @@ internal sealed class ReadinessWatch(CommandContext context, DesiredState desire
             look => ClusterHealth.Missing(Topology, look, due),
             missing =>
                 after is null
-                    ? $"No member was restarted: the cluster is not healthy after {context.Options.Timeout.TotalSeconds:0} s, since "
-                        + $"{missing}."
+                    ? $"The cluster is not healthy after {context.Options.Timeout.TotalSeconds:0} s: {missing}. No member was restarted."
                     : $"The cluster is not healthy {context.Options.Timeout.TotalSeconds:0} s after {after}: {missing}.",
             cancel
         );
@@ -155,6 +166,7 @@ internal sealed class ReadinessWatch(CommandContext context, DesiredState desire
     )
     {
         Observation<T> last = Observation.NotYet<T>();
+        WaitProgress progress = new(context.Report, context.Clock);
         bool there = await Wait.UntilAsync(
             context.Clock,
             context.Options.Timeout,
@@ -162,6 +174,7 @@ internal sealed class ReadinessWatch(CommandContext context, DesiredState desire
             {
                 last = await look();
                 Say(lines(last));
+                progress.Report(missing(last));
                 return missing(last) is null;
             },
             cancel
@@ -194,6 +207,6 @@ internal sealed class ReadinessWatch(CommandContext context, DesiredState desire
             return;
         _said[subject] = text;
         string shown = subject.StartsWith(Topology.Name + "_", StringComparison.Ordinal) ? subject[(Topology.Name.Length + 1)..] : subject;
-        context.Report.Line(shown, text);
+        context.Report.Detail(shown, text);
     }
 }

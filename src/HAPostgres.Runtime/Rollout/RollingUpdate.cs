@@ -121,9 +121,11 @@ internal sealed class RollingUpdate(
             $"step {within}{_taken.Count} of {within}{Math.Max(_planned, _taken.Count)}"
         );
         context
-            .Report.BeginNumbered(number, $"{step}", step.Words)
+            .Report.BeginNumbered(number, step.Brief, step.SpanName)
             ?.SetTag("hapostgres.member", step.Subject)
             .SetTag("hapostgres.reason", step.Reason.Length > 0 ? step.Reason : null);
+        if (step.Brief != $"{step}")
+            context.Report.Detail("details", $"{step}");
     }
 
     /// <summary>Etcd's members, before the first is updated; later their update ends with a look.</summary>
@@ -153,7 +155,7 @@ internal sealed class RollingUpdate(
         }
         if (_leads == false || _membersSeen || (_ofMembers is null && !(ofMembers && next!.Effect >= Effect.RestartOfReplica)))
             return false;
-        string? after = _ofMembers is { Effect: >= Effect.RestartOfReplica } ? $"this step: {_ofMembers}" : null;
+        string? after = _ofMembers is { Effect: >= Effect.RestartOfReplica } ? $"the step '{_ofMembers.Title}'" : null;
         HashSet<string> due = [.. DueOf(ServiceKind.Patroni).Where(static d => d.Value.Restarts).Select(static d => d.Key)];
         _state = _state with { Members = await readiness.WaitForMembersAsync(after, due, cancel) };
         return _membersSeen = true;
@@ -182,9 +184,9 @@ internal sealed class RollingUpdate(
         if (Next is { } next && KindOf(next) == ServiceKind.Proxy)
             return;
         if (now is Leadership.NotSeen notSeen)
-            throw await Leadership.NotSeenAsync(context, notSeen, "The members were left as they were", cancel);
+            throw await Leadership.NotSeenAsync(context, notSeen, "No member was changed", cancel);
         if (now is Leadership.Leaderless none)
-            context.Report.Warn("members", $"no Patroni leader found ({none.Evidence}); updating all members at the same time");
+            context.Report.Warn("members", $"no Patroni leader found ({none.Evidence}), updating all members concurrently");
         _leads = now is Leadership.Led;
     }
 
@@ -195,9 +197,9 @@ internal sealed class RollingUpdate(
             ? now
             : throw new DeployException(
                 ExitCode.Failed,
-                "The members were left as they were, because the order in which to restart them could not be read: "
+                "No member was changed, because the restart order could not be determined: "
                     + $"{string.Join("; ", now.State.UnseenForOrder)}.",
-                "Run deploy again when the cause is gone; it continues here."
+                "Fix the cause, then run 'deploy' again to resume."
             );
     }
 
@@ -244,13 +246,13 @@ internal sealed class RollingUpdate(
                 return true;
             case RolloutStepKind.Remove:
                 await context.Swarm.Api.Swarm.RemoveServiceAsync(NameOf(step.Subject), cancel);
-                context.Report.Good("service", $"{NameOf(step.Subject)} removed: it is not in the manifest");
+                context.Report.Detail("service", $"{NameOf(step.Subject)} removed: it is not in the manifest");
                 return true;
             default:
                 throw new DeployException(
                     ExitCode.Failed,
-                    $"{step.Subject} is not in the manifest, and --remove-members is not given. It was left as it was.",
-                    "'plan' shows what is left to do."
+                    $"{step.Subject} is not in the manifest. It was not removed, because --remove-members was not specified.",
+                    "Run 'plan' to see the remaining changes."
                 );
         }
     }

@@ -23,7 +23,7 @@ internal sealed class StackApplier(CommandContext context)
         foreach ((string name, NetworksCreateParameters network) in desired.Networks.Where(n => !before.Networks.ContainsKey(n.Key)))
         {
             await Swarm.Api.Networks.CreateNetworkAsync(network, cancel);
-            context.Report.Good("network", name);
+            context.Report.Detail("network", $"{name} created");
         }
         HashSet<string> needed = [.. desired.ConfigsFor(Planner.Applied(desired, before))];
         needed.ExceptWith((await ConfigsAsync(cancel)).Keys);
@@ -63,7 +63,7 @@ internal sealed class StackApplier(CommandContext context)
             Labels = new Dictionary<string, string> { [StackLabels.Namespace] = context.Topology.Name },
         };
         await Swarm.Api.Configs.CreateConfigAsync(new SwarmCreateConfigParameters { Config = spec }, cancel);
-        context.Report.Good("config", name);
+        context.Report.Detail("config", $"{name} created");
     }
 
     public async Task CreateAsync(ServiceSpec wanted, CancellationToken cancel)
@@ -71,7 +71,7 @@ internal sealed class StackApplier(CommandContext context)
         ServiceSpec spec = Resolved(wanted);
         await _images.PinAsync(spec, cancel);
         await Swarm.CreateServiceAsync(spec, cancel);
-        context.Report.Good("service", $"{wanted.Name} created");
+        context.Report.Detail("service", $"{wanted.Name} created");
     }
 
     /// <summary>Gives a service its new specification.</summary>
@@ -95,7 +95,7 @@ internal sealed class StackApplier(CommandContext context)
             },
             cancel
         );
-        context.Report.Good("service", $"{wanted.Name} updated");
+        context.Report.Detail("service", $"{wanted.Name} updated");
         if (turnover is not null)
             await wait!.WaitForTasksAsync(turnover, cancel);
     }
@@ -114,7 +114,7 @@ internal sealed class StackApplier(CommandContext context)
             }
             catch (DockerApiException e)
             {
-                context.Report.Warn(change.Name, $"stays: {EngineRefusal.Explain(e)}");
+                context.Report.Warn(change.Name, $"could not be removed: {EngineRefusal.Explain(e)}");
             }
         }
     }

@@ -53,30 +53,31 @@ internal sealed class TaskWatch
                 throw new ServiceFailure(
                     name,
                     ExitCode.PreconditionMissing,
-                    $"A published port of {name} is taken by something else on its host: {error}",
-                    "On that host, 'ss -ltnp' names the process. Stop it, or choose another port in the manifest; then run deploy again."
+                    $"A published port of {name} is already in use on its host: {error}",
+                    "Find the process with 'ss -ltnp' on that host and stop it, or choose another port in the manifest. Then run "
+                        + "'deploy' again."
                 );
             if (TaskFailure.IsImageMissing(error))
                 throw new ServiceFailure(
                     name,
                     ExitCode.PreconditionMissing,
                     $"The image of {name} is missing: {error}",
-                    "Push it to a registry that the hosts reach, or load it on each host; then run deploy again."
+                    "Push the image to a registry that the hosts can reach, or load it on each host. Then run 'deploy' again."
                 );
             if (error.Contains("bind source path does not exist", StringComparison.Ordinal))
                 throw new ServiceFailure(
                     name,
                     ExitCode.PreconditionMissing,
                     $"The data directory of {name} is missing on its host: {error}",
-                    "Run 'setup', which makes it; then run deploy again."
+                    "Run 'setup' to create the directory, then run 'deploy' again."
                 );
         }
         if (failed.Count > 0 && _failures.CountOf(service.ID ?? "") is > FailuresTolerated and var count)
             throw new ServiceFailure(
                 name,
                 ExitCode.Failed,
-                $"{name} failed {count} times, last: {TaskFailure.Describe(failed[0])}",
-                "Its last log lines are above. Run deploy again when the cause is gone."
+                $"{name} failed {count} times. Last task: {TaskFailure.Describe(failed[0])}",
+                "Check the log lines above. Fix the cause, then run 'deploy' again."
             );
     }
 }

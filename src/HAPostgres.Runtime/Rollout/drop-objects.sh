@@ -31,7 +31,7 @@ FROM (
   FROM roles r JOIN sessions ON usesysid = r.oid WHERE datid IS NULL OR datid NOT IN (SELECT oid FROM databases) GROUP BY rolname
   UNION ALL
   -- What is in a database that goes is no hindrance.
-  SELECT format('the role %s %s %s', rolname, CASE deptype WHEN 'o' THEN 'owns' ELSE 'has rights on' END,
+  SELECT format('the role %s %s %s', rolname, CASE deptype WHEN 'o' THEN 'owns' ELSE 'has privileges on' END,
     CASE WHEN dbid <> 0 THEN format('%s objects in the database %s', count(*), datname) ELSE 'databases or other roles' END)
   FROM roles r JOIN pg_shdepend s ON refclassid = 'pg_authid'::regclass AND refobjid = r.oid LEFT JOIN pg_database d ON d.oid = dbid
   WHERE dbid NOT IN (SELECT oid FROM databases)

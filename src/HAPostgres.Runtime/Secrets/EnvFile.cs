@@ -54,7 +54,7 @@ internal sealed class EnvFile
             throw new DeployException(
                 ExitCode.PreconditionMissing,
                 $"{path} cannot be read: {e.Message}",
-                "It has to belong to the user who runs this, with mode 0600."
+                "The file must be owned by the current user and have mode 0600."
             );
         }
     }
@@ -82,7 +82,7 @@ internal sealed class EnvFile
         {
             string old = File.Exists(Path)
                 ? File.ReadAllText(Path)
-                : "# Passwords of the cluster. Keep a copy: a swarm that is lost takes its secrets along.\n";
+                : "# Cluster passwords. Back up this file: if the swarm is lost, its secrets are lost too.\n";
             if (old.Length > 0 && !old.EndsWith('\n'))
                 old += "\n";
             foreach (string name in made)

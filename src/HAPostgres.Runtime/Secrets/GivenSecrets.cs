@@ -21,11 +21,11 @@ internal sealed class GivenSecrets(Func<string, string?> variable)
         if (path is null)
             return value;
         if (value is not null)
-            throw Refuse($"The environment gives {name} and {name}_FILE.", "Give one of the two.");
+            throw Refuse($"Both {name} and {name}_FILE are set in the environment.", "Unset one of the two variables.");
         string text = _read.GetOrAdd(path, p => Read(p, $"{name}_FILE").TrimEnd('\r', '\n'));
         return text.Length > 0
             ? text
-            : throw Refuse($"{path}, which {name}_FILE names, is empty.", $"Put the password in it, or unset {name}_FILE.");
+            : throw Refuse($"{path} (set in {name}_FILE) is empty.", $"Write the password to the file, or unset {name}_FILE.");
     }
 
     /// <summary>The file in which the pipeline gives a certificate or key.</summary>
@@ -50,7 +50,7 @@ internal sealed class GivenSecrets(Func<string, string?> variable)
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw Refuse($"{path}, which {name} names, cannot be read: {e.Message}", $"Correct {name}, or unset it.");
+            throw Refuse($"{path} (set in {name}) cannot be read: {e.Message}", $"Correct {name}, or unset it.");
         }
     }
 

@@ -64,9 +64,9 @@ internal static class PrivateFile
         {
             throw new DeployException(
                 ExitCode.PreconditionMissing,
-                $"{path} cannot be made private or written: {e.Message}",
-                "It has to belong to the user who runs this. Files that must stay as they are can be given one by one in the environment: "
-                    + "NAME_FILE, TLS_CA_CRT_FILE."
+                $"Could not create or write {path}: {e.Message}",
+                "The path must be owned by the current user. To use read-only files, pass them individually in environment variables "
+                    + "such as NAME_FILE and TLS_CA_CRT_FILE."
             );
         }
     }

@@ -67,9 +67,9 @@ internal sealed class SecretsDirectory
             Path.GetFullPath(option ?? Named(variable, Variable) ?? Path.Combine(Home(variable), "hapostgres", cluster))
         );
         if (WithSeparator(chosen).StartsWith(WithSeparator(artifacts), StringComparison.Ordinal))
-            throw Refuse($"{chosen} lies in the artifacts, which are output of the build.");
+            throw Refuse($"The secrets directory {chosen} is inside the artifacts directory, which is build output.");
         if (File.Exists(chosen))
-            throw Refuse($"{chosen} is a file.");
+            throw Refuse($"{chosen} is a file, not a directory.");
         return new SecretsDirectory(chosen, artifacts, new GivenSecrets(variable));
     }
 
@@ -96,7 +96,7 @@ internal sealed class SecretsDirectory
         CheckContent();
         PrivateFile.CreateDirectory(Chosen);
         if (!IsIgnored)
-            PrivateFile.Write(IgnoreFile, "# Secrets: never to be committed, wherever this directory lies.\n*\n");
+            PrivateFile.Write(IgnoreFile, "# This directory contains secrets. Never commit it.\n*\n");
         if (SecretsOwner.Read(Chosen) != owner)
             owner.Write(Chosen);
     }
@@ -136,11 +136,14 @@ internal sealed class SecretsDirectory
         if (others.Length == 0)
             return;
         string names = string.Join(", ", others.Take(3)) + (others.Length > 3 ? ", …" : "");
-        throw Refuse($"{Chosen} holds other files ({names}), and a secrets directory is private and ignored by git as a whole.");
+        throw Refuse(
+            $"{Chosen} contains other files ({names}). Secrets require a dedicated directory, because the entire directory is private "
+                + "and ignored by Git."
+        );
     }
 
     private static DeployException Refuse(string message) =>
-        new(ExitCode.PreconditionMissing, message, "Name an empty or a new directory with --secrets or HAPOSTGRES_SECRETS.");
+        new(ExitCode.PreconditionMissing, message, "Specify an empty or new directory with --secrets or HAPOSTGRES_SECRETS.");
 
     private static string WithSeparator(string path) => Path.TrimEndingDirectorySeparator(path) + Path.DirectorySeparatorChar;
 
@@ -155,8 +158,8 @@ internal sealed class SecretsDirectory
             Named(variable, "HOME")
                 ?? throw new DeployException(
                     ExitCode.PreconditionMissing,
-                    "The variable HOME is not set, so there is no default directory for the cluster's secrets.",
-                    "Set it, or name the directory with --secrets or HAPOSTGRES_SECRETS."
+                    "HOME is not set, so there is no default secrets directory.",
+                    "Set HOME, or specify the directory with --secrets or HAPOSTGRES_SECRETS."
                 ),
             ".config"
         );

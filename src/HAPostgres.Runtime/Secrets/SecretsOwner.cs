@@ -22,7 +22,7 @@ internal sealed record SecretsOwner(string Cluster, string Swarm)
     public void Write(string directory) =>
         PrivateFile.Write(
             Path.Combine(directory, FileName),
-            $"# Whose secrets these are; written by setup.\ncluster={Cluster}\nswarm={Swarm}\n"
+            $"# The cluster and swarm that these secrets belong to. Written by setup.\ncluster={Cluster}\nswarm={Swarm}\n"
         );
 
     /// <exception cref="DeployException">The directory is another cluster's, or another swarm's.</exception>
@@ -34,16 +34,17 @@ internal sealed record SecretsOwner(string Cluster, string Swarm)
         {
             throw new DeployException(
                 ExitCode.PreconditionMissing,
-                $"{directory} holds the secrets of the cluster '{recorded.Cluster}', not of '{Cluster}'.",
-                "Each cluster needs a directory of its own: leave --secrets and HAPOSTGRES_SECRETS away, or name another."
+                $"{directory} contains the secrets of cluster '{recorded.Cluster}', not '{Cluster}'.",
+                "Each cluster requires a separate secrets directory. Specify another directory, or omit --secrets and unset "
+                    + "HAPOSTGRES_SECRETS to use the default."
             );
         }
         throw new DeployException(
             ExitCode.PreconditionMissing,
-            $"{directory} holds the secrets of '{Cluster}' in another swarm ({recorded.Swarm}); the engine is in swarm {Swarm}.",
-            "For a second environment or swarm name a directory of its own: --secrets DIR, or HAPOSTGRES_SECRETS. "
-                + "If the other swarm is gone for good and this one takes its place: 'setup --new-swarm', which keeps the secrets. "
-                + "If neither is so, the wrong engine was asked: --host, DOCKER_HOST."
+            $"{directory} contains the secrets of '{Cluster}' in another swarm ({recorded.Swarm}). The Docker Engine is in swarm {Swarm}.",
+            "Check that --host or DOCKER_HOST selects the intended swarm. For a second environment, specify a separate directory with "
+                + "--secrets DIR or HAPOSTGRES_SECRETS. If this swarm permanently replaces the other swarm, run 'setup --new-swarm', "
+                + "which keeps the secrets."
         );
     }
 }

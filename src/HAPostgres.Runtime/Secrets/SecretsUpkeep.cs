@@ -22,13 +22,13 @@ internal sealed class SecretsUpkeep(SecretsDirectory secrets, SecretsOwner owner
     {
         if (_moves.Count > 0)
         {
-            yield return $"move {string.Join(", ", _moves)} from {secrets.BesideArtifacts} to {secrets.Chosen}, "
-                + "where no build and no clean reaches them";
+            yield return $"move {string.Join(", ", _moves)} from {secrets.BesideArtifacts} to {secrets.Chosen}, outside the build output";
         }
         foreach ((string path, string mode) in _exposed)
-            yield return $"make {path} private: its mode is {mode}, so others on this machine may have read it";
+            yield return $"make {path} private: its mode is {mode}, so other users of this machine may have read it";
         if (_unmarked)
-            yield return $"record in {secrets.Chosen} that it is for {owner.Cluster} in swarm {owner.Swarm}, and ignored by git";
+            yield return $"mark {secrets.Chosen} as the secrets directory of {owner.Cluster} in swarm {owner.Swarm}, "
+                + "and exclude it from Git";
     }
 
     /// <summary>What a person should know, but setup does not change.</summary>
@@ -37,13 +37,13 @@ internal sealed class SecretsUpkeep(SecretsDirectory secrets, SecretsOwner owner
         string[] left = secrets.IsUnmoved ? [] : [.. FilesIn(secrets.BesideArtifacts)];
         if (left.Length > 0)
         {
-            yield return $"{secrets.BesideArtifacts} holds {string.Join(", ", left)}, which nothing uses any more: those in "
-                + $"{secrets.Chosen} are used. Delete them if they are no longer needed.";
+            yield return $"{secrets.BesideArtifacts} contains unused secrets ({string.Join(", ", left)}). "
+                + $"The secrets in {secrets.Chosen} are used instead. Delete the unused files if you no longer need them.";
         }
         if (secrets.WorkTree is { } tree)
         {
-            yield return $"{secrets.Chosen} lies in the git work tree {tree}. It is ignored there, and 'git clean -fdX' deletes what is "
-                + "ignored: a directory outside of it is safer.";
+            yield return $"{secrets.Chosen} is inside the Git work tree {tree}, so 'git clean -fdX' would delete it. "
+                + "Use a directory outside the work tree.";
         }
     }
 
@@ -108,8 +108,8 @@ internal sealed class SecretsUpkeep(SecretsDirectory secrets, SecretsOwner owner
             {
                 throw new DeployException(
                     ExitCode.PreconditionMissing,
-                    $"{from} and {to} hold different secrets. Neither was changed.",
-                    "Compare them with what the cluster uses, delete the wrong one, and run setup again."
+                    $"{from} and {to} contain different secrets. Neither file was changed.",
+                    "Compare both files with the secrets that the cluster uses, delete the wrong file, and run 'setup' again."
                 );
             }
         }

@@ -60,8 +60,8 @@ internal sealed class DataChecks(CommandContext context, Database database, IRea
                     arrived,
                     arrived
                         ? $"written in {Reporter.Seconds(written)}, read back after "
-                            + $"{Reporter.Seconds(clock.Elapsed)}{(oldFailure ? "; the first login got the cached error of an earlier one" : "")}"
-                        : $"not at the replica after {s_replication.TotalSeconds:0} s"
+                            + $"{Reporter.Seconds(clock.Elapsed)}{(oldFailure ? " (the first login returned a cached error)" : "")}"
+                        : $"the row did not reach the replica within {s_replication.TotalSeconds:0} s"
                 );
             },
             cancel

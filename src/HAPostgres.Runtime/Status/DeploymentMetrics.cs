@@ -16,7 +16,7 @@ internal static class DeploymentMetrics
         while (true)
         {
             if (!(await Observation.OfAsync(() => ReadAsync(context, cancel), cancel)).IsSeen(out string? text, out string? reason))
-                context.Report.Warn("metrics", $"what is deployed could not be read: {reason}");
+                context.Report.Warn("metrics", $"could not read the deployment state: {reason}");
             File.WriteAllText($"{file}.new", text);
             File.Move($"{file}.new", file, overwrite: true);
             await Task.Delay(s_pause, context.Clock, cancel);
@@ -30,26 +30,29 @@ internal static class DeploymentMetrics
         if (basis.LastRecord is { } last)
         {
             long begun = new DateTimeOffset(last.Begun.Ticks, TimeSpan.Zero).ToUnixTimeSeconds();
-            Gauge("deployment_start_time_seconds", "When the last deployment that changed the stack began.", ("", begun));
-            Gauge("deployment_done", "Whether it has ended well.", ("", last.Done ? 1 : 0));
+            Gauge("deployment_start_time_seconds", "Start time of the last deployment that changed the stack.", ("", begun));
+            Gauge("deployment_done", "Whether the last deployment completed successfully.", ("", last.Done ? 1 : 0));
         }
         if (basis.Deployed is { } deployed)
         {
             ILookup<bool, string> secrets = Planner
                 .Services(context.Topology, deployed, basis, static _ => Effect.Nothing)
-                .ToLookup(static c => c.What.StartsWith("secret ", StringComparison.Ordinal), static c => c.Name);
+                .ToLookup(static c => c.IsSecretMount, static c => c.Name);
             Gauge(
                 "drifted_services",
-                "How many services differ from what was deployed.",
+                "Number of services that differ from the last deployment.",
                 ("{in=\"secrets\"}", secrets[true].Distinct().Count()),
                 ("{in=\"settings\"}", secrets[false].Distinct().Count())
             );
         }
         // Without series of the deployment an alert says that nothing is known; a lack of these alone would look like no updates.
-        var images = (await SecurityUpdates.KnownAsync(context, cancel)).Need("The security updates", "'doctor --updates' asks anew.");
+        var images = (await SecurityUpdates.KnownAsync(context, cancel)).Need(
+            "The security updates",
+            "Run 'doctor --updates' to check again."
+        );
         Gauge(
             "image_security_updates",
-            "How many packages of a running image had security updates when doctor --updates last asked.",
+            "Number of packages in a running image that had security updates at the last run of doctor --updates.",
             [.. images.Select(static i => ($"{{image=\"{i.Image}\"}}", (long)i.Packages.Count))]
         );
         return text.ToString();

@@ -45,15 +45,20 @@ internal static class MembershipChecks
             new(
                 "synchronous",
                 wanted == 0 ? synchronous == 0 : synchronous >= wanted,
-                $"{topology.Patroni.SynchronousMode}: {synchronous} synchronous, {wanted} wanted"
+                $"{topology.Patroni.SynchronousMode}: {synchronous} synchronous, {wanted} required"
             ),
-            new("pause", !view.Paused, view.Paused ? "maintenance mode: nothing fails over until 'resume'" : "automatic failover is on"),
+            new(
+                "pause",
+                !view.Paused,
+                view.Paused ? "maintenance mode: automatic failover is off until you run 'resume'" : "automatic failover is on"
+            ),
             new(
                 "pending restart",
                 view.Members.All(static m => !m.PendingRestart),
                 view.Members.Any(static m => m.PendingRestart)
-                    ? $"{string.Join(", ", view.Members.Where(static m => m.PendingRestart).Select(static m => m.Name))} wait for a "
-                        + "restart: 'restart --pending'"
+                    ? "restart pending on "
+                        + $"{string.Join(", ", view.Members.Where(static m => m.PendingRestart).Select(static m => m.Name))} (run "
+                        + "'restart --pending')"
                     : "none"
             ),
         ];

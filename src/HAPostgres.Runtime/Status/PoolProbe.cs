@@ -56,7 +56,7 @@ internal static class PoolProbe
                 .Where(g => !g.Any(a => rows.Any(r => r[1] == a)))
                 .Select(static g => g.Key)
         )
-            yield return $"the pooler on {host}: its name is not known in the application network, as of one that is not healthy yet";
+            yield return $"the pooler on {host}: not found in the application network's DNS (it may not be healthy yet)";
     }
 
     /// <param name="lines">"pool|address|…": for each address a line of column names, then the rows.</param>

@@ -40,7 +40,7 @@ public sealed record RepositoryStatus(
                 ?? (read ? null : reason)
                 ?? report
                     .Set.Damaged.Where(b => b.Repository == repository)
-                    .Select(b => $"damaged pages: {report.PagesOf(b)}")
+                    .Select(b => $"corrupt pages: {report.PagesOf(b)}")
                     .FirstOrDefault()
         );
     }

@@ -69,8 +69,7 @@ internal static class ResourceProbe
                 yield return use;
                 continue;
             }
-            string fault =
-                row[0] == "silent" ? $"the engine says nothing of {row[1]}" : "a line of the answer is no answer of the engine's";
+            string fault = row[0] == "silent" ? $"Docker returned no statistics for {row[1]}" : "Docker returned an invalid response";
             unseen($"the containers on {node}: {fault}");
         }
     }

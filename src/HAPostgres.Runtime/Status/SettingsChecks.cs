@@ -35,7 +35,7 @@ internal sealed class SettingsChecks(CommandContext context, Database database, 
             .. topology.Patroni.Members.Select(m =>
                 seen.Members.TryGetValue(m.Name, out IReadOnlyDictionary<string, ServerSetting>? settings)
                     ? Of(topology, m.Name, settings)
-                    : new Check($"parameters of {m.Name}", false, seen.Unseen.GetValueOrDefault(m.Name, "it does not answer"))
+                    : new Check($"parameters of {m.Name}", false, seen.Unseen.GetValueOrDefault(m.Name, "no response"))
             ),
         ];
 
@@ -48,21 +48,21 @@ internal sealed class SettingsChecks(CommandContext context, Database database, 
                 wrong.Add($"{parameter.Name} is unknown to the server");
             else if (!ParameterValue.Same(parameter.Value, actual.Type, actual.Unit, actual.Value))
                 wrong.Add(
-                    $"{parameter.Name} is {actual.Value}{actual.Unit?.Insert(0, " x ") ?? ""}, the manifest says "
-                        + $"{parameter.Value}{(actual.PendingRestart ? " (waits for a restart)" : "")}"
+                    $"{parameter.Name} is {actual.Value}{actual.Unit?.Insert(0, " x ") ?? ""}, but the manifest specifies "
+                        + $"{parameter.Value}{(actual.PendingRestart ? " (restart pending)" : "")}"
                 );
         }
         return new Check(
             $"parameters of {member}",
             wrong.Count == 0,
-            wrong.Count == 0 ? $"all {topology.Postgres.Parameters.Count} as in the manifest" : string.Join("; ", wrong)
+            wrong.Count == 0 ? $"all {topology.Postgres.Parameters.Count} match the manifest" : string.Join("; ", wrong)
         );
     }
 
     private async Task<IReadOnlyList<Check>> LeaderAsync(CancellationToken cancel)
     {
         if (nodes.FirstOrDefault(n => n.Label($"{Topology.LabelPrefix}haproxy") == "true") is not { } proxy)
-            return [new Check("settings", false, "no host with a proxy is up")];
+            return [new Check("settings", false, "no proxy host is available")];
         try
         {
             await using NpgsqlConnection leader = await database.OpenAsync(proxy.Address, Topology.HAProxy.PrimaryPort, cancel);

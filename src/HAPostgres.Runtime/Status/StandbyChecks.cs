@@ -21,23 +21,23 @@ internal sealed class StandbyChecks(CommandContext context, Database database, I
         ClusterTopology topology = context.Topology;
         string name = $"follows {topology.StandbyOf!.Cluster}";
         if (nodes.FirstOrDefault(n => n.Label($"{topology.LabelPrefix}haproxy") == "true") is not { } proxy)
-            return [new Check(name, false, "no host with a proxy is up")];
+            return [new Check(name, false, "no proxy host is available")];
         try
         {
             await using NpgsqlConnection leader = await database.OpenAsync(proxy.Address, topology.HAProxy.PrimaryPort, cancel);
             string state = await Database.ScalarAsync<string>(
                 leader,
-                "SELECT coalesce((SELECT status FROM pg_stat_wal_receiver), 'receives nothing')",
+                "SELECT coalesce((SELECT status FROM pg_stat_wal_receiver), 'not receiving WAL')",
                 cancel
             );
             string last = await Database.ScalarAsync<string>(
                 leader,
-                "SELECT coalesce(to_char(pg_last_xact_replay_timestamp() AT TIME ZONE 'UTC', 'YYYY-MM-DD HH24:MI:SS \"UTC\"'), 'not "
-                    + "known')",
+                "SELECT coalesce(to_char(pg_last_xact_replay_timestamp() AT TIME ZONE 'UTC', 'YYYY-MM-DD HH24:MI:SS \"UTC\"'), "
+                    + "'unknown')",
                 cancel
             );
             if (topology.StandbyOf is not { Hosts.Count: 0, Repository: { } upstream })
-                return [new Check(name, state == "streaming", $"{state}; last transaction: {last}")];
+                return [new Check(name, state == "streaming", $"{state}, last transaction: {last}")];
             long end = (await UpstreamArchive.ReadAsync(context, upstream, cancel)).Bytes;
             bool replayed = await Wait.UntilAsync(
                 context.Clock,
@@ -45,7 +45,7 @@ internal sealed class StandbyChecks(CommandContext context, Database database, I
                 async () => await Database.ScalarAsync<bool>(leader, $"SELECT pg_last_wal_replay_lsn() >= '0/0'::pg_lsn + {end}", cancel),
                 cancel
             );
-            return [new Check(name, replayed, $"{(replayed ? "has" : "has not")} replayed its archive; last transaction: {last}")];
+            return [new Check(name, replayed, $"{(replayed ? "has" : "has not")} replayed the archived WAL, last transaction: {last}")];
         }
         catch (Exception e) when (Database.IsFailure(e, cancel))
         {

@@ -86,7 +86,7 @@ internal sealed class StatusCollector(CommandContext context)
                 .. report.Gaps,
                 .. report.Pools.Unseen("pools"),
                 .. report.Connections.Unseen("connections"),
-                .. report.Use.Unseen("use of resources"),
+                .. report.Use.Unseen("resource usage"),
                 .. report.Drills.Unseen("drills"),
                 .. _unseen,
             ],

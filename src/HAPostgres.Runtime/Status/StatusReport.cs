@@ -98,7 +98,7 @@ public sealed record StatusReport
         ClusterState cluster = !state.IsAsked && state.Services.All(StoppedService.Is) ? s_none : state;
         Observation<IReadOnlyList<MemberStatus>> members = cluster.Members.IsSeen(out ClusterView? view, out string? reason)
             ? Observation.Seen<IReadOnlyList<MemberStatus>>([.. view.Members.Select(m => Member(topology, m))])
-            : Observation.NotSeen<IReadOnlyList<MemberStatus>>($"The cluster could not be read: {reason}");
+            : Observation.NotSeen<IReadOnlyList<MemberStatus>>($"The cluster state could not be read: {reason}");
         Observation<IReadOnlyList<RepositoryStatus>> backups =
             topology.Backup is not { } backup || !cluster.Backups.IsAsked ? Observation.Seen<IReadOnlyList<RepositoryStatus>>([])
             : cluster.Backups.IsSeen(out BackupReport? report, out string? unseenBackups)
@@ -151,10 +151,10 @@ public sealed record StatusReport
             ],
             Gaps =
             [
-                .. state.Services.Count == 0 ? [$"the swarm has no service of {topology.Name}: run 'deploy'"] : Array.Empty<string>(),
+                .. state.Services.Count == 0 ? [$"{topology.Name} has no services in the swarm (run 'deploy')"] : Array.Empty<string>(),
                 .. cluster.Etcd.Unseen("etcd"),
-                .. members.Unseen("Patroni's members"),
-                .. standby.Unseen("the history of the cluster that this one follows"),
+                .. members.Unseen("Patroni members"),
+                .. standby.Unseen("the primary cluster's timeline history"),
                 .. backups.Unseen("backups"),
                 .. certificates.Unseen("certificates"),
             ],

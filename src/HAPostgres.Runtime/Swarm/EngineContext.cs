@@ -57,7 +57,11 @@ internal sealed record EngineContext(string Host, string Certificates)
         }
         catch (JsonException e)
         {
-            throw new DeployException(ExitCode.BadUsage, $"{file} is not JSON: {e.Message}", "Repair it, or name the engine with --host.");
+            throw new DeployException(
+                ExitCode.BadUsage,
+                $"{file} is not valid JSON: {e.Message}",
+                "Fix the file, or specify the Docker Engine with --host."
+            );
         }
     }
 }

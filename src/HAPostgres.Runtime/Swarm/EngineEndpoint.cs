@@ -34,23 +34,24 @@ internal static class EngineEndpoint
                 throw new DeployException(
                     ExitCode.BadUsage,
                     e.Message,
-                    "'docker context ls' lists the contexts; DOCKER_CONTEXT or 'docker context use' names one, and --host does without."
+                    "List the contexts with 'docker context ls', and select a context with DOCKER_CONTEXT or 'docker context use'. "
+                        + "Alternatively, use --host."
                 );
             }
         }
         if (!Uri.TryCreate(host, UriKind.Absolute, out Uri? uri) || !s_schemes.Contains(uri.Scheme))
             throw new DeployException(
                 ExitCode.BadUsage,
-                $"'{host}' is not an engine's address.",
-                "Write --host unix:///var/run/docker.sock or --host tcp://manager:2376; ssh:// is not supported (forward the socket with "
-                    + "ssh -L and use unix://)."
+                $"'{host}' is not a valid Docker Engine address.",
+                "Use --host unix:///var/run/docker.sock or --host tcp://manager:2376. ssh:// is not supported: forward the socket with "
+                    + "ssh -L and use unix://."
             );
         if (uri.Scheme == "npipe" && !OperatingSystem.IsWindows())
         {
             throw new DeployException(
                 ExitCode.BadUsage,
-                $"'{host}' is a named pipe, and this machine is not Windows.",
-                "Write --host unix:///var/run/docker.sock or --host tcp://manager:2376."
+                $"'{host}' is a named pipe, which is only supported on Windows.",
+                "Use --host unix:///var/run/docker.sock or --host tcp://manager:2376."
             );
         }
         DockerClientBuilder builder = new DockerClientBuilder().WithHeaders(headers).WithEndpoint(uri);
@@ -70,8 +71,8 @@ internal static class EngineEndpoint
         s_files.FirstOrDefault(f => !File.Exists(Path.Combine(directory, f))) is { } missing
             ? throw new DeployException(
                 ExitCode.BadUsage,
-                $"TLS to the engine needs {Path.Combine(directory, missing)}, which is not there.",
-                "Put ca.pem, cert.pem and key.pem into one directory and name it with DOCKER_CERT_PATH, or unset DOCKER_TLS_VERIFY."
+                $"{Path.Combine(directory, missing)} is missing. It is required for TLS connections to Docker Engine.",
+                "Set DOCKER_CERT_PATH to a directory that contains ca.pem, cert.pem and key.pem, or unset DOCKER_TLS_VERIFY."
             )
             : directory;
 
@@ -83,7 +84,7 @@ internal static class EngineEndpoint
         public HttpMessageHandler ConfigureHandler(HttpMessageHandler handler)
         {
             if (handler is not SocketsHttpHandler sockets)
-                throw new DeployException(ExitCode.BadUsage, "TLS to the engine needs a tcp:// address.");
+                throw new DeployException(ExitCode.BadUsage, "TLS connections to Docker Engine require a tcp:// address.");
             (X509Certificate2 certificate, X509Certificate2Collection roots) = Read();
             X509ChainPolicy policy = new() { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck };
             policy.CustomTrustStore.AddRange(roots);
@@ -103,8 +104,8 @@ internal static class EngineEndpoint
             {
                 throw new DeployException(
                     ExitCode.BadUsage,
-                    $"The certificates for the engine in {directory} cannot be read: {e.Message}",
-                    "ca.pem, cert.pem and key.pem are PEM files, readable for you, and the key is the certificate's."
+                    $"The Docker TLS certificates in {directory} cannot be read: {e.Message}",
+                    "Check that ca.pem, cert.pem and key.pem are readable PEM files, and that the key matches the certificate."
                 );
             }
         }

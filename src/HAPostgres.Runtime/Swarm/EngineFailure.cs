@@ -32,7 +32,7 @@ internal static class EngineFailure
             && SocketPath(endpoint) is { } path
             && !File.Exists(path)
         )
-            return $"there is no socket {path}";
+            return $"socket {path} does not exist";
         return cause.Message;
     }
 

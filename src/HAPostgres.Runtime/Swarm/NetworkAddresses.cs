@@ -30,7 +30,6 @@ internal static class NetworkAddresses
         );
         return other is null
             ? null
-            : $"The network {wanted.Name} is to have the subnet {subnet}, and {other.Name} has {SubnetOf(other.IPAM)}, which has "
-                + "addresses in common with it.";
+            : $"Subnet {subnet} of network {wanted.Name} overlaps subnet {SubnetOf(other.IPAM)} of network {other.Name}.";
     }
 }

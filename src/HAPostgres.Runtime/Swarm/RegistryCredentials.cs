@@ -70,7 +70,7 @@ internal static class RegistryCredentials
         )
             throw new DeployException(
                 ExitCode.PreconditionMissing,
-                $"The credentials of {registry} in {file} cannot be read.",
+                $"The credentials for {registry} in {file} cannot be read.",
                 $"Run 'docker login {registry}' again."
             );
         return new AuthConfig
@@ -92,8 +92,8 @@ internal static class RegistryCredentials
         {
             throw new DeployException(
                 ExitCode.BadUsage,
-                $"{file} is not JSON: {e.Message}",
-                "Repair it, or name another directory with DOCKER_CONFIG."
+                $"{file} is not valid JSON: {e.Message}",
+                "Fix the file, or set DOCKER_CONFIG to another directory."
             );
         }
     }
@@ -147,7 +147,7 @@ internal static class RegistryCredentials
     private static DeployException Broken(string name, string registry, string reason) =>
         new(
             ExitCode.PreconditionMissing,
-            $"The credential helper docker-credential-{name} gave no credentials of {registry}: {reason}",
-            "Repair it, or take it out of config.json of the docker command and run 'docker login' again."
+            $"The credential helper docker-credential-{name} did not return credentials for {registry}: {reason}",
+            "Fix the credential helper, or remove it from Docker's config.json and run 'docker login' again."
         );
 }

@@ -23,10 +23,10 @@ internal static class ServiceLog
         {
             throw new DeployException(
                 ExitCode.Failed,
-                $"The swarm's manager gets no log from a host of {service}: the host is down, or the manager counts it as down "
+                $"The Swarm manager could not get the logs of {service} from a host. The host is down, or the manager considers it down "
                     + "(moby/moby#35011).",
-                "'docker node ls' shows hosts that are down. For a host that is 'Ready', 'docker service logs --follow' works, "
-                    + "and a restart of its Docker Engine fixes it.",
+                "Check the hosts with 'docker node ls'. If the host is 'Ready', use 'docker service logs --follow' as a workaround, or "
+                    + "restart its Docker Engine to fix the problem.",
                 e
             );
         }

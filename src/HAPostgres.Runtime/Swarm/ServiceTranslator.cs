@@ -120,7 +120,7 @@ internal sealed class ServiceTranslator(StackNames names, SwarmIds ids)
                 Target = mount.Target,
                 TmpfsOptions = mount.Tmpfs is { Size: > 0 } tmpfs ? new TmpfsOptions { SizeBytes = tmpfs.Size } : null,
             },
-            string other => throw new NotSupportedException($"A mount of type {other}."),
+            string other => throw new NotSupportedException($"Mount type {other} is not supported."),
         };
 
     private Mount Volume(ComposeMount mount) =>

@@ -160,7 +160,7 @@ internal sealed class SwarmClient : IDisposable
                 using IDockerClient? own = credentials is null ? null : EngineEndpoint.Open(Host, credentials).Api;
                 return (await (own ?? Api).Distribution.InspectAsync(image, limit.Token)).Descriptor?.Digest is { Length: > 0 } digest
                     ? Observation.Seen(digest)
-                    : Observation.NotSeen<string>("its registry names no digest");
+                    : Observation.NotSeen<string>("the registry returned no digest");
             },
             cancel
         );
@@ -187,22 +187,22 @@ internal sealed class SwarmClient : IDisposable
         {
             string reason =
                 e is OperationCanceledException
-                    ? $"no answer within {s_connectTimeout.TotalSeconds.ToString(CultureInfo.InvariantCulture)} s"
+                    ? $"no response within {s_connectTimeout.TotalSeconds.ToString(CultureInfo.InvariantCulture)} s"
                     : EngineFailure.Reason(e, Endpoint);
             throw new DeployException(
                 ExitCode.EngineUnreachable,
-                $"No Docker Engine answers at {Endpoint}: {reason}.",
-                "Start the engine, or name another one with --host unix:///path or --host tcp://address:port, or with DOCKER_HOST. A "
-                    + "permission error means that your user is not in the group of the socket."
+                $"Could not connect to Docker Engine at {Endpoint}: {reason}.",
+                "Start Docker Engine, or select another engine with --host unix:///path, --host tcp://address:port or DOCKER_HOST. If "
+                    + "permission was denied, add your user to the group that owns the socket."
             );
         }
         catch (DockerApiException e) when (EngineRefusal.Explain(e).Contains("HTTP request to an HTTPS server", StringComparison.Ordinal))
         {
             throw new DeployException(
                 ExitCode.EngineUnreachable,
-                $"The engine at {Endpoint} accepts only TLS.",
-                "Set DOCKER_TLS_VERIFY=1, and DOCKER_CERT_PATH to the directory of ca.pem, cert.pem and key.pem; or use a docker context "
-                    + "that has them."
+                $"Docker Engine at {Endpoint} accepts only TLS connections.",
+                "Set DOCKER_TLS_VERIFY=1, and set DOCKER_CERT_PATH to the directory that contains ca.pem, cert.pem and key.pem. "
+                    + "Alternatively, use a Docker context with these certificates."
             );
         }
         string state = info.Swarm?.LocalNodeState.ToString() ?? "";
@@ -210,29 +210,29 @@ internal sealed class SwarmClient : IDisposable
         {
             throw new DeployException(
                 ExitCode.NotASwarmManager,
-                $"The swarm is locked on {info.Name} ({Endpoint}): its engine was restarted with autolock on, and waits for the unlock "
-                    + "key.",
-                $"Run 'docker swarm unlock' on {info.Name}; 'docker swarm unlock-key' on another manager shows the key. "
-                    + "Do not run 'docker swarm init': the swarm and its services exist."
+                $"The swarm is locked on {info.Name} ({Endpoint}). Docker Engine was restarted with autolock enabled and requires the "
+                    + "unlock key.",
+                $"Get the key with 'docker swarm unlock-key' on another manager, then run 'docker swarm unlock' on {info.Name}. Do not "
+                    + "run 'docker swarm init': the swarm and its services still exist."
             );
         }
         if (info.Swarm?.LocalNodeState is { } node && (state is "pending" or "error" || !string.IsNullOrEmpty(info.Swarm.Error)))
         {
             throw new DeployException(
                 ExitCode.NotASwarmManager,
-                $"The engine at {Endpoint} ({info.Name}) has no working connection to its swarm (state: "
+                $"Docker Engine at {Endpoint} ({info.Name}) has no working connection to its swarm (state: "
                     + $"{node.ToString().ToLowerInvariant()}): {info.Swarm.Error}",
-                "Look at 'docker node ls' on another manager: a majority of the managers must reach each other on port 2377."
+                "Check 'docker node ls' on another manager. A majority of the managers must be able to reach each other on port 2377."
             );
         }
         if (!state.Equals("active", StringComparison.OrdinalIgnoreCase))
         {
             throw new DeployException(
                 ExitCode.NotASwarmManager,
-                $"The engine at {Endpoint} ({info.Name}) is not part of a swarm (state: "
+                $"Docker Engine at {Endpoint} ({info.Name}) is not part of a swarm (state: "
                     + $"{(state.Length == 0 ? "inactive" : state.ToLowerInvariant())}).",
-                $"Make it one with 'docker swarm init --advertise-addr <address of {info.Name}>' and join the other hosts with the "
-                    + "command that this prints, or reach a manager of an existing swarm with --host."
+                $"Create a swarm with 'docker swarm init --advertise-addr <address of {info.Name}>', and run the printed join command on "
+                    + "the other hosts. To use an existing swarm, connect to a manager with --host."
             );
         }
         if (info.Swarm!.ControlAvailable != true)
@@ -240,8 +240,8 @@ internal sealed class SwarmClient : IDisposable
             string managers = string.Join(", ", (info.Swarm.RemoteManagers ?? []).Select(static m => m.Addr));
             throw new DeployException(
                 ExitCode.NotASwarmManager,
-                $"The engine at {Endpoint} ({info.Name}) is a worker of its swarm; only a manager can deploy.",
-                $"Reach a manager with --host (managers: {managers}), or promote this node there with 'docker node promote {info.Name}'."
+                $"Docker Engine at {Endpoint} ({info.Name}) is a worker node. This command requires a Swarm manager.",
+                $"Connect to a manager with --host (managers: {managers}), or run 'docker node promote {info.Name}' on a manager."
             );
         }
         SwarmId = info.Swarm.Cluster?.ID ?? "";

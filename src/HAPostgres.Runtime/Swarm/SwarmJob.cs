@@ -98,8 +98,8 @@ internal sealed class SwarmJobRunner(SwarmClient swarm, string cluster)
                 false,
                 -1,
                 "",
-                $"{node.Hostname} takes no containers: its availability is \"{node.Availability}\" (docker node update --availability "
-                    + "active)"
+                $"{node.Hostname} does not accept tasks, because its availability is \"{node.Availability}\" (use 'docker node update "
+                    + "--availability active')"
             );
         SwarmJobResult? missing = null;
         await foreach (string image in new JobImages(swarm, cluster).CandidatesAsync(job, cancel).Distinct())
@@ -232,20 +232,20 @@ internal sealed class SwarmJobRunner(SwarmClient swarm, string cluster)
             cancel
         );
         if (gone)
-            return new SwarmJobResult(false, -1, "", $"its service {service} was removed by another program before it had ended");
+            return new SwarmJobResult(false, -1, "", $"job {service} was removed by another process before it finished");
         if (lost)
             return new SwarmJobResult(
                 false,
                 -1,
                 "",
-                $"its host has been down for {s_hostLimit.TotalMinutes:0} min, and how far it came is unknown"
+                $"the job's host has been down for {s_hostLimit.TotalMinutes:0} min, so its outcome is unknown"
             );
         if (!ended)
             return new SwarmJobResult(
                 false,
                 -1,
                 "",
-                $"it did not end within {job.Limit.TotalSeconds:0} s (task: {TaskFailure.Describe(task)})"
+                $"the job did not finish within {job.Limit.TotalSeconds:0} s (task: {TaskFailure.Describe(task)})"
             );
         if (task?.Status is not { } status)
             return new SwarmJobResult(false, -1, "", TaskFailure.Describe(task));
@@ -255,7 +255,7 @@ internal sealed class SwarmJobRunner(SwarmClient swarm, string cluster)
             return WithoutEnd(status, "", TaskFailure.Describe(task));
         Observation<SwarmJobLog> read = await SwarmJobLog.ReadAsync(swarm, service, status.State is TaskState.Complete, cancel);
         if (!read.IsSeen(out SwarmJobLog? log, out string? unseen))
-            return WithoutEnd(status, "", $"its log could not be read ({unseen})");
+            return WithoutEnd(status, "", $"the job's log could not be read ({unseen})");
         return log.ExitCode is { } code
             ? new SwarmJobResult(true, code, log.Output, log.Error)
             : WithoutEnd(status, log.Output, log.Error.Length > 0 ? log.Error : TaskFailure.Describe(task));
@@ -268,7 +268,7 @@ internal sealed class SwarmJobRunner(SwarmClient swarm, string cluster)
     {
         long code = status.ContainerStatus?.ExitCode ?? -1;
         return code == 0
-            ? new SwarmJobResult(true, -1, output, $"it ended well, but what it answered could not be read: {error}")
+            ? new SwarmJobResult(true, -1, output, $"the job succeeded, but its output could not be read: {error}")
             : new SwarmJobResult(status.State is TaskState.Complete or TaskState.Failed, (int)code, output, error);
     }
 

@@ -93,8 +93,8 @@ internal sealed record SwarmJobLog(string Output, string Error, int? ExitCode)
         {
             if (output.IsEmpty && error.IsEmpty)
                 return Observation.NotSeen<SwarmJobLog>(
-                    $"the swarm's manager got no log from the host within {limit.TotalSeconds:0} s; its engine may just have joined, or be "
-                        + "about to find another manager"
+                    $"the Swarm manager received no log from the host within {limit.TotalSeconds:0} s, possibly because the host has "
+                        + "just joined or is switching managers"
                 );
         }
         catch (Exception e) when (e is DockerApiException or IOException or HttpRequestException)

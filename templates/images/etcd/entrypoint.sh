@@ -17,11 +17,11 @@ if (($#)); then
   exec "$@"
 fi
 
-[[ -n ${ETCD_NAME-} ]] || fail "ETCD_NAME is not set: etcd is configured by the ETCD_* environment of its service"
+[[ -n ${ETCD_NAME-} ]] || fail "ETCD_NAME is not set. Configure etcd with ETCD_* environment variables on its service."
 
 for variable in "${!ETCD_@}"; do
   [[ $variable == *_FILE ]] || continue
-  [[ -r ${!variable} && -s ${!variable} ]] || fail "${!variable} (named by $variable) is missing, empty or not readable by uid $(id -u)"
+  [[ -r ${!variable} && -s ${!variable} ]] || fail "${!variable} (set in $variable) is missing, empty or not readable by uid $(id -u)"
 done
 
 [[ -w $ETCD_DATA_DIR ]] || fail "$ETCD_DATA_DIR is missing or not writable by uid $(id -u)"

@@ -92,7 +92,7 @@ ask_peers() {
     json=$(members_of "$url") || status=$?
     case $status in
       0) read_list "$json" ;;
-      1) unheard+=" ${entry%%=*} (is there, but gives no answer)" ;;
+      1) unheard+=" ${entry%%=*} (no valid response)" ;;
       *) unheard+=" ${entry%%=*}" ;;
     esac
   done
@@ -150,7 +150,7 @@ settle_membership() {
       ask_peers
     done
     if ended_membership "$data"; then
-      echo "entrypoint: this volume holds data of a membership that was ended; it is set aside as removed-member" >&2
+      echo "entrypoint: this volume contains the data of a removed etcd member; moving it to removed-member" >&2
       rm -rf "$ETCD_DATA_DIR/removed-member"
       mv "$data" "$ETCD_DATA_DIR/removed-member"
       join
@@ -164,8 +164,14 @@ settle_membership() {
         join
         return 0
         ;;
-      started) stop "the cluster knows $ETCD_NAME as a member with data ($id), but its volume is empty. It does not start: it would have forgotten its votes. 'deploy' removes it from the members and adds it again" ;;
-      absent) stop "a cluster exists, and $ETCD_NAME is not one of its members. It does not start: it would bootstrap a second one. 'deploy' adds it" ;;
+      started)
+        stop "cannot start $ETCD_NAME: it is an existing etcd member ($id), but its volume is empty, so its Raft state is lost." \
+          "Run 'deploy' to remove the member and add it again."
+        ;;
+      absent)
+        stop "cannot start $ETCD_NAME: it is not a member of the existing etcd cluster and would bootstrap a second cluster." \
+          "Run 'deploy' to add it."
+        ;;
       founding | silent)
         # Every peer is heard, and none of them has data.
         if [[ -z $unheard ]]; then
@@ -175,13 +181,13 @@ settle_membership() {
         ;;
     esac
     if [[ -n $unheard && $told != "$unheard" ]]; then
-      echo "entrypoint: the volume of $ETCD_NAME is empty, and a new cluster is bootstrapped only when all members hear each other; not heard yet:$unheard" >&2
+      echo "entrypoint: the volume of $ETCD_NAME is empty. Bootstrapping a new cluster requires all members; waiting for:$unheard" >&2
       told=$unheard
     fi
     # A cluster that knows this member does not look for one that waits.
     [[ -n $waiting_pid || $verdict == unstarted || $verdict == absent ]] || begin_waiting
     [[ -z $waiting_pid ]] || kill -0 "$waiting_pid" 2>/dev/null ||
-      fail "the etcd that says that $ETCD_NAME waits has ended; see its error above"
+      fail "the placeholder etcd process exited while $ETCD_NAME was waiting for its peers; see the error above"
     sleep 0.5
     ask_peers
   done

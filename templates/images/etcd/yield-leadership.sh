@@ -21,7 +21,7 @@ hand_over() {
   while IFS=, read -r id state name _ _ learner; do
     [[ $name != " $ETCD_NAME" && $state == " started" && $learner == " false" ]] || continue
     if etcdctl move-leader "$id" >/dev/null 2>&1; then
-      echo "yield-leadership: etcd is led by$name now, since PostgreSQL's leader is on this host" >&2
+      echo "yield-leadership: moved the etcd leadership to$name because the PostgreSQL leader is on this host" >&2
       return
     fi
   done < <(etcdctl member list 2>/dev/null)

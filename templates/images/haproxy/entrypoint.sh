@@ -27,6 +27,6 @@ fi
 for file in "$config" /run/secrets/*; do
   need "$file"
 done
-[[ -w /run/hapg ]] || fail "/run/hapg is not writable by uid $(id -u): the sockets for pgbouncer go there"
+[[ -w /run/hapg ]] || fail "/run/hapg is not writable by uid $(id -u). HAProxy creates its sockets for PgBouncer there."
 
 exec haproxy -W -db -f "$config"

@@ -17,7 +17,7 @@ fail() {
 for file in "$config" /etc/hapostgres/cluster.prom "$secrets"/{monitor_password,ca.crt,internal-client.crt,internal-client.key}; do
   [[ -r $file && -s $file ]] || fail "$file is missing, empty or not readable by uid $(id -u)"
 done
-[[ -w /run/hapg ]] || fail "/run/hapg is not writable by uid $(id -u): the socket for haproxy goes there"
+[[ -w /run/hapg ]] || fail "/run/hapg is not writable by uid $(id -u). The metrics socket for HAProxy is created there."
 
 umask 077
 # HAProxy wants certificate and key in one file.

@@ -4,7 +4,7 @@ core.register_service("host-metrics", "http", function(applet)
   local text = file and file:read("a") or ""
   if file then
     file:close()
-    text = text .. "# HELP hapostgres_host_time_seconds The host's clock.\n# TYPE hapostgres_host_time_seconds gauge\n"
+    text = text .. "# HELP hapostgres_host_time_seconds Current Unix time on the host.\n# TYPE hapostgres_host_time_seconds gauge\n"
       .. "hapostgres_host_time_seconds " .. os.time() .. "\n"
   end
   applet:set_status(file and 200 or 503)

@@ -7,7 +7,7 @@ set -euo pipefail
 
 # A mounted secret never changes.
 certificates=$(
-  echo '# HELP hapostgres_certificate_end_time_seconds When a certificate ends.'
+  echo '# HELP hapostgres_certificate_end_time_seconds Unix time at which the certificate expires.'
   echo '# TYPE hapostgres_certificate_end_time_seconds gauge'
   for file in /run/secrets/*.crt; do
     name=${file##*/}
@@ -26,10 +26,10 @@ while :; do
     # This volume is where etcd's is.
     if read -r free size block < <(stat --file-system --format='%a %b %S' /run/hapg); then
       printf '# HELP hapostgres_disk_%s\n# TYPE hapostgres_disk_%s gauge\nhapostgres_disk_%s{disk="docker"} %s\n' \
-        'free_bytes What a disk has left.' free_bytes free_bytes $((free * block)) \
-        'size_bytes What a disk holds.' size_bytes size_bytes $((size * block))
+        'free_bytes Available disk space in bytes.' free_bytes free_bytes $((free * block)) \
+        'size_bytes Total disk size in bytes.' size_bytes size_bytes $((size * block))
     fi
-    echo '# HELP hapostgres_host_read_time_seconds When this was written.'
+    echo '# HELP hapostgres_host_read_time_seconds Unix time at which the host metrics were collected.'
     echo '# TYPE hapostgres_host_read_time_seconds gauge'
     echo "hapostgres_host_read_time_seconds $(date +%s)"
   } >"$1.new"

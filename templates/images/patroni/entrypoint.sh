@@ -32,7 +32,7 @@ for file in /etc/patroni/*.yml /etc/hapostgres/post-bootstrap.sql "$secrets"/*; 
 done
 
 [[ -d $home && -O $home && -w $home ]] ||
-  fail "$home must be a directory of uid $(id -u) on this host: run setup, or chown it to $(id -u):$(id -g)"
+  fail "$home must be a writable directory owned by uid $(id -u). Run 'setup', or chown the host directory to $(id -u):$(id -g)"
 
 # shellcheck source=/dev/null
 source /usr/local/bin/hold-directory
@@ -64,5 +64,5 @@ while :; do
     kill -0 "$patroni" 2>/dev/null || break
   done
   [[ $status == 137 && -z $stopping ]] || exit "$status"
-  echo "entrypoint: Patroni was killed, and starts again" >&2
+  echo "entrypoint: Patroni was killed; restarting it" >&2
 done

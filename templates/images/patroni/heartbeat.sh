@@ -55,7 +55,7 @@ write_always() { # DATA_DIRECTORY
       error=$(write 2>&1 >/dev/null)
       # Every stop ends the session. Other trouble is said once.
       if leads "$1" && [[ $error != "$said" && $error != *'terminating connection'* ]]; then
-        echo "heartbeat: ${error%%$'\n'*}; next attempt in $interval s" >&2
+        echo "heartbeat: ${error%%$'\n'*}; retrying in $interval s" >&2
         said=$error
       fi
     fi
@@ -79,10 +79,10 @@ WITH beat AS (
   FROM beat
 )
 SELECT rows, CASE
-  WHEN broken IS NOT NULL THEN format('the heartbeat of %s was changed, or one before it is missing', broken)
+  WHEN broken IS NOT NULL THEN format('the heartbeat at %s was modified, or an earlier heartbeat is missing', broken)
   WHEN :number < least THEN format('%s heartbeats are missing', least - :number)
-  WHEN :number > coalesce(most, -1) THEN format('there are %s heartbeats too many', :number - coalesce(most, -1))
-  WHEN same = 0 AND :number >= 0 THEN 'the last heartbeat is another one'
+  WHEN :number > coalesce(most, -1) THEN format('found %s more heartbeats than expected', :number - coalesce(most, -1))
+  WHEN same = 0 AND :number >= 0 THEN 'the last heartbeat does not match'
   WHEN last < pg_last_xact_replay_timestamp() - interval '5 min' THEN format('the leader wrote no heartbeat after %s', last)
 END FROM found
 SQL

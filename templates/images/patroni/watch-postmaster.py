@@ -131,9 +131,9 @@ def objection(replica_needed: bool) -> str:
         if ask('config').get('pause'):
             return 'the cluster is in maintenance mode'
         if replica_needed and not any(m['role'] != 'leader' and m.get('state') in RUNNING for m in ask('cluster')['members']):
-            return 'no replica runs that could take over'
+            return 'no replica is available for a failover'
     except (OSError, ValueError) as error:
-        return f'Patroni does not say how the cluster is ({error})'
+        return f'could not read the cluster state from Patroni ({error})'
     return ''
 
 
@@ -149,35 +149,35 @@ def judge(data: str, server: Server) -> None:
         return
     waited = time.monotonic() - begin
     state, now = process(server.pid)
-    unanswered = f'the postmaster (pid {server.pid}, state {state}) answered no new connection for {waited:.0f} s'
+    unanswered = f'the postmaster (pid {server.pid}, state {state}) has not responded to new connections for {waited:.0f} s'
     if Server.ready(data) != server:
         return
     if waited > PATIENCE + 2 or state == 'R' or now - ticks > 2:
-        say(f'{unanswered}, but it or this machine is busy: nothing is done')
+        say(f'{unanswered}, but the postmaster or the host is busy; taking no action')
         return
     if answers(server.path, SECOND_TRY):
         return
     reason = objection(replica_needed=False)
     if reason:
-        say(f'{unanswered}; {reason}: nothing is done')
+        say(f'{unanswered}; taking no action: {reason}')
         return
     # Loaded only now: it takes more memory than all the rest. It ends the children too, which would keep a new server from starting.
     from patroni.postgresql.postmaster import PostmasterProcess
     postmaster = PostmasterProcess.from_pidfile(data)
     if postmaster is None or postmaster.pid != server.pid or Server.ready(data) != server:
         return
-    say(f'{unanswered} and is ended with SIGKILL, as after a crash: Patroni fails over or starts it again')
+    say(f'{unanswered}; sending SIGKILL. Patroni will fail over or restart PostgreSQL.')
     postmaster.signal_kill()
 
 
 def give_up() -> None:
     """Ends Patroni in a way after which the container's entrypoint does not start it again."""
-    stuck = f'the disk has written nothing for {STUCK * PAUSE} s'
+    stuck = f'the disk has not completed a write for {STUCK * PAUSE} s'
     reason = objection(replica_needed=True)
     if reason:
-        say(f'{stuck}; {reason}: nothing is done')
+        say(f'{stuck}; taking no action: {reason}')
         return
-    say(f'{stuck}, so this leader ends: a replica takes over when its lock expires')
+    say(f'{stuck}; stopping this leader. A replica will be promoted when the leader lock expires.')
     for pid in filter(str.isdecimal, os.listdir('/proc')):
         # By its short name: whoever reads the arguments of a process that waits for the disk may wait with it.
         with contextlib.suppress(OSError), open(f'/proc/{pid}/comm', encoding='utf-8') as file:

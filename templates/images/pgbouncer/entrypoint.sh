@@ -26,7 +26,7 @@ umask 077
 secret=$(<"$password")
 for role in pgbouncer ${HAPG_LOOKUP_ROLE-}; do
   printf '"%s" "%s"\n' "$role" "${secret//\"/\"\"}"
-done >"$users" || fail "$users cannot be written: /run/pgbouncer must be writable by uid $(id -u)"
+done >"$users" || fail "could not write $users: /run/pgbouncer must be writable by uid $(id -u)"
 unset secret
 if [[ -n ${HAPG_LOOKUP_ROLE-} ]]; then
   sed "s/^auth_user = .*/auth_user = $HAPG_LOOKUP_ROLE/" "$config" >/run/pgbouncer/pgbouncer.ini
@@ -52,7 +52,8 @@ keep_running follow-leader "$leader" &
 
 if [[ -n ${HAPG_MAX_SERVER_CONNECTIONS-} ]]; then
   # The initial limits are written first, so that PgBouncer never runs without them.
-  python3 /usr/local/bin/share-connections init "$config" "$HAPG_MAX_SERVER_CONNECTIONS" || fail "share-connections cannot run"
+  python3 /usr/local/bin/share-connections init "$config" "$HAPG_MAX_SERVER_CONNECTIONS" ||
+    fail "share-connections could not write the initial connection limits"
   keep_running share-connections run "$config" "$HAPG_MAX_SERVER_CONNECTIONS" &
   config=/run/pgbouncer/limited.ini
 fi

@@ -149,7 +149,7 @@ class Pooler:
         self.paused.send('PAUSE')
         with Session() as console:
             end_sessions(console, None)
-        say('nobody leads: clients wait')
+        say('no leader is available; pausing clients')
 
     def follow(self, leader: Leader) -> None:
         with open(f'{HOSTS}.new', 'w', encoding='ascii') as file:
@@ -164,7 +164,7 @@ class Pooler:
         if self.paused:
             self.paused.connection.close()
             self.paused = None
-        say(f'{leader.member} leads, at {leader.address}')
+        say(f'routing to leader {leader.member} at {leader.address}')
 
 
 def say(text: str) -> None:
@@ -191,7 +191,7 @@ def main(name: str) -> None:
         except (OSError, ValueError, KeyError) as error:
             if str(error) != trouble:
                 trouble = str(error)
-                say(f'PgBouncer stays as it is: {trouble}')
+                say(f'could not check or update the route to the leader: {trouble}')
         with open(HEARTBEAT, 'wb'):
             pass
         time.sleep(PAUSE)

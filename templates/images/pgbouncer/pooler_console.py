@@ -44,7 +44,7 @@ class Session:
         while True:
             head = self.stream.read(5)
             if len(head) < 5:
-                raise ConnectionError(error or 'PgBouncer has closed its console')
+                raise ConnectionError(error or 'PgBouncer closed the console connection')
             kind, length = struct.unpack('!ci', head)
             body = self.stream.read(length - 4)
             if kind == b'Z':

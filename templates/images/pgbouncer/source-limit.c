@@ -110,7 +110,8 @@ static void tell(struct source *from) {
     inet_ntop(AF_INET, &from->address.s6_addr[12], text, sizeof text);
   else
     inet_ntop(AF_INET6, &from->address, text, sizeof text);
-  fprintf(stderr, "source-limit: %s has %u connections, the most for one address (maxConnectionsPerSource); %u refused\n", text, from->open, from->refused);
+  fprintf(stderr, "source-limit: %s has reached the limit of %u connections (maxConnectionsPerSource); %u rejected\n",
+          text, from->open, from->refused);
   from->told = now;
   from->refused = 0;
 }

@@ -45,7 +45,7 @@ printf 'tls_config: { ca_file: %s }\nbasic_auth: { username: %s, password_file: 
   "$secrets/ca.crt" "$HAPG_USER" "$secrets/prometheus_password" >/tmp/login.yml
 printf 'cacert = "%s"\nuser = "%s:%s"\n' "$secrets/ca.crt" "$HAPG_USER" "${password//\"/\\\"}" >/tmp/curl
 unset password hash
-problem=$(amtool check-config "$alerts" 2>&1) || fail "Alertmanager does not take $alerts: $problem"
+problem=$(amtool check-config "$alerts" 2>&1) || fail "invalid Alertmanager configuration in $alerts: $problem"
 
 # No peers: a single one has nobody to gossip with.
 prometheus-alertmanager --config.file="$alerts" --storage.path="$data/alerts" --cluster.listen-address= \

@@ -16,7 +16,7 @@ hold_directory() { # DIRECTORY NOTE
   try_lock --nonblock || status=$?
   if ((status == 75)); then
     status=0
-    echo "entrypoint: $directory is in use by $(holder "$note"); waiting up to $patience s until its last process is gone" >&2
+    echo "entrypoint: $directory is in use by $(holder "$note"); waiting up to $patience s for its processes to exit" >&2
     # In the background, so that a stop signal ends the wait at once.
     try_lock --wait "$patience" &
     trap 'exit 143' TERM INT
@@ -26,13 +26,13 @@ hold_directory() { # DIRECTORY NOTE
   case $status in
     0) ;;
     75)
-      echo "entrypoint: after $patience s, $directory is still in use by $(holder "$note"). This task ends, and Swarm starts another." \
-        "If 'docker ps' on this host does not show that container, an engine that died left its processes behind:" \
-        "'fuser -v' on the host's directory names them" >&2
+      echo "entrypoint: after $patience s, $directory is still in use by $(holder "$note"). Exiting; Swarm will start a new task." \
+        "If 'docker ps' on this host does not show that container, its processes have survived a crash of Docker Engine." \
+        "Run 'fuser -v' on the host directory to list them." >&2
       exit 75
       ;;
     *)
-      echo "entrypoint: $directory cannot be locked (flock ended with $status)" >&2
+      echo "entrypoint: could not lock $directory (flock exited with code $status)" >&2
       exit 1
       ;;
   esac

@@ -32,7 +32,7 @@ require_own_name() {
   done
 
   # To the container's log, too: the engine keeps what a health check says only with the container.
-  echo "healthcheck: Swarm's DNS does not know this task ($HOSTNAME); it counts as unhealthy, so that Swarm replaces it" |
+  echo "healthcheck: this task ($HOSTNAME) is not registered in Swarm DNS; reporting it as unhealthy so that Swarm replaces it" |
     tee --append /proc/1/fd/2 2>/dev/null || true
   return 1
 }

@@ -68,8 +68,8 @@ public sealed partial class AlertTests : IDisposable
     [Fact]
     public void Each_says_what_to_do_on_a_page_that_is_there()
     {
-        string page = File.ReadAllText(Path.Combine(Example.Root, "docs/monitoring.md"));
-        Assert.All(s_alerts, a => Assert.Contains($"\n### {a.Name}\n", page, StringComparison.Ordinal));
+        string page = File.ReadAllText(Path.Combine(Example.Root, "docs/alerts.md"));
+        Assert.All(s_alerts, a => Assert.Contains($"\n## {a.Name}\n", page, StringComparison.Ordinal));
         Assert.All(s_alerts, static a => Assert.All([a.Summary, a.Meaning, a.Remedy], Assert.NotEmpty));
     }
 

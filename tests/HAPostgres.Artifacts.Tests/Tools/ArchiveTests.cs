@@ -281,7 +281,7 @@ public class ArchiveTests
             # Slowly, so that pgBackRest sends each before the next one.
             for i in {1..12}; do sql "CREATE TABLE t$i AS SELECT 1"; sql 'SELECT pg_switch_wal()' >/dev/null; sleep 2; done
             within 60 archived || die "$(waiting) files wait"
-            grep -q "repository 2 never gets" /tmp/postgres.log || die "nothing was refused: this shows nothing"
+            grep -q "files for repository 2," /tmp/postgres.log || die "nothing was refused: this shows nothing"
             echo done
             """
         );

@@ -184,7 +184,7 @@ public class BackupScheduleTests
             [[ $(unfinished) ]] || die "it left nothing: $(cat /tmp/unfinished.log)"
             sql 'SELECT pg_switch_wal()' >/dev/null
             ! look 1 full || die "a backup was taken without room: $(cat /tmp/look.log)"
-            grep -qE 'no full backup: [0-9]+ MB are needed, as for the last one, and [0-9]+ MB are free' /tmp/look.log || die "$(cat /tmp/look.log)"
+            grep -qE 'full backup: .*[0-9]+ MB are needed.* [0-9]+ MB are free' /tmp/look.log || die "$(cat /tmp/look.log)"
             expect "$newest"
             [[ ! $(unfinished) ]] || die "an unfinished backup takes the room of WAL"
             within 60 archived || die "WAL does not go before backups"

@@ -113,7 +113,7 @@ public class BackupVerificationTests
             free=$(stat --file-system --format='%a %S' /var/lib/pgbackrest)
             fallocate --length $((${free% *} * ${free#* } - (130 << 20))) /var/lib/pgbackrest/filled || die "not filled"
             ! verify || die "verified on a full disk"
-            grep -Eq '"ok": false, "message": "skipped, as the disk has too little room: a copy takes [0-9]+ MB, and of the 1[23][0-9] MB that are free 60 MB are for WAL"' \
+            grep -Eq '"ok": false, "message": "skipped: .* [0-9]+ MB.* 1[23][0-9] MB.* 60 MB are reserved for WAL"' \
               /var/lib/pgbackrest/verified.json || die "it says: $(cat /var/lib/pgbackrest/verified.json)"
             [[ ! -e /var/lib/pgbackrest/verify ]] || die "the copy is still there"
             rm /var/lib/pgbackrest/filled
@@ -162,7 +162,7 @@ public class BackupVerificationTests
             two() { [[ $(beats 'SELECT max(number) FROM public.heartbeat') -ge 2 ]]; }
             within 60 two || die "no heartbeats"
             beats "{{change}}"
-            fails 'the heartbeat of .* was changed, or one before it is missing'
+            fails 'the heartbeat at .* was modified'
             echo done
             """
         );
@@ -213,7 +213,7 @@ public class BackupVerificationTests
             exec /usr/lib/postgresql/17/bin/postgres "${@/#recovery_target_time=*/recovery_target_time=$early}"
             BASH
             chmod +x /tmp/bin/*
-            PATH=/tmp/bin:$PATH fails "restored to $late, [23] heartbeats are missing"
+            PATH=/tmp/bin:$PATH fails "heartbeat check at $late: [23] heartbeats are missing"
             echo done
             """
         );

@@ -33,7 +33,7 @@ public class DamagedRepositoryTests
                 at=$(($(stat --format=%s "$file") / 2))
                 byte "$file" "$at" "\\$(printf %o $(($(od -An -tu1 -j"$at" -N1 "$file") ^ 1)))"
                 # Which of the two depends on where it lies.
-                refuses 'pgBackRest restored nothing: .*(does not match expected checksum|corruption detected)'
+                refuses 'could not restore the backup: .*(does not match expected checksum|corruption detected)'
                 echo done
                 """
         );
@@ -81,7 +81,7 @@ public class DamagedRepositoryTests
                   done < <(grep '^repo1-' /etc/pgbackrest/pgbackrest.conf)
                   HAPG_REPOSITORIES=1 bash /tmp/backups
                 )
-                refuses 'another passphrase than backup_passphrase'
+                refuses 'backup_passphrase'
                 echo done
                 """
         );
@@ -89,6 +89,6 @@ public class DamagedRepositoryTests
         string answer = Assert.Single(output.Split('\n'), static l => l.StartsWith("[{", StringComparison.Ordinal));
         RepositoryState state = Assert.Single(BackupSet.Parse([answer], [repository]).Repositories);
         Assert.True(state.Unread);
-        Assert.Contains("another passphrase than backup_passphrase", state.Fault, StringComparison.Ordinal);
+        Assert.Contains("backup_passphrase", state.Fault, StringComparison.Ordinal);
     }
 }

@@ -89,8 +89,8 @@ public class DeclaredObjectsTests
         Assert.DoesNotContain(await later.Deploy(other), static s => s.Key.Kind == ItemKey.Database);
         Assert.Equal(
             [
-                "the encoding of the database plain is UTF8, and cannot become LATIN1",
-                "the locale of the database plain is builtin C.UTF-8, and cannot become libc C",
+                "the encoding of database plain is UTF8 and cannot be changed to LATIN1",
+                "the locale of database plain is builtin C.UTF-8 and cannot be changed to libc C",
             ],
             (await later.Look(other)).Fixed(other).Select(static f => f.What)
         );
@@ -167,7 +167,7 @@ public class DeclaredObjectsTests
         Assert.Collection(
             (await server.Look(topology)).Others(topology),
             static roles => Assert.Matches("^roles that .*: \"r10\", .*, \"r29\" and 2 more$", roles),
-            static databases => Assert.Equal("databases that are not in the manifest stay as they are: \"two\\nlines\"", databases)
+            static databases => Assert.Matches(@"^databases .*: ""two\\nlines""$", databases)
         );
     }
 
@@ -324,7 +324,7 @@ public class DeclaredObjectsTests
         );
         Assert.Equal("", used);
         Assert.Equal(
-            "in use: the database old has 1 sessions (postgres); the role report has rights on 1 objects in the database app; "
+            "in use: the database old has 1 sessions (postgres); the role report has privileges on 1 objects in the database app; "
                 + "the role report owns 1 objects in the database app\n",
             await server.Drop("report", "old reports")
         );

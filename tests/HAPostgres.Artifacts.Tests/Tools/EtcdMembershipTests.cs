@@ -47,8 +47,8 @@ public class EtcdMembershipTests
             wait
             rm -rf /tmp/etcd1 /tmp/etcd2
             start etcd1 etcd2
-            says etcd1 'not heard yet: etcd3$'
-            says etcd2 'not heard yet: etcd3$'
+            says etcd1 'waiting for: etcd3$'
+            says etcd2 'waiting for: etcd3$'
             sleep 4
             kill -0 "$(pid etcd1)" "$(pid etcd2)" || die "one of them ended"
             [[ ! -e /tmp/etcd1/member && ! -e /tmp/etcd2/member ]] || die "they founded a second cluster"
@@ -167,7 +167,7 @@ public class EtcdMembershipTests
         Members(
             """
             start etcd4
-            ends_with_78 etcd4 "not one of its members"
+            ends_with_78 etcd4 "not a member"
             [[ ! -e /tmp/etcd4/member ]] || die "it left data"
             """
         );
@@ -236,7 +236,7 @@ public class EtcdMembershipTests
             kill -0 "$(pid etcd4)" || die "etcd4 ended"
             [[ ! -e /tmp/etcd4/member ]] || die "it founded a cluster"
             kill -CONT "$(pid etcd1)" "$(pid etcd2)" "$(pid etcd3)"
-            ends_with_78 etcd4 "not one of its members"
+            ends_with_78 etcd4 "not a member"
             """
         );
 

@@ -46,7 +46,7 @@ public class FailingEtcdTests
               within 30 more_than "$(loops)" || die "no leader after $answer"
               ! grep -qi 'demot' /tmp/m1/log || die "the leader gave up after $answer"
             done
-            [[ $(grep -c 'etcd fails' /tmp/m1/log) == 3 ]] || die "not every answer was taken for a failure"
+            [[ $(grep -c 'etcd request failed' /tmp/m1/log) == 3 ]] || die "not every answer was taken for a failure"
             echo done
             """
         );

@@ -28,7 +28,7 @@ public class FirewallTests
     public async Task A_port_is_closed_at_all_addresses_of_a_host_but_one()
     {
         Assert.SkipUnless(Environment.UserName == "root", "A network namespace needs root.");
-        string rule = File.ReadLines(Path.Combine(Example.Root, "docs", "security.md"))
+        string rule = File.ReadLines(Path.Combine(Example.Root, "docs", "networking.md"))
             .Single(static l => l.Contains("--ctorigdst 192.0.2.10", StringComparison.Ordinal));
 
         (int code, string output) = await Tool.Run(

@@ -46,7 +46,7 @@ public class ImageUpdateTests
         (int code, string output) = await Updates(ProductVersion.Text, "none");
 
         Assert.Equal(1, code);
-        Assert.Contains($"etcd:{ProductVersion.Text} has updates is not known", output, StringComparison.Ordinal);
+        Assert.Contains($"etcd:{ProductVersion.Text} for updates:", output, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -55,7 +55,7 @@ public class ImageUpdateTests
         (int code, string output) = await ToolImage.Command("bash", ["templates/images/build.sh", "--no-cache", "etcd"]);
 
         Assert.Equal(1, code);
-        Assert.Contains("--no-cache needs --tag", output, StringComparison.Ordinal);
+        Assert.Contains("--no-cache requires", output, StringComparison.Ordinal);
     }
 
     private static Task<(int Code, string Output)> Updates(string tag, string network) =>

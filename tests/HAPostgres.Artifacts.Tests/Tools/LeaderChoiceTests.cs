@@ -86,7 +86,8 @@ public class LeaderChoiceTests
     private static async Task<string> RunAsync(string script)
     {
         // Without TLS and the swarm's names.
-        string settings = Example.Text("haproxy/haproxy.cfg").Split("# --- statistics")[0];
+        string settings = Example.Text("haproxy/haproxy.cfg");
+        settings = settings[..settings.IndexOf("# --- Read-only status", StringComparison.Ordinal)];
         settings = Regex.Replace(settings, @"patroni-node(\d)\.\S+?:", "127.0.0.$1:");
         settings = Regex.Replace(settings, " resolvers swarm .*| (check-)?ssl verify required .*", "");
         await using Companion members = await Companion.Start(

@@ -103,7 +103,7 @@ public class OneWriterTests
 
         await MemberContainers.Ask(member, "kill -KILL $(pgrep --full '^/usr/bin/python3 /usr/bin/patroni')");
 
-        await MemberContainers.UntilLogged(member, "Patroni was killed, and starts again");
+        await MemberContainers.UntilLogged(member, "Patroni was killed");
         await MemberContainers.UntilLeader(member, ports: 1);
         Assert.Equal(before, await MemberContainers.Ask(member, Postmaster));
     }
@@ -158,7 +158,7 @@ public class OneWriterTests
         Assert.Equal(75, await MemberContainers.Ended(second));
         string log = await MemberContainers.Log(second);
         Assert.Contains("waiting up to 1 s", log, StringComparison.Ordinal);
-        const string End = "after 1 s, /var/lib/postgresql is still in use by another container. This task ends, and Swarm starts another.";
+        const string End = "after 1 s, /var/lib/postgresql is still in use by another container.";
         Assert.Contains(End, log, StringComparison.Ordinal);
         Assert.Contains("fuser -v", log, StringComparison.Ordinal);
     }

@@ -145,11 +145,7 @@ public class PrivilegeTests
         );
         await server.Deploy(topology);
 
-        Assert.Contains(
-            "sql_file must be a table of the superuser",
-            await server.RunFile(topology, "a.sql", Text),
-            StringComparison.Ordinal
-        );
+        Assert.Contains("sql_file must be a table", await server.RunFile(topology, "a.sql", Text), StringComparison.Ordinal);
         await server.Query("DROP TABLE hapostgres.sql_file", "shop");
         Assert.Contains(
             "public.round(double precision,integer) (owner app)",

@@ -61,7 +61,7 @@ public class ReplicaFromRepositoryTests
             # A copy of the leader's data is faster.
             for _ in 1 2 3 4; do sql 'INSERT INTO kept VALUES (0)'; sql 'SELECT pg_switch_wal()' >/dev/null; done
             ! make || die "much WAL is replayed"
-            grep -q 'a copy is faster' /tmp/make.log || die "it says something else"
+            grep -q 'is faster' /tmp/make.log || die "it says something else"
 
             kill -STOP $repository
             from=$SECONDS

@@ -15,7 +15,7 @@ public class RestoreTests
             mistake
             within 30 archived || die "not archived"
             ! said=$(restore 1 time "$target" 2>&1) || die "restored below a server that runs"
-            [[ $said == *"a PostgreSQL runs on"* ]] || die "it says: $said"
+            [[ $said == *"postmaster.pid exists"* ]] || die "it says: $said"
             stop
 
             # A time that the archive does not reach: what is there stays as it is.
@@ -64,12 +64,12 @@ public class RestoreTests
             facts >/tmp/facts.log || die "no facts"
             [[ $(cat /tmp/facts.log) == *'"gaps": [["000000010000000000000003", "000000010000000000000003"]]'* ]] || die "unexpected: $(cat /tmp/facts.log)"
             ! verify || die "verified without a WAL file"
-            grep -q '"ok": false, "message": "recovery ended in WAL .*02, but the archive goes on to 0000000200000000000000' \
+            grep -q '"ok": false, "message": "recovery stopped at WAL .*02, .* 0000000200000000000000' \
               /var/lib/pgbackrest/verified.json || die "$(cat /var/lib/pgbackrest/verified.json)"
             # Nor is a cluster restored to what only looks like the end.
             stop
             ! said=$(restore 3 '' '' 2>&1) || die "restored without a WAL file"
-            [[ $said == *"but the archive goes on to"* && ! -e /var/lib/postgresql/data.before-3 ]] || die "it says: $said"
+            [[ $said == *"the archive continues to"* && ! -e /var/lib/postgresql/data.before-3 ]] || die "it says: $said"
             echo done
             """
         );

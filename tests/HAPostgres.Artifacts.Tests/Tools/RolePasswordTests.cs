@@ -44,7 +44,7 @@ public class RolePasswordTests
         Assert.Contains("authentication failed", await LogIn(server, "shop", first), StringComparison.Ordinal);
 
         server.Secrets["role_app_password"] = second;
-        Assert.Contains("whose secret is a SCRAM verifier", await server.RunFile(after, "a.sql", "SELECT 1"), StringComparison.Ordinal);
+        Assert.Contains("SCRAM verifier", await server.RunFile(after, "a.sql", "SELECT 1"), StringComparison.Ordinal);
     }
 
     private static Task<string> LogIn(ObjectsServer server, string role, string password) =>

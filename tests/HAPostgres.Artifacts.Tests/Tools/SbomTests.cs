@@ -50,7 +50,7 @@ public class SbomTests
         (int code, string output) = await ToolImage.Command("bash", ["templates/images/sbom.sh", "hapostgres/etcd:never"]);
 
         Assert.Equal(1, code);
-        Assert.Contains("the image hapostgres/etcd:never is not here: build.sh builds it", output, StringComparison.Ordinal);
+        Assert.Contains("hapostgres/etcd:never was not found", output, StringComparison.Ordinal);
     }
 
     private static async Task<JsonElement[]> Components(string image)

@@ -164,9 +164,9 @@ public sealed class ScriptTests : IDisposable
 
     [Theory]
     [InlineData("RUN", "9", 9, "")]
-    [InlineData("VERSION", "1", 4, "No Docker Engine answers")]
+    [InlineData("VERSION", "1", 4, "cannot connect to Docker")]
     [InlineData("IMAGE", "1", 7, "images/build.sh cli")]
-    [InlineData("ENGINE", "tcp://manager:2376", 4, "on a manager itself")]
+    [InlineData("ENGINE", "tcp://manager:2376", 4, "hapg --host tcp://manager:2376")]
     public async Task Exit_codes_are_the_programs(string variable, string value, int code, string says)
     {
         _environment[variable] = value;

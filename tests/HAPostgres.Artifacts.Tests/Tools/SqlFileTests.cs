@@ -28,11 +28,7 @@ public class SqlFileTests
         );
         IReadOnlyDictionary<ItemKey, string> found = (await server.Look(topology)).Found;
         Assert.Empty(DatabaseFiles.Changed(topology, found, Sums(Tables)));
-        Assert.Contains(
-            "does not run again",
-            Assert.Single(DatabaseFiles.Changed(topology, found, Sums("SELECT 1"))),
-            StringComparison.Ordinal
-        );
+        Assert.Contains("not run again", Assert.Single(DatabaseFiles.Changed(topology, found, Sums("SELECT 1"))), StringComparison.Ordinal);
         // The owner's dump has the note, too.
         Assert.Contains(
             "sql_file",
@@ -66,9 +62,9 @@ public class SqlFileTests
 
     [Theory]
     [InlineData("BEGIN\n;\nCREATE TABLE a ();\nSELECT 1 / 0;\nCOMMIT;\n", "tables.sql:4: ERROR:  division by zero")]
-    [InlineData("BEGIN;\nCREATE TABLE a ();\nCOMMIT;\nBEGIN;\nCREATE TABLE b ();\nCOMMIT;\n", "and may not end it")]
+    [InlineData("BEGIN;\nCREATE TABLE a ();\nCOMMIT;\nBEGIN;\nCREATE TABLE b ();\nCOMMIT;\n", "runs in one transaction")]
     [InlineData("CREATE TABLE a ();\nSELECT 1 / 0;\n", "tables.sql:2: ERROR:  division by zero")]
-    [InlineData("CREATE TABLE a ();\nCOMMIT;\nCREATE TABLE b ();\n", "the file runs in one transaction, and may not end it")]
+    [InlineData("CREATE TABLE a ();\nCOMMIT;\nCREATE TABLE b ();\n", "runs in one transaction")]
     [InlineData("CREATE TABLE a ();\nROLLBACK;\nCREATE TABLE b ();\n", "relation \"pg_temp.hapg_end\" does not exist")]
     [InlineData("CREATE TABLE a ();\n\\connect postgres\nCREATE TABLE b ();\n", "permission denied for schema public")]
     [InlineData("CREATE TABLE a ();\nCREATE ROLE other;\n", "permission denied to create role")]

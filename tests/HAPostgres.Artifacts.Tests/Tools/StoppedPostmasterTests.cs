@@ -17,7 +17,7 @@ public class StoppedPostmasterTests
             # Far above the 30 s of the settings: a bound against hanging, not a measurement.
             within 90 leads || die "no new connection"
             [[ $(head -n 1 /var/lib/postgresql/data/postmaster.pid) != $postmaster ]] || die "the same postmaster"
-            grep -q "pid $postmaster, state T) answered no new connection for 15 s and is ended" /tmp/log || die "it does not say so"
+            grep -q "pid $postmaster, state T) .* 15 s.* SIGKILL" /tmp/log || die "it does not say so"
             echo done
             """
         );
@@ -32,7 +32,7 @@ public class StoppedPostmasterTests
             within 30 paused || die "no maintenance mode"
             postmaster=$(head -n 1 /var/lib/postgresql/data/postmaster.pid)
             kill -STOP $postmaster
-            within 90 grep -q 'the cluster is in maintenance mode: nothing is done' /tmp/log || die "nothing was noticed"
+            within 90 grep -q 'taking no action: .*maintenance mode' /tmp/log || die "nothing was noticed"
             kill -CONT $postmaster
             leads || die "it does not go on"
             [[ $(head -n 1 /var/lib/postgresql/data/postmaster.pid) == $postmaster ]] || die "another postmaster"
@@ -67,7 +67,7 @@ public class StoppedPostmasterTests
             wait $flood
             [[ $(head -n 1 /var/lib/postgresql/data/postmaster.pid) == $postmaster ]] || die "another postmaster"
             within 60 leads || die "no new connection"
-            ! grep 'is ended with SIGKILL' /tmp/log || die "it was ended"
+            ! grep 'watch-postmaster: .*SIGKILL' /tmp/log || die "it was ended"
             echo done
             """
         );
@@ -83,7 +83,7 @@ public class StoppedPostmasterTests
             within 10 test -s $page || die "nothing is written: this shows nothing"
             rm $page && mkfifo $page
             ended() { ! kill -0 $entrypoint; }
-            within 60 grep -q 'no replica runs that could take over: nothing is done' /tmp/log || die "it does not look for a replica"
+            within 60 grep -q 'taking no action: no replica' /tmp/log || die "it does not look for a replica"
             ! ended || die "it ended with nobody to take over"
 
             # A replica as Patroni sees it: what it writes of itself into etcd.
@@ -95,7 +95,7 @@ public class StoppedPostmasterTests
             within 60 ended || die "it goes on"
             wait $entrypoint
             [[ $? == 134 ]] || die "it ended otherwise"
-            grep -q 'the disk has written nothing for 15 s, so this leader ends' /tmp/log || die "it does not say so"
+            grep -q 'the disk .* 15 s; stopping this leader' /tmp/log || die "it does not say so"
             echo done
             """
         );
@@ -107,12 +107,12 @@ public class StoppedPostmasterTests
         string program = File.ReadAllText(Path.Combine(Example.Root, "templates/images/patroni/watch-postmaster.py"));
         int pause = Constant("PAUSE");
         Assert.StartsWith(
-            $"noticed and ended {pause + Constant("PATIENCE") + Constant("SECOND_TRY")}s + ",
-            Because("the leader's PostgreSQL hangs and takes no new connection"),
+            $"hang detection {pause + Constant("PATIENCE") + Constant("SECOND_TRY")}s + ",
+            Because("the leader's PostgreSQL hangs and accepts no connections"),
             StringComparison.Ordinal
         );
         Assert.StartsWith(
-            $"noticed and ended {(pause * (Constant("STUCK") + 1)) + 1}s + ",
+            $"hang detection {(pause * (Constant("STUCK") + 1)) + 1}s + ",
             Because("the leader's disk hangs"),
             StringComparison.Ordinal
         );

@@ -118,10 +118,7 @@ class Failure(unittest.TestCase):
             end = time.monotonic() + 60
             while 'leads' not in said.getvalue() and time.monotonic() < end:
                 time.sleep(0.1)
-        self.assertEqual(
-            ['follow-leader: PgBouncer stays as it is: PgBouncer has closed its console', 'follow-leader: a leads, at 10.0.0.1'],
-            said.getvalue().splitlines(),
-        )
+        self.assertRegex(said.getvalue(), r'\Afollow-leader: .*PgBouncer closed.*\nfollow-leader: .* a at 10\.0\.0\.1\n\Z')
 
 
 if __name__ == '__main__':

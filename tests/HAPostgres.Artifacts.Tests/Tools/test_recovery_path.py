@@ -115,7 +115,7 @@ class Plan(unittest.TestCase):
         self.assertEqual((self.good.label, False), tuple(self.plan(held)[key] for key in ('backup', 'damaged')))
         asked = self.plan(held, kind='immediate', label=self.bad.label)
         self.assertEqual((self.bad.label, True), (asked['backup'], asked['damaged']))
-        self.refuses('no backup without damaged pages', holdings(self.bad))
+        self.refuses('corrupt pages', holdings(self.bad))
 
     def chain(self, **annotations):
         """A good full backup, then a full backup with these annotations and a differential backup that depends on it."""
@@ -158,27 +158,27 @@ class Plan(unittest.TestCase):
 
     def test_the_end_of_the_archive_is_not_known_while_a_repository_cannot_be_read(self):
         held, away = holdings(self.good), Unreadable('no route to host')
-        self.refuses('backup-2 could not be read, and its archive may be the one that reaches furthest: no route', held, away)
+        self.refuses('backup-2 could not be read, and its archive may contain the most recent WAL: no route', held, away)
         self.assertEqual('backup-1', self.plan(held, away, kind='time', target='1970-01-01 01:00:00+00')['repository'])
         self.refuses('backup-1 could not be read', away, kind='time', target='1970-01-01 01:00:00+00')
-        self.refuses('no repository holds a backup', holdings())
+        self.refuses('contains a backup', holdings())
 
     def test_repositories_of_different_clusters_are_not_mixed(self):
-        self.refuses('different clusters: backup-1 of 1, backup-2 of 2', holdings(self.good), holdings(self.good, system=2))
+        self.refuses('backup-1 (system ID 1), backup-2 (system ID 2)', holdings(self.good), holdings(self.good, system=2))
 
     def test_what_cannot_be_meant_says_what_there_is(self):
         held = holdings(self.good)
         self.refuses('before the end of the oldest backup, 1970-01-01 00:16:40 UTC', held, kind='time', target='1970-01-01 00:16:40+00',
                      mistaken=True)
-        self.refuses('no repository holds the backup 2020', held, kind='immediate', label='2020', mistaken=True)
+        self.refuses('contains backup 2020', held, kind='immediate', label='2020', mistaken=True)
 
     def test_another_version_of_postgresql_reads_nothing(self):
-        self.refuses('holds backups of PostgreSQL 16, and this is 17.6', holdings(self.good, version='16'))
+        self.refuses('PostgreSQL 16, but this server runs 17.6', holdings(self.good, version='16'))
 
     def test_a_restore_needs_room_for_the_backup_and_its_wal(self):
         wal = (7 << 24) - self.good.begin
         self.assertEqual('backup-1', self.plan(holdings(self.good), free=1000 + wal)['repository'])
-        self.refuses('whose disk has 0.1 GB free', holdings(self.good), free=999 + wal)
+        self.refuses('0.1 GB free', holdings(self.good), free=999 + wal)
 
 
 if __name__ == '__main__':

@@ -68,10 +68,10 @@ class Parse(unittest.TestCase):
 
     def test_another_passphrase_is_named(self):
         for message in ('[FormatError] unable to load', '[CryptoError] unable to flush'):
-            self.assertRaisesRegex(Unreadable, 'another passphrase than backup_passphrase', parse, answer(repo=[state(99, message)]))
+            self.assertRaisesRegex(Unreadable, 'backup_passphrase', parse, answer(repo=[state(99, message)]))
         # With the first bytes of the file, as they are.
         text = answer(repo=[state(99, '[FormatError] invalid checksum BYTES')]).replace('BYTES', '\x0b\ufffd')
-        self.assertRaisesRegex(Unreadable, 'another passphrase than backup_passphrase', parse, text)
+        self.assertRaisesRegex(Unreadable, 'backup_passphrase', parse, text)
 
     def test_what_is_no_list_of_backups_is_no_empty_one(self):
         for text in ('', 'killed', '{}', '[]', '[{}]', '[1]', answer(repo=[]), json.dumps([STANZA, STANZA]), answer(backup=[{}])):

@@ -145,7 +145,7 @@ class RoomForBackups(unittest.TestCase):
         disk = 1000 << 20
         self.assertEqual('', missing_room(some, 'full', Room(80 << 20, disk)))
         text = missing_room(some, 'full', Room((80 << 20) - 1, disk))
-        for part in ('30 MB are needed', '80 MB are free', '50 MB are kept for WAL'):
+        for part in ('30 MB are needed', '80 MB are free', '50 MB are reserved'):
             self.assertIn(part, text)
         self.assertEqual('', missing_room(some, 'full', None))
         self.assertEqual(4 << 30, Room(0, 1 << 50).spare)
@@ -334,7 +334,7 @@ class Steps(unittest.TestCase):
         self.look(days=1)
         newest = self.world.backups[-1]
         self.world.other_data = 9800
-        self.assertRaisesRegex(NotDone, 'no full backup: .* are needed', self.look, kept=1, days=1)
+        self.assertRaisesRegex(NotDone, 'full backup: .* are needed', self.look, kept=1, days=1)
         self.assertEqual(([newest], 1), (self.world.backups, self.world.cleared))
 
     def test_a_disk_with_room_keeps_what_an_interrupted_backup_left(self):

@@ -30,7 +30,7 @@ internal static class HistoryCheck
         wrong = [.. committed.SelectMany(t => Reads(t, end))];
         return wrong is not [] ? wrong
             : Circle(Dependencies(committed, writers, end)) is { } circle
-                ? [$"no order gives these results: {string.Join(" -> ", circle.Select(static t => t.Name))}"]
+                ? [$"serialization anomaly: {string.Join(" -> ", circle.Select(static t => t.Name))}"]
             : [];
     }
 
@@ -41,9 +41,9 @@ internal static class HistoryCheck
             foreach (IGrouping<long, long> item in items.GroupBy(static i => i))
             {
                 if (!writers.TryGetValue(item.Key, out ListTransaction? writer))
-                    yield return $"list {list} has {item.Key}, which nobody appended";
+                    yield return $"list {list} has {item.Key}, which no client appended";
                 else if (writer.Outcome is Outcome.Refused or Outcome.NotSent)
-                    yield return $"list {list} has {item.Key} of {writer.Name}, which was refused";
+                    yield return $"list {list} has {item.Key} of {writer.Name}, which was rejected";
                 if (item.Count() > 1)
                     yield return $"list {list} has {item.Key} {item.Count()} times";
             }
@@ -65,7 +65,7 @@ internal static class HistoryCheck
         transaction
             .Operations.OfType<ReadList>()
             .Where(r => !ItemsOf(end, r.List).Take(r.Items.Count).SequenceEqual(r.Items))
-            .Select(r => $"{transaction.Name} read [{string.Join(", ", r.Items)}] of list {r.List}, which never was so");
+            .Select(r => $"{transaction.Name} read [{string.Join(", ", r.Items)}] of list {r.List}, which never had that content");
 
     /// <summary>Each transaction with those that come before it in any order that gives the same results.</summary>
     private static Dictionary<ListTransaction, HashSet<ListTransaction>> Dependencies(

@@ -12,10 +12,10 @@ internal static class BurdenFaults
         new()
         {
             Name = "disk-full",
-            What = "the data disk of the leader's host is full, 40 s, under a bulk load",
+            What = "the leader's data disk is full for 40 s during a bulk load",
             Explanation =
-                "PostgreSQL refuses what needs room with an error (53100), and stops when it cannot write its log (WAL). Patroni then "
-                + "hands over to a replica, whose disk has room. As long as PostgreSQL can write WAL, it stays the leader.",
+                "PostgreSQL rejects statements that need disk space (53100), but remains the leader while it can write WAL. If it "
+                + "cannot, it stops and Patroni fails over.",
             Inject = static async scene =>
             {
                 await scene.RemoveLoad(scene.Leader);
@@ -29,11 +29,10 @@ internal static class BurdenFaults
         new()
         {
             Name = "disk-hangs",
-            What = "the data disk of the leader's host writes nothing more, 60 s",
+            What = "the leader's data disk hangs for 60 s",
             Explanation =
-                "Every commit waits, and Patroni sees nothing of it: it reads from memory, and renews its lock in etcd. A watch in the "
-                + "container writes a page each second. After 15 to 19 s without one it ends the leader's container; the lock expires "
-                + "after `ttl`, and a replica takes over. Its processes wait for the disk, and are dead when it goes on.",
+                "Commits block, but Patroni keeps renewing the leader lock. `watch-postmaster` stops the container after 15 to 19 s "
+                + "without a completed write. A replica is promoted when the lock expires.",
             Inject = static scene => scene.FreezeDisk(scene.Leader),
             Heal = static scene => scene.ThawDisk(scene.Leader),
             Hold = TimeSpan.FromSeconds(60),
@@ -43,10 +42,10 @@ internal static class BurdenFaults
         new()
         {
             Name = "load-beyond-link",
-            What = "a bulk load faster than the link to the replicas, and after 10 s the leader's host without power, 40 s",
+            What = "a bulk load saturates the replication link, and 10 s later the leader's host loses power for 40 s",
             Explanation =
-                "The replicas lack the end of the load, which was acknowledged to nobody. Other commits wait behind it: the gap begins "
-                + "with the load. The replica with the most is promoted, however far it lags behind the lost leader.",
+                "The replicas miss the end of the load, which was never acknowledged. Other commits queue behind it, so the "
+                + "downtime starts with the load. The most advanced replica is promoted, regardless of its lag.",
             Inject = static async scene =>
             {
                 await scene.LimitLink(scene.Leader);
@@ -61,10 +60,10 @@ internal static class BurdenFaults
         new()
         {
             Name = "replay-behind",
-            What = "the leader's host without power, 40 s, while both replicas have 10 s of a bulk load still to replay",
+            What = "the leader's host loses power for 40 s while both replicas have 10 s of a bulk load to replay",
             Explanation =
-                "Commits wait until a replica has their WAL, not until it has replayed it. So the new leader replays first; proxies lead "
-                + "nobody to it before it takes writes.",
+                "Commits wait for a replica to flush their WAL, not to replay it. The new leader must finish replay before the "
+                + "proxies route clients to it.",
             Inject = static async scene =>
             {
                 string[] replicas = [scene.Synchronous, scene.Other];
@@ -83,10 +82,10 @@ internal static class BurdenFaults
         new()
         {
             Name = "silent-clients",
-            What = "the leader's container is killed beside 1,350 connections that never log in",
+            What = "the leader's container is killed while 1,350 connections never authenticate",
             Explanation =
-                "Proxies and poolers drop clients that say nothing, and give each address and each port a share of its own, so that the "
-                + "others get through while they all connect again.",
+                "Proxies and poolers disconnect silent clients and limit the connections per address and port, so other clients can "
+                + "reconnect.",
             Inject = static async scene =>
             {
                 scene.Begun.Add(await scene.FloodAsync());

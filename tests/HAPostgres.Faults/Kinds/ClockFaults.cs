@@ -6,13 +6,13 @@ namespace HAPostgres.Faults.Kinds;
 internal static class ClockFaults
 {
     private const string Explanation =
-        "The lock lives on: etcd and this image's Patroni measure with a clock that nobody can set. When the clock jumps ahead, PostgreSQL "
-        + "takes its replicas for silent for longer than `wal_sender_timeout`; it ends their connections, and they connect again.";
+        "The lock is unaffected, because etcd and the patched Patroni use a monotonic clock. If the clock jumps forward, "
+        + "`wal_sender_timeout` expires and the replicas reconnect.";
 
     public static IEnumerable<Fault> All { get; } =
     [
-        Set("clock-ahead", "the leader's clock 60 s ahead, and set right after 40 s", 60),
-        Set("clock-back", "the leader's clock 60 s behind, and set right after 40 s", -60),
+        Set("clock-ahead", "the leader's clock is 60 s ahead for 40 s", 60),
+        Set("clock-back", "the leader's clock is 60 s behind for 40 s", -60),
     ];
 
     private static Fault Set(string name, string what, int ahead) =>

@@ -12,10 +12,10 @@ internal static class CombinedFaults
         new()
         {
             Name = "two-in-a-row",
-            What = "the leader's container is killed, and its successor's 15 s later",
+            What = "the leader's container is killed, and the new leader's container 15 s later",
             Explanation =
-                "The second fault meets a cluster that is not redundant yet. Only a replica that has every acknowledged row may take "
-                + "over, so it may take until the first member is back.",
+                "The second fault occurs before redundancy is restored. Only a replica with every acknowledged commit can be "
+                + "promoted, so the cluster may have to wait for the first member.",
             Inject = static async scene =>
             {
                 await scene.DockerOn(scene.Leader, "kill", "--signal", "KILL", scene.Patroni(scene.Leader));
@@ -28,7 +28,7 @@ internal static class CombinedFaults
         {
             Name = "switchover-replica-away",
             What = "planned switchover while the third member is frozen",
-            Explanation = "The synchronous replica takes over as always; the third member follows once it is back.",
+            Explanation = "The synchronous replica is promoted as usual. The third member catches up when it resumes.",
             Inject = static async scene =>
             {
                 await scene.DockerOn(scene.Other, "pause", scene.Patroni(scene.Other));
@@ -44,10 +44,10 @@ internal static class CombinedFaults
         new()
         {
             Name = "commit-cancelled",
-            What = "the applications' commits are cancelled while no replica is reached, and then the leader's host is cut off",
+            What = "commits are canceled while no replica is reachable, and then the leader's host is partitioned",
             Explanation =
                 "A command timeout or an aborted request has the same effect. The commit keeps waiting, so the application gets a "
-                + "connection error and no acknowledgement. HAPostgres.Client checks the outcome on the next leader and repeats the "
+                + "connection error and no acknowledgment. HAPostgres.Client checks the outcome on the next leader and retries the "
                 + "transaction.",
             Inject = static async scene =>
             {
@@ -74,15 +74,15 @@ internal static class CombinedFaults
             },
             Hold = s_between,
             Lasts = true,
-            Estimate = "the leader's host is cut off from the others",
+            Estimate = "a network partition isolates the leader's host",
         },
         new()
         {
             Name = "etcd-restart-host-cut",
-            What = "a member of etcd starts anew, and 40 s later the host of etcd's leader is cut off, 40 s",
+            What = "an etcd member restarts, and 40 s later the etcd leader's host is partitioned for 40 s",
             Explanation =
-                "It is a replica's host, and the leader keeps its role. Every rolling update begins so: the new task of etcd has another "
-                + "address, and what is left of etcd elects a leader together with it.",
+                "That host runs a replica, so the leader keeps its role. As in a rolling update, the restarted etcd member has a "
+                + "new address and must take part in the election.",
             Inject = static async scene =>
             {
                 await scene.MoveEtcdLeader(scene.Other);
@@ -99,11 +99,10 @@ internal static class CombinedFaults
         new()
         {
             Name = "host-after-host",
-            What = "a replica's host is cut off for 15 s, and 4 s after its return the other replica's, 20 s",
+            What = "a replica's host is partitioned for 15 s, and 4 s later the other replica's host for 20 s",
             Explanation =
-                "The leader's host is never cut. For up to a minute after the first cut Swarm's overlay network lacks names and ways "
-                + "between the hosts: etcd's members find each other by their hosts' addresses (`etcd.hostPort`), and without these they "
-                + "may not.",
+                "The leader's host stays connected. Overlay DNS names and routes can be missing for up to a minute after the first "
+                + "partition. Without `etcd.hostPort`, the etcd members may be unable to reach each other.",
             Inject = static async scene =>
             {
                 await scene.Lab.Cut(scene.Other);

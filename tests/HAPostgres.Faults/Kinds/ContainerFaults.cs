@@ -5,8 +5,8 @@ internal static class ContainerFaults
 {
     public const string Killed = "the leader's container is killed";
 
-    public const string ReplicaLost = "a synchronous replica's host is lost";
-    private const string PoolerLost = "a pooler or proxy is lost";
+    public const string ReplicaLost = "a synchronous replica's host fails";
+    private const string PoolerLost = "a PgBouncer or HAProxy instance fails";
 
     /// <summary>A client's time limit to connect, and a second of the busy machine.</summary>
     private static readonly TimeSpan s_connect = TimeSpan.FromSeconds(3 + 1);
@@ -17,8 +17,8 @@ internal static class ContainerFaults
             Name = "container-stop",
             What = "the leader's container is stopped (`docker stop`)",
             Explanation =
-                "Patroni stops PostgreSQL with a checkpoint and gives up its lock, so that a replica takes over without waiting for `ttl`. "
-                + "It goes on telling the proxies that it no longer leads, until they lead nobody to it any more.",
+                "Patroni shuts PostgreSQL down and releases the leader lock, so the failover does not wait for `ttl`. Its REST API "
+                + "stays up until the proxies have seen the demotion.",
             Inject = static scene => scene.DockerOn(scene.Leader, "stop", scene.Patroni(scene.Leader)),
             Estimate = Killed,
         };
@@ -28,10 +28,10 @@ internal static class ContainerFaults
         new()
         {
             Name = "container-kill",
-            What = "SIGKILL of the leader's container",
+            What = "the leader's container is killed",
             Explanation =
-                "Swarm starts the container again at once. It still holds the leader's lock, so it leads again if PostgreSQL "
-                + "recovers within `primaryStartTimeout`; otherwise a replica takes over after `ttl`.",
+                "Swarm restarts the container immediately. The member still holds the lock, and remains the leader if PostgreSQL "
+                + "recovers within `primaryStartTimeout`. Otherwise, a replica is promoted, at the latest when the lock expires.",
             Inject = static scene => scene.DockerOn(scene.Leader, "kill", "--signal", "KILL", scene.Patroni(scene.Leader)),
             Estimate = Killed,
         },
@@ -41,9 +41,8 @@ internal static class ContainerFaults
             Name = "container-pause",
             What = "the leader's container is frozen for 50 s (`docker pause`)",
             Explanation =
-                "Nothing answers, and no connection is closed. The lock expires after `ttl`, and a replica takes over. When the "
-                + "container thaws, its PostgreSQL is a former leader: no commit of it can be acknowledged, since no replica "
-                + "confirms it any more, and Patroni stops it at its next look at etcd.",
+                "Connections stay open but get no response. A replica is promoted when the lock expires. After the container "
+                + "resumes, no replica confirms its commits, and Patroni demotes it in its next loop.",
             Inject = static scene => scene.DockerOn(scene.Leader, "pause", scene.Patroni(scene.Leader)),
             Heal = static scene => scene.Thaw(scene.Leader, scene.Patroni(scene.Leader)),
             Hold = TimeSpan.FromSeconds(50),
@@ -53,10 +52,10 @@ internal static class ContainerFaults
         new()
         {
             Name = "replica-kill",
-            What = "SIGKILL of a synchronous replica's container",
+            What = "a synchronous replica's container is killed",
             Explanation =
-                "The connection ends, so the leader notices at once. With `synchronousMode` on, commits wait until Patroni's next loop "
-                + "(`loopWait`) names another synchronous replica; with quorum any other replica answers.",
+                "The leader detects the closed connection immediately. With `synchronousMode` set to `on`, commits wait until "
+                + "Patroni selects another synchronous replica (`loopWait`). With `quorum`, the other replica confirms them.",
             Inject = static scene => scene.DockerOn(scene.Synchronous, "kill", "--signal", "KILL", scene.Patroni(scene.Synchronous)),
             Suffers = static scene => [scene.Synchronous],
             Estimate = ReplicaLost,
@@ -64,10 +63,10 @@ internal static class ContainerFaults
         new()
         {
             Name = "haproxy-kill",
-            What = "SIGKILL of HAProxy on the client's host",
+            What = "HAProxy is killed on the client's host",
             Explanation =
-                "Its connections end. Clients of 5000 and 5001 go to the next host, or wait until Swarm has started it again; the pooler "
-                + "goes on with the leader that it knows.",
+                "Its connections close. Clients of ports 5000 and 5001 try the next host, or wait for Swarm to restart HAProxy. "
+                + "PgBouncer keeps using the last known leader.",
             Inject = static scene => scene.DockerOn(scene.Leader, "kill", "--signal", "KILL", scene.HAProxy(scene.Leader)),
             Estimate = PoolerLost,
             ClientsShare = s_connect,
@@ -75,8 +74,8 @@ internal static class ContainerFaults
         new()
         {
             Name = "pgbouncer-kill",
-            What = "SIGKILL of PgBouncer on the client's host",
-            Explanation = "Its connections end, and clients go to the next host of their list.",
+            What = "PgBouncer is killed on the client's host",
+            Explanation = "Its connections close, and clients try the next host in their list.",
             Inject = static scene => scene.DockerOn(scene.Leader, "kill", "--signal", "KILL", scene.PgBouncer(scene.Leader)),
             Estimate = PoolerLost,
             ClientsShare = s_connect,

@@ -10,8 +10,8 @@ internal static class EtcdFaults
         new()
         {
             Name = "etcd-one",
-            What = "one of three etcd is frozen, its leader, 40 s",
-            Explanation = "The other two elect a leader within seconds; the lock of Patroni's leader lives on.",
+            What = "the etcd leader is frozen for 40 s",
+            Explanation = "The other two etcd members elect a leader within seconds. Patroni keeps the leader lock.",
             Inject = static scene => scene.FreezeEtcd(scene.EtcdLeader),
             Heal = static scene => scene.ThawEtcd(scene.EtcdLeader),
             Hold = TimeSpan.FromSeconds(40),
@@ -20,10 +20,10 @@ internal static class EtcdFaults
         new()
         {
             Name = "etcd-two",
-            What = "two of three etcd are frozen, 60 s",
+            What = "two of three etcd members are frozen for 60 s",
             Explanation =
-                "Without a majority no lock can be renewed. In failsafe mode the leader stays leader as long as it reaches every "
-                + "other member; there is no failover until etcd is back.",
+                "The lock cannot be renewed without a quorum. In failsafe mode, the leader keeps its role while it can reach all "
+                + "other members. No failover is possible until etcd recovers.",
             Inject = static async scene =>
             {
                 await scene.FreezeEtcd(scene.Synchronous);
@@ -36,15 +36,15 @@ internal static class EtcdFaults
             },
             Hold = TimeSpan.FromSeconds(60),
             Lasts = true,
-            Estimate = "2 of 3 etcd members are lost",
+            Estimate = "2 of 3 etcd members fail",
         },
         new()
         {
             Name = "etcd-slow-disk",
-            What = "the disks of all etcd take 10 writes a second, 60 s",
+            What = "all etcd disks are limited to 10 writes per second for 60 s",
             Explanation =
-                "etcd answers once a majority has written to disk. Patroni's lock takes longer to renew, and the leader stays leader as "
-                + "long as that is done within `retryTimeout`, or in failsafe mode as long as it reaches every other member.",
+                "Lock renewals slow down. The leader keeps its role if they finish within `retryTimeout` or, in failsafe mode, if "
+                + "it can reach all other members.",
             Inject = static scene => OfAll(scene, slow: true),
             Heal = static scene => OfAll(scene, slow: false),
             Hold = TimeSpan.FromSeconds(60),

@@ -3,34 +3,33 @@ namespace HAPostgres.Faults.Kinds;
 /// <summary>What happens to a whole host.</summary>
 internal static class HostFaults
 {
-    public const string LeadersHost = "the leader's host is lost";
+    public const string LeadersHost = "the leader's host fails";
 
-    private const string CutOff = "the leader's host is cut off from the others";
+    private const string CutOff = "a network partition isolates the leader's host";
 
     private const string Short =
-        "A cut that is shorter than `ttl` may pass without a failover: the leader renews its lock as soon as it sees etcd again, "
-        + "and a commit that waits for a replica is answered when TCP sends again.";
+        "A partition shorter than `ttl` may not cause a failover. The leader renews its lock when etcd is reachable again, "
+        + "and waiting commits complete after TCP retransmits.";
 
     private const string Long =
-        "The leader loses etcd and its replicas: no commit on its side is acknowledged, and it steps down. The lock expires after "
-        + "`ttl`, and a synchronous replica takes over. A shorter `ttl` (20 s at the least) makes it sooner, and a slow network a "
-        + "failover. Swarm's overlay network has forgotten the host meanwhile, and may take up to a minute to learn it again once the "
-        + "cut is healed.";
+        "The leader loses etcd and its replicas, acknowledges no commits, and demotes itself. A synchronous replica is "
+        + "promoted when the lock expires. The overlay network can take up to a minute to recover afterward, and Swarm "
+        + "replaces the containers of a host that it has marked as down.";
 
     public static IEnumerable<Fault> All { get; } =
     [
         Cut(5, Short),
         Cut(15, Short),
         Cut(25, Long),
-        Cut(40, Long + " Swarm gives the host up after 15 s without a heartbeat and replaces its containers when it comes back."),
+        Cut(40, Long),
         Cut(90, Long),
         new()
         {
             Name = "host-power",
-            What = "the leader's host without power, 40 s",
+            What = "the leader's host loses power for 40 s",
             Explanation =
-                "As the cut, but nothing on the lost host runs on. It boots again, and its member joins as a replica by way of "
-                + "`pg_rewind`.",
+                "The failover is the same as for a partition. After the host boots, its member runs `pg_rewind` and rejoins as a "
+                + "replica.",
             Inject = static scene => scene.Lab.KillEngine(scene.Leader),
             Heal = static scene => scene.Lab.StartEngine(scene.Leader),
             Hold = TimeSpan.FromSeconds(40),
@@ -40,24 +39,22 @@ internal static class HostFaults
         new()
         {
             Name = "replica-host-cut",
-            What = "a synchronous replica's host cut off, 40 s",
+            What = "a synchronous replica's host is partitioned for 40 s",
             Explanation =
-                "With `synchronousMode` on, every commit waits until the leader gives the connection up (`wal_sender_timeout`) and "
-                + "Patroni's next loop names another synchronous replica; with quorum the other replica answers. A shorter "
-                + "`wal_sender_timeout` makes it sooner, and drops replicas on a network that stalls as long.",
+                "With `synchronousMode` set to `on`, commits wait for `wal_sender_timeout` and for Patroni to select another "
+                + "synchronous replica. With `quorum`, the other replica confirms them.",
             Inject = static scene => scene.Lab.Cut(scene.Synchronous),
             Heal = static scene => scene.Lab.Heal(scene.Synchronous),
             Hold = TimeSpan.FromSeconds(40),
             Lasts = true,
             Suffers = static scene => [scene.Synchronous],
-            Estimate = "a synchronous replica's host is lost",
+            Estimate = "a synchronous replica's host fails",
         },
         new()
         {
             Name = "host-etcd-leader",
-            What = "the leader's host cut off, 40 s, and etcd's leader with it",
-            Explanation =
-                "etcd first elects a new leader of its own, which starts every lease again, so that the lock may live for another `ttl`.",
+            What = "a host that runs both the leader and the etcd leader is partitioned for 40 s",
+            Explanation = "The new etcd leader renews all leases, so the leader lock can last for another `ttl`.",
             Inject = static async scene =>
             {
                 await scene.MoveEtcdLeader(scene.Leader);
@@ -71,10 +68,10 @@ internal static class HostFaults
         new()
         {
             Name = "engine-stop",
-            What = "the Docker Engine of the leader's host hangs for 40 s (SIGSTOP)",
+            What = "Docker Engine hangs on the leader's host for 40 s (SIGSTOP)",
             Explanation =
-                "Containers run on without it, but the engine also answers their DNS: names are not resolved meanwhile. Swarm gives the "
-                + "host up, and replaces its containers when the engine answers again.",
+                "Containers keep running but cannot resolve names, because the engine is their DNS server. Swarm marks the host as "
+                + "down and replaces its containers when the engine resumes.",
             Inject = static scene => scene.SignalEngine(scene.Leader, "STOP"),
             Heal = static scene => scene.SignalEngine(scene.Leader, "CONT"),
             Hold = TimeSpan.FromSeconds(40),
@@ -83,21 +80,21 @@ internal static class HostFaults
         new()
         {
             Name = "engine-kill",
-            What = "SIGKILL of the Docker Engine of the leader's host, which starts again after 2 s",
+            What = "Docker Engine is killed on the leader's host and restarts after 2 s",
             Explanation =
-                "Containers run on without it. When it starts again it ends them, since an engine in a swarm does not take over what its "
-                + "predecessor left, and Swarm starts new ones. A replica takes over, as for `container-stop`.",
+                "Containers keep running until the restarted engine stops them and Swarm replaces them. The failover is the same as "
+                + "for `container-stop`.",
             Inject = static scene => scene.OnHost(scene.Leader, "pkill -KILL -x dockerd"),
             Hold = TimeSpan.FromSeconds(15),
         },
         new()
         {
             Name = "all-hosts-power",
-            What = "all hosts without power, 10 s",
+            What = "all hosts lose power for 10 s",
             Explanation =
-                "The managers of the swarm first elect a leader, for which each waits 10 to 20 s after its start; then they start the "
-                + "containers. etcd needs a majority of its members, and Patroni the holder of the lock or its end. The gap counts from "
-                + "the cut, and \"healed\" says when the engines answered; no operator is needed.",
+                "The Swarm managers wait 10 to 20 s, elect a leader and start the containers. etcd then needs a quorum, and Patroni "
+                + "waits for the lock holder or for the lock to expire. Recovery is automatic. The downtime includes the power "
+                + "outage.",
             Inject = static async scene =>
             {
                 foreach (string host in scene.Hosts)
@@ -113,7 +110,7 @@ internal static class HostFaults
         new()
         {
             Name = $"host-cut-{seconds}",
-            What = $"the leader's host cut off, healed after {seconds} s",
+            What = $"the leader's host is partitioned for {seconds} s",
             Explanation = explanation,
             Inject = static scene => scene.Lab.Cut(scene.Leader),
             Heal = static scene => scene.Lab.Heal(scene.Leader),

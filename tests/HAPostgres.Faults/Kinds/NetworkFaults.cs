@@ -12,10 +12,10 @@ internal static class NetworkFaults
         new()
         {
             Name = "leader-etcd-cut",
-            What = "the leader's Patroni and etcd do not see each other, 40 s",
+            What = "the leader is partitioned from etcd for 40 s",
             Explanation =
-                "In failsafe mode (`failsafeMode`) the leader asks all other members whether they accept it, and stays leader "
-                + "while all of them answer. Without it the leader steps down after `retryTimeout`.",
+                "With `failsafeMode`, the leader keeps its role while all other members acknowledge it. Otherwise, it demotes "
+                + "itself after `retryTimeout`.",
             Inject = static scene => scene.Separate(scene.Leader, scene.EtcdContainers),
             Heal = static scene => scene.RemoveRules(),
             Hold = s_hold,
@@ -24,11 +24,11 @@ internal static class NetworkFaults
         new()
         {
             Name = "leader-replicas-cut",
-            What = "the leader and both replicas do not see each other, all see etcd, 40 s",
+            What = "the leader is partitioned from both replicas, but not from etcd, for 40 s",
             Explanation =
-                "The lock stays with the leader, so there is no failover. Commits wait for `wal_sender_timeout` and Patroni's next "
-                + "loop; then the leader goes on without a synchronous replica, unless `synchronousModeStrict` is on. Until they are "
-                + "back, what is acknowledged is on the leader's host alone: should it fail now, nobody may take over.",
+                "The leader keeps the lock. Commits wait for `wal_sender_timeout` and Patroni's next loop. The leader then accepts "
+                + "unreplicated writes, unless `synchronousModeStrict` is set. If it fails in that state, no replica is promoted "
+                + "automatically.",
             Inject = static scene => scene.Separate(scene.Leader, scene.PatroniContainers(scene.Synchronous, scene.Other)),
             Heal = static scene => scene.RemoveRules(),
             Hold = s_hold,
@@ -37,41 +37,41 @@ internal static class NetworkFaults
         new()
         {
             Name = "leader-replica-cut",
-            What = "the leader and its synchronous replica do not see each other, both see the third, 40 s",
-            Explanation = "As for a synchronous replica whose host is cut off.",
+            What = "the leader is partitioned from only its synchronous replica for 40 s",
+            Explanation = "Commits behave as in `replica-host-cut`.",
             Inject = static scene => scene.Separate(scene.Leader, scene.PatroniContainers(scene.Synchronous)),
             Heal = static scene => scene.RemoveRules(),
             Hold = s_hold,
             Lasts = true,
-            Estimate = "a synchronous replica's host is lost",
+            Estimate = "a synchronous replica's host fails",
         },
         new()
         {
             Name = "one-way-in",
-            What = "the leader's host gets no packets and can send, 40 s",
-            Explanation = "Answers are lost, so that it is as a cut: the lock cannot be renewed.",
+            What = "the leader's host can send but not receive packets for 40 s",
+            Explanation = "The effect is the same as a full partition: the leader cannot renew its lock.",
             Inject = static scene => scene.Filter(scene.Leader, "raw", "PREROUTING", "-i", "eth0", "-j", "DROP"),
             Heal = static scene => scene.RemoveRules(),
             Hold = s_hold,
             Lasts = true,
-            Estimate = "the leader's host is cut off from the others",
+            Estimate = "a network partition isolates the leader's host",
         },
         new()
         {
             Name = "one-way-out",
-            What = "the leader's host can send nothing and gets packets, 40 s",
-            Explanation = "Nothing that it sends arrives, so that it is as a cut.",
+            What = "the leader's host can receive but not send packets for 40 s",
+            Explanation = "The effect is the same as a full partition: the leader cannot renew its lock.",
             Inject = static scene => scene.Filter(scene.Leader, "raw", "OUTPUT", "-o", "eth0", "-j", "DROP"),
             Heal = static scene => scene.RemoveRules(),
             Hold = s_hold,
             Lasts = true,
-            Estimate = "the leader's host is cut off from the others",
+            Estimate = "a network partition isolates the leader's host",
         },
         new()
         {
             Name = "packet-loss",
-            What = "a fifth of the packets from and to the leader's host is lost, 60 s",
-            Explanation = "TCP sends again. Everything is slower, and with bad luck a lock is renewed too late.",
+            What = "the leader's host loses 20% of its packets in both directions for 60 s",
+            Explanation = "TCP retransmissions slow all traffic down. A late lock renewal can cause a failover.",
             Inject = static async scene =>
             {
                 await scene.Filter(scene.Leader, ["raw", "PREROUTING", "-i", "eth0", .. s_fifth]);

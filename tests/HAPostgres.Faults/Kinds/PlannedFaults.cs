@@ -11,9 +11,8 @@ internal static class PlannedFaults
             Name = "switchover",
             What = "planned switchover",
             Explanation =
-                "`switchover` lets the poolers hold their clients' statements (`PAUSE`), hands the role to a synchronous replica, "
-                + "and lets them go on. With session pooling a session that is open ends with its server; PostgreSQL writes a last "
-                + "checkpoint before it stops, which takes longer the more there is to write.",
+                "`switchover` promotes a synchronous replica. With transaction pooling, the poolers are paused meanwhile. With "
+                + "session pooling, open sessions are disconnected. The downtime grows with the length of the shutdown checkpoint.",
             Inject = static scene => scene.Command("switchover", "--yes"),
             Estimate = Estimate,
         };
@@ -23,8 +22,7 @@ internal static class PlannedFaults
         {
             Name = "restart",
             What = "the leader's PostgreSQL is restarted in place",
-            Explanation =
-                "`restart --in-place` keeps the leader's role where it is: clients wait until PostgreSQL has stopped and started again.",
+            Explanation = "`restart --in-place` does not change the leader. Clients wait until PostgreSQL has restarted.",
             Inject = static scene => scene.Command("restart", "--role", "leader", "--in-place", "--yes"),
         };
 
@@ -32,10 +30,8 @@ internal static class PlannedFaults
         new()
         {
             Name = "deploy",
-            What = "an edit that restarts every member is deployed",
-            Explanation =
-                "`deploy` replaces one replica after the other and then hands the leader's role over, as `switchover` does, before it "
-                + "replaces the former leader.",
+            What = "a deployment restarts every member",
+            Explanation = "`deploy` replaces the replicas one at a time, switches over, and then replaces the former leader.",
             Inject = static scene => scene.DeployEdit(),
             Estimate = Estimate,
         };

@@ -14,43 +14,42 @@ internal static class ProcessFaults
         new()
         {
             Name = "postmaster-kill",
-            What = "SIGKILL of the leader's postmaster",
+            What = "the leader's postmaster is killed",
             Explanation =
-                "Patroni notices with the next health check of a proxy, or in its next loop. It starts PostgreSQL again where it stands "
-                + "(`primaryStartTimeout`), or hands over at once where that is 0.",
+                "Patroni detects the crash at the next proxy health check or in its next loop. If `primaryStartTimeout` is 0, it "
+                + "fails over immediately. Otherwise, it first restarts PostgreSQL in place.",
             Inject = static scene => scene.InPatroni(scene.Leader, $"kill -KILL {Postmaster}"),
-            Estimate = "the leader's PostgreSQL dies",
+            Estimate = "the leader's PostgreSQL crashes",
         },
         new()
         {
             Name = "postmaster-stop",
-            What = "SIGSTOP of the leader's postmaster",
+            What = "the leader's postmaster hangs (SIGSTOP)",
             Explanation =
-                "Open sessions go on, new ones get no answer, and Patroni's own session sees nothing. A watch in the container "
-                + "asks over new connections, and ends such a server after 18 to 20 s; Patroni goes on as after a crash.",
+                "Open sessions, including Patroni's, keep working, but new connections get no response. `watch-postmaster` kills "
+                + "the server after 18 to 20 s, and Patroni handles that as a crash.",
             Inject = static scene => scene.InPatroni(scene.Leader, $"kill -STOP {Postmaster}"),
             Hold = TimeSpan.FromSeconds(45),
-            Estimate = "the leader's PostgreSQL hangs and takes no new connection",
+            Estimate = "the leader's PostgreSQL hangs and accepts no connections",
             Compared = Port.NewPrimary,
         },
         new()
         {
             Name = "patroni-kill",
-            What = "SIGKILL of the leader's Patroni",
+            What = "the leader's Patroni is killed",
             Explanation =
-                "PostgreSQL runs on, and Patroni starts again beside it within a second, with its lock still held. Proxies that asked "
-                + "meanwhile end their connections.",
+                "PostgreSQL keeps running. Patroni restarts within a second and still holds the lock. Proxies whose health checks "
+                + "failed in the meantime close their connections.",
             Inject = static scene => scene.InPatroni(scene.Leader, $"kill -KILL {Patroni}"),
             Estimate = ContainerFaults.Killed,
         },
         new()
         {
             Name = "patroni-stop",
-            What = "SIGSTOP of the leader's Patroni, 50 s",
+            What = "the leader's Patroni hangs for 50 s (SIGSTOP)",
             Explanation =
-                "PostgreSQL runs on without a keeper. Proxies ask Patroni, and take the leader away when it does not answer; its "
-                + "lock expires after `ttl`, and a replica takes over. The former leader gets no commit acknowledged, since its "
-                + "replicas follow the new one.",
+                "PostgreSQL keeps running, but the proxies stop routing to it because Patroni does not respond. A replica is "
+                + "promoted when the lock expires. The former leader then has no replica to confirm its commits.",
             Inject = static scene => scene.InPatroni(scene.Leader, $"kill -STOP {Patroni}"),
             Heal = static scene => scene.InPatroniIfRunning(scene.Leader, $"kill -CONT {Patroni}"),
             Hold = TimeSpan.FromSeconds(50),

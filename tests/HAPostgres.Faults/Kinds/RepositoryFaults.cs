@@ -8,7 +8,7 @@ internal static class RepositoryFaults
     private static readonly (string Name, string What, string[] Rule)[] s_outages =
     [
         ("refuses", "refuses connections", ["-j", "REJECT", "--reject-with", "tcp-reset"]),
-        ("cut", "is cut off", ["-j", "DROP"]),
+        ("cut", "is unreachable", ["-j", "DROP"]),
     ];
 
     public static IEnumerable<Fault> All { get; } =
@@ -18,10 +18,10 @@ internal static class RepositoryFaults
         select stop with
         {
             Name = $"{stop.Name}-repository-{outage.Name}",
-            What = $"{stop.What}, while the repository of backups {outage.What}",
+            What = $"{stop.What} while the backup repository {outage.What}",
             Explanation =
-                "A WAL file waits to be archived. A member that stops gives this up after a moment: the file is still there "
-                + "when it starts again, and is archived then.",
+                "A stopping member waits only briefly for pending WAL to be archived. It keeps the file and archives it after its "
+                + "next start.",
             Inject = async scene =>
             {
                 await scene.BlockRepository(outage.Rule);
@@ -33,10 +33,10 @@ internal static class RepositoryFaults
         new()
         {
             Name = "repository-cut-600",
-            What = "the repository of backups is cut off, 10 min",
+            What = "the backup repository is unreachable for 10 minutes",
             Explanation =
-                "Writes go on. The members keep their WAL until the repository answers again, at most `backup.archiveQueue` of it, "
-                + "and archive it then without a hand.",
+                "Writes continue. The members retain up to `backup.archiveQueue` of WAL, and archive it automatically when the "
+                + "repository is reachable again.",
             Inject = async scene =>
             {
                 await scene.BlockRepository(["-j", "DROP"]);

@@ -13,19 +13,20 @@ internal static class RotationFaults
         new()
         {
             Name = "rotation-container-kill",
-            What = "the leader's container is killed while the cluster's passwords change",
+            What = "the leader's container is killed during a password rotation",
             Explanation =
-                "Members log in at each other by their certificates until all have the new passwords, so a replica takes over and the "
-                + "former leader follows it. Where `secrets rotate` ends at the fault, it is run again. Its restarts and its switchover "
-                + "are part of the run.",
+                "Members authenticate with certificates until all of them have the new passwords, so failover and rejoining work. "
+                + "If `secrets rotate` fails, it is rerun. The run includes its restarts and its switchover.",
             Inject = static scene =>
                 During(scene, () => scene.DockerOn(scene.Leader, "kill", "--signal", "KILL", scene.Patroni(scene.Leader))),
         },
         new()
         {
             Name = "rotation-host-cut",
-            What = "the leader's host is cut off for 40 s while the cluster's passwords change",
-            Explanation = "As the fault before. `secrets rotate` may end while the swarm elects a manager.",
+            What = "the leader's host is partitioned for 40 s during a password rotation",
+            Explanation =
+                "Recovery is the same as for `rotation-container-kill`. `secrets rotate` can fail while the Swarm managers elect a "
+                + "leader.",
             Inject = static scene =>
                 During(
                     scene,
@@ -45,14 +46,14 @@ internal static class RotationFaults
         Task<ShellResult> first = scene.Try(HalfRotation.Command);
         await LabCluster.Until(
             async () => first.IsCompleted || (await scene.Specification("pgbouncer")).Contains(HalfRotation.Mark, StringComparison.Ordinal),
-            "the poolers get no second role"
+            "the poolers did not get the temporary lookup role"
         );
         if (first.IsCompleted)
-            throw new InvalidOperationException($"the change ended before the fault: {(await first).Output}");
+            throw new InvalidOperationException($"the password rotation exited before the fault: {(await first).Output}");
         await fault();
         if ((await first).ExitCode == 0)
             return;
-        Console.WriteLine($"secrets rotate ended, and is run again: {(await first).Output.Trim().Split('\n').TakeLast(2).First()}");
+        Console.WriteLine($"rerunning secrets rotate after it failed: {(await first).Output.Trim().Split('\n').TakeLast(2).First()}");
         await scene.UntilHealthy();
         await scene.Command(HalfRotation.Command);
     }

@@ -11,7 +11,7 @@ internal sealed record Conditions(string Commit, int Cores, int MemoryGigabytes,
     {
         string commit = (await Git("rev-parse", "--short=9", "HEAD")).Trim();
         // The published figures change with every run.
-        bool changed = (await Git("status", "--porcelain", "--", ".", ":!docs/reliability.md", ":!docs/reliability.json")).Length > 0;
+        bool changed = (await Git("status", "--porcelain", "--", ".", ":!docs/reliability.md", ":!benchmarks/results")).Length > 0;
         string total = (await File.ReadAllLinesAsync("/proc/meminfo"))[0].Split(' ', StringSplitOptions.RemoveEmptyEntries)[1];
         string[] kernel = (await File.ReadAllTextAsync("/proc/sys/kernel/osrelease")).Split('.');
         return new(

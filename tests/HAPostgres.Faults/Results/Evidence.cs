@@ -14,15 +14,15 @@ internal static class Evidence
             yield return $"{table} {id} is lost: {Story(attempts[id])}";
         foreach (long id in check.Unasked)
         {
-            string story = attempts.TryGetValue(id, out Attempt? attempt) ? Story(attempt) : "nobody wrote it";
-            yield return $"{table} {id} is unasked: {story}";
+            string story = attempts.TryGetValue(id, out Attempt? attempt) ? Story(attempt) : "no client wrote it";
+            yield return $"{table} {id} is unexpected: {story}";
         }
 
         string Story(Attempt attempt) =>
             string.Create(
                 CultureInfo.InvariantCulture,
                 $"{attempt.Outcome} on timeline {attempt.Timeline}, sent at {(attempt.Begun - since).TotalSeconds:0.00} s, "
-                    + $"answered at {(attempt.Ended - since).TotalSeconds:0.00} s{(attempt.Failure is { } kind ? $", {kind}" : "")}"
+                    + $"completed at {(attempt.Ended - since).TotalSeconds:0.00} s{(attempt.Failure is { } kind ? $", {kind}" : "")}"
             );
     }
 }

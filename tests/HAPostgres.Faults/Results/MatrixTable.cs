@@ -7,17 +7,17 @@ internal static class MatrixTable
 {
     private static readonly string[] s_columns =
     [
-        "fault",
-        "runs",
+        "Fault",
+        "Runs",
         "6432",
         "5000",
-        "new on 6432",
-        "new on 5000",
-        "reads on 5001",
-        "failed",
-        "redundant again",
-        "lost, unasked, two, order",
-        "computed worst case",
+        "New on 6432",
+        "New on 5000",
+        "Reads on 5001",
+        "Errors",
+        "Redundancy restored",
+        "Lost, unexpected, split-brain, anomalies",
+        "Computed worst case",
     ];
 
     public static string Of(IEnumerable<FaultResult> results) => Table(s_columns, results.Select(Cells));
@@ -26,15 +26,15 @@ internal static class MatrixTable
     public static string OfSeries(IEnumerable<FaultResult> results) =>
         Table(
             [
-                "series",
-                "faults",
-                "longest gap",
-                "longest once healed",
-                "slowest pooler",
-                "rows acknowledged",
-                "lost",
-                "exceptions of `RunAsync`",
-                "load",
+                "Series",
+                "Faults",
+                "Longest downtime",
+                "Longest after repair",
+                "Slowest pooler",
+                "Rows acknowledged",
+                "Lost",
+                "`RunAsync` exceptions",
+                "Load",
             ],
             results.Select(static result =>
                 (result.Series!.Events, result.Runs[0]) is ([_, ..] events, { NotJudged: null } run)
@@ -50,7 +50,7 @@ internal static class MatrixTable
                         $"{run.Units?.Exceptions.Count}",
                         Seconds(run.Load),
                     ]
-                    : (string[])[SeriesName(result), "not judged"]
+                    : (string[])[SeriesName(result), "inconclusive"]
             )
         );
 
@@ -89,7 +89,7 @@ internal static class MatrixTable
         return
         [
             $"`{result.Fault}`",
-            missing == 0 ? $"{judged.Length}" : $"{judged.Length}, and {missing} not judged",
+            missing == 0 ? $"{judged.Length}" : $"{judged.Length}, and {missing} inconclusive",
             .. Enum.GetValues<Port>().Select(p => Median(judged.Select(r => r.Gaps[p]))),
             judged is [] ? "-" : string.Join(", ", judged.Select(static r => r.Failures.Values.Sum())),
             judged is [] ? "-"

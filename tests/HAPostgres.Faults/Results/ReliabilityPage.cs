@@ -2,30 +2,26 @@ using System.Globalization;
 
 namespace HAPostgres.Faults.Results;
 
-/// <summary>docs/reliability.md: what is measured and how, from reliability.md beside the program, with the figures put in.</summary>
+/// <summary>Generates benchmarks/results/reliability.md, the full results, from the template results.md.</summary>
 internal static class ReliabilityPage
 {
     private static readonly string[] s_columns =
     [
-        "fault",
-        "runs",
+        "Fault",
+        "Runs",
         "6432",
         "5000",
-        "new on 6432",
-        "new on 5000",
-        "reads on 5001",
-        "redundant again",
-        "computed worst case",
+        "New on 6432",
+        "New on 5000",
+        "Reads on 5001",
+        "Redundancy restored",
+        "Computed worst case",
     ];
 
     public static string Of(IReadOnlyList<FaultResult> results)
     {
-        using Stream stream = typeof(ReliabilityPage).Assembly.GetManifestResourceStream("reliability.md")!;
-        using StreamReader reader = new(stream);
         ILookup<bool, FaultResult> atRandom = results.ToLookup(static r => r.Series is not null);
-        return reader
-            .ReadToEnd()
-            .Replace("{{sums}}", Sums([.. results.Where(static r => !r.HandWritten).SelectMany(Judged)]), StringComparison.Ordinal)
+        return Template("results.md")
             .Replace("{{applications}}", Applications([.. atRandom[false]]), StringComparison.Ordinal)
             .Replace("{{tables}}", Tables([.. atRandom[false]]), StringComparison.Ordinal)
             .Replace("{{series}}", MatrixTable.OfSeries(atRandom[true]), StringComparison.Ordinal)
@@ -34,22 +30,13 @@ internal static class ReliabilityPage
             .Replace("{{faults}}", Faults(), StringComparison.Ordinal);
     }
 
-    private static RunResult[] Judged(FaultResult result) => [.. result.Runs.Where(static r => r.NotJudged is null)];
+    public static string Template(string name)
+    {
+        using StreamReader reader = new(typeof(ReliabilityPage).Assembly.GetManifestResourceStream(name)!);
+        return reader.ReadToEnd();
+    }
 
-    private static string Sums(RunResult[] runs) =>
-        $"In {runs.Length} runs {runs.Sum(static r => r.Lost)} acknowledged rows were lost, {runs.Sum(static r => r.Unasked)} rows were "
-        + $"there that had been refused or never sent, {runs.Sum(static r => r.WritesOfTwoPrimaries)} were acknowledged by a former leader "
-        + $"after a new one had acknowledged some, and {runs.Sum(static r => r.History?.Wrong.Count ?? 0)} results of transactions fitted "
-        + "into no order."
-        + Units([.. runs.Where(static r => r.Units is not null)]);
-
-    private static string Units(RunResult[] runs) =>
-        runs is []
-            ? ""
-            : $"\n\n`RunAsync` of HAPostgres.Client, in {runs.Length} of the runs: {runs.Sum(static r => r.Units!.Done)} units of "
-                + $"work, {runs.Sum(static r => r.Units!.Exceptions.Count)} exceptions, {runs.Sum(static r => r.Units!.Lost)} rows lost, "
-                + $"{runs.Sum(static r => r.Units!.Doubled)} doubled. Clients without it met "
-                + $"{runs.Sum(static r => r.Failures.Values.Sum())} failed statements in the same runs.";
+    public static RunResult[] Judged(FaultResult result) => [.. result.Runs.Where(static r => r.NotJudged is null)];
 
     /// <summary>One row for each fault whose runs had an application of every kind.</summary>
     private static string Applications(IReadOnlyList<FaultResult> results)
@@ -63,17 +50,17 @@ internal static class ReliabilityPage
                 .Where(static r => r.Item2 is not []),
         ];
         return rows is []
-            ? "No run had them yet."
+            ? "No run has included these applications."
             : MatrixTable.Table(
                 [
-                    "fault",
-                    "runs",
+                    "Fault",
+                    "Runs",
                     "`RunAsync`",
                     "`SaveChanges` with `UseHAPostgres`",
-                    "Npgsql alone",
+                    "Plain Npgsql",
                     "`SaveChanges` with `EnableRetryOnFailure`",
                 ],
-                rows.Append(("all", [.. rows.SelectMany(static r => r.Runs)]))
+                rows.Append(("Total", [.. rows.SelectMany(static r => r.Runs)]))
                     .Select(static r =>
                         (string[])
                             [
@@ -91,7 +78,7 @@ internal static class ReliabilityPage
     private static string Tables(IReadOnlyList<FaultResult> results) =>
         string.Join(
             "\n\n",
-            results.GroupBy(static r => $"{r.Version}{r.Variant()}").Select(static v => $"PostgreSQL {v.Key}:\n\n{Table([.. v])}")
+            results.GroupBy(static r => $"{r.Version}{r.Variant()}").Select(static v => $"### PostgreSQL {v.Key}\n\n{Table([.. v])}")
         );
 
     private static string Table(FaultResult[] results)
@@ -101,9 +88,9 @@ internal static class ReliabilityPage
         return handWritten.Count == 0
             ? MatrixTable.Table(s_columns, stacks[false].Select(Cells))
             : MatrixTable.Table(
-                [.. s_columns, "hand-written stack, 6432"],
+                [.. s_columns, "Baseline, 6432"],
                 stacks[false]
-                    .Select(r => Cells(r).Append(handWritten.TryGetValue(r.Fault, out FaultResult? other) ? HandWritten(other) : ""))
+                    .Select(r => Cells(r).Append(handWritten.TryGetValue(r.Fault, out FaultResult? other) ? PoolDowntime(other) : ""))
             );
     }
 
@@ -121,7 +108,7 @@ internal static class ReliabilityPage
         ];
     }
 
-    private static string HandWritten(FaultResult result)
+    public static string PoolDowntime(FaultResult result)
     {
         RunResult[] judged = Judged(result);
         int lost = judged.Sum(static r => r.Lost);
@@ -135,13 +122,13 @@ internal static class ReliabilityPage
     {
         string[] problems = [.. results.SelectMany(Verdict.Of)];
         return problems is []
-            ? ""
-            : $"\n\nWhat did not pass:\n\n{string.Join('\n', problems.Select(static p => $"- {p.ReplaceLineEndings(" ").Trim()}"))}";
+            ? "All runs passed."
+            : string.Join('\n', problems.Select(static p => $"- {p.ReplaceLineEndings(" ").Trim()}"));
     }
 
     private static string Machines(IReadOnlyList<FaultResult> results) =>
         string.Join(
-            "; ",
+            '\n',
             results
                 .GroupBy(static r => (r.Conditions.Cores, r.Conditions.MemoryGigabytes, r.Conditions.Kernel))
                 .Select(static machine =>
@@ -149,12 +136,19 @@ internal static class ReliabilityPage
                     RunResult[] runs = [.. machine.SelectMany(static r => r.Runs)];
                     return string.Create(
                         CultureInfo.InvariantCulture,
-                        $"{machine.Key.Cores} cores, {machine.Key.MemoryGigabytes} GB, kernel {machine.Key.Kernel}, from "
-                            + $"{runs.Min(static r => r.At):d MMMM yyyy} to {runs.Max(static r => r.At):d MMMM yyyy}, load before a run "
+                        $"- {machine.Key.Cores} cores, {machine.Key.MemoryGigabytes} GB, kernel {machine.Key.Kernel}, from "
+                            + $"{runs.Min(static r => r.At):d MMMM yyyy} to {runs.Max(static r => r.At):d MMMM yyyy}, initial load average "
                             + $"{runs.Min(static r => r.Load):0.0} to {runs.Max(static r => r.Load):0.0}"
                     );
                 })
         );
 
-    private static string Faults() => string.Join('\n', FaultCatalogue.All.Select(static f => $"- `{f.Name}`: {f.What}. {f.Explanation}"));
+    /// <summary>Faults with the same explanation share a paragraph.</summary>
+    private static string Faults() =>
+        string.Join(
+            "\n\n",
+            FaultCatalogue
+                .All.GroupBy(static f => f.Explanation)
+                .Select(static g => $"{string.Join('\n', g.Select(static f => $"- `{f.Name}`: {f.What}."))}\n\n  {g.Key}")
+        );
 }

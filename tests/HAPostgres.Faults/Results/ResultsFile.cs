@@ -5,7 +5,7 @@ using HAPostgres.Cluster;
 
 namespace HAPostgres.Faults.Results;
 
-/// <summary>The published figures: docs/reliability.json, and the page that is made of it.</summary>
+/// <summary>The published figures: benchmarks/results/reliability.json, and the pages generated from it.</summary>
 internal sealed class ResultsFile
 {
     private static readonly JsonSerializerOptions s_options = new()
@@ -20,9 +20,11 @@ internal sealed class ResultsFile
 
     private ResultsFile(List<FaultResult> results) => _results = results;
 
-    public static string JsonPath { get; } = Path.Combine(Repository.Root, "docs", "reliability.json");
+    public static string JsonPath { get; } = Path.Combine(Repository.Root, "benchmarks", "results", "reliability.json");
 
-    public static string PagePath { get; } = Path.Combine(Repository.Root, "docs", "reliability.md");
+    public static string PagePath { get; } = Path.Combine(Repository.Root, "benchmarks", "results", "reliability.md");
+
+    public static string SummaryPath { get; } = Path.Combine(Repository.Root, "docs", "reliability.md");
 
     /// <summary>As it is, so that a run of some faults leaves the others' figures alone.</summary>
     public static ResultsFile Open() => new(File.Exists(JsonPath) ? Read(File.ReadAllText(JsonPath)) : []);
@@ -42,8 +44,12 @@ internal sealed class ResultsFile
         WritePage();
     }
 
-    /// <summary>Makes the page anew, of the figures that are there.</summary>
-    public void WritePage() => File.WriteAllText(PagePath, ReliabilityPage.Of(Ordered()));
+    /// <summary>Regenerates both pages from the stored results.</summary>
+    public void WritePage()
+    {
+        File.WriteAllText(PagePath, ReliabilityPage.Of(Ordered()));
+        File.WriteAllText(SummaryPath, ReliabilitySummary.Of(Ordered()));
+    }
 
     private FaultResult[] Ordered() =>
         [

@@ -9,17 +9,17 @@ internal static class RunLine
     {
         string name = $"{fault.Name} {number}";
         if (run.NotJudged is { } reason)
-            return $"{name}: cannot be judged: {reason}";
+            return $"{name}: inconclusive: {reason}";
         string gaps = string.Join(", ", run.Gaps.OrderBy(static g => g.Key).Select(static g => $"{g.Key} {Seconds(g.Value)}"));
         string failures = string.Join(", ", run.Failures.Select(static f => $"{f.Value} x {f.Key}"));
         return $"{name}: {gaps}; "
-            + $"{(run.FullRedundancy is double time ? $"redundant again after {Seconds(time)}" : "redundant at its end")}; failed: "
-            + $"{(failures is "" ? "none" : failures)}; {run.Acknowledged} acknowledged, {run.Lost} lost, {run.Unasked} unasked, "
+            + $"{(run.FullRedundancy is double time ? $"redundancy restored after {Seconds(time)}" : "redundancy kept")}; failed: "
+            + $"{(failures is "" ? "none" : failures)}; {run.Acknowledged} acknowledged, {run.Lost} lost, {run.Unasked} unexpected, "
             + $"{run.WritesOfTwoPrimaries} by two primaries (two seen for {Seconds(run.TwoPrimariesSeen)}); "
             + (run.History is { } history ? $"{history.Transactions} transactions, {history.Wrong.Count} anomalies; " : "")
             + (
                 run.Units is { } units
-                    ? $"client: {units.Done} units, {units.Exceptions.Count} exceptions, {units.Lost} lost, {units.Doubled} doubled, "
+                    ? $"client: {units.Done} units, {units.Exceptions.Count} exceptions, {units.Lost} lost, {units.Doubled} duplicated, "
                         + $"slowest {Seconds(units.Longest)}; "
                     : ""
             )

@@ -15,8 +15,8 @@ internal sealed record SeriesResult(int Seed, int Minutes, bool EtcdHostPort, do
         Events
             .Where(e => e.AfterHealing > WorstCase)
             .Select(e =>
-                $"{e.What}: no write for {MatrixTable.Seconds(e.AfterHealing)} s after it was healed, "
-                + $"and the computed worst case of one fault is {MatrixTable.Seconds(WorstCase)} s"
+                $"{e.What}: no write for {MatrixTable.Seconds(e.AfterHealing)} s after the repair, "
+                + $"but the computed worst case of one fault is {MatrixTable.Seconds(WorstCase)} s"
             );
 }
 
@@ -33,7 +33,7 @@ internal sealed record SeriesGap(string What, double Lasted, double Longest, dou
 
     public override string ToString() =>
         FormattableString.Invariant(
-            $"{What}, {Lasted:0.0} s: longest gap {Longest:0.0} s, once healed {AfterHealing:0.0} s, of all writers at once {OfAll:0.0} s"
+            $"{What}, {Lasted:0.0} s: longest downtime {Longest:0.0} s, after repair {AfterHealing:0.0} s, across all writers {OfAll:0.0} s"
         ) + (SlowestPooler is { } pooler ? $"; slowest pooler {MatrixTable.Seconds(pooler.Seconds)} s, on {pooler.Host}" : "");
 }
 

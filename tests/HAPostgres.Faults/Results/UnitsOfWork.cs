@@ -16,7 +16,7 @@ internal sealed record UnitsOfWork(int Done, IReadOnlyList<string> Exceptions, i
             ? "0"
             : $"{Exceptions.Count} exception{(Exceptions.Count == 1 ? "" : "s")}"
                 + (Lost > 0 ? $", {Lost} lost" : "")
-                + (Doubled > 0 ? $", {Doubled} doubled" : "");
+                + (Doubled > 0 ? $", {Doubled} duplicated" : "");
 
     public static UnitsOfWork Sum(IEnumerable<UnitsOfWork> all) =>
         all.Aggregate(

@@ -17,23 +17,24 @@ internal static class Verdict
             string name = $"{result.Fault}{result.Variant()}, run {number + 1}";
             if (run.NotJudged is { } reason)
             {
-                yield return $"{name}: cannot be judged: {reason}";
+                yield return $"{name}: inconclusive: {reason}";
                 continue;
             }
             // Measured to compare with: what it loses is published, and no fault of ours.
             if (result.HandWritten)
                 continue;
             if (run.Lost > 0)
-                yield return $"{name}: {run.Lost} acknowledged rows are lost";
+                yield return $"{name}: {run.Lost} acknowledged rows were lost";
             if (run.Unasked > 0)
-                yield return $"{name}: {run.Unasked} rows are there that were never sent, or were refused";
+                yield return $"{name}: {run.Unasked} unexpected rows were found (rejected or never sent)";
             if (run.WritesOfTwoPrimaries > 0)
-                yield return $"{name}: two primaries took writes at the same time, {run.WritesOfTwoPrimaries} of them the former one";
+                yield return $"{name}: split-brain: {run.WritesOfTwoPrimaries} writes were acknowledged by a former leader";
             foreach (string wrong in run.History?.Wrong ?? [])
                 yield return $"{name}: {wrong}";
             UnitsOfWork?[] ours = [run.Units, run.Others.GetValueOrDefault(ApplicationKind.ClientWithEntityFramework)];
             foreach (UnitsOfWork units in ours.OfType<UnitsOfWork>().Where(static u => !u.IsWhole))
-                yield return $"{name}: an application on HAPostgres.Client lost {units.Lost} rows, doubled {units.Doubled}, and met "
+                yield return $"{name}: an application on HAPostgres.Client lost {units.Lost} rows, duplicated {units.Doubled}, "
+                    + "and received "
                     + (units.Exceptions is [] ? "no exception" : string.Join(", ", units.Exceptions.Distinct()));
             foreach (ApplicationKind plain in new[] { ApplicationKind.Npgsql, ApplicationKind.EntityFramework })
             {
@@ -45,8 +46,8 @@ internal static class Verdict
             if (result.WorstCase is double worst && run.Gaps[result.Compared] > worst)
                 yield return string.Create(
                     CultureInfo.InvariantCulture,
-                    $"{name}: no write for {run.Gaps[result.Compared]:0.0} s, and the computed worst case "
-                        + $"is {worst:0.0} s; the machine's load was {run.Load:0.0} before"
+                    $"{name}: no write for {run.Gaps[result.Compared]:0.0} s, but the computed worst case "
+                        + $"is {worst:0.0} s (load average before the run: {run.Load:0.0})"
                 );
         }
     }

@@ -45,7 +45,7 @@ internal static class ArchiveQueue
             .. lines.Where(static l => l.Contains("Error]") || l.Contains("ERROR: [")).TakeLast(2),
             .. lines.Where(static l => l.Contains("archive command")).TakeLast(1),
         ];
-        return said is [] ? "nothing is logged of it" : string.Join("; ", said.Select(static l => l.Trim()));
+        return said is [] ? "no error was logged" : string.Join("; ", said.Select(static l => l.Trim()));
     }
 
     /// <summary>How many WAL files a member has still to archive.</summary>

@@ -46,7 +46,7 @@ internal sealed class FaultCluster : IDisposable
                 while (await WhyNotAsync(Whole.ConnectionString(port, host)) is { } why)
                 {
                     if (DateTime.UtcNow > end)
-                        throw new TimeoutException($"{host}:{port} does not answer after {bound}: {why}");
+                        throw new TimeoutException($"{host}:{port} did not respond within {bound}: {why}");
                     await Task.Delay(500, cancel);
                 }
             }

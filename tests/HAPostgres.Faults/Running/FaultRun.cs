@@ -17,7 +17,7 @@ internal sealed class FaultRun(FaultCluster cluster, Fault fault)
     /// <summary>After the healing and the last client, for what comes late.</summary>
     private static readonly TimeSpan s_settle = TimeSpan.FromSeconds(5);
 
-    private const string Begin = "the cluster to begin with";
+    private const string Begin = "waiting for a healthy cluster";
 
     /// <summary>Never throws but for an end that was asked for: a run that fails is a result of its own.</summary>
     public async Task<RunResult> RunAsync(CancellationToken cancel)
@@ -29,20 +29,20 @@ internal sealed class FaultRun(FaultCluster cluster, Fault fault)
         {
             await cluster.UntilWholeAsync(s_begin, cancel);
             Scene scene = await cluster.SceneAsync();
-            step = "the preparation";
+            step = "preparing the fault";
             await using IAsyncDisposable? prepared = fault.Prepare is null ? null : await fault.Prepare(scene);
             if (prepared is not null)
             {
                 await cluster.UntilWholeAsync(s_begin, cancel);
                 scene = await cluster.SceneAsync();
             }
-            step = "the clients' start";
+            step = "starting the clients";
             await using WriterWatch directories = WriterWatch.Start(cluster.Lab);
             await using MemberWatch members = MemberWatch.Start(cluster.Topology, directories.PostgresOn);
             await using RunClients clients = await RunClients.StartAsync(cluster.Whole, cluster.Lab, scene.Leader, fault.Suffers(scene));
             scene.Clients = clients;
 
-            step = "the fault";
+            step = "injecting the fault";
             TimeSpan injected = Ledger.Now;
             try
             {
@@ -59,11 +59,11 @@ internal sealed class FaultRun(FaultCluster cluster, Fault fault)
             }
             TimeSpan over = fault.Lasts ? Ledger.Now : injected;
 
-            step = "the way back to a whole cluster";
+            step = "waiting for recovery";
             await cluster.UntilWholeAsync(s_whole, cancel);
             await clients.WaitForAll(s_whole).WaitAsync(cancel);
             await Task.Delay(s_settle, cancel);
-            step = "the check";
+            step = "checking the results";
             TimeSpan end = Ledger.Now;
             await clients.StopAsync();
             var checks = await clients.CheckAsync(cluster.Whole.ConnectionString(cluster.Topology.HAProxy.PrimaryPort));
@@ -75,7 +75,7 @@ internal sealed class FaultRun(FaultCluster cluster, Fault fault)
             string[] names = [.. cluster.Topology.Patroni.Members.Select(static m => m.Name)];
             MemberSample[] samples = [.. members.Samples];
             if (names.Any(n => samples.All(s => s.Member != n || s.Answer is null)))
-                throw new InvalidOperationException("not every member was seen at least once");
+                throw new InvalidOperationException("at least one member never responded");
             return new RunResult
             {
                 At = at,

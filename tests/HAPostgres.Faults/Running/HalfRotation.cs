@@ -34,14 +34,14 @@ internal static class HalfRotation
         Task<string> said = rotation.StandardOutput.ReadToEndAsync();
         await LabCluster.Until(
             async () => rotation.HasExited || await PoolersHaveAsync(".Spec.TaskTemplate.ContainerSpec.Env", Mark),
-            "the poolers get no second role"
+            "the poolers did not get the temporary lookup role"
         );
         if (rotation.HasExited)
-            throw new InvalidOperationException($"the change of passwords ended too early: {await said}");
+            throw new InvalidOperationException($"the password rotation exited too early: {await said}");
         // Not SIGKILL: it gives its lock back, which faults that are commands need.
         (await Shell.Run("bash", ["-c", $"kill -TERM {rotation.Id}"], TimeSpan.FromSeconds(10))).Succeeded();
         await rotation.WaitForExitAsync();
-        await LabCluster.Until(() => PoolersHaveAsync(".UpdateStatus", "update completed"), "the poolers still restart");
+        await LabCluster.Until(() => PoolersHaveAsync(".UpdateStatus", "update completed"), "the poolers are still restarting");
 
         async Task<bool> PoolersHaveAsync(string field, string text) =>
             (await cluster.Lab.Docker("node1", "service", "inspect", "--format", $"{{{{{field}}}}}", $"{cluster.Topology.Name}_pgbouncer"))

@@ -54,7 +54,7 @@ internal sealed class MemberClock : IAsyncDisposable
         long member = long.Parse(await scene.InPatroni(host, "date +%s"), CultureInfo.InvariantCulture);
         long off = member - DateTimeOffset.UtcNow.ToUnixTimeSeconds() - ahead;
         if (Math.Abs(off) > 5)
-            throw new InvalidOperationException($"the clock of {host} was to be {ahead} s ahead and is {off} s off");
+            throw new InvalidOperationException($"the clock of {host} should be {ahead} s ahead, but is {off} s off");
     }
 
     public ValueTask DisposeAsync() => new(_scene.DockerOn(_scene.Leader, "service", "rollback", "--quiet", _service));

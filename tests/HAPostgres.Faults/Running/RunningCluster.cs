@@ -17,7 +17,7 @@ internal sealed class RunningCluster : IAsyncDisposable
         if (await cluster.Lab.IsUp())
         {
             cluster.Dispose();
-            throw new InvalidOperationException("the lab is up already, with somebody's cluster; 'tests/lab/lab.sh down' first");
+            throw new InvalidOperationException("the lab is already running a cluster. Run 'tests/lab/lab.sh down' first");
         }
         try
         {

@@ -246,7 +246,7 @@ internal sealed class Scene
     private static async Task<string> EtcdLeaderAsync(Lab lab, ClusterTopology topology)
     {
         string? leader = null;
-        await LabCluster.Until(async () => (leader = await FindEtcdLeaderAsync(lab, topology)) is not null, "no member of etcd leads");
+        await LabCluster.Until(async () => (leader = await FindEtcdLeaderAsync(lab, topology)) is not null, "etcd has no leader");
         return leader!;
     }
 

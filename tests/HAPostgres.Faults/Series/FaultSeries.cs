@@ -21,7 +21,7 @@ internal sealed class FaultSeries(FaultCluster cluster, SeriesResult series)
         Fault fault = new()
         {
             Name = series.Name(),
-            What = "one fault after the other",
+            What = "a series of random faults",
             Explanation = "",
             Inject = scene => BreakAsync(scene, cancel),
             Hold = TimeSpan.Zero,

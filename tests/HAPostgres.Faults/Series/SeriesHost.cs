@@ -19,7 +19,7 @@ internal sealed record SeriesHost(Lab Lab, ClusterTopology Topology, string Name
             string[] found = [];
             await LabCluster.Until(
                 async () => (found = await ContainersAsync()) is [_],
-                $"{Name} has not exactly one container of {service}"
+                $"{Name} does not have exactly one container of {service}"
             );
             ShellResult result = await Lab.Docker(Name, command, found[0]);
             if (result.ExitCode != 0 && !(await ContainersAsync()).Contains(found[0]))

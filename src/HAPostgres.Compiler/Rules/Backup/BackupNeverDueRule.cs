@@ -4,7 +4,7 @@ namespace HAPostgres.Rules;
 internal sealed class BackupNeverDueRule : Rule
 {
     public override RuleDescriptor Descriptor { get; } =
-        new("HAPG9121", "A backup is never taken, since a larger one is due each time", RuleSeverity.Warning);
+        new("HAPG9121", "A backup schedule is always superseded by another schedule", RuleSeverity.Warning);
 
     public override void Check(RuleContext context)
     {
@@ -27,8 +27,8 @@ internal sealed class BackupNeverDueRule : Rule
             )
                 context.Report(
                     Descriptor,
-                    $"every time of \"{times}\" is one of \"{larger.Times}\", too, and the {larger.Kind} backup of then covers it: no "
-                        + $"{kind} one is ever taken. Choose times between those of the {larger.Kind} one, or write \"never\"",
+                    $"every run of \"{times}\" coincides with the {larger.Kind} backup (\"{larger.Times}\"), which takes precedence, so "
+                        + $"no {kind} backup is ever taken. Schedule it between the {larger.Kind} backups, or set it to \"never\"",
                     path,
                     $"backup.schedule.{larger.Kind}"
                 );

@@ -3,7 +3,8 @@ namespace HAPostgres.Rules;
 /// <summary>Without "pathStyle" a request goes to the bucket's name, a dot and the endpoint.</summary>
 internal sealed class BucketNameInEndpointRule : Rule
 {
-    public override RuleDescriptor Descriptor { get; } = new("HAPG9118", "A bucket has no such address", RuleSeverity.Error);
+    public override RuleDescriptor Descriptor { get; } =
+        new("HAPG9118", "The bucket name and endpoint form an invalid host name", RuleSeverity.Error);
 
     public override void Check(RuleContext context)
     {
@@ -15,7 +16,7 @@ internal sealed class BucketNameInEndpointRule : Rule
             if (PrivateNames.IsAddress(bucket.Endpoint))
                 context.Report(
                     Descriptor,
-                    $"requests would go to \"{address}\", and there is no such name: an address has no names below it. Write "
+                    $"requests would go to \"{address}\", which is invalid because an IP address cannot have subdomains. Set "
                         + "\"pathStyle\": true",
                     $"{path}.pathStyle",
                     $"{path}.endpoint"
@@ -23,8 +24,8 @@ internal sealed class BucketNameInEndpointRule : Rule
             else if (bucket.Endpoint.StartsWith($"{bucket.Bucket}.", StringComparison.Ordinal))
                 context.Report(
                     Descriptor,
-                    $"the endpoint begins with the bucket's name, which is put before it anyway: requests would go to \"{address}\". Write "
-                        + $"\"endpoint\": \"{bucket.Endpoint.Substring(bucket.Bucket.Length + 1)}\"",
+                    $"the endpoint starts with the bucket name, which pgBackRest also prepends, so requests would go to \"{address}\". "
+                        + $"Set \"endpoint\": \"{bucket.Endpoint.Substring(bucket.Bucket.Length + 1)}\"",
                     $"{path}.endpoint"
                 );
         }

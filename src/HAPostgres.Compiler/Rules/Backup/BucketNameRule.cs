@@ -6,7 +6,7 @@ internal sealed class BucketNameRule : Rule
     private const int TakesDotsInPaths = 18;
 
     public override RuleDescriptor Descriptor { get; } =
-        new("HAPG9114", "A bucket's name has a dot, which pgBackRest refuses", RuleSeverity.Error);
+        new("HAPG9114", "pgBackRest rejects a bucket name that contains a dot", RuleSeverity.Error);
 
     public override void Check(RuleContext context)
     {
@@ -17,9 +17,9 @@ internal sealed class BucketNameRule : Rule
                 continue;
             context.Report(
                 Descriptor,
-                $"the service of the repository would not start: the certificate of {bucket.Endpoint} is for one label before its name, "
-                    + $"and \"{bucket.Bucket}\" is several. Use a bucket without a dot"
-                    + (version >= TakesDotsInPaths ? ", or \"pathStyle\": true where the server takes it" : ""),
+                $"bucket name \"{bucket.Bucket}\" contains a dot, but the wildcard certificate of {bucket.Endpoint} covers only one DNS "
+                    + "label. The repository service would not start. Use a bucket without a dot"
+                    + (version >= TakesDotsInPaths ? ", or set \"pathStyle\": true if the server supports it" : ""),
                 $"{path}.bucket"
             );
         }

@@ -14,8 +14,7 @@ internal sealed class BucketRegionRule : Rule
         Patterns.Create(@"^s3\.(?<region>[a-z0-9-]+)(\.(io|perf))?\.cloud\.ovh\.(net|us)$", RegexOptions.IgnoreCase),
     ];
 
-    public override RuleDescriptor Descriptor { get; } =
-        new("HAPG9115", "A bucket's server is in another region than requests are signed for", RuleSeverity.Error);
+    public override RuleDescriptor Descriptor { get; } = new("HAPG9115", "The S3 region does not match the endpoint", RuleSeverity.Error);
 
     public override void Check(RuleContext context)
     {
@@ -28,8 +27,8 @@ internal sealed class BucketRegionRule : Rule
             )
                 context.Report(
                     Descriptor,
-                    $"{bucket.Endpoint} is in the region \"{region}\" and refuses every request that is signed for "
-                        + $"\"{bucket.Region}\": nothing would be archived. Write \"region\": \"{region}\"",
+                    $"{bucket.Endpoint} is in region \"{region}\" and rejects requests that are signed for \"{bucket.Region}\", so "
+                        + $"archiving would fail. Set \"region\": \"{region}\"",
                     $"{path}.region",
                     $"{path}.endpoint"
                 );

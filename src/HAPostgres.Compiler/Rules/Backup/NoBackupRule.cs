@@ -9,9 +9,9 @@ internal sealed class NoBackupRule : Rule
         if (context.Topology.Backup is null && context.Manifest.Backup.Repositories is null)
             context.Report(
                 Descriptor,
-                "the cluster has no backup: a dropped table is dropped on every replica, and what all members lose together is lost. Name "
-                    + "a host that keeps backups and archived WAL: \"backup\": { \"repositories\": [{ \"host\": \"…\" }] } "
-                    + "(docs/backup.md); or suppress the rule, with how the data comes back",
+                "the cluster has no backup. Replication does not protect against a dropped table or the loss of all members. Add a "
+                    + "repository: \"backup\": { \"repositories\": [{ \"host\": \"…\" }] } (see docs/backup.md). If you have another "
+                    + "way to recover the data, suppress this rule",
                 "backup"
             );
     }

@@ -9,8 +9,8 @@ internal sealed class NoRepositoryRule : Rule
         if (context.Manifest.Backup.Repositories is { Count: 0 })
             context.Report(
                 Descriptor,
-                "backup.repositories is empty, so nothing is backed up and no WAL is archived. Name a host that keeps backups: "
-                    + "[{ \"host\": \"…\" }]; or remove \"backup\"",
+                "backup.repositories is empty, so no backups are taken and no WAL is archived. Add a repository, such as [{ \"host\": "
+                    + "\"…\" }], or remove \"backup\"",
                 "backup.repositories"
             );
     }

@@ -2,7 +2,8 @@ namespace HAPostgres.Rules;
 
 internal sealed class PlainRemoteRepositoryRule : Rule
 {
-    public override RuleDescriptor Descriptor { get; } = new("HAPG9113", "Backups leave the swarm unencrypted", RuleSeverity.Warning);
+    public override RuleDescriptor Descriptor { get; } =
+        new("HAPG9113", "Backups in a remote repository are not encrypted", RuleSeverity.Warning);
 
     public override void Check(RuleContext context)
     {
@@ -12,8 +13,8 @@ internal sealed class PlainRemoteRepositoryRule : Rule
         )
             context.Report(
                 Descriptor,
-                $"backup.encrypted is false, and the repository {remote.Place} is away from the swarm: whoever reads it there, or a copy "
-                    + "of it, has every row of the database. Remove \"encrypted\"; or suppress the rule, with what protects the repository",
+                $"backup.encrypted is false, but repository {remote.Place} is outside the swarm. Anyone who can read the repository can "
+                    + "read all data. Remove \"encrypted\", or suppress this rule if the repository is protected in another way",
                 "backup.encrypted"
             );
     }

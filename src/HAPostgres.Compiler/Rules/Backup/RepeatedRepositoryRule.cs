@@ -2,7 +2,7 @@ namespace HAPostgres.Rules;
 
 internal sealed class RepeatedRepositoryRule : Rule
 {
-    public override RuleDescriptor Descriptor { get; } = new("HAPG9116", "Two repositories are in one place", RuleSeverity.Error);
+    public override RuleDescriptor Descriptor { get; } = new("HAPG9116", "Two repositories have the same location", RuleSeverity.Error);
 
     public override void Check(RuleContext context)
     {
@@ -13,8 +13,8 @@ internal sealed class RepeatedRepositoryRule : Rule
             if (!places.Add(repositories[i].Place))
                 context.Report(
                     Descriptor,
-                    $"another repository is {repositories[i].Place} already: both would write the same files, and one copy is what there "
-                        + "is. Give this one a place of its own, or remove it",
+                    $"another repository already uses {repositories[i].Place}. Both would write the same files, leaving only one copy. "
+                        + "Choose another location, or remove this repository",
                     FormattableString.Invariant($"backup.repositories[{i}]")
                 );
         }

@@ -3,7 +3,7 @@ namespace HAPostgres.Rules;
 internal sealed class RepositoriesTogetherRule : Rule
 {
     public override RuleDescriptor Descriptor { get; } =
-        new("HAPG9120", "Backups are kept where they are easily lost", RuleSeverity.Warning);
+        new("HAPG9120", "A remote repository is not durable or not independent", RuleSeverity.Warning);
 
     public override void Check(RuleContext context)
     {
@@ -14,7 +14,7 @@ internal sealed class RepositoriesTogetherRule : Rule
             if (repository.Sftp is { } server && DataDirectoryPlaceRule.FaultOf(server.Path) is string fault)
                 context.Report(
                     Descriptor,
-                    $"the directory \"{server.Path}\" of {server.Host} {fault}. Use one on a disk that lasts",
+                    $"directory \"{server.Path}\" on {server.Host} {fault}. Use a directory on persistent storage",
                     FormattableString.Invariant($"backup.repositories[{i}].sftp.path")
                 );
             // The same place twice is HAPG9116's, and the same host HAPG1003's.
@@ -24,8 +24,8 @@ internal sealed class RepositoriesTogetherRule : Rule
             )
                 context.Report(
                     Descriptor,
-                    $"{repository.Place} and {other.Place} are both {Keeper(repository)}, and each repository has everything: what "
-                        + "takes the one takes the other, and all is kept twice. Give this one a place elsewhere, or remove it",
+                    $"{repository.Place} and {other.Place} are both {Keeper(repository)}. They store the same backups twice and would be "
+                        + "lost together. Move this repository, or remove it",
                     FormattableString.Invariant($"backup.repositories[{i}]")
                 );
         }

@@ -13,8 +13,8 @@ internal sealed class RepositoryDirectoryRule : Rule
             if (Fault(context.Topology, repositories[i]) is string fault)
                 context.Report(
                     Descriptor,
-                    $"the directory \"{repositories[i].Directory}\" {fault}. Use a directory of its own on a disk that lasts, such as "
-                        + $"/var/lib/pgbackrest/{context.Topology.Name}",
+                    $"repository directory \"{repositories[i].Directory}\" {fault}. Use a dedicated directory on persistent storage, "
+                        + $"such as /var/lib/pgbackrest/{context.Topology.Name}",
                     FormattableString.Invariant($"backup.repositories[{i}].directory"),
                     FormattableString.Invariant($"backup.repositories[{i}]")
                 );
@@ -30,8 +30,7 @@ internal sealed class RepositoryDirectoryRule : Rule
         foreach (PatroniMember member in topology.Patroni.Members.Where(m => m.Host == repository.Host))
         {
             if (IsWithin(directory, member.DataDirectory) || IsWithin(member.DataDirectory, directory))
-                return $"and that of {member.Name}, \"{member.DataDirectory}\", lie in each other: \"remove --all-data\" deletes a "
-                    + "member's";
+                return $"overlaps data directory \"{member.DataDirectory}\" of {member.Name}, which \"hapg remove --all-data\" deletes";
         }
         return null;
     }

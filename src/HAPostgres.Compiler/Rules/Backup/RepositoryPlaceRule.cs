@@ -4,8 +4,7 @@ namespace HAPostgres.Rules;
 
 internal sealed class RepositoryPlaceRule : Rule
 {
-    public override RuleDescriptor Descriptor { get; } =
-        new("HAPG9108", "A repository is in several places, or in none", RuleSeverity.Error);
+    public override RuleDescriptor Descriptor { get; } = new("HAPG9108", "A repository must have exactly one location", RuleSeverity.Error);
 
     public override void Check(RuleContext context)
     {
@@ -18,9 +17,10 @@ internal sealed class RepositoryPlaceRule : Rule
             context.ReportUnusable(
                 Descriptor,
                 places.Length == 0
-                    ? "the repository says no place: give it \"host\" (a directory on a host of the swarm), \"s3\" (a bucket) or \"sftp\" "
+                    ? "the repository has no location. Specify \"host\" (a directory on a swarm host), \"s3\" (a bucket) or \"sftp\" "
                         + "(an SSH server)"
-                    : $"the repository states {string.Join(" and ", places)}, and is in one place only: write one repository for each",
+                    : $"the repository specifies {string.Join(" and ", places)}, but can have only one location. Declare a separate "
+                        + "repository for each location",
                 FormattableString.Invariant($"backup.repositories[{i}]")
             );
         }

@@ -2,7 +2,8 @@ namespace HAPostgres.Rules;
 
 internal sealed class RepositoryWithDataRule : Rule
 {
-    public override RuleDescriptor Descriptor { get; } = new("HAPG9101", "The backup is lost together with the data", RuleSeverity.Error);
+    public override RuleDescriptor Descriptor { get; } =
+        new("HAPG9101", "Backups and data share a single host or failure domain", RuleSeverity.Error);
 
     public override void Check(RuleContext context)
     {
@@ -18,16 +19,16 @@ internal sealed class RepositoryWithDataRule : Rule
         if (places.Length == 1)
             context.Report(
                 Descriptor,
-                $"every backup is kept on \"{places[0]}\", the only host that has the data: what takes the host takes both. Keep "
-                    + "a repository on another host",
+                $"all backups and all data are stored on \"{places[0]}\", so the loss of that host destroys both. Add a repository on "
+                    + "another host",
                 "backup.repositories[0].host",
                 "backup.repositories"
             );
         else if (SharedDomain(topology, places) is string domain)
             context.Report(
                 Descriptor,
-                $"every backup is kept in the failure domain \"{domain}\", the only one that has the data: what takes the domain takes "
-                    + "both. Keep a repository on a host of another one",
+                $"all backups and all data are stored in failure domain \"{domain}\", so the loss of that domain destroys both. Add a "
+                    + "repository in another failure domain",
                 "backup.repositories[0].host",
                 "backup.repositories"
             );

@@ -5,8 +5,7 @@ internal sealed class SftpVersionRule : Rule
     /// <summary>Debian 12, whose image has PostgreSQL 15, has pgBackRest 2.45; SFTP came with 2.46.</summary>
     private const int LastWithout = 15;
 
-    public override RuleDescriptor Descriptor { get; } =
-        new("HAPG9109", "A repository on an SSH server with a pgBackRest that has no SFTP", RuleSeverity.Error);
+    public override RuleDescriptor Descriptor { get; } = new("HAPG9109", "An SFTP repository needs a newer pgBackRest", RuleSeverity.Error);
 
     public override void Check(RuleContext context)
     {
@@ -21,8 +20,8 @@ internal sealed class SftpVersionRule : Rule
             if (repository?.Sftp is not null)
                 context.Report(
                     Descriptor,
-                    $"the image for PostgreSQL {context.Topology.Postgres.Version} has pgBackRest 2.45, and SFTP came with 2.46: the "
-                        + "service would not start. Use a bucket or a directory on a host, or PostgreSQL 17",
+                    $"SFTP requires pgBackRest 2.46, but the PostgreSQL {context.Topology.Postgres.Version} image contains pgBackRest "
+                        + "2.45. The repository service would not start. Use an S3 or host repository, or use PostgreSQL 17 or later",
                     path,
                     "postgres.version"
                 );

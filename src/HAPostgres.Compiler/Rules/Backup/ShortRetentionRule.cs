@@ -2,7 +2,7 @@ namespace HAPostgres.Rules;
 
 internal sealed class ShortRetentionRule : Rule
 {
-    public override RuleDescriptor Descriptor { get; } = new("HAPG9112", "Backups reach back less than a day", RuleSeverity.Warning);
+    public override RuleDescriptor Descriptor { get; } = new("HAPG9112", "Backup retention is shorter than a day", RuleSeverity.Warning);
 
     public override void Check(RuleContext context)
     {
@@ -13,9 +13,9 @@ internal sealed class ShortRetentionRule : Rule
         if (kept < daily)
             context.Report(
                 Descriptor,
-                $"{daily} full backups a day and retention.full {kept}: each new one deletes the oldest, so the cluster can be restored to "
-                    + $"{kept} x {24 * 60 / daily} min = {kept * 24 * 60 / daily} min ago at the most, and a mistake of yesterday cannot "
-                    + "be undone. State retention.days, such as 7, or take full backups daily and incremental ones between them",
+                $"with {daily} full backups a day and retention.full {kept}, the recovery window is at most {kept} x {24 * 60 / daily} "
+                    + $"min = {kept * 24 * 60 / daily} min. Set retention.days, for example to 7, or take one full backup a day with "
+                    + "incremental backups in between",
                 "backup.retention.full",
                 "backup.schedule.full"
             );

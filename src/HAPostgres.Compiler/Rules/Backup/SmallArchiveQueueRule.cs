@@ -5,8 +5,7 @@ internal sealed class SmallArchiveQueueRule : Rule
     /// <summary>PostgreSQL's default, with which every member is made.</summary>
     private static readonly ByteSize s_segment = ByteSize.FromMegabytes(16);
 
-    public override RuleDescriptor Descriptor { get; } =
-        new("HAPG9111", "The archive queue is smaller than max_wal_size", RuleSeverity.Warning);
+    public override RuleDescriptor Descriptor { get; } = new("HAPG9111", "The WAL archive queue is too small", RuleSeverity.Warning);
 
     public override void Check(RuleContext context)
     {
@@ -25,10 +24,10 @@ internal sealed class SmallArchiveQueueRule : Rule
         Duration begun = topology.Objectives.RecoveryPoint;
         context.Report(
             Descriptor,
-            $"archiveQueue {queue} is less than max_wal_size {written}, which PostgreSQL may write between two checkpoints: what waits is "
-                + "dropped when a load writes that faster than the repository takes it, and the archive has a gap until the next backup. "
-                + $"Even under a small load a file of {s_segment} is begun every {begun} (objectives.recoveryPoint), so a repository that "
-                + $"is away for {files} x {begun} = {files * begun} leaves a gap, too. Write at least {written}",
+            $"archiveQueue {queue} is less than max_wal_size {written}, the WAL that PostgreSQL can write between checkpoints. If the "
+                + "queue overflows, WAL is dropped and the archive has a gap until the next backup. Even a light load starts a "
+                + $"{s_segment} segment every {begun} (objectives.recoveryPoint), so a repository outage of {files} x {begun} = "
+                + $"{files * begun} fills the queue. Set archiveQueue to at least {written}",
             "backup.archiveQueue",
             "postgres.parameters.max_wal_size"
         );
@@ -42,10 +41,9 @@ internal sealed class SmallArchiveQueueRule : Rule
         if (lasts < s_shortest && context.States("objectives.recoveryPoint"))
             context.Report(
                 Descriptor,
-                $"with objectives.recoveryPoint {begun} a file of {s_segment} is begun that often, and the {queue} that may wait on a "
-                    + "member (a tenth of the smallest disk, unless backup.archiveQueue says otherwise) are full when a repository is "
-                    + $"away for {lasts}: the archive then has a gap until the next backup. State a longer recoveryPoint, or "
-                    + "backup.archiveQueue",
+                $"objectives.recoveryPoint starts a new {s_segment} WAL segment every {begun}, so a repository outage of {lasts} fills "
+                    + $"the archive queue of {queue} (by default, a tenth of the smallest disk). The archive then has a gap until the "
+                    + "next backup. Raise recoveryPoint, or set backup.archiveQueue",
                 "objectives.recoveryPoint",
                 "hosts"
             );

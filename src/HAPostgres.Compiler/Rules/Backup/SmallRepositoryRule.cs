@@ -6,7 +6,7 @@ internal sealed class SmallRepositoryRule : Rule
     private const int Compression = 3;
 
     public override RuleDescriptor Descriptor { get; } =
-        new("HAPG9122", "A repository's disk is small for the backups that it keeps", RuleSeverity.Warning);
+        new("HAPG9122", "A repository's disk is too small for the retained backups", RuleSeverity.Warning);
 
     public override void Check(RuleContext context)
     {
@@ -25,10 +25,10 @@ internal sealed class SmallRepositoryRule : Rule
             )
                 context.Report(
                     Descriptor,
-                    $"\"{host}\" has a disk of {disk}, and retention.full {backup.KeepFull} and the next one are {kept} full backups: "
-                        + "even compressed to a third they fit only while the cluster has less than "
-                        + $"{(disk * Compression / kept).Gigabytes:0}GB, and the members' disks have {data}. After that no backup "
-                        + "succeeds. Keep fewer, or use a larger disk",
+                    $"the {disk} disk of \"{host}\" must hold {kept} full backups (retention.full {backup.KeepFull} plus the backup in "
+                        + "progress). Even at 3:1 compression, backups fail once the data exceeds "
+                        + $"{(disk * Compression / kept).Gigabytes:0}GB, although the members' disks hold {data}. Retain fewer backups, "
+                        + "or use a larger disk",
                     FormattableString.Invariant($"backup.repositories[{i}].host"),
                     "backup.retention.full",
                     "hosts"

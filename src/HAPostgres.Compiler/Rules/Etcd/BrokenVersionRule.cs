@@ -6,7 +6,7 @@ namespace HAPostgres.Rules;
 
 internal sealed class BrokenVersionRule : Rule
 {
-    public override RuleDescriptor Descriptor { get; } = new("HAPG6004", "etcd version corrupts data or lacks the API", RuleSeverity.Error);
+    public override RuleDescriptor Descriptor { get; } = new("HAPG6004", "The etcd version is unsafe or unsupported", RuleSeverity.Error);
 
     public override void Check(RuleContext context)
     {
@@ -18,16 +18,16 @@ internal sealed class BrokenVersionRule : Rule
         string? fault = (major, minor, patch) switch
         {
             (3, 5, <= 2) =>
-                "can corrupt its data when it is killed under load; its maintainers call 3.5.0 to 3.5.2 not recommended for production",
+                "can corrupt its data if it is killed under load. Its maintainers do not recommend 3.5.0 to 3.5.2 for production",
             // HAPostgres's own images have its version, and images made from them may have it too.
             (0, _, _) => null,
-            (< 3, _, _) or (3, < 4, _) => "is no longer maintained, and Patroni's v3 API needs its gateway of 3.4",
+            (< 3, _, _) or (3, < 4, _) => "is no longer maintained, and Patroni needs the v3 API gateway of etcd 3.4 or later",
             _ => null,
         };
         if (fault is not null)
             context.ReportUnusable(
                 Descriptor,
-                $"etcd {major}.{minor}.{patch} {fault}. Use a current 3.5, or leave the setting out for the project's own image",
+                $"etcd {major}.{minor}.{patch} {fault}. Use a current 3.5 release, or remove the setting to use the HAPostgres image",
                 "etcd.image"
             );
     }

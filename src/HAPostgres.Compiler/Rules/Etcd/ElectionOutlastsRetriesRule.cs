@@ -3,7 +3,7 @@ namespace HAPostgres.Rules;
 internal sealed class ElectionOutlastsRetriesRule : Rule
 {
     public override RuleDescriptor Descriptor { get; } =
-        new("HAPG6006", "retry_timeout is shorter than an election of etcd", RuleSeverity.Warning);
+        new("HAPG6006", "retry_timeout is shorter than an etcd election", RuleSeverity.Warning);
 
     public override void Check(RuleContext context)
     {
@@ -13,9 +13,9 @@ internal sealed class ElectionOutlastsRetriesRule : Rule
         if (patroni.RetryTimeout < etcd.LongestElection && patroni.Ttl >= 2 * etcd.LongestElection)
             context.Report(
                 Descriptor,
-                $"when etcd's leader is lost, the next one is there after up to 2 x electionTimeout {etcd.ElectionTimeout} = "
-                    + $"{etcd.LongestElection}, but Patroni retries for retryTimeout {patroni.RetryTimeout} only and then needs every "
-                    + $"member's consent to go on. Lower etcd.electionTimeout or raise retryTimeout to {etcd.LongestElection}",
+                $"an etcd election takes up to 2 x electionTimeout {etcd.ElectionTimeout} = {etcd.LongestElection}, which exceeds "
+                    + $"retryTimeout {patroni.RetryTimeout}. After that timeout, the Patroni leader is demoted unless failsafe mode "
+                    + $"reaches every member. Lower etcd.electionTimeout or raise retryTimeout to {etcd.LongestElection}",
                 "etcd.electionTimeout",
                 "patroni.retryTimeout"
             );

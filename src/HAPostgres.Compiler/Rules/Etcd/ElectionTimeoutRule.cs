@@ -11,7 +11,7 @@ internal sealed class ElectionTimeoutRule : Rule
             context.Report(
                 Descriptor,
                 $"electionTimeout {etcd.ElectionTimeout} is less than 5 x heartbeatInterval {etcd.HeartbeatInterval} = "
-                    + $"{5 * etcd.HeartbeatInterval}; etcd does not start. Raise it, ten times the heartbeat is usual",
+                    + $"{5 * etcd.HeartbeatInterval}, so etcd does not start. Raise electionTimeout, typically to 10 x heartbeatInterval",
                 "etcd.electionTimeout",
                 "etcd.heartbeatInterval"
             );

@@ -2,7 +2,7 @@ namespace HAPostgres.Rules;
 
 internal sealed class LeaseBelowElectionRule : Rule
 {
-    public override RuleDescriptor Descriptor { get; } = new("HAPG6005", "ttl is shorter than an election of etcd", RuleSeverity.Error);
+    public override RuleDescriptor Descriptor { get; } = new("HAPG6005", "ttl is shorter than an etcd election", RuleSeverity.Error);
 
     public override void Check(RuleContext context)
     {
@@ -12,9 +12,9 @@ internal sealed class LeaseBelowElectionRule : Rule
         if (ttl < needed)
             context.Report(
                 Descriptor,
-                $"an election of etcd takes up to 2 x electionTimeout {etcd.ElectionTimeout} = {etcd.LongestElection}, and a second one "
-                    + $"follows a split vote: {needed}, which is more than ttl {ttl}. Patroni's lock would expire while nothing is "
-                    + $"wrong with PostgreSQL. Lower etcd.electionTimeout, or raise ttl to {needed}",
+                $"an etcd election takes up to 2 x electionTimeout {etcd.ElectionTimeout} = {etcd.LongestElection}, or {needed} after a "
+                    + $"split vote, which exceeds ttl {ttl}. The lock of a healthy leader could expire. Lower etcd.electionTimeout, or "
+                    + $"raise ttl to {needed}",
                 "etcd.electionTimeout",
                 "patroni.ttl"
             );

@@ -2,7 +2,8 @@ namespace HAPostgres.Rules;
 
 internal sealed class MemberCountRule : Rule
 {
-    public override RuleDescriptor Descriptor { get; } = new("HAPG6001", "Even or too large number of etcd members", RuleSeverity.Error);
+    public override RuleDescriptor Descriptor { get; } =
+        new("HAPG6001", "The number of etcd members is even or too large", RuleSeverity.Error);
 
     public override void Check(RuleContext context)
     {
@@ -11,21 +12,21 @@ internal sealed class MemberCountRule : Rule
         if (count == 0)
             context.Report(
                 Descriptor,
-                "etcd has no member, and Patroni keeps the leader's lock there; name three hosts in etcd.members",
+                "etcd has no members, but Patroni needs etcd for the leader lock. List three hosts in etcd.members",
                 "etcd.members"
             );
         else if (count % 2 == 0)
             context.Report(
                 Descriptor,
-                $"etcd has {count} members: the quorum is {etcd.Quorum}, so {count} tolerate the loss of {count - etcd.Quorum}, no more "
-                    + $"than {count - 1} do, and more can fail. Use an odd number, 3 or 5",
+                $"etcd has {count} members and a quorum of {etcd.Quorum}, so it tolerates no more failures than a "
+                    + $"{count - 1}-member cluster. Use an odd number of members, such as 3 or 5",
                 "etcd.members",
                 "hosts"
             );
         else if (count > 7)
             context.Report(
                 Descriptor,
-                $"etcd has {count} members; every write waits for {etcd.Quorum} of them, and etcd advises 7 at the most. Use 3 or 5",
+                $"etcd has {count} members, and every write waits for {etcd.Quorum} of them. The recommended maximum is 7. Use 3 or 5",
                 "etcd.members",
                 "hosts"
             );

@@ -3,7 +3,7 @@ namespace HAPostgres.Rules;
 internal sealed class DirectConnectionsRule : Rule
 {
     public override RuleDescriptor Descriptor { get; } =
-        new("HAPG5007", "Clients of the proxy's ports can take the pools' connections", RuleSeverity.Error);
+        new("HAPG5007", "Direct clients can exhaust the connections that the pools need", RuleSeverity.Error);
 
     public override void Check(RuleContext context)
     {
@@ -13,9 +13,9 @@ internal sealed class DirectConnectionsRule : Rule
         {
             context.Report(
                 Descriptor,
-                $"maxDirectConnections {proxy.MaxDirectConnections} can never be reached: "
-                    + $"a quarter of maxConnections {proxy.MaxConnections}, which is {proxy.PortConnections}, is what one port accepts. "
-                    + "Raise maxConnections or lower maxDirectConnections",
+                $"maxDirectConnections {proxy.MaxDirectConnections} can never be reached, because each port accepts only "
+                    + $"{proxy.PortConnections} connections, a quarter of maxConnections {proxy.MaxConnections}. Raise maxConnections or "
+                    + "lower maxDirectConnections",
                 "haproxy.maxDirectConnections",
                 "haproxy.maxConnections"
             );
@@ -27,10 +27,10 @@ internal sealed class DirectConnectionsRule : Rule
         {
             context.Report(
                 Descriptor,
-                $"{budget.Proxies} proxies x maxDirectConnections {proxy.MaxDirectConnections} = {direct} connections; "
-                    + $"max_connections {budget.MaxConnections} - {budget.Reserved} reserved - {budget.Pooled} of the pools "
-                    + $"- {ConnectionBudget.Patroni} of Patroni = {budget.Unpooled}: "
-                    + "clients that connect directly could lock the pools out. Lower maxDirectConnections or raise max_connections",
+                $"{budget.Proxies} proxies x maxDirectConnections {proxy.MaxDirectConnections} = {direct} connections, but only "
+                    + $"max_connections {budget.MaxConnections} - {budget.Reserved} reserved - {budget.Pooled} for the pools - "
+                    + $"{ConnectionBudget.Patroni} for Patroni = {budget.Unpooled} are available. Direct clients could prevent PgBouncer "
+                    + "from connecting. Lower maxDirectConnections or raise max_connections",
                 "haproxy.maxDirectConnections",
                 "postgres.parameters.max_connections"
             );

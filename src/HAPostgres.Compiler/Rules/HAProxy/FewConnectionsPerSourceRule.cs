@@ -3,7 +3,7 @@ namespace HAPostgres.Rules;
 internal sealed class FewConnectionsPerSourceRule : Rule
 {
     public override RuleDescriptor Descriptor { get; } =
-        new("HAPG5011", "A client address may have fewer connections than one program opens", RuleSeverity.Warning);
+        new("HAPG5011", "The connection limit per client address is too low", RuleSeverity.Warning);
 
     public override void Check(RuleContext context)
     {
@@ -16,9 +16,8 @@ internal sealed class FewConnectionsPerSourceRule : Rule
         if (limit < Resolving.Resolver.MinPerSource)
             context.Report(
                 Descriptor,
-                $"maxConnectionsPerSource is {limit}: the {service} on each host refuses the others of one machine, and an "
-                    + "application's own pool, like this cluster's commands, opens more at once. Write "
-                    + $"{Resolving.Resolver.MinPerSource} or more, or leave it out",
+                $"{service}.maxConnectionsPerSource is {limit}, but application pools and hapg commands open more concurrent connections "
+                    + $"than that. The excess connections are rejected. Set it to {Resolving.Resolver.MinPerSource} or more, or remove it",
                 $"{service}.maxConnectionsPerSource"
             );
     }

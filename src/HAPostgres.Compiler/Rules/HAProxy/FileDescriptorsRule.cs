@@ -3,7 +3,7 @@ namespace HAPostgres.Rules;
 internal sealed class FileDescriptorsRule : Rule
 {
     public override RuleDescriptor Descriptor { get; } =
-        new("HAPG5002", "The proxy asks for more open files than the kernel allows", RuleSeverity.Error);
+        new("HAPG5002", "HAProxy needs more file descriptors than the kernel allows", RuleSeverity.Error);
 
     public override void Check(RuleContext context)
     {
@@ -12,8 +12,8 @@ internal sealed class FileDescriptorsRule : Rule
         if (files > MaxOpenFiles)
             context.Report(
                 Descriptor,
-                $"2 x maxConnections {connections} + {Spare} = {files} open files, and Linux allows a process {MaxOpenFiles} "
-                    + $"(fs.nr_open): the proxy's container would not start. Write at most {(MaxOpenFiles - Spare) / 2}",
+                $"2 x maxConnections {connections} + {Spare} = {files} open files, but Linux allows {MaxOpenFiles} per process "
+                    + $"(fs.nr_open). The HAProxy container would not start. Set maxConnections to at most {(MaxOpenFiles - Spare) / 2}",
                 "haproxy.maxConnections"
             );
     }

@@ -3,7 +3,7 @@ namespace HAPostgres.Rules;
 internal sealed class ProxyConnectionsRule : Rule
 {
     public override RuleDescriptor Descriptor { get; } =
-        new("HAPG5001", "The proxy takes fewer connections than its pooler opens", RuleSeverity.Error);
+        new("HAPG5001", "HAProxy accepts fewer connections than PgBouncer can open", RuleSeverity.Error);
 
     public override void Check(RuleContext context)
     {
@@ -13,8 +13,8 @@ internal sealed class ProxyConnectionsRule : Rule
         {
             context.Report(
                 Descriptor,
-                $"half of maxConnections {proxy.MaxConnections} is the pooler's, and that is less than the {opened} server connections "
-                    + $"that the pooler of the same host may open; write {2L * opened} or more",
+                $"HAProxy reserves half of maxConnections {proxy.MaxConnections} for PgBouncer, but PgBouncer on the same host can open "
+                    + $"{opened} server connections. Set maxConnections to {2L * opened} or more",
                 "haproxy.maxConnections"
             );
         }

@@ -16,8 +16,8 @@ internal sealed class ProxyCutsIdleConnectionsRule : Rule
         if (timeout < kept)
             context.Report(
                 Descriptor,
-                $"{shorter} {timeout} is shorter than serverIdleTimeout {kept}: the proxy ends idle connections that the pool means to "
-                    + $"give to the next client, and queries that run longer without sending data. Raise {shorter} and {other}",
+                $"{shorter} {timeout} is shorter than serverIdleTimeout {kept}. HAProxy closes idle connections that PgBouncer expects "
+                    + $"to reuse, and interrupts queries that send no data for that long. Raise {shorter} and {other}",
                 $"haproxy.{shorter}",
                 $"haproxy.{other}",
                 "pgbouncer.serverIdleTimeout"

@@ -3,7 +3,7 @@ namespace HAPostgres.Rules;
 internal sealed class ProxySourceLimitRule : Rule
 {
     public override RuleDescriptor Descriptor { get; } =
-        new("HAPG5008", "One client address can take all direct connections of a proxy", RuleSeverity.Warning);
+        new("HAPG5008", "One client address can exhaust a proxy's direct connections", RuleSeverity.Warning);
 
     public override void Check(RuleContext context)
     {
@@ -12,9 +12,9 @@ internal sealed class ProxySourceLimitRule : Rule
         {
             context.Report(
                 Descriptor,
-                $"maxConnectionsPerSource {limit} is not less than maxDirectConnections {proxy.MaxDirectConnections}: "
-                    + "a single machine, even one that never logs in, can block all other clients of this proxy's ports. "
-                    + "Lower it, or raise maxDirectConnections",
+                $"maxConnectionsPerSource {limit} is not less than maxDirectConnections {proxy.MaxDirectConnections}, so one machine can "
+                    + "block all other direct clients of a proxy without authenticating. Lower maxConnectionsPerSource, or raise "
+                    + "maxDirectConnections",
                 "haproxy.maxConnectionsPerSource",
                 "haproxy.maxDirectConnections"
             );

@@ -2,7 +2,7 @@ namespace HAPostgres.Rules;
 
 internal sealed class LosingNothingRule : Rule
 {
-    public override RuleDescriptor Descriptor { get; } = new("HAPG9002", "Data loss objective cannot be met", RuleSeverity.Error);
+    public override RuleDescriptor Descriptor { get; } = new("HAPG9002", "The data loss objective (RPO) cannot be met", RuleSeverity.Error);
 
     public override void Check(RuleContext context)
     {
@@ -13,8 +13,8 @@ internal sealed class LosingNothingRule : Rule
         if (topology.Patroni.SynchronousMode == SynchronousMode.Off)
             context.Report(
                 Descriptor,
-                $"{objective}, but with synchronousMode \"off\" a failover loses what the replicas have not received "
-                    + "yet; set synchronousMode to \"on\", or dataLoss to \"some\"",
+                $"{objective}, but with synchronousMode \"off\", a failover loses commits that the replicas have not received. Set "
+                    + "synchronousMode to \"on\", or dataLoss to \"some\"",
                 "patroni.synchronousMode",
                 "objectives.dataLoss"
             );
@@ -29,9 +29,8 @@ internal sealed class LosingNothingRule : Rule
         if (topology.Postgres.CommitsLocally)
             context.Report(
                 Descriptor,
-                $"{objective}, but synchronous_commit "
-                    + $"\"{topology.Postgres.FindParameter("synchronous_commit")!.Value}\" acknowledges a commit before any replica has "
-                    + "it; remove the parameter, or set dataLoss to \"some\"",
+                $"{objective}, but synchronous_commit \"{topology.Postgres.FindParameter("synchronous_commit")!.Value}\" acknowledges a "
+                    + "commit before any replica has it. Remove the parameter, or set dataLoss to \"some\"",
                 "postgres.parameters.synchronous_commit",
                 "objectives.dataLoss"
             );

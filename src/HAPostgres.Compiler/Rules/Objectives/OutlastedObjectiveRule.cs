@@ -3,7 +3,7 @@ namespace HAPostgres.Rules;
 internal sealed class OutlastedObjectiveRule : Rule
 {
     public override RuleDescriptor Descriptor { get; } =
-        new("HAPG9011", "A time-out outlasts a failover, or the objective for it", RuleSeverity.Warning);
+        new("HAPG9011", "A timeout exceeds the failover time or the recovery time objective", RuleSeverity.Warning);
 
     public override void Check(RuleContext context)
     {
@@ -16,13 +16,13 @@ internal sealed class OutlastedObjectiveRule : Rule
             (
                 "patroni.primaryStopTimeout",
                 topology.Patroni.PrimaryStopTimeout,
-                "so long a leader may take to stop when another one is to lead, and no write goes on meanwhile"
+                "During a switchover, writes can stop for that long while the leader shuts down"
             ),
-            ("haproxy.connectTimeout", proxy.ConnectTimeout, "so long a client that connects waits for a host that is gone"),
+            ("haproxy.connectTimeout", proxy.ConnectTimeout, "A connecting client can wait that long for a failed host"),
             (
                 "pgbouncer.serverConnectTimeout",
                 topology.PgBouncer.ServerConnectTimeout,
-                "so long the pool waits for a login at a leader that is gone, before it tries the next"
+                "PgBouncer can wait that long for a failed leader before it tries the new leader"
             ),
         ];
         foreach ((string path, Duration time, string consequence) in waits)
@@ -31,9 +31,10 @@ internal sealed class OutlastedObjectiveRule : Rule
                 context.Report(
                     Descriptor,
                     topology.Objectives.RecoveryTime is null
-                        ? $"another member leads within {longest} after the loss of a host, and {path} is {time}: {consequence}. Lower it"
-                        : $"objectives.recoveryTime is {longest}, and {path} makes it {time}: {consequence}. Lower it, or state {time} "
-                            + "as the objective",
+                        ? $"a failover completes within {longest} of a host failure, but {path} is {time}. {consequence}. Lower the "
+                            + "timeout"
+                        : $"objectives.recoveryTime is {longest}, but {path} is {time}. {consequence}. Lower the timeout, or raise the "
+                            + $"objective to {time}",
                     path,
                     "objectives.recoveryTime"
                 );

@@ -2,7 +2,8 @@ namespace HAPostgres.Rules;
 
 internal sealed class RecoveryTimeObjectiveRule : Rule
 {
-    public override RuleDescriptor Descriptor { get; } = new("HAPG9001", "Recovery time objective cannot be met", RuleSeverity.Error);
+    public override RuleDescriptor Descriptor { get; } =
+        new("HAPG9001", "The recovery time objective (RTO) cannot be met", RuleSeverity.Error);
 
     public override void Check(RuleContext context)
     {
@@ -16,15 +17,16 @@ internal sealed class RecoveryTimeObjectiveRule : Rule
         ];
         FaultEstimate worst = broken[0];
         string time = worst.WritesStop is Duration longest
-            ? $"writes may stop for {worst.Because} = {longest}. State that, or {worst.Remedy}"
-            : $"writes stop until it is repaired: {worst.Because}. Remove the objective, or {worst.Remedy}";
+            ? $"writes can stop for {worst.Because} = {longest}. Raise the objective to that value, or {worst.Remedy}"
+            : $"writes stop until the failure is repaired, because {worst.Because}. Remove the objective, or {worst.Remedy}";
         string others =
             broken.Length == 1
                 ? ""
-                : $". Above the objective too: {string.Join("; ", broken.Skip(1).Select(static f => $"{f.Fault} ({f.WritesStopText})"))}";
+                : ". Other cases that exceed the objective: "
+                    + $"{string.Join("; ", broken.Skip(1).Select(static f => $"{f.Fault} ({f.WritesStopText})"))}";
         context.Report(
             Descriptor,
-            $"objectives.recoveryTime is {promised}, but when {worst.Fault}, {time}{others}",
+            $"objectives.recoveryTime is {promised}, but if {worst.Fault}, {time}{others}",
             "objectives.recoveryTime",
             worst.Setting
         );

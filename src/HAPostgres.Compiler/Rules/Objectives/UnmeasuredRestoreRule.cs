@@ -3,7 +3,7 @@ namespace HAPostgres.Rules;
 internal sealed class UnmeasuredRestoreRule : Rule
 {
     public override RuleDescriptor Descriptor { get; } =
-        new("HAPG9003", "Restore time objective that nothing measures or holds", RuleSeverity.Warning);
+        new("HAPG9003", "The restore time objective is not measured or is unlikely to be met", RuleSeverity.Warning);
 
     public override void Check(RuleContext context)
     {
@@ -13,15 +13,15 @@ internal sealed class UnmeasuredRestoreRule : Rule
         if (topology.Backup is null)
             context.Report(
                 Descriptor,
-                $"objectives.restoreTime is {promised}, but the cluster has no backup to restore. State backup.repositories, or remove "
-                    + "the objective",
+                $"objectives.restoreTime is {promised}, but the cluster has no backup to restore. Configure backup.repositories, or "
+                    + "remove the objective",
                 "objectives.restoreTime"
             );
         else if (topology.Backup.Verify is null)
             context.Report(
                 Descriptor,
-                $"objectives.restoreTime is {promised}, but with backup.verify \"never\" no restore is timed and \"doctor\" cannot hold "
-                    + "the objective against one. State when backups are verified, such as \"weekly\", or remove the objective",
+                $"objectives.restoreTime is {promised}, but backup.verify is \"never\", so \"hapg doctor\" has no measured restore time "
+                    + "to compare it with. Set backup.verify to a schedule such as \"weekly\", or remove the objective",
                 "objectives.restoreTime",
                 "backup.verify"
             );
@@ -31,8 +31,8 @@ internal sealed class UnmeasuredRestoreRule : Rule
         )
             context.Report(
                 Descriptor,
-                $"objectives.restoreTime is {promised}, and backups are up to {days} days apart: a restore replays all WAL since the "
-                    + "last one, one file after the other. Take differential backups daily",
+                $"objectives.restoreTime is {promised}, but backups are up to {days} days apart. A restore must sequentially replay all "
+                    + "WAL since the last backup. Take differential backups daily",
                 "objectives.restoreTime",
                 "backup.schedule"
             );

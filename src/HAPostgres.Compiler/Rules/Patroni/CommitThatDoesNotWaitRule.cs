@@ -15,8 +15,8 @@ internal sealed class CommitThatDoesNotWaitRule : Rule
         if (!synchronous && commit is "remote_apply" or "remote_write")
             context.Report(
                 Descriptor,
-                $"synchronous_commit {commit} waits for a synchronous replica, and with synchronousMode \"off\" there is none: it does "
-                    + "what \"on\" does. Set synchronousMode to \"on\", or remove the parameter",
+                $"synchronous_commit {commit} behaves like \"on\", because there is no synchronous replica with synchronousMode \"off\". "
+                    + "Set synchronousMode to \"on\", or remove the parameter",
                 Path,
                 "patroni.synchronousMode"
             );
@@ -29,8 +29,8 @@ internal sealed class CommitThatDoesNotWaitRule : Rule
         )
             context.Report(
                 Descriptor,
-                $"synchronous_commit {commit} acknowledges a commit before the synchronous replica has it, so synchronousMode only "
-                    + "restricts failover and gives no durability. Remove the parameter, or set synchronousMode to \"off\"",
+                $"synchronous_commit {commit} does not wait for the synchronous replica, so synchronousMode restricts failover without "
+                    + "adding durability. Remove the parameter, or set synchronousMode to \"off\"",
                 Path,
                 "patroni.synchronousMode"
             );
@@ -42,9 +42,9 @@ internal sealed class CommitThatDoesNotWaitRule : Rule
         )
             context.Report(
                 Descriptor,
-                "objectives.dataLoss is \"none\", and synchronous_commit remote_write acknowledges a commit that the replica has in "
-                    + "memory only: a power failure of both hosts loses it. Remove the parameter (\"on\" waits for the replica's "
-                    + "disk), or set dataLoss to \"some\"",
+                "objectives.dataLoss is \"none\", but synchronous_commit remote_write does not wait until the replica has flushed a "
+                    + "commit to disk. A power failure on both hosts can lose the commit. Remove the parameter, or set dataLoss to "
+                    + "\"some\"",
                 Path,
                 "objectives.dataLoss"
             );

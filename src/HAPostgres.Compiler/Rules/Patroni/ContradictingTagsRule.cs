@@ -11,7 +11,7 @@ internal sealed class ContradictingTagsRule : Rule
         {
             PatroniMember member = members[i];
             if (member.NoFailover && member.FailoverPriority > 0)
-                Report(i, "noFailover", "failoverPriority", member.FailoverPriority, "may never lead");
+                Report(i, "noFailover", "failoverPriority", member.FailoverPriority, "is never promoted");
             if (member.NoSync && member.SyncPriority > 0)
                 Report(i, "noSync", "syncPriority", member.SyncPriority, "is never synchronous");
         }
@@ -19,8 +19,7 @@ internal sealed class ContradictingTagsRule : Rule
         void Report(int i, string flag, string priority, int? value, string meaning) =>
             context.Report(
                 Descriptor,
-                $"\"{members[i].Name}\" {meaning} ({flag}), and yet {priority} {value} ranks it; Patroni would follow {flag} and ignore "
-                    + "the other. Remove one of the two",
+                $"\"{members[i].Name}\" {meaning} ({flag}), so Patroni ignores its {priority} {value}. Remove either {flag} or {priority}",
                 $"patroni.members[{i}].{priority}",
                 $"patroni.members[{i}].{flag}"
             );

@@ -11,9 +11,9 @@ internal sealed class FailsafeOffRule : Rule
         if (!topology.Patroni.FailsafeMode && topology.Etcd.Members.Count > 0)
             context.Report(
                 Descriptor,
-                $"failsafeMode is false: when etcd has no quorum of {topology.Etcd.Quorum} for longer than retryTimeout "
-                    + $"{topology.Patroni.RetryTimeout}, the leader steps down although nothing is wrong with PostgreSQL. Leave it "
-                    + "true: the leader then goes on as long as every member agrees",
+                $"failsafeMode is false. If etcd loses its quorum of {topology.Etcd.Quorum} for longer than retryTimeout "
+                    + $"{topology.Patroni.RetryTimeout}, Patroni demotes a healthy leader. Set failsafeMode to true, so that the leader "
+                    + "keeps its role while it can reach all members",
                 "patroni.failsafeMode"
             );
     }

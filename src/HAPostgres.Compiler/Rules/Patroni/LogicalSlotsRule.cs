@@ -22,31 +22,31 @@ internal sealed class LogicalSlotsRule : Rule
             if (slot.Database is null && slot.Plugin is not null)
                 context.Report(
                     Descriptor,
-                    $"the slot \"{slot.Name}\" has a plugin, \"{slot.Plugin}\", but no database, and only a logical slot has either; name "
-                        + "the database, or remove the plugin",
+                    $"slot \"{slot.Name}\" has plugin \"{slot.Plugin}\" but no database. Specify the database for a logical slot, or "
+                        + "remove the plugin for a physical slot",
                     $"patroni.slots[{i}].plugin"
                 );
             else if (slot.Database is not null && level != "logical")
                 context.Report(
                     Descriptor,
-                    $"the slot \"{slot.Name}\" decodes the changes of \"{slot.Database}\", but wal_level is {level}: the WAL does not "
-                        + "hold what decoding needs. Set postgres.parameters.wal_level to \"logical\"",
+                    $"slot \"{slot.Name}\" uses logical decoding in database \"{slot.Database}\", but wal_level is {level}. Set "
+                        + "postgres.parameters.wal_level to \"logical\"",
                     $"patroni.slots[{i}].database",
                     "postgres.parameters.wal_level"
                 );
             else if (slot.Plugin is string plugin && image is not null && !image.HasLibrary(plugin))
                 context.Report(
                     Descriptor,
-                    $"the slot \"{slot.Name}\" decodes with the plugin \"{plugin}\", which HAPostgres's own image of PostgreSQL "
-                        + $"{topology.Postgres.Version} does not have: Patroni fails to make the slot, again in each loop. Write "
-                        + "\"pgoutput\" or \"test_decoding\", or name an image that has it in patroni.image",
+                    $"slot \"{slot.Name}\" uses plugin \"{plugin}\", which is missing from the HAPostgres image for PostgreSQL "
+                        + $"{topology.Postgres.Version}. Patroni cannot create the slot. Use \"pgoutput\" or \"test_decoding\", or set "
+                        + "patroni.image to an image with the plugin",
                     $"patroni.slots[{i}].plugin"
                 );
             else if (slot.Plugin is string used && allowed?.Contains(used) == false)
                 context.Report(
                     Descriptor,
-                    $"the slot \"{slot.Name}\" decodes with the plugin \"{used}\", which output_plugin_libraries does not allow: Patroni "
-                        + "fails to make the slot, again in each loop. Add it there, or leave that parameter out",
+                    $"slot \"{slot.Name}\" uses plugin \"{used}\", which output_plugin_libraries does not allow. Patroni cannot create "
+                        + "the slot. Add the plugin to that parameter, or remove the parameter",
                     $"patroni.slots[{i}].plugin",
                     "postgres.parameters.output_plugin_libraries"
                 );

@@ -3,7 +3,7 @@ namespace HAPostgres.Rules;
 internal sealed class NoSuccessorRule : Rule
 {
     public override RuleDescriptor Descriptor { get; } =
-        new("HAPG2041", "Nobody takes over once a host or failure domain is lost", RuleSeverity.Warning);
+        new("HAPG2041", "No automatic failover after the loss of a host or failure domain", RuleSeverity.Warning);
 
     /// <returns>The first loss after which nobody takes over; null where there is none.</returns>
     public static Succession? FirstLoss(RuleContext context)
@@ -22,19 +22,19 @@ internal sealed class NoSuccessorRule : Rule
             return;
         string obstacles = string.Join("; ", loss.Left.Select(static m => $"{m.Name} {Obstacle(m)}"));
         int needed = loss.Confirmed + 1;
-        string count = needed <= patroni.SynchronousCandidates ? $"Write synchronousNodeCount {needed}, or spread" : "Spread";
+        string count = needed <= patroni.SynchronousCandidates ? $"Raise synchronousNodeCount to {needed}, or spread" : "Spread";
         context.Report(
             Descriptor,
             loss.HasHeir
-                    ? $"a commit waits for synchronousNodeCount {patroni.SynchronousNodeCount}, and {loss.What} may hold the leader and "
-                        + $"{loss.Confirmed} more ({string.Join(", ", loss.Lost.Select(static m => m.Name))}): when it is lost, no other "
-                        + $"member is known to have every acknowledged row, so none takes over by itself. {count} the members over more "
-                        + "domains"
+                    ? $"synchronousNodeCount is {patroni.SynchronousNodeCount}, and {loss.What} can contain the leader and "
+                        + $"{loss.Confirmed} of its replicas ({string.Join(", ", loss.Lost.Select(static m => m.Name))}). If it fails, "
+                        + $"no remaining member is known to have every acknowledged commit, so there is no automatic failover. {count} "
+                        + "the members across more failure domains"
                 : loss.Left.Length == 0
-                    ? $"every member is in {loss.What}: all copies of the data are lost with it, though there are hosts in others. Place a "
-                        + "member on one of them"
-                : $"when {loss.What} is lost with the leader, no other member may take over, and writes stop until it is back: "
-                    + $"{obstacles}. Leave noFailover, noSync, replicateFrom and priorities of 0 out of one of them",
+                    ? $"every member is in {loss.What}, so its loss destroys all copies of the data. Place a member on a host in another "
+                        + "failure domain"
+                : $"if {loss.What} fails while it runs the leader, no other member can be promoted ({obstacles}). Writes stop until it "
+                    + "recovers. Remove noFailover, noSync, replicateFrom and priorities of 0 from one of these members",
             "patroni.synchronousNodeCount",
             "patroni.members",
             "hosts"
@@ -47,6 +47,6 @@ internal sealed class NoSuccessorRule : Rule
     private static string Obstacle(PatroniMember member) =>
         member.NoFailover ? "has noFailover"
         : member.FailoverPriority is 0 ? "has failoverPriority 0"
-        : member.ReplicateFrom is not null ? "streams from a replica, and so is never synchronous"
+        : member.ReplicateFrom is not null ? "streams from a replica and is never synchronous"
         : "is never synchronous";
 }

@@ -2,7 +2,8 @@ namespace HAPostgres.Rules;
 
 internal sealed class ReplicationSourceRule : Rule
 {
-    public override RuleDescriptor Descriptor { get; } = new("HAPG2013", "replicateFrom names no usable member", RuleSeverity.Error);
+    public override RuleDescriptor Descriptor { get; } =
+        new("HAPG2013", "replicateFrom refers to an unknown member or forms a cycle", RuleSeverity.Error);
 
     public override void Check(RuleContext context)
     {
@@ -18,13 +19,13 @@ internal sealed class ReplicationSourceRule : Rule
                 continue;
             string path = $"patroni.members[{i}].replicateFrom";
             if (!sources.ContainsKey(source))
-                context.Report(Descriptor, $"there is no member \"{source}\" to stream from; {proposal.For(source)}", path);
+                context.Report(Descriptor, $"replicateFrom refers to unknown member \"{source}\"; {proposal.For(source)}", path);
             else if (circles.TryGetValue(members[i].Name, out List<string>? circle) && circles.Remove(members[i].Name))
                 // Once for all members of the cycle, at the first of them.
                 context.Report(
                     Descriptor,
-                    $"replicateFrom is a cycle: {string.Join(" from ", circle.Append(members[i].Name))}. None of them would get a "
-                        + "change; let one stream from the leader",
+                    $"replicateFrom forms a cycle: {string.Join(" from ", circle.Append(members[i].Name))}. These members would receive "
+                        + "no WAL. Remove replicateFrom from one of them",
                     path
                 );
         }

@@ -4,7 +4,7 @@ namespace HAPostgres.Rules;
 
 internal sealed class SlotDatabaseRule : Rule
 {
-    public override RuleDescriptor Descriptor { get; } = new("HAPG2036", "Logical slot of an undeclared database", RuleSeverity.Warning);
+    public override RuleDescriptor Descriptor { get; } = new("HAPG2036", "Logical slot in an undeclared database", RuleSeverity.Warning);
 
     public override void Check(RuleContext context)
     {
@@ -19,9 +19,8 @@ internal sealed class SlotDatabaseRule : Rule
             if (slot.Database is string database && !databases.Contains(database))
                 context.Report(
                     Descriptor,
-                    $"the slot \"{slot.Name}\" decodes the changes of the database \"{database}\", which postgres.databases does not "
-                        + "have: until it is created, Patroni fails to create the slot, "
-                        + $"again in each loop. {Remedy(spelling.Nearest(database), database)}",
+                    $"slot \"{slot.Name}\" uses database \"{database}\", which is not in postgres.databases. Patroni cannot create the "
+                        + $"slot until the database exists. {Remedy(spelling.Nearest(database), database)}",
                     $"patroni.slots[{i}].database",
                     "postgres.databases"
                 );

@@ -18,24 +18,20 @@ internal sealed class SlotNamesRule : Rule
             if (members.TryGetValue(name, out int member))
                 context.Report(
                     Descriptor,
-                    $"the slot \"{name}\" is that of the member \"{patroni.Members[member].Name}\", which Patroni makes and drops by "
-                        + "itself; choose another name",
+                    $"slot \"{name}\" has the same name as the slot that Patroni manages for member \"{patroni.Members[member].Name}\". "
+                        + "Choose another name",
                     $"patroni.slots[{i}].name",
                     "patroni.members"
                 );
             else if (name.StartsWith(PatroniMember.DefaultSlotPrefix, StringComparison.Ordinal))
                 context.Report(
                     Descriptor,
-                    $"the slot \"{name}\" is named as slots of members are, which Patroni drops once their member is down; choose a name "
-                        + $"that does not begin with \"{PatroniMember.DefaultSlotPrefix}\"",
+                    $"slot \"{name}\" uses the prefix of member slots, which Patroni drops when the member is down. Choose a name that "
+                        + $"does not start with \"{PatroniMember.DefaultSlotPrefix}\"",
                     $"patroni.slots[{i}].name"
                 );
             else if (!isNew)
-                context.Report(
-                    Descriptor,
-                    $"the slot \"{name}\" is listed twice, and only one of them can exist; choose another name",
-                    $"patroni.slots[{i}].name"
-                );
+                context.Report(Descriptor, $"slot \"{name}\" is listed twice. Choose another name", $"patroni.slots[{i}].name");
         }
     }
 }

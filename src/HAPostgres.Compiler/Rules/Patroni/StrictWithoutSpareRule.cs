@@ -15,9 +15,9 @@ internal sealed class StrictWithoutSpareRule : Rule
         )
             context.Report(
                 Descriptor,
-                $"synchronousModeStrict with {patroni.Members.Count} members of which, beside the leader, only one may be synchronous: "
-                    + "the loss of either of the two stops every write until it is back. Add a member, or write synchronousModeStrict "
-                    + "false",
+                $"synchronousModeStrict is set, but apart from the leader only 1 of {patroni.Members.Count} members can be synchronous. "
+                    + "If that replica or the leader fails, all writes block until it returns. Add a member, or set "
+                    + "synchronousModeStrict to false",
                 "patroni.synchronousModeStrict",
                 "patroni.members",
                 "hosts"

@@ -11,7 +11,7 @@ internal sealed class StrictWithoutSynchronousRule : Rule
         if (patroni.SynchronousModeStrict && patroni.SynchronousMode == SynchronousMode.Off)
             context.Report(
                 Descriptor,
-                "synchronousModeStrict does nothing while synchronousMode is off; set synchronousMode to \"on\" or \"quorum\"",
+                "synchronousModeStrict has no effect while synchronousMode is \"off\". Set synchronousMode to \"on\" or \"quorum\"",
                 "patroni.synchronousModeStrict"
             );
     }

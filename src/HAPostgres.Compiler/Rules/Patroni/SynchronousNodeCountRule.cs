@@ -20,14 +20,14 @@ internal sealed class SynchronousNodeCountRule : Rule
     }
 
     private const string NoReplica =
-        "no replica may be synchronous; set synchronousMode to \"off\", add members, or leave noSync, syncPriority 0 and replicateFrom out "
-        + "of one";
+        "no replica can be synchronous. Set synchronousMode to \"off\", add members, or remove noSync, syncPriority 0 and replicateFrom "
+        + "from a member";
 
     private static string TooMany(PatroniTopology patroni, int replicas)
     {
         string others = replicas < patroni.Members.Count - 1 ? " (the others have noSync, syncPriority 0 or replicateFrom)" : "";
         string allowed = replicas > 1 ? $"{replicas} or less" : $"{replicas}";
-        return $"synchronousNodeCount is {patroni.SynchronousNodeCount}, but of {patroni.Members.Count} members only {replicas} may be a "
-            + $"synchronous standby beside the leader{others}; write {allowed}, or add members";
+        return $"synchronousNodeCount is {patroni.SynchronousNodeCount}, but apart from the leader only {replicas} of "
+            + $"{patroni.Members.Count} members can be synchronous{others}. Set it to {allowed}, or add members";
     }
 }

@@ -2,7 +2,7 @@ namespace HAPostgres.Rules;
 
 internal sealed class SynchronousPairRule : Rule
 {
-    public override RuleDescriptor Descriptor { get; } = new("HAPG2008", "A single replica can be synchronous", RuleSeverity.Warning);
+    public override RuleDescriptor Descriptor { get; } = new("HAPG2008", "Only one replica can be synchronous", RuleSeverity.Warning);
 
     public override void Check(RuleContext context)
     {
@@ -17,8 +17,9 @@ internal sealed class SynchronousPairRule : Rule
         )
             context.Report(
                 Descriptor,
-                $"beside the leader, only one of {patroni.Members.Count} members may be synchronous: without it the leader acknowledges "
-                    + "writes that exist on one host alone, and if that host is lost next, so are they. Add a third member",
+                $"apart from the leader, only 1 of {patroni.Members.Count} members can be synchronous. While that replica is down, "
+                    + "commits are acknowledged without replication and can be lost if the leader also fails. Add a third member that "
+                    + "can be synchronous",
                 "patroni.members",
                 "hosts"
             );

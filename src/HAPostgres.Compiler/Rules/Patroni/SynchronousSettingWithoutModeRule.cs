@@ -5,7 +5,7 @@ internal sealed class SynchronousSettingWithoutModeRule : Rule
     private const string Mode = "patroni.synchronousMode";
 
     public override RuleDescriptor Descriptor { get; } =
-        new("HAPG2014", "A setting does nothing in this synchronous mode", RuleSeverity.Warning);
+        new("HAPG2014", "A setting has no effect in this synchronous mode", RuleSeverity.Warning);
 
     public override void Check(RuleContext context)
     {
@@ -16,8 +16,8 @@ internal sealed class SynchronousSettingWithoutModeRule : Rule
                 if (patroni.Members[i].SyncPriority > 0)
                     context.Report(
                         Descriptor,
-                        $"syncPriority {patroni.Members[i].SyncPriority} does nothing while synchronousMode is \"quorum\": a commit waits "
-                            + "for whichever replicas answer first; remove it, or set synchronousMode to \"on\"",
+                        $"syncPriority {patroni.Members[i].SyncPriority} has no effect while synchronousMode is \"quorum\", because "
+                            + "commits wait for the replicas that respond first. Remove it, or set synchronousMode to \"on\"",
                         $"patroni.members[{i}].syncPriority",
                         Mode
                     );
@@ -32,8 +32,8 @@ internal sealed class SynchronousSettingWithoutModeRule : Rule
                 if (patroni.Members[i] is { SyncPriority: > 1, MayLead: false } last)
                     context.Report(
                         Descriptor,
-                        $"syncPriority {last.SyncPriority} does nothing: {last.Name} may not lead, and Patroni makes members "
-                            + "synchronous that may, as long as there are enough. Remove it, or let the member lead",
+                        $"syncPriority {last.SyncPriority} has no effect, because {last.Name} cannot be promoted and Patroni prefers "
+                            + "synchronous replicas that can. Remove it, or make the member eligible for promotion",
                         $"patroni.members[{i}].syncPriority",
                         $"patroni.members[{i}]"
                     );
@@ -45,9 +45,9 @@ internal sealed class SynchronousSettingWithoutModeRule : Rule
         )
             context.Report(
                 Descriptor,
-                "synchronousMode \"quorum\" lets commits go on without the slowest replica, and synchronousNodeCount "
-                    + $"{patroni.SynchronousNodeCount} waits for all that may be synchronous: the loss of any one holds up every "
-                    + $"commit, as with \"on\". Write {patroni.SynchronousNodeCount - 1}, or add a member",
+                $"synchronousMode \"quorum\" has no advantage over \"on\", because synchronousNodeCount {patroni.SynchronousNodeCount} "
+                    + "includes every eligible replica. The failure of any of them delays all commits. Lower synchronousNodeCount to "
+                    + $"{patroni.SynchronousNodeCount - 1}, or add a member",
                 "patroni.synchronousNodeCount",
                 Mode
             );
@@ -57,10 +57,10 @@ internal sealed class SynchronousSettingWithoutModeRule : Rule
                 if (patroni.Members[i] is { FailoverPriority: > 1, MayBeSynchronous: false } never)
                     context.Report(
                         Descriptor,
-                        $"failoverPriority {never.FailoverPriority} does nothing: only a synchronous replica is promoted while "
-                            + $"synchronousMode is \"{Spelt(patroni.SynchronousMode)}\", and {never.Name} never is one "
-                            + $"({(never.ReplicateFrom is null ? "noSync or syncPriority 0" : "replicateFrom")}). Remove the one or "
-                            + "the other",
+                        $"failoverPriority {never.FailoverPriority} has no effect. With synchronousMode "
+                            + $"\"{Spelt(patroni.SynchronousMode)}\", only synchronous replicas are promoted, and {never.Name} is never "
+                            + $"synchronous ({(never.ReplicateFrom is null ? "noSync or syncPriority 0" : "replicateFrom")}). Remove one "
+                            + "of the conflicting settings",
                         $"patroni.members[{i}].failoverPriority",
                         $"patroni.members[{i}]"
                     );
@@ -69,9 +69,9 @@ internal sealed class SynchronousSettingWithoutModeRule : Rule
             if (context.Manifest.Patroni.MaximumLagOnFailover is ByteSize limit && !s_usualLags.Contains(limit) && context.States(Mode))
                 context.Report(
                     Descriptor,
-                    $"maximumLagOnFailover {limit} does nothing while synchronousMode is \"{Spelt(patroni.SynchronousMode)}\": only a "
-                        + "synchronous replica is promoted, which has every acknowledged row however far it lags; remove it, or set "
-                        + "synchronousMode to \"off\"",
+                    $"maximumLagOnFailover {limit} has no effect while synchronousMode is \"{Spelt(patroni.SynchronousMode)}\". Only a "
+                        + "synchronous replica is promoted, and it has every acknowledged commit regardless of its lag. Remove the "
+                        + "setting, or set synchronousMode to \"off\"",
                     "patroni.maximumLagOnFailover",
                     Mode
                 );
@@ -85,7 +85,7 @@ internal sealed class SynchronousSettingWithoutModeRule : Rule
         void DoesNothing(string setting, string path) =>
             context.Report(
                 Descriptor,
-                $"{setting} does nothing while synchronousMode is \"off\"; remove it, or set synchronousMode to \"on\"",
+                $"{setting} has no effect while synchronousMode is \"off\". Remove it, or set synchronousMode to \"on\"",
                 path,
                 Mode
             );

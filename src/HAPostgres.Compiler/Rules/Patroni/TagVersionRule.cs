@@ -2,7 +2,7 @@ namespace HAPostgres.Rules;
 
 internal sealed class TagVersionRule : Rule
 {
-    public override RuleDescriptor Descriptor { get; } = new("HAPG2011", "failover_priority needs a newer Patroni", RuleSeverity.Error);
+    public override RuleDescriptor Descriptor { get; } = new("HAPG2011", "A priority tag needs a newer Patroni", RuleSeverity.Error);
 
     public override void Check(RuleContext context)
     {
@@ -13,16 +13,16 @@ internal sealed class TagVersionRule : Rule
             if (members[i].FailoverPriority is not null && version == 15)
                 context.Report(
                     Descriptor,
-                    "failoverPriority came with Patroni 3.2; the image of PostgreSQL 15 holds Patroni 3.0, which ignores it. Use "
-                        + "noFailover, or PostgreSQL 17 or 18",
+                    "failoverPriority requires Patroni 3.2. The PostgreSQL 15 image contains Patroni 3.0, which ignores it. Use "
+                        + "noFailover, or use PostgreSQL 17 or 18",
                     $"patroni.members[{i}].failoverPriority",
                     "postgres.version"
                 );
             if (members[i].SyncPriority is not null && version is 15 or 17)
                 context.Report(
                     Descriptor,
-                    $"syncPriority came with Patroni 4.1; the image of PostgreSQL {version} holds Patroni "
-                        + $"{(version == 15 ? "3.0" : "4.0")}, which ignores it. Use noSync, or PostgreSQL 18",
+                    $"syncPriority requires Patroni 4.1. The PostgreSQL {version} image contains Patroni "
+                        + $"{(version == 15 ? "3.0" : "4.0")}, which ignores it. Use noSync, or use PostgreSQL 18",
                     $"patroni.members[{i}].syncPriority",
                     "postgres.version"
                 );

@@ -2,7 +2,8 @@ namespace HAPostgres.Rules;
 
 internal sealed class TightLagRule : Rule
 {
-    public override RuleDescriptor Descriptor { get; } = new("HAPG2042", "A limit of lag is too low or too high", RuleSeverity.Warning);
+    public override RuleDescriptor Descriptor { get; } =
+        new("HAPG2042", "A replication lag limit is too low or too high", RuleSeverity.Warning);
 
     public override void Check(RuleContext context)
     {
@@ -12,22 +13,22 @@ internal sealed class TightLagRule : Rule
                 context,
                 "maximumLagOnFailover",
                 context.Manifest.Patroni.MaximumLagOnFailover,
-                "it is held against what the leader had written at its last loop, so under load no replica may take over"
+                "Under load, every replica can exceed the limit, which prevents failover"
             );
         else
             Check(
                 context,
                 "maximumLagOnSyncnode",
                 patroni.MaximumLagOnSyncnode,
-                "under load the synchronous replica is replaced again and again, and commits wait each time"
+                "Under load, Patroni repeatedly replaces the synchronous replica, which delays commits"
             );
         ByteSize allowed = context.Topology.HAProxy.ReplicasMaximumLag,
             kept = context.Topology.Postgres.Memory("max_slot_wal_keep_size", default);
         if (kept.Bytes > 0 && allowed > kept && context.States("haproxy.replicasMaximumLag"))
             context.Report(
                 Descriptor,
-                $"replicasMaximumLag is {allowed}, and the leader keeps {kept} of WAL for a replica (max_slot_wal_keep_size): one that is "
-                    + "further behind never catches up, and still answers reads with ever older data. Write less than that",
+                $"replicasMaximumLag {allowed} exceeds max_slot_wal_keep_size {kept}. A replica that lags by more than {kept} cannot "
+                    + $"catch up, but keeps serving stale data. Set replicasMaximumLag below {kept}",
                 "haproxy.replicasMaximumLag",
                 "postgres.parameters.max_slot_wal_keep_size"
             );
@@ -38,7 +39,7 @@ internal sealed class TightLagRule : Rule
         if (limit < s_least)
             context.Report(
                 Descriptor,
-                $"{setting} is {limit}, which a busy leader writes within milliseconds: {consequence}. Write {s_least} or more",
+                $"{setting} is {limit}, which a busy leader writes within milliseconds. {consequence}. Set it to {s_least} or more",
                 $"patroni.{setting}"
             );
     }

@@ -5,7 +5,7 @@ namespace HAPostgres.Rules;
 internal sealed class FewExpectedPoolsRule : Rule
 {
     public override RuleDescriptor Descriptor { get; } =
-        new("HAPG4009", "More databases are declared than pools are expected", RuleSeverity.Warning);
+        new("HAPG4009", "expectedPools is too low for the declared databases", RuleSeverity.Warning);
 
     public override void Check(RuleContext context)
     {
@@ -19,11 +19,13 @@ internal sealed class FewExpectedPoolsRule : Rule
                 Descriptor,
                 (
                     ofRoles.Count == 0
-                        ? $"the manifest declares {databases.Count} databases, each of which is a pool of its own for every user"
-                            + (pool.ReadPools ? ", and a second one for reads" : "")
+                        ? $"the manifest declares {databases.Count} databases, and each needs one pool per user"
+                            + (pool.ReadPools ? " plus a read pool" : "")
                         : $"{databases.Count} databases and the poolSize of {string.Join(", ", ofRoles.Select(static p => p.Role))} "
-                            + $"make {known} pools"
-                ) + $", but expectedPools is {pools}: the connection budget is worked out too low. Write {known} or more, or leave it out",
+                            + $"require {known} pools"
+                )
+                    + $", but expectedPools is {pools}. This underestimates the number of server connections. Set expectedPools to {known} "
+                    + "or more, or remove it",
                 "pgbouncer.expectedPools",
                 "postgres.databases"
             );

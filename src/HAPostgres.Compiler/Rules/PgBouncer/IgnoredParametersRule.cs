@@ -3,7 +3,7 @@ namespace HAPostgres.Rules;
 internal sealed class IgnoredParametersRule : Rule
 {
     public override RuleDescriptor Descriptor { get; } =
-        new("HAPG4011", "The pooler drops a setting that clients rely on", RuleSeverity.Warning);
+        new("HAPG4011", "PgBouncer ignores a startup parameter that clients rely on", RuleSeverity.Warning);
 
     public override void Check(RuleContext context)
     {
@@ -19,23 +19,23 @@ internal sealed class IgnoredParametersRule : Rule
         if (dropped.Length > 0)
             context.Report(
                 Descriptor,
-                $"{string.Join("; ", dropped.Select(static p => $"a client that sends {p.Name} at login is let in, but {s_effects[p.Name]}"))}. "
-                    + "Leave it out, and such a client is refused with the name of the parameter; set that for the client's role by ALTER "
-                    + "ROLE … SET, or for all in postgres.parameters",
+                $"{string.Join("; ", dropped.Select(static p => $"PgBouncer ignores {p.Name} at login, so {s_effects[p.Name]}"))}. "
+                    + "Remove each such parameter from ignoreStartupParameters, so that clients that send it get an error. "
+                    + "Set its value with ALTER ROLE … SET or in postgres.parameters",
                 [.. dropped.Select(static p => p.Path)]
             );
     }
 
-    private const string Unlimited = "without that limit";
+    private const string Unlimited = "the client's timeout does not apply";
 
     private static readonly Dictionary<string, string> s_effects = new(StringComparer.Ordinal)
     {
-        ["default_transaction_isolation"] = "its transactions are isolated as the server's default says",
+        ["default_transaction_isolation"] = "transactions use the server's default isolation level",
         ["idle_in_transaction_session_timeout"] = Unlimited,
         ["lock_timeout"] = Unlimited,
-        ["options"] = "without anything that it sets there, such as search_path",
-        ["role"] = "keeps the rights of the role that logged in",
-        ["search_path"] = "reads and writes tables of another schema",
+        ["options"] = "the settings in it, such as search_path, do not apply",
+        ["role"] = "the client keeps the privileges of its login role",
+        ["search_path"] = "the client reads and writes tables in the wrong schema",
         ["statement_timeout"] = Unlimited,
         ["transaction_timeout"] = Unlimited,
     };

@@ -13,9 +13,9 @@ internal sealed class NothingBesidePoolsRule : Rule
         if (left is >= 0 and < ConnectionBudget.Direct * 9 / 10)
             context.Report(
                 Descriptor,
-                $"{PoolBudgetRule.Sum(context.Topology, budget)}; of max_connections {budget.MaxConnections} - {budget.Reserved} reserved "
-                    + $"that leaves {left}, less than the {ConnectionBudget.Direct} that HAPostgres counts for clients of the proxy's "
-                    + $"ports, Patroni and monitoring. {PoolBudgetRule.Remedy(context.Topology, budget)}",
+                $"{PoolBudgetRule.Sum(context.Topology, budget)}, which leaves {left} of max_connections {budget.MaxConnections} - "
+                    + $"{budget.Reserved} reserved. HAPostgres budgets {ConnectionBudget.Direct} for direct clients, Patroni and "
+                    + $"monitoring. {PoolBudgetRule.Remedy(context.Topology, budget)}",
                 PoolBudgetRule.Paths(context)
             );
     }

@@ -2,8 +2,7 @@ namespace HAPostgres.Rules;
 
 internal sealed class PoolBudgetRule : Rule
 {
-    public override RuleDescriptor Descriptor { get; } =
-        new("HAPG4001", "The pools can open more connections than PostgreSQL takes", RuleSeverity.Error);
+    public override RuleDescriptor Descriptor { get; } = new("HAPG4001", "Pool sizes exceed max_connections", RuleSeverity.Error);
 
     public override void Check(RuleContext context)
     {
@@ -12,8 +11,8 @@ internal sealed class PoolBudgetRule : Rule
         if (budget.Pooled > free)
             context.Report(
                 Descriptor,
-                $"{Sum(context.Topology, budget)}, and PostgreSQL has max_connections {budget.MaxConnections} - {budget.Reserved} "
-                    + $"reserved = {free} for them: the pools cannot reach their sizes. {Remedy(context.Topology, budget)}",
+                $"{Sum(context.Topology, budget)}, but only max_connections {budget.MaxConnections} - {budget.Reserved} reserved = "
+                    + $"{free} are available. The pools cannot reach their configured sizes. {Remedy(context.Topology, budget)}",
                 Paths(context)
             );
     }
@@ -37,7 +36,8 @@ internal sealed class PoolBudgetRule : Rule
         PgBouncerTopology pool = topology.PgBouncer;
         int perPooler = budget.Pooled / Math.Max(1, pool.Hosts.Count);
         string pools =
-            $"{pool.UsualPools} pools x {pool.PoolConnections} (defaultPoolSize {pool.DefaultPoolSize} + reservePoolSize "
+            $"{Count(pool.UsualPools, "pool")} x "
+            + $"{pool.PoolConnections} (defaultPoolSize {pool.DefaultPoolSize} + reservePoolSize "
             + $"{pool.ReservePoolSize}{Cap(pool)})";
         IEnumerable<string> ofRoles = pool.RolePools.Select(p => $"{p.Count} x {pool.PoolConnectionsOf(p.Role)} (poolSize of {p.Role})");
         string each =
@@ -45,9 +45,9 @@ internal sealed class PoolBudgetRule : Rule
                 ? pool.RolePools.Count == 0
                     ? pools
                     : $"({string.Join(" + ", ofRoles.Prepend(pools))})"
-                : $"{perPooler} (of {pool.ExpectedPools} pools, capped by maxUserConnections {pool.MaxUserConnections} or "
+                : $"{perPooler} (for {Count(pool.ExpectedPools, "pool")}, capped by maxUserConnections {pool.MaxUserConnections} or "
                     + $"maxDatabaseConnections {pool.MaxDatabaseConnections})";
-        return $"{pool.Hosts.Count} poolers x {each} = {budget.Pooled} server connections";
+        return $"{Count(pool.Hosts.Count, "pooler")} x {each} = {budget.Pooled} server connections";
     }
 
     /// <summary>What would be enough.</summary>
@@ -60,8 +60,10 @@ internal sealed class PoolBudgetRule : Rule
         int size = ((budget.Available - ofRoles) / Math.Max(1, usual)) - pool.ReservePoolSize;
         return size > 0 && usual > 0
             ? $"Lower defaultPoolSize to {size}, or raise max_connections to {enough}"
-            : $"Lower the pools, or raise max_connections to {enough}";
+            : $"Lower the pool sizes, or raise max_connections to {enough}";
     }
+
+    private static string Count(int count, string noun) => count == 1 ? $"1 {noun}" : $"{count} {noun}s";
 
     private static string Cap(PgBouncerTopology pool)
     {

@@ -2,7 +2,7 @@ namespace HAPostgres.Rules;
 
 internal sealed class PoolSizesRule : Rule
 {
-    public override RuleDescriptor Descriptor { get; } = new("HAPG4002", "min_pool_size is above the pool's size", RuleSeverity.Error);
+    public override RuleDescriptor Descriptor { get; } = new("HAPG4002", "min_pool_size exceeds the pool size", RuleSeverity.Error);
 
     public override void Check(RuleContext context)
     {
@@ -10,8 +10,8 @@ internal sealed class PoolSizesRule : Rule
         if (pool.MinPoolSize > pool.DefaultPoolSize)
             context.Report(
                 Descriptor,
-                $"minPoolSize {pool.MinPoolSize} is more than defaultPoolSize {pool.DefaultPoolSize}, and a pool never holds more than "
-                    + $"that; lower minPoolSize to {pool.DefaultPoolSize} or less, or raise defaultPoolSize",
+                $"minPoolSize {pool.MinPoolSize} exceeds defaultPoolSize {pool.DefaultPoolSize}, the maximum size of a pool. Lower "
+                    + $"minPoolSize to {pool.DefaultPoolSize} or less, or raise defaultPoolSize",
                 "pgbouncer.minPoolSize",
                 "pgbouncer.defaultPoolSize"
             );

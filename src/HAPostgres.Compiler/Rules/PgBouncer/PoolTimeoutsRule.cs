@@ -12,33 +12,33 @@ internal sealed class PoolTimeoutsRule : Rule
         if (pool.ServerLifetime < s_shortestLife)
             context.Report(
                 Descriptor,
-                $"serverLifetime is {pool.ServerLifetime}: the pool closes its connections as soon as it has made them, and clients "
-                    + "wait for a login again and again. Write 1h, which is the default",
+                $"serverLifetime is {pool.ServerLifetime}, so PgBouncer constantly reopens server connections while clients wait. Use "
+                    + "the default of 1h",
                 "pgbouncer.serverLifetime"
             );
         else if (pool.ServerIdleTimeout > pool.ServerLifetime)
             context.Report(
                 Descriptor,
-                $"serverIdleTimeout {pool.ServerIdleTimeout} is longer than serverLifetime {pool.ServerLifetime}, after which a "
-                    + $"connection is closed anyway: it never comes. Lower serverIdleTimeout to {pool.ServerLifetime} or less, or "
-                    + "raise serverLifetime",
+                $"serverIdleTimeout {pool.ServerIdleTimeout} has no effect, because serverLifetime {pool.ServerLifetime} closes the "
+                    + $"connection first. Lower serverIdleTimeout to {pool.ServerLifetime} or less, or raise serverLifetime",
                 "pgbouncer.serverIdleTimeout",
                 "pgbouncer.serverLifetime"
             );
         if (pool.ServerConnectTimeout < proxy.ConnectTimeout && context.States("pgbouncer.serverConnectTimeout"))
             context.Report(
                 Descriptor,
-                $"serverConnectTimeout {pool.ServerConnectTimeout} is shorter than haproxy.connectTimeout {proxy.ConnectTimeout}: the "
-                    + $"pooler ends a login while its proxy still tries to reach the leader. Write {proxy.ConnectTimeout} or more, or "
-                    + "lower haproxy.connectTimeout",
+                $"serverConnectTimeout {pool.ServerConnectTimeout} is shorter than haproxy.connectTimeout {proxy.ConnectTimeout}, so "
+                    + "PgBouncer abandons a connection through HAProxy while HAProxy is still connecting. Set it to "
+                    + $"{proxy.ConnectTimeout} or more, or lower haproxy.connectTimeout",
                 "pgbouncer.serverConnectTimeout",
                 "haproxy.connectTimeout"
             );
         if (pool.QueryWaitTimeout < pool.ServerConnectTimeout)
             context.Report(
                 Descriptor,
-                $"queryWaitTimeout {pool.QueryWaitTimeout} is shorter than serverConnectTimeout {pool.ServerConnectTimeout}: a client is "
-                    + $"dropped while its connection is still being made. Write {pool.ServerConnectTimeout} or more",
+                $"queryWaitTimeout {pool.QueryWaitTimeout} is shorter than serverConnectTimeout {pool.ServerConnectTimeout}, so a client "
+                    + "can time out while PgBouncer is still connecting to the server. Set queryWaitTimeout to "
+                    + $"{pool.ServerConnectTimeout} or more",
                 "pgbouncer.queryWaitTimeout",
                 "pgbouncer.serverConnectTimeout"
             );

@@ -3,7 +3,7 @@ namespace HAPostgres.Rules;
 internal sealed class PoolerSourceLimitRule : Rule
 {
     public override RuleDescriptor Descriptor { get; } =
-        new("HAPG4010", "One client address can take all connections of a pooler", RuleSeverity.Warning);
+        new("HAPG4010", "One client address can exhaust a pooler's connections", RuleSeverity.Warning);
 
     public override void Check(RuleContext context)
     {
@@ -12,9 +12,9 @@ internal sealed class PoolerSourceLimitRule : Rule
         {
             context.Report(
                 Descriptor,
-                $"maxConnectionsPerSource {limit} is not less than maxClientConnections {pool.MaxClientConnections}: "
-                    + "a single machine, even one that never logs in, can block all other clients of this pooler. "
-                    + "Lower it, or raise maxClientConnections",
+                $"maxConnectionsPerSource {limit} is not less than maxClientConnections {pool.MaxClientConnections}, so one machine can "
+                    + "block all other clients of a pooler without authenticating. Lower maxConnectionsPerSource, or raise "
+                    + "maxClientConnections",
                 "pgbouncer.maxConnectionsPerSource",
                 "pgbouncer.maxClientConnections"
             );

@@ -3,7 +3,7 @@ namespace HAPostgres.Rules;
 internal sealed class PreparedStatementsRule : Rule
 {
     public override RuleDescriptor Descriptor { get; } =
-        new("HAPG4008", "Prepared statements do not work in transaction pooling", RuleSeverity.Warning);
+        new("HAPG4008", "Prepared statement support is disabled in transaction pooling", RuleSeverity.Warning);
 
     public override void Check(RuleContext context)
     {
@@ -13,9 +13,9 @@ internal sealed class PreparedStatementsRule : Rule
         if (pool.MaxPreparedStatements == 0 && (pool.PoolMode == PoolMode.Transaction || own >= 0))
             context.Report(
                 Descriptor,
-                "with poolMode \"transaction\" and maxPreparedStatements 0, a statement that a client prepared is unknown to the next "
-                    + "server connection, and drivers fail with \"prepared statement does not exist\"; leave maxPreparedStatements out "
-                    + "(200)",
+                "with poolMode \"transaction\" and maxPreparedStatements 0, PgBouncer does not track prepared statements across server "
+                    + "connections. Drivers fail with \"prepared statement does not exist\". Remove maxPreparedStatements to use the "
+                    + "default of 200",
                 "pgbouncer.maxPreparedStatements",
                 pool.PoolMode == PoolMode.Transaction ? "pgbouncer.poolMode" : $"postgres.roles[{own}].poolMode"
             );

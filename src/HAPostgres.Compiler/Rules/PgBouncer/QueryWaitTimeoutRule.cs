@@ -3,13 +3,13 @@ namespace HAPostgres.Rules;
 internal sealed class QueryWaitTimeoutRule : Rule
 {
     public override RuleDescriptor Descriptor { get; } =
-        new("HAPG4003", "Waiting clients are dropped before a failover ends", RuleSeverity.Warning);
+        new("HAPG4003", "Waiting clients time out before a failover completes", RuleSeverity.Warning);
 
     public override void Check(RuleContext context)
     {
         Duration waits = context.Topology.PgBouncer.QueryWaitTimeout;
         if (waits < context.Recovery.HostLost)
-            Report(context, context.Recovery.HostLost, "the loss of a host", "patroni.ttl");
+            Report(context, context.Recovery.HostLost, "a host failure", "patroni.ttl");
         // PostgreSQL may get time to recover first, which counts where the manifest chose how long clients wait.
         else if (
             context.Topology.Patroni.PrimaryStartTimeout.Milliseconds > 0
@@ -23,9 +23,9 @@ internal sealed class QueryWaitTimeoutRule : Rule
     private void Report(RuleContext context, Duration longest, string fault, string setting) =>
         context.Report(
             Descriptor,
-            $"queryWaitTimeout {context.Topology.PgBouncer.QueryWaitTimeout} is shorter than the {longest} that a failover may take after "
-                + $"{fault}, so clients that could wait it out are dropped; raise queryWaitTimeout to {longest} or more, or lower "
-                + $"{setting}",
+            $"queryWaitTimeout is {context.Topology.PgBouncer.QueryWaitTimeout}, but a failover can take {longest} after {fault}. "
+                + $"PgBouncer would disconnect waiting clients before it completes. Raise queryWaitTimeout to {longest} or more, or "
+                + $"lower {setting}",
             "pgbouncer.queryWaitTimeout",
             setting,
             "patroni.loopWait"

@@ -2,7 +2,7 @@ namespace HAPostgres.Rules;
 
 internal sealed class ReadPoolsRule : Rule
 {
-    public override RuleDescriptor Descriptor { get; } = new("HAPG4012", "A pool for reads cannot be made", RuleSeverity.Error);
+    public override RuleDescriptor Descriptor { get; } = new("HAPG4012", "A read pool cannot be created", RuleSeverity.Error);
 
     public override void Check(RuleContext context)
     {
@@ -12,9 +12,8 @@ internal sealed class ReadPoolsRule : Rule
         if (postgres.Version < 17)
             context.Report(
                 Descriptor,
-                "readPools needs PostgreSQL 17, which takes TLS as the proxy offers it, and "
-                    + $"postgres.version is {postgres.Version}. Remove "
-                    + "readPools and let applications read from haproxy.replicasPort, or raise the version",
+                "readPools requires PostgreSQL 17 or later for direct TLS connections from HAProxy, but postgres.version is "
+                    + $"{postgres.Version}. Use a newer version, or remove readPools and read from haproxy.replicasPort",
                 "pgbouncer.readPools",
                 "postgres.version"
             );
@@ -26,16 +25,16 @@ internal sealed class ReadPoolsRule : Rule
             if (second.Length > LongestName)
                 context.Report(
                     Descriptor,
-                    $"with readPools \"{name}\" is \"{second}\" at the replicas, which is longer than "
-                        + $"{LongestName} characters. Choose a shorter name",
+                    $"the read pool of database \"{name}\" would be named \"{second}\", which is longer than {LongestName} characters. "
+                        + "Choose a shorter database name",
                     path,
                     "pgbouncer.readPools"
                 );
             if (postgres.Databases.Any(d => d.Name == second))
                 context.Report(
                     Descriptor,
-                    $"with readPools \"{second}\" is \"{name}\" at the replicas, and the pool would not "
-                        + "reach the database of that name. Rename one",
+                    $"the read pool of database \"{name}\" would hide database \"{second}\", which has the same name. Rename one of the "
+                        + "databases",
                     path,
                     "pgbouncer.readPools"
                 );

@@ -18,8 +18,8 @@ internal sealed class StatementPoolingRule : Rule
         void Report(string path) =>
             context.Report(
                 Descriptor,
-                "poolMode \"statement\" refuses every transaction of more than one statement, which nearly all applications use; write "
-                    + "\"transaction\" or \"session\"",
+                "poolMode \"statement\" rejects multi-statement transactions, which most applications use. Use \"transaction\" or "
+                    + "\"session\"",
                 path
             );
     }

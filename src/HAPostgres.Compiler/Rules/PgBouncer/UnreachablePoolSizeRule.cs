@@ -3,7 +3,7 @@ namespace HAPostgres.Rules;
 internal sealed class UnreachablePoolSizeRule : Rule
 {
     public override RuleDescriptor Descriptor { get; } =
-        new("HAPG4006", "Pool size is above the limit for its database or user", RuleSeverity.Warning);
+        new("HAPG4006", "A pool size exceeds a PgBouncer connection limit", RuleSeverity.Warning);
 
     public override void Check(RuleContext context)
     {
@@ -25,9 +25,8 @@ internal sealed class UnreachablePoolSizeRule : Rule
         )
             context.Report(
                 Descriptor,
-                $"minPoolSize {pool.MinPoolSize} x {pool.ExpectedPools} pools are to be kept open, but maxUserConnections "
-                    + $"{pool.MaxUserConnections} x {roles.Count} roles allows "
-                    + "less. Raise maxUserConnections or lower minPoolSize",
+                $"minPoolSize {pool.MinPoolSize} x {pool.ExpectedPools} pools needs more connections than maxUserConnections "
+                    + $"{pool.MaxUserConnections} x {roles.Count} roles allows. Raise maxUserConnections or lower minPoolSize",
                 "pgbouncer.maxUserConnections",
                 "pgbouncer.minPoolSize"
             );
@@ -40,16 +39,16 @@ internal sealed class UnreachablePoolSizeRule : Rule
             if (pool.MaxDatabaseConnections < size && budget.Pooled <= budget.MaxConnections - budget.Reserved)
                 context.Report(
                     Descriptor,
-                    $"{name} is {size}, but maxDatabaseConnections allows {pool.MaxDatabaseConnections} connections to a database in all, "
-                        + $"its other users' included. Raise maxDatabaseConnections or lower {name}",
+                    $"{name} is {size}, but maxDatabaseConnections allows only {pool.MaxDatabaseConnections} connections per database "
+                        + $"across all users. Raise maxDatabaseConnections or lower {name}",
                     path,
                     "pgbouncer.maxDatabaseConnections"
                 );
             if (pool.MaxClientConnections < size)
                 context.Report(
                     Descriptor,
-                    $"{name} is {size}, but maxClientConnections lets {pool.MaxClientConnections} clients in, and each uses one connection "
-                        + $"at a time. Raise maxClientConnections to {size} or more, or lower {name}",
+                    $"{name} is {size}, but maxClientConnections allows only {pool.MaxClientConnections} clients, and each client uses "
+                        + $"one server connection at a time. Raise maxClientConnections to {size} or more, or lower {name}",
                     "pgbouncer.maxClientConnections",
                     path
                 );
@@ -57,8 +56,8 @@ internal sealed class UnreachablePoolSizeRule : Rule
                 return false;
             context.Report(
                 Descriptor,
-                $"{name} is {size}, but maxUserConnections allows a user {pool.MaxUserConnections} connections over all databases, and a "
-                    + $"pool is one user's. Raise maxUserConnections to {size} or more, or lower {name}",
+                $"{name} is {size}, but maxUserConnections allows only {pool.MaxUserConnections} connections per user across all "
+                    + $"databases. Raise maxUserConnections to {size} or more, or lower {name}",
                 "pgbouncer.maxUserConnections",
                 path
             );

@@ -6,7 +6,7 @@ namespace HAPostgres.Rules;
 internal sealed class ArchiveToolRule : Rule
 {
     public override RuleDescriptor Descriptor { get; } =
-        new("HAPG3078", "archive_command uses a tool or directory that the container lacks", RuleSeverity.Warning);
+        new("HAPG3078", "archive_command uses a tool or directory that is missing from the container", RuleSeverity.Warning);
 
     public override void Check(RuleContext context)
     {
@@ -15,16 +15,16 @@ internal sealed class ArchiveToolRule : Rule
         if (context.Topology.Backup is not null || command.Length == 0 || postgres.Setting("archive_mode") == "off")
             return;
         const string Path = "postgres.parameters.archive_command";
-        const string Full = "the command fails, and PostgreSQL keeps its WAL until the disk is full";
+        const string Full = "the command fails and WAL accumulates until the disk is full";
         if (s_tool.Match(command) is { Success: true } tool)
         {
             bool own = context.Manifest.Patroni.Image is null;
-            string lacks = own && tool.Value != "pgbackrest" ? $"HAPostgres's own image does not have {tool.Value}, and " : "";
+            string lacks = own && tool.Value != "pgbackrest" ? $"the HAPostgres image does not contain {tool.Value}, and " : "";
             context.Report(
                 Descriptor,
-                $"archive_command runs {tool.Value}: {lacks}no setting mounts its configuration, keys or known hosts into the container, "
-                    + $"so {Full} unless an image of your own brings them. Build one with {tool.Value} configured and name it in "
-                    + "patroni.image, then suppress this rule; or archive to a directory below /var/lib/postgresql",
+                $"archive_command runs {tool.Value}, but {lacks}the manifest cannot mount its configuration, keys or known hosts. Without "
+                    + $"them, {Full}. Configure \"backup\" instead, or archive to a directory under /var/lib/postgresql. If patroni.image "
+                    + $"is a custom image with {tool.Value} configured, suppress this rule",
                 Path,
                 "patroni.image"
             );
@@ -36,8 +36,8 @@ internal sealed class ArchiveToolRule : Rule
                 return;
             context.Report(
                 Descriptor,
-                $"archive_command \"{command}\" does not name the file that is to be copied (%p): it reports success and archives nothing. "
-                    + "Write %p, and %f for its name",
+                $"archive_command \"{command}\" does not contain %p, so it reports success without archiving the WAL file. Use %p for the "
+                    + "file's path and %f for its name",
                 Path
             );
         }
@@ -49,8 +49,9 @@ internal sealed class ArchiveToolRule : Rule
         {
             context.Report(
                 Descriptor,
-                $"archive_command writes to {target.Value}, and a member's container has only /var/lib/postgresql of its host: {Full}. "
-                    + "Write below /var/lib/postgresql, outside of data, and copy from there",
+                $"archive_command writes to {target.Value}, but a member's container mounts only /var/lib/postgresql from its host, so "
+                    + $"{Full}. Archive to a directory under /var/lib/postgresql, outside the data directory, and copy the files from "
+                    + "there",
                 Path
             );
         }

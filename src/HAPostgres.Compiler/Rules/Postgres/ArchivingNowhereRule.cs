@@ -12,12 +12,12 @@ internal sealed class ArchivingNowhereRule : Rule
             library = postgres.Setting("archive_library");
         if (mode == "off")
             return;
-        const string Consequence = "PostgreSQL keeps every WAL file until the disk is full and it stops";
+        const string Consequence = "PostgreSQL retains every WAL file until the disk is full, and then stops";
         if (postgres.Setting("archive_command").Length == 0 && library.Length == 0)
             context.Report(
                 Descriptor,
-                $"archive_mode is {mode}, but neither archive_command nor archive_library says where to: {Consequence}. State one of "
-                    + "them, or remove archive_mode",
+                $"archive_mode is {mode}, but neither archive_command nor archive_library is set. {Consequence}. Set either parameter, or "
+                    + "remove archive_mode",
                 "postgres.parameters.archive_mode",
                 "postgres.parameters.archive_command"
             );
@@ -28,8 +28,8 @@ internal sealed class ArchivingNowhereRule : Rule
         )
             context.Report(
                 Descriptor,
-                $"archive_library is basic_archive, but basic_archive.archive_directory does not say where to: {Consequence}. "
-                    + "State a directory that every member has, or remove archive_mode",
+                $"archive_library is basic_archive, but basic_archive.archive_directory is not set. {Consequence}. Specify a directory "
+                    + "that exists on every member, or remove archive_mode",
                 "postgres.parameters.archive_library",
                 "postgres.parameters.archive_mode"
             );

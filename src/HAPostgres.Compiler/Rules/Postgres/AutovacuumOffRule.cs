@@ -14,26 +14,24 @@ internal sealed class AutovacuumOffRule : Rule
             if (postgres.Setting(name) == "off")
                 context.Report(
                     Descriptor,
-                    $"{name} is off, so autovacuum does not run: tables bloat, statistics go stale, and the only vacuum left is the one "
-                        + "that prevents transaction ID wraparound. Remove it; a single table can be left out with ALTER TABLE … SET "
-                        + "(autovacuum_enabled = off)",
+                    $"{name} is off, so autovacuum runs only to prevent transaction ID wraparound. Tables bloat and statistics become "
+                        + "stale. Remove the parameter. To exclude a single table, use ALTER TABLE … SET (autovacuum_enabled = off)",
                     $"postgres.parameters.{name}"
                 );
         }
         if (postgres.Time("autovacuum_naptime") is Duration pause && pause > s_longestPause)
             context.Report(
                 Descriptor,
-                $"autovacuum_naptime is {pause}: autovacuum visits each database only that often, and meanwhile its tables bloat. "
-                    + $"Write {s_longestPause} or less (the default is 1min)",
+                $"autovacuum_naptime is {pause}, so tables bloat between autovacuum runs. Set it to {s_longestPause} or less (the default "
+                    + "is 1min)",
                 "postgres.parameters.autovacuum_naptime"
             );
         int limit = postgres.Number("autovacuum_vacuum_cost_limit", postgres.Number("vacuum_cost_limit", 200));
         if (postgres.Time("autovacuum_vacuum_cost_delay") is { Milliseconds: > 0 } delay && limit < 2 * delay.Milliseconds)
             context.Report(
                 Descriptor,
-                $"autovacuum_vacuum_cost_limit {limit} and autovacuum_vacuum_cost_delay {delay} let autovacuum do {limit} units of "
-                    + $"work and pause for {delay}, a fiftieth of what the defaults (200 and 2ms) do, or less: it never keeps up, and "
-                    + "tables bloat. Remove both",
+                $"autovacuum_vacuum_cost_limit {limit} and autovacuum_vacuum_cost_delay {delay} throttle autovacuum to less than 2% of "
+                    + "its default rate (200 and 2ms). Autovacuum cannot keep up, and tables bloat. Remove both parameters",
                 "postgres.parameters.autovacuum_vacuum_cost_delay",
                 "postgres.parameters.autovacuum_vacuum_cost_limit",
                 "postgres.parameters.vacuum_cost_limit"
@@ -47,8 +45,8 @@ internal sealed class AutovacuumOffRule : Rule
                 context.Report(
                     Descriptor,
                     FormattableString.Invariant(
-                        $"{name} is {fraction}, so autovacuum visits a table only when {fraction * 100:0} % of its rows have changed. "
-                    ) + "Write a fraction, such as 0.1 (10 %)",
+                        $"{name} is {fraction}, so autovacuum waits until {fraction * 100:0}% of a table's rows have changed. "
+                    ) + "Use a fraction, such as 0.1 (10%)",
                     $"postgres.parameters.{name}"
                 );
         }

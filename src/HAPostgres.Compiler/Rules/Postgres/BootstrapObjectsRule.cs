@@ -11,7 +11,7 @@ internal sealed class BootstrapObjectsRule : Rule
         if (own.Contains(postgres.Superuser) || RoleGraph.IsReserved(postgres.Superuser))
             context.Report(
                 Descriptor,
-                $"the superuser cannot be named \"{postgres.Superuser}\", which is taken; choose another name",
+                $"the superuser cannot be named \"{postgres.Superuser}\", because that name is reserved. Choose another name",
                 "postgres.superuser"
             );
         if (
@@ -21,7 +21,8 @@ internal sealed class BootstrapObjectsRule : Rule
         )
             context.Report(
                 Descriptor,
-                $"the replication user cannot be named \"{postgres.ReplicationUser}\", which is taken; choose another name",
+                $"the replication user cannot be named \"{postgres.ReplicationUser}\", because that name is reserved or already in use. "
+                    + "Choose another name",
                 "postgres.replicationUser",
                 "postgres.superuser"
             );
@@ -31,7 +32,7 @@ internal sealed class BootstrapObjectsRule : Rule
             if (!roles.Add(postgres.Roles[i].Name))
                 context.Report(
                     Descriptor,
-                    $"the role \"{postgres.Roles[i].Name}\" is listed twice; remove one",
+                    $"the role \"{postgres.Roles[i].Name}\" is listed twice. Remove the duplicate",
                     $"postgres.roles[{i}].name"
                 );
         }
@@ -44,20 +45,20 @@ internal sealed class BootstrapObjectsRule : Rule
             if (taken.Contains(database.Name))
                 context.Report(
                     Descriptor,
-                    $"the database \"{database.Name}\" is there already, or its name is taken by "
-                        + $"{(database.Name == "pgbouncer" ? "the pooler's console" : "the cluster itself")}; choose another name",
+                    $"the database name \"{database.Name}\" is reserved for "
+                        + $"{(database.Name == "pgbouncer" ? "the PgBouncer admin console" : "internal use")}. Choose another name",
                     $"postgres.databases[{i}].name"
                 );
             else if (!databases.Add(database.Name))
                 context.Report(
                     Descriptor,
-                    $"the database \"{database.Name}\" is listed twice; remove one",
+                    $"the database \"{database.Name}\" is listed twice. Remove the duplicate",
                     $"postgres.databases[{i}].name"
                 );
             if (database.Owner != postgres.Superuser && !roles.Contains(database.Owner))
                 context.Report(
                     Descriptor,
-                    $"the database \"{database.Name}\" is to belong to \"{database.Owner}\", and there is no such role; "
+                    $"the owner \"{database.Owner}\" of the database \"{database.Name}\" is not a declared role; "
                         + $"{context.Roles.Remedy(database.Owner)}",
                     $"postgres.databases[{i}].owner",
                     "postgres.roles"

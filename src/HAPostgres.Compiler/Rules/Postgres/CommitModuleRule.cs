@@ -16,8 +16,8 @@ internal sealed class CommitModuleRule : Rule
         )
             context.Report(
                 Descriptor,
-                $"{CommitModule.Parameter} replaces the image's value and omits {CommitModule.Library}: {CommitModule.Risk}. Add "
-                    + $"{CommitModule.Library} to the list, or remove the parameter",
+                $"{CommitModule.Parameter} replaces the image's value and omits {CommitModule.Library}. Without that module, "
+                    + $"{CommitModule.Risk}. Add {CommitModule.Library} to the list, or remove the parameter",
                 $"postgres.parameters.{CommitModule.Parameter}"
             );
     }

@@ -6,7 +6,7 @@ internal sealed class ContainerLimitsRule : Rule
 {
     /// <summary>Suppressible: an engine can be configured to allow more than Docker's own defaults.</summary>
     public override RuleDescriptor Descriptor { get; } =
-        new("HAPG3071", "The kernel or the container forbids a parameter's value", RuleSeverity.Error) { Suppressible = true };
+        new("HAPG3071", "Parameter value is not supported by the kernel or container", RuleSeverity.Error) { Suppressible = true };
 
     public override void Check(RuleContext context)
     {
@@ -14,8 +14,8 @@ internal sealed class ContainerLimitsRule : Rule
         if (postgres.Setting("io_method") == "io_uring")
             context.Report(
                 Descriptor,
-                "io_method is io_uring, and Docker Engine's own seccomp profile forbids io_uring in containers since version 25: "
-                    + "PostgreSQL would not start. Write \"worker\", which is the default",
+                "io_method is io_uring, which the default seccomp profile of Docker Engine 25 and later blocks, so PostgreSQL would not "
+                    + "start. Use the default, \"worker\"",
                 "postgres.parameters.io_method"
             );
         if (
@@ -25,15 +25,15 @@ internal sealed class ContainerLimitsRule : Rule
         )
             context.Report(
                 Descriptor,
-                $"max_stack_depth is {text}, and a container's stack is 8MB (ulimit -s), of which PostgreSQL keeps 512kB: it would not "
-                    + $"start with more than {MostStack}kB. Write {MostStack}kB or less",
+                $"max_stack_depth is {text}, so PostgreSQL would not start. A container's stack limit is 8MB (ulimit -s), of which "
+                    + $"PostgreSQL reserves 512kB. Set the parameter to {MostStack}kB or less",
                 "postgres.parameters.max_stack_depth"
             );
         if (postgres.Setting("huge_pages") == "on" && postgres.Setting("shared_memory_type") == "sysv")
             context.Report(
                 Descriptor,
-                "shared_memory_type is sysv and huge_pages is on, and the kernel gives huge pages to mmap only: PostgreSQL would not "
-                    + "start. Remove shared_memory_type",
+                "shared_memory_type is sysv and huge_pages is on, but huge pages require mmap, so PostgreSQL would not start. Remove "
+                    + "shared_memory_type",
                 "postgres.parameters.shared_memory_type",
                 "postgres.parameters.huge_pages"
             );

@@ -5,7 +5,7 @@ namespace HAPostgres.Rules;
 internal sealed class DatabaseLocaleRule : Rule
 {
     public override RuleDescriptor Descriptor { get; } =
-        new("HAPG3089", "A database cannot be made with this encoding, locale or template", RuleSeverity.Error);
+        new("HAPG3089", "Invalid database encoding, locale or template", RuleSeverity.Error);
 
     public override void Check(RuleContext context)
     {
@@ -30,11 +30,13 @@ internal sealed class DatabaseLocaleRule : Rule
     }
 
     private static string? OfIcu(DatabaseTopology database, ImageInventory? image) =>
-        database.Locale is not { } locale ? "ICU needs a locale; write a language tag, as in \"locale\": \"de-DE\", or \"und\" for none"
+        database.Locale is not { } locale
+            ? "ICU requires a locale. Specify a language tag, as in \"locale\": \"de-DE\", or \"und\" for the root locale"
         : s_notOfIcu.Contains(database.Encoding)
-            ? $"ICU cannot sort text in {database.Encoding}. Remove the encoding, for UTF8, or localeProvider and locale"
+            ? $"ICU does not support the encoding {database.Encoding}. Remove the encoding to use UTF8, or remove localeProvider and "
+                + "locale"
         : locale.Split('-', '_', '@')[0] is var language && image?.HasLanguage(language) == false
-            ? $"ICU knows no language \"{language}\", and would sort as for none; write a language tag, as in \"de-DE\""
+            ? $"ICU has no language \"{language}\" and would fall back to the root collation. Use a language tag such as \"de-DE\""
         : null;
 
     /// <param name="version">Of the product's own image; null for another one.</param>
@@ -43,21 +45,22 @@ internal sealed class DatabaseLocaleRule : Rule
         if (database.Locale is not { } locale)
             return null;
         if (version is { } own && NotInImageRule.Locale(locale, own) is { } fault)
-            return $"the locale is \"{locale}\", and the C library of HAPostgres's own image has no {fault}";
+            return $"the locale is \"{locale}\", but libc in the HAPostgres image has no {fault}";
         string encoding = database.Encoding ?? "UTF8";
         bool isOfUtf8 = locale.Split('.').Last().Replace("-", "").StartsWith("utf8", StringComparison.OrdinalIgnoreCase);
         return !isOfUtf8 || encoding is "UTF8" or "SQL_ASCII"
             ? null
-            : $"the locale \"{locale}\" is for UTF8, and the encoding is {encoding}. Write \"C\", which fits all, or leave out one of them";
+            : $"the locale \"{locale}\" requires UTF8, but the encoding is {encoding}. Use the locale \"C\", which supports every "
+                + "encoding, or remove the locale or the encoding";
     }
 
     private static string? OfTemplate(DatabaseTopology database, IEnumerable<DatabaseTopology> earlier) =>
         database.Template is null or "template0" ? null
         : database.Encoding is not null || database.LocaleProvider is not null
-            ? $"a copy of {database.Template} has its encoding and locale. Remove them here, or write \"template0\""
+            ? $"a database created from {database.Template} inherits its encoding and locale. Remove these options, or use \"template0\""
         : database.Template == "template1" || earlier.Any(d => d.Name == database.Template) ? null
-        : $"there is no database \"{database.Template}\" to copy when it is made. Name template0, template1, or one that stands before it "
-            + "in postgres.databases";
+        : $"the template \"{database.Template}\" does not exist when this database is created. Use template0, template1, or a database "
+            + "that is listed earlier in postgres.databases";
 
     /// <summary>Encodings of PostgreSQL for which ICU has no name (pg_enc2icu_tbl in encnames.c).</summary>
     private static readonly string?[] s_notOfIcu = ["SQL_ASCII", "EUC_JIS_2004", "MULE_INTERNAL", "LATIN10", "WIN874"];

@@ -17,8 +17,8 @@ internal sealed class DefeatedLoggingRule : Rule
         if (postgres.SlowQueries >= context.Topology.HAProxy.ServerTimeout)
             context.Report(
                 Descriptor,
-                $"postgres.slowQueries is {postgres.SlowQueries}, but the proxy closes a connection that is silent for "
-                    + $"{context.Topology.HAProxy.ServerTimeout}. Write the duration from which a statement is slow, such as \"500ms\"",
+                $"postgres.slowQueries is {postgres.SlowQueries}, but HAProxy closes a connection after "
+                    + $"{context.Topology.HAProxy.ServerTimeout} of inactivity. Use a lower threshold, such as \"500ms\"",
                 "postgres.slowQueries",
                 "haproxy.serverTimeout"
             );
@@ -30,12 +30,12 @@ internal sealed class DefeatedLoggingRule : Rule
         )
             context.Report(
                 Descriptor,
-                $"pgaudit.role is \"{auditor}\", and pgaudit logs no object while that role does not exist; "
+                $"pgaudit.role is \"{auditor}\", but that role does not exist, so object audit logging is disabled; "
                     + $"{context.Roles.Remedy(auditor)}",
                 "postgres.parameters.pgaudit.role"
             );
         if (context.Topology.Logging.Logins && context.States("logging.logins") && postgres.Setting("log_connections") is "off" or "")
-            Report(context, "logging.logins", [("log_connections", "PostgreSQL logs no logins")]);
+            Report(context, "logging.logins", [("log_connections", "PostgreSQL does not log logins")]);
     }
 
     private void Report(RuleContext context, string setting, IEnumerable<(string Parameter, string Consequence)> faults)
@@ -93,7 +93,7 @@ internal sealed class DefeatedLoggingRule : Rule
         if (postgres.Setting("auto_explain.sample_rate") == "0")
             yield return ("auto_explain.sample_rate", "no plan is logged");
         if (context.IsBroad && postgres.Time("statement_timeout") is { Milliseconds: > 0 } timeout && timeout <= slow)
-            yield return ("statement_timeout", $"every statement is cancelled before it has run for {slow}");
+            yield return ("statement_timeout", $"every statement is canceled before it has run for {slow}");
     }
 
     private static IEnumerable<(string, string)> OfLevel(RuleContext context, string parameter)
@@ -104,7 +104,7 @@ internal sealed class DefeatedLoggingRule : Rule
         if (Array.IndexOf(s_levels, level) < Array.IndexOf(s_levels, least))
             yield return (
                 level != "log" && context.Parameters.ContainsKey(parameter) ? parameter : "log_min_messages",
-                $"the entries have the level {level}, and the server log only gets {least} and above"
+                $"the entries have the level {level}, but the server logs only {least} and above"
             );
     }
 

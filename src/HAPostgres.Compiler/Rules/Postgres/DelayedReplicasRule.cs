@@ -11,8 +11,8 @@ internal sealed class DelayedReplicasRule : Rule
         if (topology.Patroni.Members.Count > 1 && topology.Postgres.Time("recovery_min_apply_delay") is { Milliseconds: > 0 } delay)
             context.Report(
                 Descriptor,
-                $"recovery_min_apply_delay is {delay} on every member: port {topology.HAProxy.ReplicasPort} answers with data that old, "
-                    + "and with synchronous_commit remote_apply each commit takes that long. Remove it",
+                $"recovery_min_apply_delay is {delay} on every member, so reads on port {topology.HAProxy.ReplicasPort} return stale "
+                    + "data. If synchronous_commit is remote_apply, every commit is delayed as well. Remove the parameter",
                 "postgres.parameters.recovery_min_apply_delay"
             );
     }

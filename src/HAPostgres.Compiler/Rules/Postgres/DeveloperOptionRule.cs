@@ -22,14 +22,14 @@ internal sealed class DeveloperOptionRule : Rule
                 continue;
             string why = facts.Name switch
             {
-                "pre_auth_delay" or "post_auth_delay" => $"every login waits {parameter.Value} seconds, the health checks' too",
-                "wal_consistency_checking" => "every change is written to the log as a whole page, and a replica that finds a "
-                    + "difference stops",
-                _ => "PostgreSQL's manual says that it should never be used on a production database",
+                "pre_auth_delay" or "post_auth_delay" => $"Every login, including health checks, is delayed by {parameter.Value} seconds",
+                "wal_consistency_checking" =>
+                    "Every change writes a full page image to the WAL, and a replica stops if it finds an inconsistency",
+                _ => "This developer option is not intended for production databases",
             };
             context.Report(
                 Descriptor,
-                $"{parameter.Key} is {parameter.Value}: {why}. Remove it (the default is \"{facts.BuiltIn}\")",
+                $"{parameter.Key} is {parameter.Value}. {why}. Remove the parameter (the default is \"{facts.BuiltIn}\")",
                 $"postgres.parameters.{parameter.Key}"
             );
         }

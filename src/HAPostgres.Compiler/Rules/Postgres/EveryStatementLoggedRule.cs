@@ -14,8 +14,8 @@ internal sealed class EveryStatementLoggedRule : Rule
         if (topology.Postgres.SlowQueries is { Milliseconds: < 10 } slow)
             context.Report(
                 Descriptor,
-                $"postgres.slowQueries is {slow}: ordinary statements take that long, and each goes to the log with its plan. Write the "
-                    + "duration from which a statement is slow, such as \"500ms\"",
+                $"postgres.slowQueries is {slow}, so ordinary statements are logged with their plans. Use a higher threshold, such as "
+                    + "\"500ms\"",
                 "postgres.slowQueries"
             );
         foreach ((string name, string value, string remedy) in s_loud)
@@ -23,9 +23,8 @@ internal sealed class EveryStatementLoggedRule : Rule
             if (IsLoaded(topology.Postgres, name) && topology.Postgres.Setting(name) == value)
                 context.Report(
                     Descriptor,
-                    $"{name} is {value}: every statement goes to the log, with the passwords and personal data in it, and the "
-                        + $"{topology.Logging.MaxFiles} files of {topology.Logging.MaxSize} that Docker keeps are soon all of one hour. "
-                        + $"{remedy}",
+                    $"{name} is {value}, so every statement is logged. The log can expose passwords and personal data, and quickly fills "
+                        + $"the {topology.Logging.MaxFiles} files of {topology.Logging.MaxSize} that Docker retains. {remedy}",
                     $"postgres.parameters.{name}"
                 );
         }
@@ -38,9 +37,9 @@ internal sealed class EveryStatementLoggedRule : Rule
 
     private static readonly (string Name, string Value, string Remedy)[] s_loud =
     [
-        ("log_statement", "all", "Write \"ddl\", or use pg_stat_statements"),
-        ("log_min_duration_statement", "0", "Write the duration from which a statement is slow, such as 1s"),
-        ("auto_explain.log_min_duration", "0", "Write the duration from which a plan is worth reading, such as 1s"),
-        ("log_duration", "on", "Use log_min_duration_statement with the duration from which a statement is slow"),
+        ("log_statement", "all", "Set log_statement to \"ddl\", or use pg_stat_statements"),
+        ("log_min_duration_statement", "0", "Set a threshold for slow statements, such as 1s"),
+        ("auto_explain.log_min_duration", "0", "Set a threshold for logging plans, such as 1s"),
+        ("log_duration", "on", "Use log_min_duration_statement to log only slow statements"),
     ];
 }

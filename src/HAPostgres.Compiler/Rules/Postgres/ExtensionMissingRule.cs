@@ -27,16 +27,17 @@ internal sealed class ExtensionMissingRule : Rule
                 if (!listed.Add(extension))
                     context.Report(
                         Descriptor,
-                        $"the extension \"{extension}\" is listed twice for the database \"{postgres.Databases[i].Name}\"; remove one",
+                        $"the extension \"{extension}\" is listed twice for the database \"{postgres.Databases[i].Name}\". Remove the "
+                            + "duplicate",
                         path
                     );
                 else if (Meant(extension, postgres.Version, known) is string right)
                     context.ReportUnusable(
                         Descriptor,
-                        $"there is no extension \"{extension}\", and the bootstrap would fail: its name is \"{right}\""
+                        $"there is no extension \"{extension}\", so the bootstrap would fail. The correct name is \"{right}\""
                             + (
                                 known.Count > 0 && !known.Contains(right)
-                                    ? $", and the image {context.Topology.Patroni.Image} does not have it"
+                                    ? $", but the image {context.Topology.Patroni.Image} does not contain that extension"
                                     : ""
                             ),
                         path
@@ -44,30 +45,29 @@ internal sealed class ExtensionMissingRule : Rule
                 else if (extension.StartsWith("postgresql-", StringComparison.Ordinal))
                     context.ReportUnusable(
                         Descriptor,
-                        $"\"{extension}\" is the name of a package, and the bootstrap would fail: write the extension's own, which its "
-                            + "CREATE EXTENSION has",
+                        $"\"{extension}\" is a package name, so the bootstrap would fail. Use the name that CREATE EXTENSION expects",
                         path
                     );
                 else if (s_libraries.Contains(extension) && !known.Contains(extension))
                     context.ReportUnusable(
                         Descriptor,
-                        $"{extension} is a library without an extension, and the bootstrap would fail: remove it here. An output "
-                            + "plugin is named by its slot (patroni.slots), any other library by shared_preload_libraries",
+                        $"{extension} is a library, not an extension, so the bootstrap would fail. Remove it from extensions. Specify an "
+                            + "output plugin in patroni.slots, and any other library in shared_preload_libraries",
                         path
                     );
                 else if (extension == "pg_cron" && postgres.Databases[i].Name != (cron ?? "postgres"))
                     context.Report(
                         Descriptor,
-                        $"pg_cron can be created only in the database of cron.database_name, which is \"{cron ?? "postgres"}\", and "
-                            + $"the bootstrap would fail. Write cron.database_name \"{postgres.Databases[i].Name}\", or remove it "
-                            + "here: jobs reach other databases with cron.schedule_in_database",
+                        $"pg_cron can be created only in the database \"{cron ?? "postgres"}\" (cron.database_name), so the bootstrap "
+                            + $"would fail. Set cron.database_name to \"{postgres.Databases[i].Name}\", or remove the extension from this "
+                            + "database. To run jobs in other databases, use cron.schedule_in_database",
                         path,
                         "postgres.parameters.cron.database_name"
                     );
                 else if (known.Count > 0 && !known.Contains(extension))
                     context.ReportUnusable(
                         Descriptor,
-                        $"Debian has no extension \"{extension}\" for PostgreSQL {postgres.Version}, and the bootstrap would fail; "
+                        $"Debian has no extension \"{extension}\" for PostgreSQL {postgres.Version}, so the bootstrap would fail. "
                             + Remedy(extension, spelling.Nearest(extension)),
                         path
                     );
@@ -91,8 +91,9 @@ internal sealed class ExtensionMissingRule : Rule
                 .Versions.Where(v => DebianPackages.Of(v)!.Extensions.Contains(extension))
                 .Select(static v => v.ToString(CultureInfo.InvariantCulture)),
         ];
-        return versions.Length > 0 ? $"write postgres.version {string.Join(" or ", versions)}, for which it has it, or remove it"
-            : meant is not null ? $"did you mean \"{meant}\"?"
-            : "build an image that has it and name that in patroni.image, or remove it";
+        return versions.Length > 0
+                ? $"Set postgres.version to {string.Join(" or ", versions)}, for which Debian packages it, or remove the extension"
+            : meant is not null ? $"Did you mean \"{meant}\"?"
+            : "Set patroni.image to a custom image that contains it, or remove the extension";
     }
 }

@@ -15,7 +15,7 @@ internal sealed class ExtensionNeedsRule : Rule
         if (s_rivals.FirstOrDefault(r => loaded.Contains(r) || postgres.Databases.Any(d => d.Extensions.Contains(r))) is string rival)
             context.Report(
                 Descriptor,
-                $"{rival} promotes replicas, and so does Patroni: two programs that decide who leads end with two leaders. Remove it",
+                $"{rival} promotes replicas independently of Patroni, which can cause a split-brain. Remove {rival}",
                 Preload,
                 "postgres.databases"
             );
@@ -25,8 +25,8 @@ internal sealed class ExtensionNeedsRule : Rule
         if (idle is not null)
             context.Report(
                 Descriptor,
-                $"the extension {idle} is created, and does next to nothing without its library. Add {idle} to "
-                    + "shared_preload_libraries, or remove that parameter, which then follows from the extensions",
+                $"the extension {idle} has almost no effect unless its library is preloaded. Add {idle} to shared_preload_libraries, or "
+                    + "remove that parameter to preload the required libraries automatically",
                 Preload,
                 "postgres.databases"
             );
@@ -35,7 +35,8 @@ internal sealed class ExtensionNeedsRule : Rule
             if (loaded.Contains(library) && postgres.Setting(parameter) != value)
                 context.Report(
                     Descriptor,
-                    $"{library} is loaded, and {parameter} is {postgres.Setting(parameter)}: {consequence}. Write {parameter} \"{value}\"",
+                    $"{library} is loaded, but {parameter} is {postgres.Setting(parameter)}, so {consequence}. Set {parameter} to "
+                        + $"\"{value}\"",
                     $"postgres.parameters.{parameter}",
                     Preload
                 );
@@ -47,8 +48,8 @@ internal sealed class ExtensionNeedsRule : Rule
         )
             context.Report(
                 Descriptor,
-                "pglogical.conflict_resolution compares the times of commits, and track_commit_timestamp is off, so there are none: "
-                    + "pglogical refuses the value. Write track_commit_timestamp \"on\"",
+                "pglogical.conflict_resolution compares commit timestamps, but track_commit_timestamp is off, so pglogical rejects the "
+                    + "value. Set track_commit_timestamp to \"on\"",
                 "postgres.parameters.pglogical.conflict_resolution",
                 "postgres.parameters.track_commit_timestamp"
             );
@@ -62,7 +63,7 @@ internal sealed class ExtensionNeedsRule : Rule
             )
                 context.Report(
                     Descriptor,
-                    $"{library} is loaded, and {consequence}. Write {parameters[0]}, or remove the library",
+                    $"{library} is loaded, but {consequence}. Set {parameters[0]}, or remove the library",
                     Preload,
                     "postgres.databases"
                 );
@@ -111,16 +112,16 @@ internal sealed class ExtensionNeedsRule : Rule
                 .Where(w => loaded.Contains(w.Library))
                 .Select(w => (w.Library, Count: w.Own + Stated(postgres, w.Library, w.Parameter), w.Parameter))
                 .OrderByDescending(static w => w.Count),
-            ("PostgreSQL's own launcher", 1, null),
+            ("logical replication launcher", 1, null),
         ];
         int processes = postgres.Number("max_worker_processes", 8),
             sum = asked.Sum(static w => w.Count);
         if (sum > processes)
             context.Report(
                 Descriptor,
-                $"max_worker_processes is {processes}, and {string.Join(" + ", asked.Select(static w => $"{w.Text} {w.Count}"))} = "
-                    + $"{sum} workers are asked for, beside those of parallel queries: some are never started. Raise "
-                    + $"max_worker_processes above {sum}"
+                $"max_worker_processes is {processes}, but {string.Join(" + ", asked.Select(static w => $"{w.Text} {w.Count}"))} = {sum} "
+                    + "workers are needed, not counting parallel queries. Some workers would never start. Raise max_worker_processes "
+                    + $"above {sum}"
                     + (asked[0].Parameter is string most ? $", or lower {most}" : ""),
                 $"postgres.parameters.{asked[0].Parameter ?? "max_worker_processes"}",
                 Processes,
@@ -151,8 +152,8 @@ internal sealed class ExtensionNeedsRule : Rule
         if (unknown.Length > 0)
             context.Report(
                 Descriptor,
-                $"{parameter} is \"{stated}\", and postgres.{kind} has no \"{unknown[0]}\": the worker of {library} ends at each "
-                    + $"start. Write one of {string.Join(", ", names.Append(own))}, or declare it",
+                $"{parameter} is \"{stated}\", but postgres.{kind} has no \"{unknown[0]}\", so the {library} worker exits at every start. "
+                    + $"Declare it, or use one of {string.Join(", ", names.Append(own))}",
                 $"postgres.parameters.{parameter}",
                 $"postgres.{kind}"
             );
@@ -165,9 +166,9 @@ internal sealed class ExtensionNeedsRule : Rule
     /// <summary>The extensions' own manuals.</summary>
     private static readonly (string Library, string Parameter, string Value, string Consequence)[] s_needs =
     [
-        ("pglogical", "wal_level", "logical", "it decodes WAL, which does not hold what that needs, and replicates nothing"),
-        ("pg_squeeze", "wal_level", "logical", "it decodes the changes that a table gets meanwhile, and no table is ever squeezed"),
-        ("pg_failover_slots", "hot_standby_feedback", "on", "replicas copy no slot, and a failover breaks every subscription"),
+        ("pglogical", "wal_level", "logical", "logical decoding is unavailable and nothing is replicated"),
+        ("pg_squeeze", "wal_level", "logical", "concurrent changes cannot be decoded and no table is squeezed"),
+        ("pg_failover_slots", "hot_standby_feedback", "on", "replicas do not synchronize slots and a failover breaks every subscription"),
     ];
 
     /// <summary>Libraries that do nothing until one of their parameters is set.</summary>

@@ -57,8 +57,9 @@ internal sealed class ExtensionOptionsRule : Rule
         if (DebianPackages.Of(major)?.VersionsOf(extension) is { Length: > 0 } versions && !versions.Contains(version))
             context.Report(
                 Descriptor,
-                $"the image of PostgreSQL {major} cannot create {extension} in version {version}. At this release, Debian's package has "
-                    + $"{string.Join(", ", versions.Where(static v => char.IsDigit(v[0])))}. Write one of them, or remove the version",
+                $"the image for PostgreSQL {major} does not contain version {version} of {extension}. As of this HAPostgres release, "
+                    + $"Debian's package has {string.Join(", ", versions.Where(static v => char.IsDigit(v[0])))}. Use an available "
+                    + "version, or remove the version",
                 path
             );
     }
@@ -69,8 +70,8 @@ internal sealed class ExtensionOptionsRule : Rule
         if (DebianPackages.Of(major)?.SchemaOf(extension) is { } required && required != schema)
             context.Report(
                 Descriptor,
-                $"the extension {extension} can only be in the schema \"{required}\", and moving it to \"{schema}\" fails. "
-                    + "Remove the schema",
+                $"the extension {extension} must be installed in the schema \"{required}\" and cannot be moved to \"{schema}\". Remove "
+                    + "the schema option",
                 path
             );
     }

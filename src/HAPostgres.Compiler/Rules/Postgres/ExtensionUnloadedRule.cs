@@ -6,7 +6,7 @@ namespace HAPostgres.Rules;
 internal sealed class ExtensionUnloadedRule : Rule
 {
     public override RuleDescriptor Descriptor { get; } =
-        new("HAPG3044", "An extension works only with a library that is not loaded", RuleSeverity.Error);
+        new("HAPG3044", "Extension requires a library that is not preloaded", RuleSeverity.Error);
 
     public override void Check(RuleContext context)
     {
@@ -24,8 +24,8 @@ internal sealed class ExtensionUnloadedRule : Rule
             string setting = library == "pgaudit" ? "postgres.audit" : "postgres.slowQueries";
             context.Report(
                 Descriptor,
-                $"{setting} needs {library}, and shared_preload_libraries is \"{stated}\": nothing would be logged. "
-                    + $"Add {library} there, or remove shared_preload_libraries, which then follows from what is needed",
+                $"{setting} requires {library}, but shared_preload_libraries is \"{stated}\", so nothing would be logged. Add {library} "
+                    + "to the list, or remove shared_preload_libraries to preload the required libraries automatically",
                 setting,
                 "postgres.parameters.shared_preload_libraries"
             );
@@ -42,9 +42,9 @@ internal sealed class ExtensionUnloadedRule : Rule
                 )
                     context.Report(
                         Descriptor,
-                        $"the extension {extension} needs its library from PostgreSQL's start on, and shared_preload_libraries is "
-                            + $"\"{stated}\": it would be created, and fail when it is used. Add {extension} there, or remove "
-                            + "shared_preload_libraries, which then follows from the extensions",
+                        $"the extension {extension} must be preloaded, but shared_preload_libraries is \"{stated}\", so the extension "
+                            + $"would fail when it is used. Add {extension} to the list, or remove shared_preload_libraries to preload "
+                            + "the required libraries automatically",
                         $"postgres.databases[{i}].extensions[{j}]",
                         "postgres.parameters.shared_preload_libraries"
                     );

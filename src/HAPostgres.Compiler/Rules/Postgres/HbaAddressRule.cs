@@ -6,7 +6,7 @@ namespace HAPostgres.Rules;
 internal sealed class HbaAddressRule : Rule
 {
     public override RuleDescriptor Descriptor { get; } =
-        new("HAPG3048", "pg_hba line with an address that no client has", RuleSeverity.Warning);
+        new("HAPG3048", "pg_hba line cannot match clients by address", RuleSeverity.Warning);
 
     public override void Check(RuleContext context)
     {
@@ -24,9 +24,9 @@ internal sealed class HbaAddressRule : Rule
         if (lines.Length > 0)
             context.Report(
                 Descriptor,
-                $"the line is for {lines[0].Line.Address}, but every session reaches PostgreSQL through a proxy and has the proxy's "
-                    + $"address, in the network {context.Topology.Networks.Backend}: the line distinguishes no clients. Write samenet, "
-                    + "and distinguish clients by role and database",
+                $"the line matches {lines[0].Line.Address}, but PostgreSQL sees only the address of HAProxy in the network "
+                    + $"{context.Topology.Networks.Backend}, not client addresses. Use samenet, and distinguish clients by role and "
+                    + "database",
                 [.. lines.Select(static l => l.Path)]
             );
     }

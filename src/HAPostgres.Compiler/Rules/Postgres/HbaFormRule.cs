@@ -15,7 +15,8 @@ internal sealed class HbaFormRule : Rule
             if (fault is not null)
                 context.ReportUnusable(
                     Descriptor,
-                    $"\"{line}\": the line {fault}. With it a member would not start, and one that runs would keep its old lines",
+                    $"the line \"{line}\" {fault}. With an invalid line, PostgreSQL does not start, and a running member keeps its "
+                        + "previous rules",
                     path
                 );
         }

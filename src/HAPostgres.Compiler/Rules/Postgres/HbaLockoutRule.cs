@@ -22,24 +22,24 @@ internal sealed class HbaLockoutRule : Rule
             if (line.Method == "reject")
                 context.ReportUnusable(
                     Descriptor,
-                    "this line refuses every role in every database, and it comes before the cluster's own line, which lets all roles "
-                        + "in with their passwords: no application could log in. Remove it, or let the applications in above it, as in "
-                        + $"\"hostssl all {(postgres.Roles.Count > 0 ? postgres.Roles[0].Name : "app")} samenet scram-sha-256\"",
+                    "this line rejects every role in every database and precedes the built-in line for password authentication, so no "
+                        + "application could log in. Remove it, or add a line for the applications above it, such as \"hostssl all "
+                        + $"{(postgres.Roles.Count > 0 ? postgres.Roles[0].Name : "app")} samenet scram-sha-256\"",
                     path
                 );
             else if (line.Method is not ("scram-sha-256" or "md5" or "trust"))
                 context.ReportUnusable(
                     Descriptor,
-                    $"this line asks all roles for {line.Method}, and PgBouncer can authenticate by SCRAM only: no application "
-                        + $"could log in through it. Name the roles that log in directly, as in \"{line.Type} all ldap_users samenet "
-                        + $"{line.Method}\"",
+                    $"this line requires {line.Method} for all roles, but PgBouncer can authenticate only with SCRAM. No application "
+                        + $"could log in through PgBouncer. List only the roles that connect directly, as in \"{line.Type} all ldap_users "
+                        + $"samenet {line.Method}\"",
                     path
                 );
             else if (line.Options.Any(static o => o.Name == "clientcert"))
                 context.ReportUnusable(
                     Descriptor,
-                    "this line asks all roles for a client certificate, and sessions of the pool have none: no application "
-                        + "could log in through it. Name the roles that log in directly",
+                    "this line requires a client certificate for all roles, but pooled connections do not present one. No application "
+                        + "could log in through PgBouncer. List only the roles that connect directly",
                     path
                 );
             return;

@@ -22,8 +22,8 @@ internal sealed class HbaShadowRule : Rule
             if (covering is int earlier && !line.DoesTheSameAs(lines[earlier].Line))
                 context.Report(
                     Descriptor,
-                    $"PostgreSQL takes the first line that matches, and \"{lines[earlier].Line.Text}\" above matches whatever this one "
-                        + "does; put this one first, or remove it",
+                    $"this line is unreachable, because PostgreSQL uses the first matching line and \"{lines[earlier].Line.Text}\" "
+                        + "already matches all of its connections. Move this line above that line, or remove it",
                     lines[i].Path,
                     lines[earlier].Path
                 );
@@ -38,8 +38,8 @@ internal sealed class HbaShadowRule : Rule
         if (own.Count > 0)
             context.Report(
                 Descriptor,
-                $"{string.Join(" and ", own[0].Line.Roles.Select(static r => r.Text))} belongs to the cluster itself, whose lines come "
-                    + "before all of these; remove this one",
+                "this line is unreachable, because the built-in lines for the cluster's internal roles "
+                    + $"({string.Join(", ", own[0].Line.Roles.Select(static r => r.Text))}) precede postgres.hba. Remove the line",
                 [.. own.Select(static l => l.Path)]
             );
     }

@@ -15,15 +15,16 @@ internal sealed class HiddenDeadLinkRule : Rule
             if (timeout.Milliseconds == 0)
                 context.Report(
                     Descriptor,
-                    $"{name} is 0, so {consequence} for as long as TCP takes, which can be many minutes. Remove it: the default is 15s",
+                    $"{name} is 0, so {consequence} until TCP times out, which can take many minutes. Remove the parameter (the default "
+                        + "is 15s)",
                     $"postgres.parameters.{name}"
                 );
             // PostgreSQL's own 60 s is what most files say, and Patroni drops a lost replica sooner.
             else if (timeout > failover && timeout > s_builtIn)
                 context.Report(
                     Descriptor,
-                    $"{name} is {timeout}, longer than the {failover} that a whole failover takes at most, and {consequence} for that "
-                        + "time. Remove it: the default is 15s",
+                    $"{name} is {timeout}, longer than the maximum failover time of {failover}. Until the timeout expires, {consequence}. "
+                        + "Remove the parameter (the default is 15s)",
                     $"postgres.parameters.{name}"
                 );
         }
@@ -33,7 +34,7 @@ internal sealed class HiddenDeadLinkRule : Rule
 
     private static readonly (string Name, string Consequence)[] s_sides =
     [
-        ("wal_sender_timeout", "commits wait for a synchronous replica whose host is gone"),
-        ("wal_receiver_timeout", "a replica waits for a leader whose host is gone, and falls behind"),
+        ("wal_sender_timeout", "commits wait for an unreachable synchronous replica"),
+        ("wal_receiver_timeout", "a replica waits for an unreachable leader and falls behind"),
     ];
 }

@@ -3,7 +3,7 @@ namespace HAPostgres.Rules;
 internal sealed class IdleParameterRule : Rule
 {
     public override RuleDescriptor Descriptor { get; } =
-        new("HAPG3085", "Parameter has no effect while another one is off", RuleSeverity.Warning);
+        new("HAPG3085", "Parameter is disabled by another parameter", RuleSeverity.Warning);
 
     public override void Check(RuleContext context)
     {
@@ -17,7 +17,7 @@ internal sealed class IdleParameterRule : Rule
             string reason = postgres.FindParameter(other)?.Value ?? postgres.Setting(other);
             context.Report(
                 Descriptor,
-                $"{name} does nothing while {other} is {reason}. Change {other}, or remove {name}",
+                $"{name} has no effect while {other} is {reason}. Change {other}, or remove {name}",
                 $"postgres.parameters.{name}",
                 $"postgres.parameters.{other}"
             );

@@ -14,9 +14,9 @@ internal sealed class IdleSessionTimeoutRule : Rule
         if (topology.Postgres.Time("idle_session_timeout") is { Milliseconds: > 0 } timeout && timeout <= kept)
             context.Report(
                 Descriptor,
-                $"idle_session_timeout {timeout} is not longer than serverIdleTimeout {kept}: PostgreSQL ends connections that the pool "
-                    + "means to give to the next client, which gets an error. Lower serverIdleTimeout below it, or set it only for roles "
-                    + "that do not use the pool",
+                $"idle_session_timeout {timeout} is not longer than serverIdleTimeout {kept}. PostgreSQL terminates idle connections that "
+                    + "PgBouncer would reuse, so clients can get errors. Lower serverIdleTimeout, or set idle_session_timeout only for "
+                    + "roles that do not use PgBouncer",
                 "postgres.parameters.idle_session_timeout",
                 "pgbouncer.serverIdleTimeout"
             );

@@ -49,7 +49,7 @@ internal sealed class IneffectiveRoleOptionRule : Rule
             if (option is not null)
                 yield return (
                     option,
-                    $"the role has \"login\": false, and its members do not inherit {option}. Set it on the members"
+                    $"the role has \"login\": false, and its members do not inherit {option}. Set the option on each member"
                         + (
                             option is "settings" or "createDatabase" or "createRole"
                                 ? ", or suppress this warning if an application uses it after SET ROLE"
@@ -73,7 +73,7 @@ internal sealed class IneffectiveRoleOptionRule : Rule
                     + "poolSize, or lower minPoolSize"
             );
         if (role is { DisablePassword: true, ValidUntil: not null })
-            yield return ("validUntil", "validUntil expires only a password, and the role has disablePassword. Remove validUntil");
+            yield return ("validUntil", "validUntil applies only to a password, but the role has disablePassword. Remove validUntil");
         PostgresTopology postgres = context.Topology.Postgres;
         if (role.Replication && postgres.Setting("wal_level") != "logical" && !HasPhysicalAccess(context))
             yield return (

@@ -25,7 +25,7 @@ internal sealed class IneffectiveSessionSettingRule : Rule
         foreach (string name in s_ofTransaction)
             context.Report(
                 Descriptor,
-                $"{name} applies to the current transaction only. Write default_{name}",
+                $"{name} applies to the current transaction only. Use default_{name}",
                 $"postgres.parameters.{name}"
             );
     }

@@ -11,8 +11,8 @@ internal sealed class KeepaliveTooLateRule : Rule
         if (idle > ForgottenAfter)
             context.Report(
                 Descriptor,
-                $"tcp_keepalives_idle is {idle}s, and IPVS drops an idle connection after {ForgottenAfter}s: a client that "
-                    + "was cut off keeps its locks until then. Remove it: the default is 60s",
+                $"tcp_keepalives_idle is {idle}s, but IPVS drops idle connections after {ForgottenAfter}s. The disconnected session holds "
+                    + "its locks until the keepalive fails. Remove the parameter (the default is 60s)",
                 "postgres.parameters.tcp_keepalives_idle"
             );
     }

@@ -5,7 +5,7 @@ namespace HAPostgres.Rules;
 internal sealed class LibraryLoadedLateRule : Rule
 {
     public override RuleDescriptor Descriptor { get; } =
-        new("HAPG3088", "A library is loaded at login and works only from PostgreSQL's start on", RuleSeverity.Warning);
+        new("HAPG3088", "Library must be loaded at server start, not at login", RuleSeverity.Warning);
 
     public override void Check(RuleContext context)
     {
@@ -15,8 +15,8 @@ internal sealed class LibraryLoadedLateRule : Rule
         foreach (string library in late.Except(early).Where(ImageExtensions.NeedsLibrary))
             context.Report(
                 Descriptor,
-                $"{AtLogin} loads {library} at each login, and it must be loaded when PostgreSQL starts: it does nothing, or refuses the "
-                    + $"login. Write {library} in shared_preload_libraries",
+                $"{AtLogin} loads {library} at login, but this library must be loaded at server start. Otherwise it has no effect or "
+                    + $"causes logins to fail. Move {library} to shared_preload_libraries",
                 $"postgres.parameters.{AtLogin}"
             );
     }

@@ -29,19 +29,19 @@ internal sealed class LibraryNotInImageRule : Rule
             if (parameter == CommitModule.Parameter)
                 context.ReportUnusable(
                     Descriptor,
-                    $"{parameter} lists \"{library}\", but $libdir/plugins in the HAPostgres image contains only {CommitModule.Library}: "
-                        + "no session would start. Use session_preload_libraries",
+                    $"{parameter} lists \"{library}\", but $libdir/plugins in the HAPostgres image contains only {CommitModule.Library}, "
+                        + "so no session would start. Use session_preload_libraries",
                     $"postgres.parameters.{parameter}"
                 );
             else if (!image.HasLibrary(library))
                 context.Report(
                     Descriptor,
-                    $"{parameter} names \"{library}\", which HAPostgres's own image of PostgreSQL {postgres.Version} does not have: "
+                    $"{parameter} lists \"{library}\", which is not in the HAPostgres image for PostgreSQL {postgres.Version}, so "
                         + $"{Consequence(parameter)}. "
                         + (
                             spelling.Nearest(library) is string meant
                                 ? $"Did you mean \"{meant}\"?"
-                                : "Remove it, or name an image of your own in patroni.image"
+                                : "Remove the library, or set patroni.image to a custom image that contains it"
                         ),
                     $"postgres.parameters.{parameter}"
                 );
@@ -56,8 +56,7 @@ internal sealed class LibraryNotInImageRule : Rule
             if (ImageExtensions.MeantLibrary(library, context.Topology.Postgres.Version) is string meant)
                 context.Report(
                     Descriptor,
-                    $"{parameter} names \"{library}\", and no image has a library of that name: {Consequence(parameter)}. Write "
-                        + $"\"{meant}\"",
+                    $"{parameter} lists \"{library}\", which is not the name of a library, so {Consequence(parameter)}. Use \"{meant}\"",
                     $"postgres.parameters.{parameter}"
                 );
         }
@@ -76,7 +75,7 @@ internal sealed class LibraryNotInImageRule : Rule
         parameter switch
         {
             "shared_preload_libraries" => "PostgreSQL would not start",
-            "archive_library" => "the archiver fails again and again, and PostgreSQL keeps its WAL until the disk is full",
+            "archive_library" => "archiving would fail and WAL would accumulate until the disk is full",
             _ => "no session would start",
         };
 }

@@ -33,14 +33,14 @@ internal sealed class LibraryNotLoadedRule : Rule
             if (library is null && spelling.Nearest(prefix) is string meant)
                 context.Report(
                     Descriptor,
-                    $"{name} belongs to no library that HAPostgres knows, and PostgreSQL takes any name with a dot: the value does "
-                        + $"nothing. Did you mean {meant}{name.Substring(prefix.Length)}?",
+                    $"{name} does not belong to a known library. PostgreSQL accepts any name with a dot, so a misspelled parameter has no "
+                        + $"effect. Did you mean {meant}{name.Substring(prefix.Length)}?",
                     path
                 );
             else if (library is not null && !PreloadedLibraries.LoadsByUse(library) && !loaded.Contains(library) && reported.Add(library))
                 context.Report(
                     Descriptor,
-                    $"{name} belongs to {library}, which no parameter loads, so the value does nothing. {Remedy(context, library)}",
+                    $"{name} has no effect, because the library {library} is not loaded. {Remedy(context, library)}",
                     path,
                     "postgres.parameters.shared_preload_libraries"
                 );
@@ -49,8 +49,7 @@ internal sealed class LibraryNotLoadedRule : Rule
 
     private static string Remedy(RuleContext context, string library) =>
         context.Manifest.Patroni.Image is null && ImageInventory.Of(context.Topology.Postgres.Version)?.HasLibrary(library) == false
-            ? $"HAPostgres's own image does not have {library} either: remove {library}'s parameters, or name an image that has it in "
-                + "patroni.image"
+            ? $"The HAPostgres image does not contain {library}. Remove its parameters, or set patroni.image to an image that contains it"
             : $"Add {library} to shared_preload_libraries, or remove the parameter";
 
     /// <summary>Others than PostgreSQL's own that, by their manuals, work only when they are loaded at the start.</summary>

@@ -2,7 +2,8 @@ namespace HAPostgres.Rules;
 
 internal sealed class LogLinePrefixRule : Rule
 {
-    public override RuleDescriptor Descriptor { get; } = new("HAPG3031", "log_line_prefix lacks time or process", RuleSeverity.Warning);
+    public override RuleDescriptor Descriptor { get; } =
+        new("HAPG3031", "log_line_prefix is missing the timestamp or process ID", RuleSeverity.Warning);
 
     public override void Check(RuleContext context)
     {
@@ -11,16 +12,16 @@ internal sealed class LogLinePrefixRule : Rule
         bool hasProcess = Escapes(prefix).Any(static e => e is 'p' or 'c');
         string missing = (hasTime, hasProcess) switch
         {
-            (false, false) => "the time (%m) and the process (%p)",
-            (false, true) => "the time (%m)",
-            (true, false) => "the process (%p)",
+            (false, false) => "the timestamp (%m) and the process ID (%p)",
+            (false, true) => "the timestamp (%m)",
+            (true, false) => "the process ID (%p)",
             _ => "",
         };
         if (missing.Length > 0)
             context.Report(
                 Descriptor,
-                $"log_line_prefix \"{prefix}\" lacks {missing}: after a failover the lines of the members cannot be ordered, nor those "
-                    + "of one session found. Write \"%m [%p] %q%u@%d \"",
+                $"log_line_prefix \"{prefix}\" is missing {missing}, so log lines cannot be correlated across members or by session. Use "
+                    + "\"%m [%p] %q%u@%d \"",
                 "postgres.parameters.log_line_prefix"
             );
     }

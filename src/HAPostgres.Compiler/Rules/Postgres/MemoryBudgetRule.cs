@@ -32,8 +32,8 @@ internal sealed class MemoryBudgetRule : Rule
         string sum = string.Join(" + ", parts.Where(static p => p.Term.Size.Bytes > 0).Select(static p => p.Term.Text));
         context.Report(
             Descriptor,
-            $"{sum} = {Gigabytes(total)}, more than {context.Memory.Text}: if all of it is in use at once, the kernel kills "
-                + $"PostgreSQL. The part that is too large is {worst.Term.Text} = {Gigabytes(worst.Term.Size)}. {remedy}",
+            $"{sum} = {Gigabytes(total)}, more than {context.Memory.Text}. If all of this memory is used concurrently, the kernel's OOM "
+                + $"killer terminates PostgreSQL. The main cause is {worst.Term.Text} = {Gigabytes(worst.Term.Size)}. {remedy}",
             [.. parts.SelectMany(static p => p.Term.Paths).Distinct(), context.Memory.Setting]
         );
     }
@@ -56,7 +56,8 @@ internal sealed class MemoryBudgetRule : Rule
                 context.Report(
                     Descriptor,
                     $"{times} x {name} {each} + shared_buffers {buffers} = {Gigabytes(buffers + (each * times))}, more than "
-                        + $"{context.Memory.Text}. If that many sessions use it concurrently, the kernel kills PostgreSQL. Lower {name}"
+                        + $"{context.Memory.Text}. If all of this memory is used concurrently, the kernel's OOM killer terminates "
+                        + $"PostgreSQL. Lower {name}"
                         + (times > 1 ? ", or set a lower connectionLimit" : ""),
                     $"postgres.parameters.{name}",
                     context.Memory.Setting

@@ -25,8 +25,8 @@ internal sealed class MemoryWithoutUnitRule : Rule
             )
                 context.Report(
                     Descriptor,
-                    $"{parameter.Key} is {parameter.Value.Trim()} without a unit, which PostgreSQL counts in {facts.Unit}: "
-                        + $"{size}, less than {usual}, which is usual at the least. Write the unit, as in \"{count}MB\"",
+                    $"{parameter.Key} is {parameter.Value.Trim()} without a unit, so PostgreSQL reads it in units of {facts.Unit}. The "
+                        + $"result is {size}, below the usual minimum of {usual}. Add a unit, as in \"{count}MB\"",
                     $"postgres.parameters.{parameter.Key}"
                 );
         }

@@ -24,16 +24,17 @@ internal sealed class NotInImageRule : Rule
                 "lc_messages" or "default_table_access_method" when context.Session is not null => null,
                 _ when Resolving.StatedParameters.IsAmerican(parameter.Key, parameter.Value) => null,
                 "lc_messages" when !LibcLocale.IsBuiltIn(parameter.Value) =>
-                    "messages but in English, as Patroni and 'logs' read them. Write \"C.UTF-8\"",
+                    "translated messages, because Patroni and 'hapg logs' parse the English text. Use \"C.UTF-8\"",
                 var name when LibcLocale.Parameters.Contains(name) && parameter.Value.Length > 0 => Locale(
                     parameter.Value,
                     postgres.Version
                 ),
                 "timezone_abbreviations" when !image.TimeZoneAbbreviations.Contains(parameter.Value, LibcParsing.IgnoringCase) =>
-                    "file of abbreviations of that name: PostgreSQL would reject it. It has "
+                    "such abbreviation file, so PostgreSQL would reject the value. The available files are "
                         + $"{string.Join(", ", image.TimeZoneAbbreviations)}",
                 "default_table_access_method" when parameter.Value.Length > 0 && parameter.Value != "heap" =>
-                    "library that brings a table access method: every CREATE TABLE would fail. Remove it; \"heap\" is the default",
+                    "library that provides a table access method, so every CREATE TABLE would fail. Remove the parameter (the default is "
+                        + "\"heap\")",
                 _ => null,
             };
             // initdb writes the same locale four times.
@@ -43,7 +44,7 @@ internal sealed class NotInImageRule : Rule
             )
                 context.Report(
                     Descriptor,
-                    $"{parameter.Key} is \"{parameter.Value}\", and HAPostgres's own image of PostgreSQL {postgres.Version} has no {fault}",
+                    $"{parameter.Key} is \"{parameter.Value}\", but the HAPostgres image for PostgreSQL {postgres.Version} has no {fault}",
                     $"postgres.parameters.{parameter.Key}"
                 );
         }
@@ -61,9 +62,9 @@ internal sealed class NotInImageRule : Rule
         )
             return null;
         string meant = Spelling.Nearest(name, image.TimeZones) is string near
-            ? $"did you mean \"{near}\"?"
-            : "write one such as \"Europe/Berlin\" or \"UTC\"";
-        return $"such time zone: PostgreSQL would reject it; {meant}";
+            ? $"Did you mean \"{near}\"?"
+            : "Use a name such as \"Europe/Berlin\" or \"UTC\"";
+        return $"such time zone, so PostgreSQL would reject the value. {meant}";
     }
 
     /// <summary>What is wrong with a locale of the C library, to follow "has no"; null where the image has it, or gets it.</summary>
@@ -73,7 +74,7 @@ internal sealed class NotInImageRule : Rule
             return null;
         string meant = name.Split('.', '@')[0].Replace('-', '_') + ".utf8";
         return Spelling.Nearest(meant, DebianPackages.Of(version)!.Locales) is { } near
-            ? $"such locale; did you mean \"{near.Replace(".utf8", ".UTF-8")}\"?"
-            : "such locale; write one for UTF-8, such as \"de_DE.UTF-8\" or \"C.UTF-8\"";
+            ? $"such locale. Did you mean \"{near.Replace(".utf8", ".UTF-8")}\"?"
+            : "such locale. Use a UTF-8 locale, such as \"de_DE.UTF-8\" or \"C.UTF-8\"";
     }
 }

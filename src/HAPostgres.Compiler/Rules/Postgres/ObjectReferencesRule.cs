@@ -6,8 +6,7 @@ namespace HAPostgres.Rules;
 
 internal sealed class ObjectReferencesRule : Rule
 {
-    public override RuleDescriptor Descriptor { get; } =
-        new("HAPG3086", "A membership, schema or right cannot be made", RuleSeverity.Error);
+    public override RuleDescriptor Descriptor { get; } = new("HAPG3086", "Invalid membership, schema or grant", RuleSeverity.Error);
 
     public override void Check(RuleContext context)
     {
@@ -29,18 +28,19 @@ internal sealed class ObjectReferencesRule : Rule
             {
                 if (!names.Contains(group) && !IsOwn(group, postgres.Version))
                     Report(
-                        $"\"{role.Name}\" is to be a member of \"{group}\", and "
+                        $"\"{role.Name}\" is declared as a member of \"{group}\", but "
                             + (group.StartsWith("pg_", StringComparison.Ordinal) ? OfPredefined(group, postgres.Version) : Missing(group)),
                         $"{path}.memberOf"
                     );
             }
             if (cyclic.Contains(role.Name))
                 Report(
-                    $"\"{role.Name}\" is a member of itself, by way of {string.Join(", ", role.MemberOf)}; remove one",
+                    $"\"{role.Name}\" is a member of itself through {string.Join(", ", role.MemberOf)}. Remove a membership to break the "
+                        + "cycle",
                     $"{path}.memberOf"
                 );
             if (role.ValidUntil is { } day && !IsDay(day))
-                Report($"\"{role.Name}\" is valid until {day}, and there is no such day", $"{path}.validUntil");
+                Report($"validUntil of \"{role.Name}\" is {day}, which is not a valid date. Correct the date", $"{path}.validUntil");
         }
 
         void CheckDatabase(DatabaseTopology database, string path)
@@ -54,47 +54,49 @@ internal sealed class ObjectReferencesRule : Rule
             {
                 if (home is not (null or "pg_catalog") && !declared.Contains(home))
                     Report(
-                        $"the extension \"{extension}\" is to be in the schema \"{home}\", which "
-                            + $"\"{database.Name}\" lacks; "
+                        $"the extension \"{extension}\" uses the schema \"{home}\", which \"{database.Name}\" does not declare. "
                             + (
                                 Parameters.DebianPackages.Of(postgres.Version)?.SchemaOf(extension) is { } own
-                                    ? $"remove the schema, because the extension is always in \"{own}\""
-                                    : "add it to schemas"
+                                    ? $"Remove the schema option, because the extension is always installed in \"{own}\""
+                                    : "Add it to schemas"
                             ),
                         $"{path}.extensions[{database.Extensions.ToList().IndexOf(extension)}].schema"
                     );
             }
             if (database.SqlFiles.Count > 0 && context.Roles.Find(database.Owner) is { HasPassword: false } owner)
                 Report(
-                    $"SQL files run as the database's owner, and \"{database.Owner}\" "
-                        + (owner.IsGroup ? "is a group that cannot log in" : "has no password with which deploy could log in")
-                        + $". Give {database.Name} an owner that can",
+                    $"SQL files run as the database's owner, but \"{database.Owner}\" "
+                        + (owner.IsGroup ? "is a group that cannot log in" : "has no password that deploy can log in with")
+                        + $". Give {database.Name} an owner that can log in with a password",
                     $"{path}.sqlFiles",
                     $"{path}.owner"
                 );
             for (int i = 0; i < database.SqlFiles.Count; i++)
             {
                 if (!files.Add(database.SqlFiles[i]))
-                    Report($"{database.SqlFiles[i]} is listed twice, and each file runs once; remove one", $"{path}.sqlFiles[{i}]");
+                    Report(
+                        $"{database.SqlFiles[i]} is listed twice, but each file runs only once. Remove the duplicate",
+                        $"{path}.sqlFiles[{i}]"
+                    );
             }
             for (int i = 0; i < database.Schemas.Count; i++)
             {
                 SchemaTopology schema = database.Schemas[i];
                 if (schema.Owner != postgres.Superuser && schema.Owner != database.Owner && !names.Contains(schema.Owner))
                     Report(
-                        $"the schema \"{schema.Name}\" is to belong to \"{schema.Owner}\", and {Missing(schema.Owner)}",
+                        $"the owner of the schema \"{schema.Name}\" is \"{schema.Owner}\", but {Missing(schema.Owner)}",
                         $"{path}.schemas[{i}].owner"
                     );
                 if (IsReserved(schema.Name))
-                    Report($"the name of the schema \"{schema.Name}\" is taken; choose another one", $"{path}.schemas[{i}].name");
+                    Report($"the schema name \"{schema.Name}\" is reserved. Choose another name", $"{path}.schemas[{i}].name");
                 else if (!listed.Add(schema.Name))
-                    Report($"the schema \"{schema.Name}\" is listed twice; remove one", $"{path}.schemas[{i}].name");
+                    Report($"the schema \"{schema.Name}\" is listed twice. Remove the duplicate", $"{path}.schemas[{i}].name");
             }
             for (int i = 0; i < database.Grants.Count; i++)
             {
                 GrantTopology grant = database.Grants[i];
                 if (!names.Contains(grant.Role))
-                    Report($"rights are to go to \"{grant.Role}\", and {Missing(grant.Role)}", $"{path}.grants[{i}].role");
+                    Report($"privileges are granted to \"{grant.Role}\", but {Missing(grant.Role)}", $"{path}.grants[{i}].role");
                 if (!available.Contains(grant.Schema))
                     ReportSchema(database, contents, grant, $"{path}.grants[{i}].schema");
             }
@@ -126,15 +128,15 @@ internal sealed class ObjectReferencesRule : Rule
         schema is "information_schema" or "hapostgres" || schema.StartsWith("pg_", StringComparison.Ordinal);
 
     private static string OfPredefined(string group, int version) =>
-        s_likeSuperuser.Contains(group) ? "who is one can become superuser. Remove it"
+        s_likeSuperuser.Contains(group) ? "members of that role can gain superuser privileges. Remove the membership"
         : s_own.TryGetValue(group, out int since)
-            ? $"that role exists only from PostgreSQL {since} on. Remove it, or raise postgres.version"
+            ? $"that role requires PostgreSQL {since} or later. Remove the membership, or raise postgres.version"
         : group == "pg_database_owner" ? "that role cannot have members. Make the role the owner of the database instead"
-        : "PostgreSQL has no such predefined role; "
+        : "PostgreSQL has no such predefined role. "
             + (
                 Spelling.Nearest(group, s_own.Keys) is { } meant
-                    ? $"did you mean \"{meant}\"?"
-                    : $"it has {string.Join(", ", s_own.Keys.Where(r => IsOwn(r, version)))}"
+                    ? $"Did you mean \"{meant}\"?"
+                    : $"The supported roles are {string.Join(", ", s_own.Keys.Where(r => IsOwn(r, version)))}"
             );
 
     private static bool IsDay(string day) =>

@@ -23,11 +23,11 @@ internal sealed class OwnedParameterRule : Rule
             context.ReportUnusable(
                 Descriptor,
                 parameters.Length > 1
-                    ? $"the parameters {names} are set by {owned.Key}: other values are overwritten, or break the cluster where they are "
-                        + $"not. Remove them{use}"
-                    : $"the parameter {names} is \"{parameters[0].Value}\", but it is set by {owned.Key}"
-                        + (own is null or "" ? "" : $", to \"{own}\"")
-                        + $": another value is overwritten, or breaks the cluster where it is not. Remove it{use}",
+                    ? $"the parameters {names} are managed by {owned.Key}. Other values are overwritten or break the cluster. Remove the "
+                        + $"parameters{use}"
+                    : $"the parameter {names} is \"{parameters[0].Value}\", but it is managed by {owned.Key}"
+                        + (own is null or "" ? "" : $". The managed value is \"{own}\"")
+                        + $". Any other value is overwritten or breaks the cluster. Remove the parameter{use}",
                 [.. parameters.Select(static p => $"postgres.parameters.{p.Key}")]
             );
         }
@@ -42,7 +42,7 @@ internal sealed class OwnedParameterRule : Rule
             {
                 if (topology.Backup is null || !s_archiving.Contains(parameter.Key))
                     continue;
-                owner = "HAPostgres, for the backup";
+                owner = "HAPostgres if backups are configured";
             }
             // A value that is in force anyway is no mistake.
             if (
@@ -88,7 +88,7 @@ internal sealed class OwnedParameterRule : Rule
         ["cluster_name"] = "patroni.scope",
         ["data_directory"] = "patroni.dataDirectory",
         ["hba_file"] = "postgres.hba",
-        ["port"] = "pgbouncer.port, haproxy.primaryPort and haproxy.replicasPort, which are the published ones",
+        ["port"] = "pgbouncer.port, haproxy.primaryPort and haproxy.replicasPort for the published ports",
         ["synchronous_standby_names"] = "patroni.synchronousMode",
     };
 
@@ -101,11 +101,11 @@ internal sealed class OwnedParameterRule : Rule
         "archive_timeout",
     };
 
-    private const string Patroni = "Patroni, from the cluster's state";
+    private const string Patroni = "Patroni, based on the cluster state";
 
-    private const string Product = "HAPostgres, from the topology";
+    private const string Product = "HAPostgres, based on the topology";
 
-    private const string Docker = "HAPostgres, which leaves PostgreSQL's log to Docker";
+    private const string Docker = "HAPostgres, which sends the PostgreSQL log to Docker";
 
     /// <summary>
     /// What is said of log files (log_filename …) does nothing while the collector is off, here as everywhere.
@@ -149,10 +149,10 @@ internal sealed class OwnedParameterRule : Rule
         ["ssl_key_file"] = Product,
         ["ssl_passphrase_command"] = Product,
         ["ssl_passphrase_command_supports_reload"] = Product,
-        ["synchronous_standby_names"] = "Patroni, from patroni.synchronousMode",
+        ["synchronous_standby_names"] = "Patroni, which selects the synchronous replicas",
         ["unix_socket_directories"] = Product,
         ["unix_socket_group"] = Product,
         ["unix_socket_permissions"] = Product,
-        ["wal_log_hints"] = "Patroni, which keeps it on for pg_rewind",
+        ["wal_log_hints"] = "Patroni, which enables it for pg_rewind",
     };
 }

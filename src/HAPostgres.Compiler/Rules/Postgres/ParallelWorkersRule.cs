@@ -19,8 +19,8 @@ internal sealed class ParallelWorkersRule : Rule
             context.Report(
                 Descriptor,
                 FormattableString.Invariant(
-                    $"one query may have max_parallel_workers_per_gather {each} workers, and a host has {processors} "
-                ) + "processors: they wait for each other, and the query is slower than with fewer. Write at most as many",
+                    $"max_parallel_workers_per_gather is {each}, but the smallest host has a CPU count of {processors}. "
+                ) + "The workers compete for CPU time, which slows the query down. Use at most one worker per CPU",
                 PerQuery,
                 "hosts"
             );
@@ -38,8 +38,8 @@ internal sealed class ParallelWorkersRule : Rule
                     continue;
                 context.Report(
                     Descriptor,
-                    $"{name} is {workers}, but {limit} allows {allowed} in all; {Consequence(name)} workers that are never started. "
-                        + $"Raise {limit} to {workers} or more, or lower {name} to {allowed}",
+                    $"{name} is {workers}, but {limit} allows {allowed} in total, so {Consequence(name)} workers that never start. Raise "
+                        + $"{limit} to {workers} or more, or lower {name} to {allowed}",
                     $"postgres.parameters.{name}",
                     $"postgres.parameters.{limit}"
                 );

@@ -12,8 +12,8 @@ internal sealed class ParameterMinimumRule : Rule
             if (postgres.Number(name, minimum) is int value && value < minimum)
                 context.ReportUnusable(
                     Descriptor,
-                    $"{name} is {value}, below the {minimum} that Patroni needs; Patroni would silently use its own default of {instead}. "
-                        + $"Write {minimum} or more, or remove it",
+                    $"{name} is {value}, below Patroni's minimum of {minimum}. Patroni would silently use its default of {instead}. Set "
+                        + $"the parameter to {minimum} or more, or remove it",
                     $"postgres.parameters.{name}"
                 );
         }
@@ -21,16 +21,16 @@ internal sealed class ParameterMinimumRule : Rule
         if (postgres.Memory("wal_keep_size", s_kept) is { Bytes: > 0 } kept && kept < s_kept)
             context.ReportUnusable(
                 Descriptor,
-                $"wal_keep_size is {kept}, below the {s_kept} that Patroni needs; Patroni would silently use its own default of 128MB. "
-                    + "Remove it: slots keep WAL for replicas",
+                $"wal_keep_size is {kept}, below Patroni's minimum of {s_kept}. Patroni would silently use its default of 128MB. Remove "
+                    + "the parameter, because replication slots already retain WAL for the replicas",
                 "postgres.parameters.wal_keep_size"
             );
         // "archive" and "hot_standby" are old names of "replica".
         if (postgres.Setting("wal_level") is not ("replica" or "logical"))
             context.Report(
                 Descriptor,
-                $"wal_level is \"{postgres.FindParameter("wal_level")!.Value}\", with which nothing can be replicated; write \"replica\" "
-                    + "or \"logical\", or remove it",
+                $"wal_level is \"{postgres.FindParameter("wal_level")!.Value}\", which does not support replication. Set it to "
+                    + "\"replica\" or \"logical\", or remove it",
                 "postgres.parameters.wal_level"
             );
     }

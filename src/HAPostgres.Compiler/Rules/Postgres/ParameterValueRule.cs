@@ -22,10 +22,10 @@ internal sealed class ParameterValueRule : Rule
                 continue;
             string consequence = ofModule is null
                 ? $"PostgreSQL {version} would not start"
-                : $"{library} would keep its default of \"{facts.BuiltIn}\", with a warning in the log";
+                : $"{library} would log a warning and keep its default of \"{facts.BuiltIn}\"";
             context.ReportUnusable(
                 Descriptor,
-                $"{parameter.Key} is \"{parameter.Value}\", and {consequence}: the value {verdict.Reason}",
+                $"{parameter.Key} is \"{parameter.Value}\", so {consequence}. The value {verdict.Reason}",
                 $"postgres.parameters.{parameter.Key}"
             );
         }

@@ -4,7 +4,7 @@ namespace HAPostgres.Rules;
 
 internal sealed class PlannerRule : Rule
 {
-    public override RuleDescriptor Descriptor { get; } = new("HAPG3077", "Impossible planner setting", RuleSeverity.Warning);
+    public override RuleDescriptor Descriptor { get; } = new("HAPG3077", "Planner setting causes poor query plans", RuleSeverity.Warning);
 
     public override void Check(RuleContext context)
     {
@@ -14,8 +14,8 @@ internal sealed class PlannerRule : Rule
             if (context.IsBroad && s_methods.Contains(name) && postgres.Setting(name) == "off")
                 context.Report(
                     Descriptor,
-                    $"{name} is off for every query: where only this kind of plan is good, the planner takes one that "
-                        + "can be many times slower. Remove it, and set it in the session whose query needs it",
+                    $"{name} is off for every query, so queries that need this plan type can be many times slower. Remove the parameter, "
+                        + "and set it only in the sessions that need it",
                     $"postgres.parameters.{name}"
                 );
         }
@@ -26,8 +26,10 @@ internal sealed class PlannerRule : Rule
         )
             context.Report(
                 Descriptor,
-                FormattableString.Invariant($"random_page_cost {random} is below seq_page_cost {sequential}: ")
-                    + FormattableString.Invariant($"no disk reads a random page faster than the next one. Write {sequential} or more"),
+                FormattableString.Invariant($"random_page_cost {random} is below seq_page_cost {sequential}, ")
+                    + FormattableString.Invariant(
+                        $"but random reads are never faster than sequential reads. Set it to {sequential} or more"
+                    ),
                 "postgres.parameters.random_page_cost",
                 "postgres.parameters.seq_page_cost"
             );
@@ -43,9 +45,9 @@ internal sealed class PlannerRule : Rule
         )
             context.Report(
                 Descriptor,
-                $"effective_cache_size {cache} is less than shared_buffers {buffers}, which is part of it: the planner avoids indexes "
-                    + "that are in memory. Write about 70 % of the member's memory limit, "
-                    + $"{Resolving.HostSizes.WholeMegabytes(context.Topology.Patroni.Resources.MemoryLimit * 7 / 10)}, or leave it out",
+                $"effective_cache_size {cache} is less than shared_buffers {buffers}, which it should include, so the planner avoids "
+                    + "indexes that are cached. Set it to about 70% of the member's memory limit, "
+                    + $"{Resolving.HostSizes.WholeMegabytes(context.Topology.Patroni.Resources.MemoryLimit * 7 / 10)}, or remove it",
                 "postgres.parameters.effective_cache_size",
                 "postgres.parameters.shared_buffers"
             );

@@ -3,7 +3,7 @@ namespace HAPostgres.Rules;
 internal sealed class PreloadOrderRule : Rule
 {
     public override RuleDescriptor Descriptor { get; } =
-        new("HAPG3081", "shared_preload_libraries are in an order that does not work", RuleSeverity.Warning);
+        new("HAPG3081", "Wrong library order in shared_preload_libraries", RuleSeverity.Warning);
 
     public override void Check(RuleContext context)
     {
@@ -13,7 +13,7 @@ internal sealed class PreloadOrderRule : Rule
         string[] loaded = [.. context.Libraries.Where(static l => l.Parameter == "shared_preload_libraries").Select(static l => l.Library)];
         int citus = Array.IndexOf(loaded, "citus");
         if (citus > 0)
-            Report(context, loaded, "citus", "citus refuses to be loaded after another library: PostgreSQL would not start", 0);
+            Report(context, loaded, "citus", "citus must be loaded first, or PostgreSQL does not start", 0);
         int statements = Array.IndexOf(loaded, Statements);
         foreach ((string library, bool needed, string consequence) in s_followers)
         {
@@ -29,7 +29,7 @@ internal sealed class PreloadOrderRule : Rule
         right.Insert(at, library);
         context.Report(
             Descriptor,
-            $"shared_preload_libraries is \"{string.Join(", ", loaded)}\": {consequence}. Write \"{string.Join(", ", right)}\"",
+            $"shared_preload_libraries is \"{string.Join(", ", loaded)}\", but {consequence}. Use \"{string.Join(", ", right)}\"",
             "postgres.parameters.shared_preload_libraries",
             "postgres.databases"
         );
@@ -40,8 +40,12 @@ internal sealed class PreloadOrderRule : Rule
     /// <summary>The libraries' own manuals: what each does where pg_stat_statements comes later, or is needed and not there.</summary>
     private static readonly (string Library, bool Needed, string Consequence)[] s_followers =
     [
-        ("pg_stat_kcache", true, "pg_stat_kcache counts what pg_stat_statements identifies, which has to be loaded before it"),
-        ("pg_stat_monitor", false, "pg_stat_monitor has to be loaded after pg_stat_statements, else one of the two collects nothing"),
-        ("pg_wait_sampling", false, "pg_wait_sampling loses the identifiers of utility statements where pg_stat_statements comes after it"),
+        ("pg_stat_kcache", true, "pg_stat_kcache depends on pg_stat_statements and must be loaded after it"),
+        ("pg_stat_monitor", false, "pg_stat_monitor must be loaded after pg_stat_statements, or one of them collects nothing"),
+        (
+            "pg_wait_sampling",
+            false,
+            "pg_wait_sampling must be loaded after pg_stat_statements, or it loses the query IDs of utility statements"
+        ),
     ];
 }

@@ -17,8 +17,8 @@ internal sealed class QueryIdentifiersOffRule : Rule
         )
             context.Report(
                 Descriptor,
-                "compute_query_id is off, and pg_stat_statements, which is loaded, counts only statements with an identifier. Remove "
-                    + "compute_query_id: \"auto\" computes them where they are needed",
+                "compute_query_id is off, but pg_stat_statements tracks only statements that have a query identifier. Remove "
+                    + "compute_query_id. Its default, \"auto\", computes identifiers when they are needed",
                 "postgres.parameters.compute_query_id",
                 "postgres.parameters.shared_preload_libraries"
             );
@@ -29,8 +29,8 @@ internal sealed class QueryIdentifiersOffRule : Rule
         )
             context.Report(
                 Descriptor,
-                "pg_stat_statements.track is none: the library takes its memory and counts no statement. Remove the parameter "
-                    + "(\"top\"), or the library",
+                "pg_stat_statements.track is none, so the library allocates memory but tracks no statements. Remove the parameter (the "
+                    + "default is \"top\") or the library",
                 "postgres.parameters.pg_stat_statements.track"
             );
     }

@@ -14,8 +14,8 @@ internal sealed class ReadOnlyByDefaultRule : Rule
         else
             context.Report(
                 Descriptor,
-                "default_transaction_read_only is on for all sessions: the leader refuses writes, even those with which the cluster makes "
-                    + "its own roles. Remove it, or set it for a role: ALTER ROLE … SET default_transaction_read_only = on",
+                "default_transaction_read_only is on for all sessions, so the leader rejects writes. Remove the parameter, or move it to "
+                    + "the settings of a read-only role",
                 "postgres.parameters.default_transaction_read_only"
             );
     }

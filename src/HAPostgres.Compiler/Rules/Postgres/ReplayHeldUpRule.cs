@@ -18,16 +18,17 @@ internal sealed class ReplayHeldUpRule : Rule
         string[] held = [.. s_delays.Where(IsTooLong)];
         if (held.Length == 0)
             return;
-        string values = string.Join(" and ", held.Select(n => $"{n} is {topology.Postgres.Time(n)?.ToString() ?? "-1, without limit"}"));
+        string values = string.Join(" and ", held.Select(n => $"{n} is {topology.Postgres.Time(n)?.ToString() ?? "-1 (unlimited)"}"));
         context.Report(
             Descriptor,
-            $"{values}: for so long a query on a replica may delay WAL replay, and "
+            $"{values}, so a long query on a replica can block WAL replay. "
                 + (
                     commitsWait
-                        ? "with synchronous_commit remote_apply every commit waits for that"
-                        : $"a replica is promoted only when it has replayed all of its WAL, while everything else takes {failover} at most"
+                        ? "With synchronous_commit remote_apply, every commit waits for replay"
+                        : "A replica must replay all WAL before promotion, which delays a failover that otherwise takes at most "
+                            + $"{failover}"
                 )
-                + ". Write 30s, the default; hot_standby_feedback avoids most conflicts",
+                + ". Use the default of 30s, and rely on hot_standby_feedback to avoid most recovery conflicts",
             [.. held.Select(static n => $"postgres.parameters.{n}"), "objectives.recoveryTime"]
         );
 

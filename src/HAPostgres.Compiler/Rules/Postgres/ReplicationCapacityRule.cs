@@ -15,23 +15,23 @@ internal sealed class ReplicationCapacityRule : Rule
         int copy = permanent > 0 ? 2 : 1,
             senders = postgres.Number("max_wal_senders", 10),
             needed = replicas + copy + permanent;
-        string readers = permanent > 0 ? $" + {permanent} readers of patroni.slots" : "";
+        string readers = permanent > 0 ? $" + {permanent} consumers of patroni.slots" : "";
         if (replicas > 0 && senders < needed)
             context.Report(
                 Descriptor,
-                $"max_wal_senders is {senders}, but {replicas} replicas{readers} + {copy} for rebuilding one of them = {needed}; a "
-                    + $"lost replica could not come back. Write {needed} or more, or remove it",
+                $"max_wal_senders is {senders}, but the cluster needs {replicas} replicas{readers} + {copy} for rebuilding a replica = "
+                    + $"{needed}. A failed replica could not be rebuilt. Set the parameter to {needed} or more, or remove it",
                 "postgres.parameters.max_wal_senders",
                 "patroni.members",
                 "patroni.slots"
             );
         int slots = postgres.Number("max_replication_slots", 10);
-        string others = permanent > 0 ? $", and {permanent} in patroni.slots" : "";
+        string others = permanent > 0 ? $" + {permanent} in patroni.slots" : "";
         if (slots < replicas + permanent)
             context.Report(
                 Descriptor,
-                $"max_replication_slots is {slots}, but there are {replicas} replicas, and Patroni keeps a slot for "
-                    + $"each{others}: {replicas + permanent}. Write {replicas + permanent} or more, or remove it",
+                $"max_replication_slots is {slots}, but Patroni needs {replicas + permanent} ({replicas} for the replicas{others}). Set "
+                    + $"the parameter to {replicas + permanent} or more, or remove it",
                 "postgres.parameters.max_replication_slots",
                 "patroni.members"
             );

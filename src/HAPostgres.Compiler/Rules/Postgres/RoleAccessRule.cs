@@ -51,8 +51,8 @@ internal sealed class RoleAccessRule : Rule
             if (context.Topology.Patroni.Slots[i] is { Database: { } database } slot && closed.Contains(database))
                 context.Report(
                     Descriptor,
-                    $"no role with replication can connect to \"{database}\" to read the slot \"{slot.Name}\". Add one, such as "
-                        + $"\"{consumers[0]}\", to the grants of that database",
+                    $"no role with replication can connect to \"{database}\" to read the slot \"{slot.Name}\". Add a replication role, "
+                        + $"such as \"{consumers[0]}\", to the grants of that database",
                     $"patroni.slots[{i}].database"
                 );
         }
@@ -65,7 +65,8 @@ internal sealed class RoleAccessRule : Rule
             if (line.Roles.Select(r => context.Roles.Find(r.Text)).FirstOrDefault(static r => r is { IsGroup: true }) is { } group)
                 context.Report(
                     Descriptor,
-                    $"the line matches no login of \"{group.Name}\", which has \"login\": false. Write +{group.Name} to match its members",
+                    $"the line lists \"{group.Name}\", which has \"login\": false and never logs in. Use +{group.Name} to match its "
+                        + "members",
                     path
                 );
         }
@@ -104,25 +105,25 @@ internal sealed class RoleAccessRule : Rule
         if (role.HasPassword && role.ValidUntil is { } day && string.CompareOrdinal(day, FirstDay) < 0)
             return (
                 "validUntil",
-                $"cannot log in: its password expired on {day}. Write a later day, or \"login\": false to disable the role"
+                $"cannot log in: its password expired on {day}. Set a later date, or set \"login\": false to disable the role"
             );
         if ((role.DisablePassword || rejects) && !CanAuthenticate(context.Roles, role, lines))
             return role.DisablePassword
                 ? (
                     "disablePassword",
-                    "cannot log in: it has no password, and no line of postgres.hba authenticates it in another way for its databases. "
-                        + $"Add a line such as \"hostssl all {role.Name} samenet cert\", or remove disablePassword"
+                    "cannot log in: it has no password, and postgres.hba specifies no other authentication method for its databases. Add "
+                        + $"a line such as \"hostssl all {role.Name} samenet cert\", or remove disablePassword"
                 )
                 : (
                     "login",
-                    "cannot log in: a line of postgres.hba rejects all roles before any line accepts this one. Add "
-                        + $"\"hostssl all {role.Name} samenet scram-sha-256\" above that line"
+                    "cannot log in: a line of postgres.hba rejects all roles before any line accepts this role. Add \"hostssl all "
+                        + $"{role.Name} samenet scram-sha-256\" above that line"
                 );
         return connecting?.Contains(role.Name) == false
             ? (
                 "name",
-                "cannot connect to any declared database: only the owner and the roles in \"grants\" may. Add it to the grants of a "
-                    + "database, or make it a member of a role that has access"
+                "cannot connect to any declared database: only the owner and the roles in \"grants\" have the CONNECT privilege. Add it "
+                    + "to the grants of a database, or make it a member of a role that has access"
             )
             : null;
     }

@@ -2,7 +2,7 @@ namespace HAPostgres.Rules;
 
 internal sealed class RoleAttributeRule : Rule
 {
-    public override RuleDescriptor Descriptor { get; } = new("HAPG3090", "A role can do more than its grants say", RuleSeverity.Warning);
+    public override RuleDescriptor Descriptor { get; } = new("HAPG3090", "Role has privileges beyond its grants", RuleSeverity.Warning);
 
     public override void Check(RuleContext context)
     {
@@ -13,18 +13,18 @@ internal sealed class RoleAttributeRule : Rule
             if (role.CreateRole && postgres.Version < 16)
                 context.Report(
                     Descriptor,
-                    $"With PostgreSQL {postgres.Version} CREATEROLE lets {role.Name} give itself every "
-                        + "role but a superuser, and so read all "
-                        + "data and run programs on the server. Declare the other roles in the manifest, or use PostgreSQL 16 or later",
+                    $"in PostgreSQL {postgres.Version}, CREATEROLE allows {role.Name} to grant itself any non-superuser role. It can then "
+                        + "read all data and run programs on the server. Declare the other roles in the manifest, or use PostgreSQL 16 "
+                        + "or later",
                     $"postgres.roles[{i}].createRole",
                     "postgres.version"
                 );
             if (role.Replication)
                 context.Report(
                     Descriptor,
-                    $"REPLICATION lets {role.Name} read all changes of each database that it may connect to, whatever its grants, and "
-                        + "drop replication slots; the pool refuses such a role. Give it only to the role of a tool that connects to the "
-                        + "leader's port, and suppress this with that reason",
+                    $"REPLICATION allows {role.Name} to drop replication slots and to read all changes in every database that it can "
+                        + "connect to, regardless of its grants. PgBouncer rejects such a role. Use it only for a dedicated tool that "
+                        + "connects to haproxy.primaryPort, and suppress this warning with that reason",
                     $"postgres.roles[{i}].replication"
                 );
         }
@@ -43,7 +43,7 @@ internal sealed class RoleAttributeRule : Rule
                 )
                     context.Report(
                         Descriptor,
-                        $"the grant lets \"{grant.Role}\" only read, but as a member of \"{group}\" it can also write. Remove the "
+                        $"the grant to \"{grant.Role}\" is read-only, but the role can write as a member of \"{group}\". Remove the "
                             + "membership or the grant",
                         $"postgres.databases[{i}].grants[{j}].role"
                     );

@@ -2,7 +2,8 @@ namespace HAPostgres.Rules;
 
 internal sealed class RoleConnectionLimitRule : Rule
 {
-    public override RuleDescriptor Descriptor { get; } = new("HAPG3042", "A connection limit does not fit the pools", RuleSeverity.Warning);
+    public override RuleDescriptor Descriptor { get; } =
+        new("HAPG3042", "Connection limit does not match the pool sizes", RuleSeverity.Warning);
 
     public override void Check(RuleContext context)
     {
@@ -36,9 +37,9 @@ internal sealed class RoleConnectionLimitRule : Rule
             if (limit < (long)poolers * each)
                 context.Report(
                     Descriptor,
-                    $"{subject} may have {limit} connections, but the pools of \"{pooled!.Name}\" need up to {poolers} poolers x {each} = "
-                        + $"{(long)poolers * each} in one database. Under load the pools stay below that size, and can use the whole "
-                        + "limit, so that PostgreSQL rejects further connections. "
+                    $"{subject} is limited to {limit} connections, but the pools of \"{pooled!.Name}\" need up to {poolers} poolers x "
+                        + $"{each} = {(long)poolers * each} in one database. Under load, the pools cannot reach that size. They can also "
+                        + "exhaust the limit, and PostgreSQL then rejects further connections. "
                         + (
                             limit < poolers
                                 ? "Each pooler needs one connection, so connect to haproxy.primaryPort and suppress this warning"
@@ -52,8 +53,8 @@ internal sealed class RoleConnectionLimitRule : Rule
             else if (limit > free)
                 context.Report(
                     Descriptor,
-                    $"{subject} may have {limit} connections, but max_connections less the reserved ones is {free}: the limit "
-                        + "limits nothing. Lower it, or remove it",
+                    $"{subject} is limited to {limit} connections, but max_connections allows only {free} unreserved connections, so the "
+                        + "limit has no effect. Lower or remove connectionLimit",
                     $"{path}.connectionLimit",
                     "postgres.parameters.max_connections"
                 );

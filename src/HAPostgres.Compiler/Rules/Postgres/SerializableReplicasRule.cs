@@ -14,9 +14,9 @@ internal sealed class SerializableReplicasRule : Rule
         if (topology.Patroni.Members.Count > 1 && topology.Postgres.Setting("default_transaction_isolation") == "serializable")
             context.Report(
                 Descriptor,
-                "default_transaction_isolation is \"serializable\", which a replica cannot do: every query there fails"
-                    + (context.Session is null ? ", Patroni's own among them" : ", including those of the read pools")
-                    + ". Set it for roles or databases that only the leader serves, or write \"repeatable read\"",
+                "default_transaction_isolation is \"serializable\", which hot standbys do not support. Every query on a replica fails"
+                    + (context.Session is null ? ", including Patroni's queries" : ", including queries through the read pools")
+                    + ". Set it only for roles or databases that are not used on replicas, or use \"repeatable read\"",
                 "postgres.parameters.default_transaction_isolation"
             );
     }

@@ -6,7 +6,7 @@ namespace HAPostgres.Rules;
 
 internal sealed class SessionSettingRule : Rule
 {
-    public override RuleDescriptor Descriptor { get; } = new("HAPG3087", "No session can begin with this setting", RuleSeverity.Error);
+    public override RuleDescriptor Descriptor { get; } = new("HAPG3087", "Invalid role or database setting", RuleSeverity.Error);
 
     public override void Check(RuleContext context)
     {
@@ -26,7 +26,7 @@ internal sealed class SessionSettingRule : Rule
                 if (objection is not null)
                     context.ReportUnusable(
                         Descriptor,
-                        $"{scope.Role?.Name ?? scope.Database!.Name} cannot have {setting.Name} \"{setting.Value}\": {objection}",
+                        $"cannot set {setting.Name} to \"{setting.Value}\" for {scope.Role?.Name ?? scope.Database!.Name}: {objection}",
                         $"{scope.Path}.settings.{setting.Name}"
                     );
             }
@@ -41,20 +41,20 @@ internal sealed class SessionSettingRule : Rule
                 && part.All(static c => c is '_' or '$' or > '\x7f' || char.IsLetterOrDigit(c))
             )
             ? null
-            : "the parts of a custom name consist of letters, digits and underscores, and do not start with a digit";
+            : "each part of a custom parameter name must consist of letters, digits and underscores, and must not start with a digit";
 
     private static string? OfRole(RuleContext context, SessionScope scope, string value) =>
         value == "none" || (scope.Role is { } role && context.Roles.WithGroups(role.Name).Contains(value))
             ? null
-            : "a session can begin as another role only where its own is a member of that. Write it in the settings of a role, "
-                + "and in its memberOf";
+            : "a session can switch to another role only if its login role is a member of that role. Use this setting on a role, and add "
+                + "the target role to its memberOf";
 
     private static string? Objection(ParameterCatalog catalog, Spelling spelling, int version, PostgresParameter setting) =>
         catalog.Find(setting.Name) is not { } facts
-            ? $"PostgreSQL {version} has no such parameter; "
-                + (spelling.Nearest(setting.Name) is { } meant ? $"did you mean \"{meant}\"?" : "remove it")
+            ? $"PostgreSQL {version} has no such parameter. "
+                + (spelling.Nearest(setting.Name) is { } meant ? $"Did you mean \"{meant}\"?" : "Remove the setting")
         : facts.Context is not (ParameterContext.User or ParameterContext.Superuser)
-            ? "it is one for the whole server. Move it to postgres.parameters"
+            ? "the parameter can only be set for the whole server. Move it to postgres.parameters"
         : ParameterJudge.Judge(facts, version, setting.Value) is { Outcome: ParameterOutcome.Refused } verdict
             ? $"the value {verdict.Reason}"
         : null;

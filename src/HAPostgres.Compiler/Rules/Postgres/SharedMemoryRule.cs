@@ -16,14 +16,14 @@ internal sealed class SharedMemoryRule : Rule
             return;
         ByteSize limit = topology.Patroni.Resources.MemoryLimit;
         IReadOnlyList<MemoryTerm> parts = context.SharedMemory;
-        string sum = string.Join(" + ", parts.Where(p => p.Size * 100 > limit).Select(static p => $"{p.Text} = {Megabytes(p.Size)}"));
+        string sum = string.Join(", ", parts.Where(p => p.Size * 100 > limit).Select(static p => $"{p.Text} = {Megabytes(p.Size)}"));
         context.Report(
             Descriptor,
-            $"PostgreSQL allocates {sum}, with smaller parts {Megabytes(Total(parts))} of shared memory, and its "
-                + $"limit is lower: {context.Memory.Text}. The kernel kills PostgreSQL when it is used. "
-                + (context.Memory is { IsWritten: false, IsAssumed: true } ? "State the \"memory\" of every host, or lower " : "Lower ")
-                + $"{parts[0].Parameters[0]}; "
-                + $"shared_buffers is best at a quarter of the limit, {Resolving.HostSizes.WholeMegabytes(limit / 4)}",
+            $"PostgreSQL allocates {Megabytes(Total(parts))} of shared memory, more than {context.Memory.Text}. The total includes {sum}. "
+                + "The kernel's OOM killer terminates PostgreSQL once this memory is used. "
+                + (context.Memory is { IsWritten: false, IsAssumed: true } ? "Set \"memory\" for every host, or lower " : "Lower ")
+                + $"{parts[0].Parameters[0]}. The recommended shared_buffers is a quarter of the limit, "
+                + $"{Resolving.HostSizes.WholeMegabytes(limit / 4)}",
             [.. parts.SelectMany(static p => p.Paths).Distinct(), context.Memory.Setting]
         );
     }

@@ -3,7 +3,7 @@ namespace HAPostgres.Rules;
 internal sealed class SharedMemoryUseRule : Rule
 {
     public override RuleDescriptor Descriptor { get; } =
-        new("HAPG3083", "PostgreSQL's memory goes to tables of its own and not to the cache", RuleSeverity.Warning);
+        new("HAPG3083", "A shared memory structure uses too much of the memory limit", RuleSeverity.Warning);
 
     public override void Check(RuleContext context)
     {
@@ -20,8 +20,8 @@ internal sealed class SharedMemoryUseRule : Rule
         if (most.Size > limit / 4)
             context.Report(
                 Descriptor,
-                $"{most.Text} = {most.Size.Bytes >> 20}MB of shared memory, which PostgreSQL takes whether it is used or not, and "
-                    + $"{context.Memory.Text} is for everything: queries and the cache lack it. Lower {most.Parameters[0]}",
+                $"{most.Text} = {most.Size.Bytes >> 20}MB of shared memory, more than a quarter of {context.Memory.Text}. PostgreSQL "
+                    + $"allocates this memory at startup, so it is unavailable for queries and caching. Lower {most.Parameters[0]}",
                 [.. most.Paths, context.Memory.Setting]
             );
     }

@@ -3,7 +3,7 @@ namespace HAPostgres.Rules;
 internal sealed class SilentLimitRule : Rule
 {
     public override RuleDescriptor Descriptor { get; } =
-        new("HAPG3074", "Effective value differs from the configured one", RuleSeverity.Warning);
+        new("HAPG3074", "Effective value differs from the configured value", RuleSeverity.Warning);
 
     public override void Check(RuleContext context)
     {
@@ -17,8 +17,8 @@ internal sealed class SilentLimitRule : Rule
             if (age > 0 && (most ? age > bound : age < bound))
                 context.Report(
                     Descriptor,
-                    $"{name} is {age}, and PostgreSQL uses {(most ? "at most" : "at least")} {percent} % of {limit} = {bound}, without a "
-                        + $"message. Write {bound}, or change {limit}",
+                    $"{name} is {age}, but PostgreSQL silently uses {(most ? "at most" : "at least")} {percent}% of {limit} = {bound}. "
+                        + $"Set it to {bound}, or change {limit}",
                     $"postgres.parameters.{name}",
                     $"postgres.parameters.{limit}"
                 );
@@ -28,8 +28,8 @@ internal sealed class SilentLimitRule : Rule
         if (ring > buffers / 8)
             context.Report(
                 Descriptor,
-                $"vacuum_buffer_usage_limit is {ring}, and PostgreSQL uses at most an eighth of shared_buffers {buffers} = "
-                    + $"{buffers / 8}, without a message. Write that or less",
+                $"vacuum_buffer_usage_limit is {ring}, but PostgreSQL silently caps it at an eighth of shared_buffers {buffers}. Set it "
+                    + $"to {buffers / 8} or less",
                 "postgres.parameters.vacuum_buffer_usage_limit",
                 "postgres.parameters.shared_buffers"
             );

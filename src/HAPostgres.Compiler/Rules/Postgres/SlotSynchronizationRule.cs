@@ -2,7 +2,8 @@ namespace HAPostgres.Rules;
 
 internal sealed class SlotSynchronizationRule : Rule
 {
-    public override RuleDescriptor Descriptor { get; } = new("HAPG3027", "Logical slots are not copied to replicas", RuleSeverity.Error);
+    public override RuleDescriptor Descriptor { get; } =
+        new("HAPG3027", "Logical slots are not synchronized to replicas", RuleSeverity.Error);
 
     public override void Check(RuleContext context)
     {
@@ -14,10 +15,11 @@ internal sealed class SlotSynchronizationRule : Rule
         if (missing.Length == 0)
             return;
         string found = string.Join(" and ", missing.Select(n => $"{n.Name} is {postgres.Setting(n.Name)}"));
-        string instead = string.Join(" and ", missing.Select(static n => $"{n.Name} \"{n.Needed}\""));
+        string instead = string.Join(" and ", missing.Select(static n => $"{n.Name} to \"{n.Needed}\""));
         context.Report(
             Descriptor,
-            $"sync_replication_slots is on, but {found}: replicas copy no slot, and a failover breaks every subscription. Write {instead}",
+            $"sync_replication_slots is on, but {found}. Replicas do not synchronize slots, so a failover breaks every subscription. Set "
+                + $"{instead}",
             ["postgres.parameters.sync_replication_slots", .. missing.Select(static n => $"postgres.parameters.{n.Name}")]
         );
     }

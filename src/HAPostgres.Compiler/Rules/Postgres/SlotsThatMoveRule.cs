@@ -5,7 +5,7 @@ namespace HAPostgres.Rules;
 internal sealed class SlotsThatMoveRule : Rule
 {
     public override RuleDescriptor Descriptor { get; } =
-        new("HAPG3040", "synchronized_standby_slots names a slot that the next leader does not have", RuleSeverity.Warning);
+        new("HAPG3040", "synchronized_standby_slots lists a slot that is missing after a failover", RuleSeverity.Warning);
 
     public override void Check(RuleContext context)
     {
@@ -25,8 +25,8 @@ internal sealed class SlotsThatMoveRule : Rule
         {
             context.Report(
                 Descriptor,
-                $"synchronized_standby_slots names {unknown}, and no member has a slot of that name: logical replication waits for it, and "
-                    + "stops for all subscribers. Remove the parameter",
+                $"synchronized_standby_slots lists {unknown}, but no member has a slot of that name. Logical replication waits for the "
+                    + "slot and stalls for all subscribers. Remove the parameter",
                 "postgres.parameters.synchronized_standby_slots"
             );
             return;
@@ -37,8 +37,9 @@ internal sealed class SlotsThatMoveRule : Rule
             {
                 context.Report(
                     Descriptor,
-                    $"synchronized_standby_slots names the slot of {member.Name}, which has none while it leads: after a failover to it "
-                        + "logical replication stops for all subscribers, without an error. Remove the parameter",
+                    $"synchronized_standby_slots lists the slot of {member.Name}, but a member has no slot while it is the leader. After "
+                        + "a failover to that member, logical replication stalls for all subscribers without an error. Remove the "
+                        + "parameter",
                     "postgres.parameters.synchronized_standby_slots"
                 );
                 return;

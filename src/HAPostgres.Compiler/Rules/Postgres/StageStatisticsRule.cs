@@ -3,7 +3,7 @@ namespace HAPostgres.Rules;
 internal sealed class StageStatisticsRule : Rule
 {
     public override RuleDescriptor Descriptor { get; } =
-        new("HAPG3072", "log_statement_stats excludes the statistics of parser, planner and executor", RuleSeverity.Error);
+        new("HAPG3072", "log_statement_stats conflicts with parser, planner and executor statistics", RuleSeverity.Error);
 
     public override void Check(RuleContext context)
     {
@@ -14,8 +14,8 @@ internal sealed class StageStatisticsRule : Rule
         if (stages.Length > 0)
             context.Report(
                 Descriptor,
-                $"log_statement_stats is on, and so {(stages.Length == 1 ? "is" : "are")} {string.Join(", ", stages)}: PostgreSQL takes "
-                    + "the whole or its stages, and would not start with both. Remove log_statement_stats",
+                $"log_statement_stats cannot be enabled together with {string.Join(", ", stages)}, so PostgreSQL would not start. Remove "
+                    + "log_statement_stats",
                 ["postgres.parameters.log_statement_stats", .. stages.Select(static s => $"postgres.parameters.{s}")]
             );
     }

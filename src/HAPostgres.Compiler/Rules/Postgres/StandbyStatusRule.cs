@@ -11,13 +11,16 @@ internal sealed class StandbyStatusRule : Rule
         if (topology.Patroni.Members.Count > 1 && topology.Postgres.Time("wal_receiver_status_interval") is { Milliseconds: 0 })
             context.Report(
                 Descriptor,
-                "wal_receiver_status_interval is 0: a replica answers only when the leader asks, after half of wal_sender_timeout "
-                    + $"{topology.Postgres.Time("wal_sender_timeout")}, and {Consequence(topology.Patroni)}. Remove it: the default is 10s",
+                "wal_receiver_status_interval is 0, so a replica reports its position only when the leader requests it, after half of "
+                    + $"wal_sender_timeout {topology.Postgres.Time("wal_sender_timeout")}. {Consequence(topology.Patroni)}. Remove the "
+                    + "parameter (the default is 10s)",
                 "postgres.parameters.wal_receiver_status_interval",
                 "patroni.synchronousMode"
             );
     }
 
     private static string Consequence(PatroniTopology patroni) =>
-        patroni.SynchronousMode == SynchronousMode.Off ? "its lag is seen that late" : "every commit waits for that";
+        patroni.SynchronousMode == SynchronousMode.Off
+            ? "The reported replication lag is stale until then"
+            : "Every commit waits for that report";
 }

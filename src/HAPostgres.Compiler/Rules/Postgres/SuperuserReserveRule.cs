@@ -11,9 +11,9 @@ internal sealed class SuperuserReserveRule : Rule
         if (reserved < Patroni)
             context.Report(
                 Descriptor,
-                $"superuser_reserved_connections is {reserved}: when clients hold all other connections, Patroni, which keeps {Patroni} "
-                    + "as a superuser, cannot log in again after a restart or a "
-                    + $"failover, nor can an administrator. Write 3, which is the default, or more",
+                $"superuser_reserved_connections is {reserved}, but Patroni needs {Patroni} superuser connections. If clients use all "
+                    + "other connections, Patroni and administrators cannot reconnect after a restart or failover. Set it to 3 (the "
+                    + "default) or more",
                 "postgres.parameters.superuser_reserved_connections"
             );
     }

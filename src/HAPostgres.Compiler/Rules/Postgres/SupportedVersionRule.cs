@@ -4,18 +4,18 @@ namespace HAPostgres.Rules;
 
 internal sealed class SupportedVersionRule : Rule
 {
-    public override RuleDescriptor Descriptor { get; } = new("HAPG3001", "The version of PostgreSQL is not supported", RuleSeverity.Error);
+    public override RuleDescriptor Descriptor { get; } = new("HAPG3001", "Unsupported PostgreSQL version", RuleSeverity.Error);
 
     public override void Check(RuleContext context)
     {
         int version = context.Topology.Postgres.Version;
         if (!ParameterCatalog.Versions.Contains(version))
-            context.Report(Descriptor, $"PostgreSQL {version} is not supported; write 15, 16, 17 or 18", "postgres.version");
+            context.Report(Descriptor, $"PostgreSQL {version} is not supported. Use 15, 16, 17 or 18", "postgres.version");
         else if (context.Manifest.Patroni.Image is null && ImageInventory.Of(version) is null)
             context.Report(
                 Descriptor,
-                $"No release of Debian has PostgreSQL {version}, so there is no image of it: name one of your own in patroni.image, "
-                    + "or write 15, 17 or 18",
+                $"there is no HAPostgres image for PostgreSQL {version}, because no Debian release packages it. Set patroni.image to a "
+                    + "custom image, or use 15, 17 or 18",
                 "postgres.version"
             );
     }

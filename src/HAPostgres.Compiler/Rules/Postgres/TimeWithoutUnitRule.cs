@@ -5,7 +5,7 @@ namespace HAPostgres.Rules;
 internal sealed class TimeWithoutUnitRule : Rule
 {
     public override RuleDescriptor Descriptor { get; } =
-        new("HAPG3076", "Time parameter without a unit counts as milliseconds", RuleSeverity.Warning);
+        new("HAPG3076", "Time parameter without a unit is read as milliseconds", RuleSeverity.Warning);
 
     public override void Check(RuleContext context)
     {
@@ -14,8 +14,8 @@ internal sealed class TimeWithoutUnitRule : Rule
             if (Milliseconds(context, parameter.Key, parameter.Value) is int count)
                 context.Report(
                     Descriptor,
-                    $"{parameter.Key} is {count} without a unit, which PostgreSQL counts in ms: less than a second. Write \"{count}s\" or "
-                        + $"\"{count}min\" where that is meant, else \"{count}ms\"",
+                    $"{parameter.Key} is {count} without a unit, so PostgreSQL reads it as milliseconds. Add the intended unit: "
+                        + $"\"{count}s\", \"{count}min\" or \"{count}ms\"",
                     $"postgres.parameters.{parameter.Key}"
                 );
         }

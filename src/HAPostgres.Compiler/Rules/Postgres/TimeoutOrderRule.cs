@@ -3,7 +3,7 @@ namespace HAPostgres.Rules;
 internal sealed class TimeoutOrderRule : Rule
 {
     public override RuleDescriptor Descriptor { get; } =
-        new("HAPG3073", "Timeout has no effect because another one is shorter", RuleSeverity.Warning);
+        new("HAPG3073", "Timeout has no effect because another timeout is shorter", RuleSeverity.Warning);
 
     public override void Check(RuleContext context)
     {
@@ -13,7 +13,7 @@ internal sealed class TimeoutOrderRule : Rule
             if (Stated(topology.Postgres, later) is Duration late && Limit(topology.Postgres, first) is Duration early && late >= early)
                 context.Report(
                     Descriptor,
-                    $"{later} {late} is not shorter than {first} {early}: {consequence}. Lower {later} below {early}, or raise {first}",
+                    $"{later} {late} is not shorter than {first} {early}, so {consequence}. Lower {later} below {early}, or raise {first}",
                     $"postgres.parameters.{later}",
                     $"postgres.parameters.{first}"
                 );
@@ -32,9 +32,9 @@ internal sealed class TimeoutOrderRule : Rule
             )
                 context.Report(
                     Descriptor,
-                    $"{name} {timeout} is longer than the {proxy} after which the proxy ends a session on which nothing is sent "
-                        + $"(clientTimeout, serverTimeout): the client is cut off without PostgreSQL's message. Lower {name}, or raise "
-                        + $"both timeouts of haproxy to {timeout} or more",
+                    $"{name} {timeout} is longer than HAProxy's inactivity timeout of {proxy}, so the client is disconnected without an "
+                        + $"error message from PostgreSQL. Lower {name}, or raise haproxy.clientTimeout and haproxy.serverTimeout to "
+                        + $"{timeout} or more",
                     $"postgres.parameters.{name}",
                     s_proxy[0],
                     s_proxy[1]
@@ -52,10 +52,10 @@ internal sealed class TimeoutOrderRule : Rule
     /// <summary>PostgreSQL manual, 19.11.1 and 19.12: what it says of the longer one.</summary>
     private static readonly (string Later, string First, string Consequence)[] s_pairs =
     [
-        ("lock_timeout", "statement_timeout", "the statement ends before, and the message does not say that it waited for a lock"),
-        ("statement_timeout", "transaction_timeout", "PostgreSQL ignores the longer of the two"),
-        ("idle_in_transaction_session_timeout", "transaction_timeout", "PostgreSQL ignores the longer of the two"),
-        ("deadlock_timeout", "lock_timeout", "no deadlock is ever found as such, and log_lock_waits never logs a wait"),
+        ("lock_timeout", "statement_timeout", "the statement times out first, and the error does not mention the lock"),
+        ("statement_timeout", "transaction_timeout", "PostgreSQL ignores the longer timeout"),
+        ("idle_in_transaction_session_timeout", "transaction_timeout", "PostgreSQL ignores the longer timeout"),
+        ("deadlock_timeout", "lock_timeout", "deadlocks are never detected, and log_lock_waits logs nothing"),
     ];
 
     private static readonly string[] s_proxy = ["haproxy.serverTimeout", "haproxy.clientTimeout"];

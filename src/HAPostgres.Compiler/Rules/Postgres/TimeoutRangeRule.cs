@@ -2,8 +2,7 @@ namespace HAPostgres.Rules;
 
 internal sealed class TimeoutRangeRule : Rule
 {
-    public override RuleDescriptor Descriptor { get; } =
-        new("HAPG3084", "A time-out is far from what any cluster needs", RuleSeverity.Warning);
+    public override RuleDescriptor Descriptor { get; } = new("HAPG3084", "Timeout is unusually short or long", RuleSeverity.Warning);
 
     public override void Check(RuleContext context)
     {
@@ -21,13 +20,13 @@ internal sealed class TimeoutRangeRule : Rule
             )
                 continue;
             if (time < range.Least)
-                context.Report(Descriptor, $"{name} is {time}: {range.Short}. Write {range.Least} or more", Path(name));
+                context.Report(Descriptor, $"{name} is {time}, so {range.Short}. Set {name} to {range.Least} or more", Path(name));
             else if (range.Most is Duration most && time > most)
-                context.Report(Descriptor, $"{name} is {time}: {range.Long}. Write {most} or less", Path(name));
+                context.Report(Descriptor, $"{name} is {time}, so {range.Long}. Set {name} to {most} or less", Path(name));
         }
     }
 
-    private static readonly Range s_ofSession = new(new Duration(100), "ordinary statements are cancelled whenever the server is busy");
+    private static readonly Range s_ofSession = new(new Duration(100), "ordinary statements are canceled whenever the server is busy");
 
     private static string Path(string name) => $"postgres.parameters.{name}";
 
@@ -40,43 +39,41 @@ internal sealed class TimeoutRangeRule : Rule
     {
         ["authentication_timeout"] = new(
             Duration.FromSeconds(3),
-            "a login that meets a busy host is refused, and an application that starts meets one",
+            "logins fail when the host is busy, for example while an application starts",
             Duration.FromSeconds(300),
-            "who connects and never logs in holds a connection for as long, and all of them are soon taken"
+            "clients that never authenticate can exhaust the connection slots"
         ),
         ["checkpoint_timeout"] = new(
             Duration.FromSeconds(60),
-            "after each checkpoint the first change of every page is written whole into the WAL, so that replicas and backups "
-                + "get several times as much"
+            "frequent checkpoints cause many full-page writes, which multiplies the WAL sent to replicas and backups"
         ),
         ["commit_delay"] = new(
             default,
             "",
             new Duration(10),
-            "on a busy server each commit waits so long for others to be written with it, and whoever needs its locks waits, too"
+            "on a busy server each commit waits that long for a group commit while it holds its locks"
         ),
         ["deadlock_timeout"] = new(
             new Duration(10),
-            "each short wait for a lock begins a search for deadlocks, which stops all others that take locks",
+            "even short lock waits trigger deadlock detection, which blocks other sessions from acquiring locks",
             Duration.FromSeconds(60),
-            "the sessions of a deadlock wait for each other for as long before PostgreSQL looks, with all that need their locks"
+            "a deadlock remains undetected for that long and blocks every session that needs its locks"
         ),
         ["idle_in_transaction_session_timeout"] = new(
             Duration.FromSeconds(1),
-            "an application that does anything between two statements of a transaction, such as waiting for a garbage collection, loses "
-                + "its session",
+            "a brief pause within a transaction, such as a garbage collection, terminates the application's session",
             Duration.FromSeconds(86400),
-            "a transaction that somebody forgot keeps its locks for as long, and VACUUM from removing rows"
+            "an abandoned transaction holds its locks and prevents VACUUM from removing dead rows for that long"
         ),
         ["statement_timeout"] = new(
             Duration.FromSeconds(1),
-            "it is every session's, and ends migrations, reports and dumps as well. A role can have one of its own (ALTER ROLE ... SET)"
+            "migrations, reports and dumps are canceled too. A short timeout belongs in the settings of a role"
         ),
         ["tcp_user_timeout"] = new(
             Duration.FromSeconds(5),
-            "a session ends when a few packets are lost, as at each short fault of the network",
+            "a few lost packets or a brief network outage terminate the session",
             Duration.FromSeconds(900),
-            "a session whose client is gone keeps its locks for as long"
+            "the session of an unreachable client holds its locks for that long"
         ),
     };
 

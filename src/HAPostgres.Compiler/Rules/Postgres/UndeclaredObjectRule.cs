@@ -6,7 +6,7 @@ namespace HAPostgres.Rules;
 internal sealed class UndeclaredObjectRule : Rule
 {
     public override RuleDescriptor Descriptor { get; } =
-        new("HAPG3070", "Parameter names an object that does not exist by default", RuleSeverity.Warning);
+        new("HAPG3070", "Parameter refers to an object that does not exist by default", RuleSeverity.Warning);
 
     public override void Check(RuleContext context)
     {
@@ -25,8 +25,8 @@ internal sealed class UndeclaredObjectRule : Rule
         )
             context.Report(
                 Descriptor,
-                $"default_text_search_config is \"{configuration}\", which is none of PostgreSQL {postgres.Version}'s own: full text "
-                    + "search fails in every database that does not create it. "
+                $"default_text_search_config is \"{configuration}\", which is not built into PostgreSQL {postgres.Version}. Full text "
+                    + "search fails in every database that does not create this configuration. "
                     + $"{Remedy(Spelling.Nearest(Bare(configuration), image.TextSearchConfigurations))}",
                 "postgres.parameters.default_text_search_config"
             );
@@ -40,8 +40,8 @@ internal sealed class UndeclaredObjectRule : Rule
             if (names.FirstOrDefault(static n => n is not ("pg_default" or "")) is string tablespace)
                 context.Report(
                     Descriptor,
-                    $"{name} names \"{tablespace}\", and no setting makes a tablespace: until one exists on every member, PostgreSQL "
-                        + "silently puts the objects into the database's own. Remove it",
+                    $"{name} refers to \"{tablespace}\", but the manifest cannot create tablespaces. Until the tablespace exists on every "
+                        + "member, PostgreSQL silently uses the database's default tablespace. Remove the parameter",
                     $"postgres.parameters.{name}"
                 );
         }
@@ -49,7 +49,7 @@ internal sealed class UndeclaredObjectRule : Rule
 
     private static string Remedy(string? meant) =>
         meant is null
-            ? "Write one such as \"pg_catalog.english\", or set it for the database that has it"
+            ? "Use a built-in configuration such as \"pg_catalog.english\", or set the parameter only for the database that defines it"
             : $"Did you mean \"pg_catalog.{meant}\"?";
 
     private static bool Known(string configuration, ImageInventory image) =>

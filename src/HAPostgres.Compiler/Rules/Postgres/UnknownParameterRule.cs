@@ -22,11 +22,11 @@ internal sealed class UnknownParameterRule : Rule
             else if (catalog.Find(name) is null && context.Session is null)
                 context.Report(
                     Descriptor,
-                    $"PostgreSQL {version} has no parameter \"{name}\", and Patroni would drop it with only a line in its log; "
+                    $"PostgreSQL {version} has no parameter \"{name}\", so Patroni would ignore it and only log a message. "
                         + (
                             ParameterHistory.Of(name, version)
                             ?? Meant(spelling.Nearest(name))
-                            ?? "see the manual's chapter \"Server Configuration\", or remove it"
+                            ?? "Check the name under \"Server Configuration\" in the PostgreSQL manual, or remove the parameter"
                         ),
                     $"postgres.parameters.{name}"
                 );
@@ -44,14 +44,16 @@ internal sealed class UnknownParameterRule : Rule
             return;
         string[] names = [.. modules.NamesOf(library)];
         string remedy =
-            newer > version ? $"it is new in {newer}" : Meant(Spelling.Nearest(name, names)) ?? $"it has {string.Join(", ", names)}";
+            newer > version
+                ? $"The parameter was added in PostgreSQL {newer}"
+                : Meant(Spelling.Nearest(name, names)) ?? $"The valid parameters are {string.Join(", ", names)}";
         context.ReportUnusable(
             Descriptor,
-            $"{library} of PostgreSQL {version} has no parameter \"{name}\": PostgreSQL removes it, with a warning in its log, when it "
-                + $"loads {library}; {remedy}",
+            $"{library} has no parameter \"{name}\" in PostgreSQL {version}. PostgreSQL discards the parameter and logs a warning when it "
+                + $"loads the library. {remedy}",
             $"postgres.parameters.{name}"
         );
     }
 
-    private static string? Meant(string? name) => name is null ? null : $"did you mean \"{name}\"?";
+    private static string? Meant(string? name) => name is null ? null : $"Did you mean \"{name}\"?";
 }

@@ -16,7 +16,8 @@ internal sealed class UnsafeParameterRule : Rule
             if (postgres.FindParameter(name) is PostgresParameter stated && postgres.Setting(name) == value)
                 context.Report(
                     Descriptor,
-                    $"{name} is {stated.Value}: {consequence}. Remove it; where it must be, set it for one session",
+                    $"{name} is {stated.Value}, so {consequence}. Remove the parameter. If a repair requires it, set it only for that "
+                        + "repair",
                     $"postgres.parameters.{name}"
                 );
         }
@@ -25,22 +26,14 @@ internal sealed class UnsafeParameterRule : Rule
     /// <summary>PostgreSQL manual, 19.5.1 and 19.17; CloudNativePG fixes most of them.</summary>
     private static readonly (string Name, string Value, string Consequence)[] s_unsafe =
     [
-        (
-            "fsync",
-            "off",
-            "a host that loses power leaves a database that cannot be repaired, and a replica that fails with it no better one"
-        ),
-        (
-            "full_page_writes",
-            "off",
-            "a host that loses power leaves half-written pages, and pg_rewind refuses to bring a former leader back"
-        ),
-        ("data_sync_retry", "on", "after a failed write PostgreSQL would try again and believe a disk that has dropped the data"),
-        ("zero_damaged_pages", "on", "a damaged page is silently replaced by an empty one, and its rows are gone"),
-        ("ignore_checksum_failure", "on", "rows out of damaged pages are returned, and copied into new ones, as if they were right"),
-        ("ignore_invalid_pages", "on", "a replica goes on where it cannot replay WAL, and differs from its leader from then on"),
-        ("ignore_system_indexes", "on", "every lookup in the system catalogs scans whole tables"),
-        ("allow_system_table_mods", "on", "a mistaken statement can change the system catalogs"),
-        ("session_replication_role", "replica", "no trigger fires and no foreign key is checked, in any session"),
+        ("fsync", "off", "a power failure can irreparably corrupt the database on every affected member"),
+        ("full_page_writes", "off", "a power failure can leave torn pages, and pg_rewind cannot rewind a former leader"),
+        ("data_sync_retry", "on", "PostgreSQL retries a failed fsync, which can report success although the data was lost"),
+        ("zero_damaged_pages", "on", "corrupt pages are replaced with empty pages, and their rows are lost"),
+        ("ignore_checksum_failure", "on", "rows from corrupt pages are returned as valid and can be copied to other pages"),
+        ("ignore_invalid_pages", "on", "a replica skips WAL that it cannot replay and diverges from the leader"),
+        ("ignore_system_indexes", "on", "every system catalog lookup scans an entire table"),
+        ("allow_system_table_mods", "on", "a statement can accidentally alter the system catalogs"),
+        ("session_replication_role", "replica", "triggers do not fire and foreign keys are not checked"),
     ];
 }

@@ -15,8 +15,7 @@ internal sealed class WalSizesRule : Rule
                 continue;
             context.Report(
                 Descriptor,
-                $"{name} is {size}, less than two segments of WAL, which are 16MB each: PostgreSQL would not start. Write {s_twoSegments} "
-                    + "or more",
+                $"{name} is {size}, less than two WAL segments of 16MB, so PostgreSQL would not start. Set it to {s_twoSegments} or more",
                 $"postgres.parameters.{name}"
             );
             return;
@@ -24,8 +23,8 @@ internal sealed class WalSizesRule : Rule
         if (min > max)
             context.Report(
                 Descriptor,
-                $"min_wal_size {min} is above max_wal_size {max}; PostgreSQL would keep files that a checkpoint wants to remove. "
-                    + $"Write min_wal_size {max / 4} or raise max_wal_size to {min} or more",
+                $"min_wal_size {min} is above max_wal_size {max}, so PostgreSQL would keep WAL files that a checkpoint should remove. Set "
+                    + $"min_wal_size to {max / 4}, or raise max_wal_size to {min} or more",
                 "postgres.parameters.min_wal_size",
                 "postgres.parameters.max_wal_size"
             );

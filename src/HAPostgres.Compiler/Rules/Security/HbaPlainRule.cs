@@ -25,8 +25,7 @@ internal sealed class HbaPlainRule : Rule
         if (lines.Length > 0)
             context.Report(
                 Descriptor,
-                $"\"{lines[0].Line.Type}\" also takes connections without TLS, whose queries and results any machine in between can read. "
-                    + "Write hostssl",
+                $"\"{lines[0].Line.Type}\" accepts connections without TLS, which exposes queries and results on the network. Use hostssl",
                 [.. lines.Select(static l => l.Path)]
             );
     }

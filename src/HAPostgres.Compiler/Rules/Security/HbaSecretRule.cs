@@ -14,7 +14,7 @@ internal sealed class HbaSecretRule : Rule
             foreach ((string option, _) in line.Options.Where(static o => o.Name is "ldapbindpasswd" or "radiussecrets"))
                 context.Report(
                     Descriptor,
-                    $"the option {option} would put a secret into git, into etcd and into pg_hba_file_rules. {Remedy(option)}",
+                    $"option {option} would expose a secret in version control, etcd and pg_hba_file_rules. {Remedy(option)}",
                     path
                 );
         }
@@ -22,6 +22,6 @@ internal sealed class HbaSecretRule : Rule
 
     private static string Remedy(string option) =>
         option == "ldapbindpasswd"
-            ? "Bind as the user who logs in, with ldapprefix and ldapsuffix"
-            : "Use another method: radius cannot do without";
+            ? "Use a simple bind with ldapprefix and ldapsuffix"
+            : "RADIUS requires this secret, so use another authentication method";
 }

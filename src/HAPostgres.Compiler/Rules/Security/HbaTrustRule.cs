@@ -15,12 +15,12 @@ internal sealed class HbaTrustRule : Rule
                 continue;
             string how =
                 line.Method == "trust"
-                    ? "asks for no password"
-                    : "trusts the user name that the client's host reports, and that host is the proxy's";
+                    ? "requires no password"
+                    : "trusts the user name reported by the connecting host, which is the proxy";
             context.Report(
                 Descriptor,
-                $"{line.Method} {how}: any client that reaches the published ports could log in as "
-                    + $"{string.Join(" or ", line.Roles.Select(static r => r.Is("all") ? "any role" : r.Text))}. Write scram-sha-256",
+                $"method {line.Method} {how}. Any client that reaches the published ports could log in as "
+                    + $"{string.Join(" or ", line.Roles.Select(static r => r.Is("all") ? "any role" : r.Text))}. Use scram-sha-256",
                 path
             );
         }

@@ -17,14 +17,14 @@ internal sealed class HbaWeakRule : Rule
             if (line.Method == "md5" && line.TakesEveryClient)
                 context.Report(
                     Descriptor,
-                    "md5 takes a proof that anybody can make who has seen the stored hash, and PostgreSQL 18 calls it deprecated; "
-                        + "passwords are stored for SCRAM here anyway. Write scram-sha-256",
+                    "method md5 allows a login with a stolen password hash and is deprecated in PostgreSQL 18. This cluster already "
+                        + "stores passwords as SCRAM secrets. Use scram-sha-256",
                     path
                 );
             else if (line.Method == "password")
                 context.Report(
                     Descriptor,
-                    "with password the client sends the password itself, and a false server gets it. Write scram-sha-256",
+                    "method password sends the cleartext password, which exposes it to a spoofed server. Use scram-sha-256",
                     path
                 );
         }

@@ -10,7 +10,7 @@ internal sealed class NamedSecretRule : Rule
     public override void Check(RuleContext context)
     {
         HashSet<string> files = [.. context.Topology.Secrets.Select(static s => s.Key)];
-        var proposal = new Proposal("it has", files);
+        var proposal = new Proposal("its secrets are", files);
         foreach (KeyValuePair<string, string> named in context.Manifest.Secrets.Names)
         {
             string path = $"secrets.names.{named.Key}";
@@ -23,8 +23,8 @@ internal sealed class NamedSecretRule : Rule
             else if (!s_name.IsMatch(named.Value))
                 context.Report(
                     Descriptor,
-                    $"what \"{named.Key}\" names cannot be a Swarm secret's name, which has letters, digits, dots, dashes and "
-                        + "underscores, at most 64. Write the name of a secret, never its value",
+                    $"the value of \"{named.Key}\" is not a valid Swarm secret name (at most 64 letters, digits, dots, dashes and "
+                        + "underscores). Specify the name of the secret, never its content",
                     path
                 );
         }

@@ -2,7 +2,7 @@ namespace HAPostgres.Rules;
 
 internal sealed class OneSecretTwoUsesRule : Rule
 {
-    public override RuleDescriptor Descriptor { get; } = new("HAPG8043", "One secret has two uses", RuleSeverity.Error);
+    public override RuleDescriptor Descriptor { get; } = new("HAPG8043", "A secret is used for more than one purpose", RuleSeverity.Error);
 
     public override void Check(RuleContext context)
     {
@@ -18,12 +18,12 @@ internal sealed class OneSecretTwoUsesRule : Rule
                 continue;
             SecretKind[] kinds = [.. context.Topology.Secrets.Where(s => uses.Contains(s.Key)).Select(static s => s.Kind).Distinct()];
             string consequence =
-                kinds.Length > 1 ? "a file can be only one of them"
-                : kinds[0] == SecretKind.Password ? $"whoever knows it for {uses[uses.Length - 1]} can do all that {uses[0]} is for"
-                : "the holder of the one key or certificate can impersonate the other";
+                kinds.Length > 1 ? "They require different kinds of content"
+                : kinds[0] == SecretKind.Password ? $"Anyone who knows {uses[uses.Length - 1]} also gains the privileges of {uses[0]}"
+                : "The holder of one key or certificate can impersonate the other";
             context.Report(
                 Descriptor,
-                $"{string.Join(", ", uses)} are all the secret \"{shared.Key}\": {consequence}. Give each a secret of its own",
+                $"{string.Join(", ", uses)} use the same secret \"{shared.Key}\". {consequence}. Use a separate secret for each",
                 [.. Enumerable.Reverse(uses).Select(static u => $"secrets.names.{u}")]
             );
         }

@@ -14,13 +14,13 @@ internal sealed class ReservedRoleRule : Rule
             if (reserved.Contains(name))
                 context.Report(
                     Descriptor,
-                    $"the role \"{name}\" belongs to the cluster itself; an application must not hold it. Choose another name",
+                    $"role \"{name}\" is reserved for the cluster's internal use. Choose another name",
                     $"postgres.roles[{i}].name"
                 );
             else if (name is "public" or "none" || name.StartsWith("pg_", StringComparison.Ordinal))
                 context.Report(
                     Descriptor,
-                    $"the role name \"{name}\" is PostgreSQL's own, as are all that start with \"pg_\"; choose another name",
+                    $"role name \"{name}\" is reserved by PostgreSQL, as are all names that start with \"pg_\". Choose another name",
                     $"postgres.roles[{i}].name"
                 );
         }

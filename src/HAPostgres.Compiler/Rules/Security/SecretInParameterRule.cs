@@ -5,7 +5,7 @@ namespace HAPostgres.Rules;
 
 internal sealed class SecretInParameterRule : Rule
 {
-    public override RuleDescriptor Descriptor { get; } = new("HAPG8003", "A parameter holds a password", RuleSeverity.Error);
+    public override RuleDescriptor Descriptor { get; } = new("HAPG8003", "A parameter contains a password", RuleSeverity.Error);
 
     public override void Check(RuleContext context)
     {
@@ -14,11 +14,11 @@ internal sealed class SecretInParameterRule : Rule
             if (s_password.IsMatch(parameter.Value) || (context.Session is not null && IsSecretOfApplication(parameter)))
                 context.Report(
                     Descriptor,
-                    $"the value of {parameter.Key} holds a password, which would be written to git"
+                    $"the value of {parameter.Key} contains a password, which would be stored in version control"
                         + (
                             context.Session is null
-                                ? ", to etcd and to every log of the settings; use a password file or a service file"
-                                : " and be readable by every role in pg_db_role_setting; give it to the application as a secret instead"
+                                ? ", in etcd and in any log of the settings. Use a password file or a service file"
+                                : " and be readable by every role in pg_db_role_setting. Pass it to the application as a secret instead"
                         ),
                     $"postgres.parameters.{parameter.Key}"
                 );

@@ -2,7 +2,7 @@ namespace HAPostgres.Rules;
 
 internal sealed class SecretNameLengthRule : Rule
 {
-    public override RuleDescriptor Descriptor { get; } = new("HAPG8012", "A secret's name is too long for Swarm", RuleSeverity.Error);
+    public override RuleDescriptor Descriptor { get; } = new("HAPG8012", "A secret name is too long for Swarm", RuleSeverity.Error);
 
     public override void Check(RuleContext context)
     {
@@ -15,8 +15,8 @@ internal sealed class SecretNameLengthRule : Rule
             roles ??= Positions.Of(context.Topology.Postgres.Roles.Select(static r => r.PasswordTarget));
             context.Report(
                 Descriptor,
-                $"the secret \"{secret.Name}\" has {secret.Name.Length} characters, and Swarm takes {MaxLength}; shorten the role's name "
-                    + $"or the cluster's, or name the secret in secrets.names: {{ \"{secret.Key}\": \"…\" }}",
+                $"secret name \"{secret.Name}\" has {secret.Name.Length} characters, but Swarm allows at most {MaxLength}. Shorten the "
+                    + $"role name or the cluster name, or set a shorter name in secrets.names: {{ \"{secret.Key}\": \"…\" }}",
                 roles.TryGetValue(secret.Target, out int role) ? $"postgres.roles[{role}].name" : "name",
                 "name"
             );

@@ -2,7 +2,7 @@ namespace HAPostgres.Rules;
 
 internal sealed class SuperusersDatabaseRule : Rule
 {
-    public override RuleDescriptor Descriptor { get; } = new("HAPG8013", "A database belongs to the superuser", RuleSeverity.Warning);
+    public override RuleDescriptor Descriptor { get; } = new("HAPG8013", "A database is owned by the superuser", RuleSeverity.Warning);
 
     public override void Check(RuleContext context)
     {
@@ -16,8 +16,8 @@ internal sealed class SuperusersDatabaseRule : Rule
             if (database.Owner == postgres.Superuser)
                 context.Report(
                     Descriptor,
-                    $"the database \"{database.Name}\" belongs to the superuser \"{postgres.Superuser}\", which cannot log in through the "
-                        + "pool, and nobody else may connect to it. Give it a role of postgres.roles as its owner",
+                    $"database \"{database.Name}\" is owned by the superuser \"{postgres.Superuser}\", which cannot log in through "
+                        + "PgBouncer. By default, no other role can connect to the database. Set its owner to a role from postgres.roles",
                     $"postgres.databases[{i}].owner",
                     $"postgres.databases[{i}].name",
                     "postgres.roles"

@@ -3,7 +3,7 @@ namespace HAPostgres.Rules;
 internal sealed class StandbyOfItselfRule : Rule
 {
     public override RuleDescriptor Descriptor { get; } =
-        new("HAPG9316", "A standby cluster follows one of its own hosts", RuleSeverity.Warning);
+        new("HAPG9316", "standbyOf lists a host of the standby cluster itself", RuleSeverity.Warning);
 
     public override void Check(RuleContext context)
     {
@@ -14,8 +14,8 @@ internal sealed class StandbyOfItselfRule : Rule
             if (topology.Hosts.Any(h => h.Name == name))
                 context.Report(
                     Descriptor,
-                    $"\"{name}\" is a host of {topology.Name} itself, whose proxy leads to no leader of {topology.StandbyOf.Cluster}. "
-                        + "Write the name or address by which a host of that cluster is reached from here",
+                    $"\"{name}\" is a host of {topology.Name} itself, and its proxy does not route to the leader of "
+                        + $"{topology.StandbyOf.Cluster}. Use a reachable name or address of a host in the primary cluster",
                     FormattableString.Invariant($"standbyOf.hosts[{i}]"),
                     "hosts"
                 );

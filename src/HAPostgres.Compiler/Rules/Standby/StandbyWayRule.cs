@@ -4,8 +4,7 @@ namespace HAPostgres.Rules;
 
 internal sealed class StandbyWayRule : Rule
 {
-    public override RuleDescriptor Descriptor { get; } =
-        new("HAPG9301", "A standby cluster has no other cluster to follow", RuleSeverity.Error);
+    public override RuleDescriptor Descriptor { get; } = new("HAPG9301", "A standby cluster has no valid source", RuleSeverity.Error);
 
     public override void Check(RuleContext context)
     {
@@ -15,29 +14,29 @@ internal sealed class StandbyWayRule : Rule
         if (other == context.Topology.Name)
             context.Report(
                 Descriptor,
-                $"{other} cannot follow itself: name the cluster that it is a standby of, and give this one another \"name\"",
+                $"{other} cannot be a standby of itself. Set standbyOf.cluster to the primary cluster, and give this cluster a different "
+                    + "\"name\"",
                 "standbyOf.cluster"
             );
         else if (standby.Repository is { S3.Bucket: not null, Sftp.Host: not null })
             context.ReportUnusable(
                 Descriptor,
-                $"the repository of {other} states \"s3\" and \"sftp\", and is in one place only: remove one of them",
+                $"the repository of {other} specifies both \"s3\" and \"sftp\", but can have only one location. Remove one of them",
                 "standbyOf.repository"
             );
         else if (context.Topology.StandbyOf is null)
             context.Report(
                 Descriptor,
-                $"it is not said where {other} is: add \"hosts\", the names or addresses of hosts that publish its leader, such as "
-                    + "{ \"cluster\": \""
+                $"standbyOf does not specify how to reach {other}. To stream from its leader, add \"hosts\", as in {{ \"cluster\": \""
                     + other
-                    + "\", \"hosts\": [\"db1.example\", \"db2.example\"] }; or \"repository\", the bucket or the SSH server with "
-                    + "its backups",
+                    + "\", \"hosts\": [\"db1.example\", \"db2.example\"] }. To replay WAL from its S3 or SFTP backups, add "
+                    + "\"repository\"",
                 "standbyOf"
             );
         else if (standby.Hosts is not { Count: > 0 } && standby.Slot is not null)
             context.Report(
                 Descriptor,
-                $"a slot keeps WAL for a stream, and it is not said from which hosts {other} streams: add \"hosts\", or remove \"slot\"",
+                $"a slot applies only to streaming replication, but no hosts of {other} are specified. Add \"hosts\", or remove \"slot\"",
                 "standbyOf.slot"
             );
     }

@@ -3,16 +3,16 @@ namespace HAPostgres.Rules;
 internal sealed class StandbyWithoutSlotRule : Rule
 {
     public override RuleDescriptor Descriptor { get; } =
-        new("HAPG9302", "Nothing keeps WAL for a standby cluster that is cut off", RuleSeverity.Warning) { Suppressible = true };
+        new("HAPG9302", "WAL is not retained for a disconnected standby cluster", RuleSeverity.Warning) { Suppressible = true };
 
     public override void Check(RuleContext context)
     {
         if (context.Topology.StandbyOf is { Slot: null, Repository: null } other)
             context.Report(
                 Descriptor,
-                $"while the way to {other.Cluster} is cut, its leader deletes WAL that this cluster still needs, and then all data has to "
-                    + "be copied again. Declare a physical slot there (patroni.slots: [{ \"name\": \"standby\" }]), and name it here: "
-                    + "\"slot\": \"standby\"; or name a repository of its backups, which keeps all WAL",
+                $"while this cluster is disconnected from {other.Cluster}, the source can delete WAL that is still needed. All data must "
+                    + "then be copied again. Declare a physical slot in the primary cluster (patroni.slots: [{ \"name\": \"standby\" }]) "
+                    + "and set \"slot\": \"standby\" here, or set \"repository\" to read its archived WAL",
                 "standbyOf.slot",
                 "standbyOf"
             );

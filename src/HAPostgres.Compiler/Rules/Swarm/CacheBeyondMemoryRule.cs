@@ -15,9 +15,9 @@ internal sealed class CacheBeyondMemoryRule : Rule
         if (context.Memory.IsExceededBy(cache) && !SharedMemoryRule.Exceeds(context))
             context.Report(
                 Descriptor,
-                $"effective_cache_size {cache} is more than {context.Memory.Text}, in which the kernel counts the page cache; "
-                    + "the planner would choose index scans that go to the disk. Write about 70 % of the limit, "
-                    + $"{Resolving.HostSizes.WholeMegabytes(limit * 7 / 10)}, or leave it out",
+                $"effective_cache_size {cache} exceeds {context.Memory.Text}, which includes the page cache. The planner would "
+                    + $"underestimate the disk reads of index scans. Set it to {Resolving.HostSizes.WholeMegabytes(limit * 7 / 10)} "
+                    + "(about 70% of the limit), or remove it",
                 "postgres.parameters.effective_cache_size",
                 context.Memory.Setting
             );

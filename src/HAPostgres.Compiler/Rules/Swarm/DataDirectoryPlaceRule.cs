@@ -2,7 +2,8 @@ namespace HAPostgres.Rules;
 
 internal sealed class DataDirectoryPlaceRule : Rule
 {
-    public override RuleDescriptor Descriptor { get; } = new("HAPG7008", "Data directory on a temporary file system", RuleSeverity.Error);
+    public override RuleDescriptor Descriptor { get; } =
+        new("HAPG7008", "Data directory in a temporary or system location", RuleSeverity.Error);
 
     public override void Check(RuleContext context)
     {
@@ -18,7 +19,7 @@ internal sealed class DataDirectoryPlaceRule : Rule
                 continue;
             context.Report(
                 Descriptor,
-                $"the data directory \"{directory}\" {fault}. Use a directory of its own on a disk that lasts, such as /var/lib/patroni",
+                $"data directory \"{directory}\" {fault}. Use a dedicated directory on persistent storage, such as /var/lib/patroni",
                 $"patroni.members[{i}].dataDirectory",
                 "patroni.dataDirectory"
             );
@@ -29,7 +30,7 @@ internal sealed class DataDirectoryPlaceRule : Rule
     /// <returns>Null where there is none.</returns>
     internal static string? FaultOf(string directory) =>
         GoesBack(directory)
-            ? "contains \".\" or \"..\", so it does not show where the data is"
+            ? "contains \".\" or \"..\", which hides its actual location"
             : Array.Find(s_places, p => IsIn(directory, p.Path)).Why;
 
     private static bool GoesBack(string directory) =>
@@ -41,19 +42,19 @@ internal sealed class DataDirectoryPlaceRule : Rule
     /// <summary>Filesystem Hierarchy Standard 3.0; tmpfiles.d(5) of systemd for the two that are emptied.</summary>
     private static readonly (string Path, string Why)[] s_places =
     [
-        ("/tmp", "is emptied when the host starts"),
-        ("/var/tmp", "is emptied of what is old"),
-        ("/run", "is in memory and gone when the host starts"),
-        ("/var/run", "is in memory and gone when the host starts"),
-        ("/dev", "is in memory and gone when the host starts"),
-        ("/proc", "is the kernel's"),
-        ("/sys", "is the kernel's"),
-        ("/etc", "is the system's configuration"),
-        ("/boot", "is the system's own"),
-        ("/usr", "is the system's own"),
-        ("/bin", "is the system's own"),
-        ("/sbin", "is the system's own"),
-        ("/lib", "is the system's own"),
-        ("/var/lib/docker", "is the engine's own, which `docker system prune` and a new installation empty"),
+        ("/tmp", "is cleared at boot"),
+        ("/var/tmp", "is subject to automatic cleanup of old files"),
+        ("/run", "is stored in memory and lost on reboot"),
+        ("/var/run", "is stored in memory and lost on reboot"),
+        ("/dev", "is stored in memory and lost on reboot"),
+        ("/proc", "is on a virtual kernel file system"),
+        ("/sys", "is on a virtual kernel file system"),
+        ("/etc", "is reserved for system configuration"),
+        ("/boot", "is reserved for the operating system"),
+        ("/usr", "is reserved for the operating system"),
+        ("/bin", "is reserved for the operating system"),
+        ("/sbin", "is reserved for the operating system"),
+        ("/lib", "is reserved for the operating system"),
+        ("/var/lib/docker", "is managed by Docker and can be cleared by \"docker system prune\" or a reinstallation"),
     ];
 }

@@ -20,7 +20,7 @@ internal sealed class DirectoryOfItsOwnRule : Rule
     ];
 
     public override RuleDescriptor Descriptor { get; } =
-        new("HAPG7021", "Data directory is shared with the system or another use", RuleSeverity.Error);
+        new("HAPG7021", "Data directory is shared with the system or other users", RuleSeverity.Error);
 
     public override void Check(RuleContext context)
     {
@@ -39,8 +39,8 @@ internal sealed class DirectoryOfItsOwnRule : Rule
             reported |= !own;
             context.Report(
                 Descriptor,
-                $"the directory of {members[i].Name}, \"{directory}\", {fault}: setup would close it to all but the member "
-                    + "(uid 999, mode 0700), and \"remove --all-data\" deletes it. Use a directory of its own, such as "
+                $"data directory \"{directory}\" of {members[i].Name} {fault}. \"hapg setup\" would restrict it to the member (uid 999, "
+                    + "mode 0700), and \"hapg remove --all-data\" would delete it. Use a dedicated directory, such as "
                     + $"\"{directory}/patroni/{members[i].Host}\"",
                 FormattableString.Invariant($"patroni.members[{i}].dataDirectory"),
                 "patroni.dataDirectory"
@@ -49,9 +49,10 @@ internal sealed class DirectoryOfItsOwnRule : Rule
     }
 
     private static string? Fault(string directory) =>
-        directory.LastIndexOf('/') <= 0 ? "lies directly below the root, where file systems are mounted and programs share directories"
-        : s_shared.Contains(directory) ? "is shared by the programs and users of the host"
-        : directory.StartsWith("/home/", StringComparison.Ordinal) && directory.LastIndexOf('/') == "/home".Length ? "is a user's home"
-        : directory == "/root" || directory.StartsWith("/root/", StringComparison.Ordinal) ? "is in the superuser's home"
+        directory.LastIndexOf('/') <= 0 ? "is a top-level directory, which is often shared or a mount point"
+        : s_shared.Contains(directory) ? "is shared with other software and users on the host"
+        : directory.StartsWith("/home/", StringComparison.Ordinal) && directory.LastIndexOf('/') == "/home".Length
+            ? "is a user's home directory"
+        : directory == "/root" || directory.StartsWith("/root/", StringComparison.Ordinal) ? "is in root's home directory"
         : null;
 }

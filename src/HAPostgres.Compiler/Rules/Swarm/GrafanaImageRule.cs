@@ -13,14 +13,14 @@ internal sealed class GrafanaImageRule : Rule
         // A private image can have any name.
         string? fault =
             repository.Split('/').Last() is "prometheus" or "alertmanager" or "patroni" or "loki" or "alloy" or "agent" or "true"
-                ? "is not an image of Grafana"
+                ? "is not a Grafana image"
             : repository == "grafana" ? "is not on Docker Hub, where the repository is grafana/grafana"
             : !ImageReferenceRule.IsPinned(image) ? "is not pinned, so a restart can change the version of Grafana"
             : null;
         if (fault is not null)
             context.Report(
                 Descriptor,
-                $"the image \"{image}\" {fault}. Write an image with a version, as in \"grafana/grafana:12.2.0\"",
+                $"image \"{image}\" {fault}. Specify a Grafana image with a version, such as \"grafana/grafana:12.2.0\"",
                 "monitoring.prometheus.grafana"
             );
     }

@@ -3,7 +3,7 @@ namespace HAPostgres.Rules;
 internal sealed class HostMemoryRule : Rule
 {
     public override RuleDescriptor Descriptor { get; } =
-        new("HAPG7002", "The limits on a host add up to more than its memory", RuleSeverity.Error) { Suppressible = true };
+        new("HAPG7002", "Memory limits exceed a host's memory", RuleSeverity.Error) { Suppressible = true };
 
     public override void Check(RuleContext context)
     {
@@ -24,9 +24,9 @@ internal sealed class HostMemoryRule : Rule
         context.Report(
             Descriptor,
             $"memory limits on \"{worst.Name}\"{found.Others} add up to "
-                + $"{string.Join(" + ", context.PlacedByHost[worst.Name].Select(static p => $"{p.Role} {p.Resources.MemoryLimit}"))} = "
-                + $"{total}, more than its {has}; under load the kernel kills one of them. Lower the limits by "
-                + $"{new ByteSize(total.Bytes - has.Bytes)} together",
+                + $"{string.Join(" + ", context.PlacedByHost[worst.Name].Select(static p => $"{p.Name} {p.Resources.MemoryLimit}"))} = "
+                + $"{total}, but the host has {has}. Under load, the OOM killer can terminate a service. Lower the limits by "
+                + $"{new ByteSize(total.Bytes - has.Bytes)} in total",
             $"hosts[{index}].memory",
             "patroni.resources.limits.memory"
         );

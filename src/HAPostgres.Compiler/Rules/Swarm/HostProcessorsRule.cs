@@ -2,8 +2,7 @@ namespace HAPostgres.Rules;
 
 internal sealed class HostProcessorsRule : Rule
 {
-    public override RuleDescriptor Descriptor { get; } =
-        new("HAPG7005", "The reservations on a host add up to more than its processors", RuleSeverity.Error);
+    public override RuleDescriptor Descriptor { get; } = new("HAPG7005", "CPU reservations exceed a host's CPUs", RuleSeverity.Error);
 
     public override void Check(RuleContext context)
     {
@@ -16,14 +15,14 @@ internal sealed class HostProcessorsRule : Rule
         decimal total = Reserved(context, worst);
         string parts = string.Join(
             " + ",
-            context.PlacedByHost[worst.Name].Select(static p => FormattableString.Invariant($"{p.Role} {p.Resources.CpuReservation}"))
+            context.PlacedByHost[worst.Name].Select(static p => FormattableString.Invariant($"{p.Name} {p.Resources.CpuReservation}"))
         );
         context.Report(
             Descriptor,
-            $"processors reserved on \"{worst.Name}\"{found.Others} add up to "
-                + FormattableString.Invariant($"{parts} = {total}, more than its {has}; ")
+            $"CPU reservations on \"{worst.Name}\"{found.Others} add up to "
+                + FormattableString.Invariant($"{parts} = {total}, but the host has {has}. ")
                 + "Swarm would leave one of the tasks pending (\"no suitable node\"). "
-                + FormattableString.Invariant($"Lower the reservations by {total - has} together"),
+                + FormattableString.Invariant($"Lower the reservations by {total - has} in total"),
             $"hosts[{index}].cpus",
             "patroni.resources.reservations.cpus"
         );

@@ -4,7 +4,7 @@ namespace HAPostgres.Rules;
 internal sealed class HostWithoutSizeRule : Rule
 {
     public override RuleDescriptor Descriptor { get; } =
-        new("HAPG7033", "A host without its size makes PostgreSQL small on all hosts", RuleSeverity.Warning);
+        new("HAPG7033", "A host without a memory size reduces the memory of all members", RuleSeverity.Warning);
 
     public override void Check(RuleContext context)
     {
@@ -16,9 +16,9 @@ internal sealed class HostWithoutSizeRule : Rule
         if (unstated >= 0 && least is ByteSize stated && stated * 5 / 8 > limit)
             context.Report(
                 Descriptor,
-                $"\"{topology.Hosts[unstated].Name}\" states no memory and is taken for a host of 4GB, so PostgreSQL gets {limit} on every "
-                    + $"host, although the others have {stated} or more. Write {{ \"name\": \"{topology.Hosts[unstated].Name}\", "
-                    + "\"memory\": \"…\" }, or state patroni.resources.limits.memory",
+                $"host \"{topology.Hosts[unstated].Name}\" has no \"memory\" setting, so 4GB is assumed. This limits PostgreSQL to "
+                    + $"{limit} on every host, although other hosts have {stated} or more. Specify {{ \"name\": "
+                    + $"\"{topology.Hosts[unstated].Name}\", \"memory\": \"…\" }}, or set patroni.resources.limits.memory",
                 FormattableString.Invariant($"hosts[{unstated}]")
             );
     }

@@ -7,7 +7,7 @@ namespace HAPostgres.Rules;
 internal sealed class ImageMajorRule : Rule
 {
     public override RuleDescriptor Descriptor { get; } =
-        new("HAPG7046", "The image's tag names another version of PostgreSQL", RuleSeverity.Warning);
+        new("HAPG7046", "The image tag does not match postgres.version", RuleSeverity.Warning);
 
     public override void Check(RuleContext context)
     {
@@ -19,8 +19,9 @@ internal sealed class ImageMajorRule : Rule
         if (major != version)
             context.Report(
                 Descriptor,
-                $"the image \"{image}\" is that of PostgreSQL {major} by its tag, and postgres.version is {version}: parameters are "
-                    + "checked and derived for the wrong one, and a server does not read the other's data. Make the two agree",
+                $"the tag of image \"{image}\" indicates PostgreSQL {major}, but postgres.version is {version}. Parameters would be "
+                    + "validated and derived for the wrong version, and data directories are incompatible between major versions. "
+                    + "Change the image or postgres.version",
                 "patroni.image",
                 "postgres.version"
             );

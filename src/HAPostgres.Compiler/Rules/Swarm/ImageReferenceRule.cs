@@ -9,8 +9,7 @@ internal sealed class ImageReferenceRule : Rule
         if (context.Manifest.Images.Tag == "latest")
             context.Report(
                 Descriptor,
-                "the images' tag is \"latest\", which pins nothing: a member that restarts tomorrow may run another version than its "
-                    + "peers. Write a version",
+                "images.tag is \"latest\", so a restarted member can run a different version than its peers. Specify a version",
                 "images.tag"
             );
         Check(context, context.Manifest.Etcd.Image, "etcd.image");
@@ -27,20 +26,20 @@ internal sealed class ImageReferenceRule : Rule
         if (repository.Length > 1 && repository[repository.Length - 2] == "bitnami")
             context.ReportUnusable(
                 Descriptor,
-                $"the image \"{image}\" was withdrawn from the free catalogue; leave the setting out to use the project's own",
+                $"image \"{image}\" was withdrawn from Bitnami's free catalog. Remove the setting to use the HAPostgres image",
                 path
             );
         else if (repository.Length > 1 && repository[repository.Length - 2] == "patroni" && repository[repository.Length - 1] == "patroni")
             context.ReportUnusable(
                 Descriptor,
-                $"the image \"{image}\" was never published by Patroni's maintainers; leave the setting out to use the project's own",
+                $"image \"{image}\" was never published by Patroni's maintainers. Remove the setting to use the HAPostgres image",
                 path
             );
         else if (!IsPinned(image))
             context.ReportUnusable(
                 Descriptor,
-                $"the image \"{image}\" is not pinned: a member that restarts tomorrow may run another version than its peers. Write a "
-                    + $"version tag, as in \"{Repository(image)}:1.2.3\"",
+                $"image \"{image}\" is not pinned, so a restarted member can run a different version than its peers. Specify a version "
+                    + $"tag, such as \"{Repository(image)}:1.2.3\"",
                 path
             );
     }

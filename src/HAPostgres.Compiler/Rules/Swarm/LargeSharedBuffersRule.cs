@@ -3,7 +3,7 @@ namespace HAPostgres.Rules;
 internal sealed class LargeSharedBuffersRule : Rule
 {
     public override RuleDescriptor Descriptor { get; } =
-        new("HAPG7007", "shared_buffers leaves little to the page cache", RuleSeverity.Warning);
+        new("HAPG7007", "shared_buffers leaves too little memory for the page cache", RuleSeverity.Warning);
 
     public override void Check(RuleContext context)
     {
@@ -15,10 +15,10 @@ internal sealed class LargeSharedBuffersRule : Rule
             context.Report(
                 Descriptor,
                 FormattableString.Invariant(
-                    $"shared_buffers {buffers} is {buffers.Bytes * 100.0 / limit.Bytes:0} % of {context.Memory.Text}: "
+                    $"shared_buffers {buffers} is {buffers.Bytes * 100.0 / limit.Bytes:0}% of {context.Memory.Text}. "
                 )
-                    + "PostgreSQL reads through the page cache as well, which then holds the same pages a second time and not much else. "
-                    + $"Use a quarter, {Resolving.HostSizes.WholeMegabytes(limit / 4)}, and 40 % at the most",
+                    + "This leaves little memory for the page cache, which PostgreSQL also relies on. Use "
+                    + $"{Resolving.HostSizes.WholeMegabytes(limit / 4)} (25% of the limit), and no more than 40%",
                 "postgres.parameters.shared_buffers",
                 "patroni.resources.limits.memory"
             );

@@ -2,7 +2,7 @@ namespace HAPostgres.Rules;
 
 internal sealed class MetricsOnDiskRule : Rule
 {
-    public override RuleDescriptor Descriptor { get; } = new("HAPG7047", "Metrics alone can fill the disk", RuleSeverity.Error);
+    public override RuleDescriptor Descriptor { get; } = new("HAPG7047", "Retained metrics can fill the disk", RuleSeverity.Error);
 
     public override void Check(RuleContext context)
     {
@@ -14,8 +14,9 @@ internal sealed class MetricsOnDiskRule : Rule
             return;
         context.Report(
             Descriptor,
-            $"Prometheus may keep {prometheus.MaxSize} of metrics, and the disk of \"{prometheus.Host}\" has {disk}: it is full before the "
-                + "oldest metrics go, and with it all that runs there. Lower maxSize, to a tenth of the disk",
+            $"Prometheus can retain {prometheus.MaxSize} of metrics, but the disk of \"{prometheus.Host}\" has {disk}. The disk would "
+                + "fill up before old metrics are deleted, which affects every service on that host. Lower maxSize to a tenth of the "
+                + "disk size",
             "monitoring.prometheus.maxSize",
             FormattableString.Invariant($"hosts[{index}].disk")
         );

@@ -2,7 +2,7 @@ namespace HAPostgres.Rules;
 
 internal sealed class ProcessorLimitRule : Rule
 {
-    public override RuleDescriptor Descriptor { get; } = new("HAPG7009", "A limit is above the host's processors", RuleSeverity.Error);
+    public override RuleDescriptor Descriptor { get; } = new("HAPG7009", "A CPU limit exceeds the host's CPUs", RuleSeverity.Error);
 
     public override void Check(RuleContext context)
     {
@@ -19,10 +19,9 @@ internal sealed class ProcessorLimitRule : Rule
                 continue;
             context.Report(
                 Descriptor,
-                FormattableString.Invariant($"{placed.Name} may use {placed.Resources.CpuLimit} processors, and its host ")
-                    + FormattableString.Invariant($"\"{found.Worst.Name}\" has {found.Worst.Cpus}{found.Others}; ")
-                    + "the engine refuses the container (\"range of CPUs\"). Lower the limit, or state the processors "
-                    + "that the host has",
+                FormattableString.Invariant($"{placed.Name} has a limit of {placed.Resources.CpuLimit} CPUs, but host ")
+                    + FormattableString.Invariant($"\"{found.Worst.Name}\" has {found.Worst.Cpus}{found.Others}. ")
+                    + "Docker would reject the container (\"range of CPUs\"). Lower the limit, or correct the host's \"cpus\"",
                 $"{role.ToString().ToLowerInvariant()}.resources.limits.cpus",
                 $"hosts[{found.Index}].cpus"
             );

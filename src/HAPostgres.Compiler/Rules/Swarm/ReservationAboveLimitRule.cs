@@ -4,7 +4,7 @@ namespace HAPostgres.Rules;
 
 internal sealed class ReservationAboveLimitRule : Rule
 {
-    public override RuleDescriptor Descriptor { get; } = new("HAPG7003", "A reservation is above its limit", RuleSeverity.Error);
+    public override RuleDescriptor Descriptor { get; } = new("HAPG7003", "A resource reservation exceeds its limit", RuleSeverity.Error);
 
     public override void Check(RuleContext context)
     {
@@ -31,7 +31,7 @@ internal sealed class ReservationAboveLimitRule : Rule
                 Message(
                     resources.CpuReservation.ToString(CultureInfo.InvariantCulture),
                     resources.CpuLimit.ToString(CultureInfo.InvariantCulture),
-                    " processors"
+                    " CPUs"
                 ),
                 $"{path}.reservations.cpus",
                 $"{path}.limits.cpus",
@@ -40,6 +40,6 @@ internal sealed class ReservationAboveLimitRule : Rule
     }
 
     private static string Message(string reservation, string limit, string unit) =>
-        $"the reservation of {reservation}{unit} is above the limit of {limit}; what is above can never be used, and is kept from "
-        + $"everything else. Lower the reservation to {limit} or less, or raise the limit";
+        $"the reservation of {reservation}{unit} exceeds the limit of {limit}. The service cannot use the excess, and other services "
+        + $"cannot reserve it. Lower the reservation to {limit} or less, or raise the limit";
 }

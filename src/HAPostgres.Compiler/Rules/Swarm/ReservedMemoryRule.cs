@@ -2,8 +2,7 @@ namespace HAPostgres.Rules;
 
 internal sealed class ReservedMemoryRule : Rule
 {
-    public override RuleDescriptor Descriptor { get; } =
-        new("HAPG7030", "The reservations on a host add up to more than its memory", RuleSeverity.Error);
+    public override RuleDescriptor Descriptor { get; } = new("HAPG7030", "Memory reservations exceed a host's memory", RuleSeverity.Error);
 
     /// <summary>Whether Swarm would find no place for all that is to run on the host.</summary>
     public static bool Exceeds(RuleContext context, HostTopology host) =>
@@ -18,9 +17,9 @@ internal sealed class ReservedMemoryRule : Rule
         if (found is not null)
             context.Report(
                 Descriptor,
-                $"memory reserved on \"{found.Worst.Name}\"{found.Others} adds up to {Sum(context, found.Worst)} = "
-                    + $"{Reserved(context, found.Worst)}, more than its {found.Worst.Memory}; Swarm would leave one of the tasks pending "
-                    + "(\"no suitable node\"). Lower the reservations",
+                $"memory reservations on \"{found.Worst.Name}\"{found.Others} add up to {Sum(context, found.Worst)} = "
+                    + $"{Reserved(context, found.Worst)}, but the host has {found.Worst.Memory}. Swarm would leave one of the tasks "
+                    + "pending (\"no suitable node\"). Lower the reservations",
                 $"hosts[{found.Index}].memory",
                 "patroni.resources.reservations.memory",
                 "patroni.resources.limits.memory"
@@ -28,7 +27,7 @@ internal sealed class ReservedMemoryRule : Rule
     }
 
     private static string Sum(RuleContext context, HostTopology host) =>
-        string.Join(" + ", context.PlacedByHost[host.Name].Select(static p => $"{p.Role} {p.Resources.MemoryReservation}"));
+        string.Join(" + ", context.PlacedByHost[host.Name].Select(static p => $"{p.Name} {p.Resources.MemoryReservation}"));
 
     private static ByteSize Reserved(RuleContext context, HostTopology host) =>
         context.PlacedByHost[host.Name].Aggregate(default(ByteSize), static (sum, p) => sum + p.Resources.MemoryReservation);

@@ -2,8 +2,7 @@ namespace HAPostgres.Rules;
 
 internal sealed class ServiceMemoryRule : Rule
 {
-    public override RuleDescriptor Descriptor { get; } =
-        new("HAPG7041", "A service's memory limit is too small for what it holds", RuleSeverity.Warning);
+    public override RuleDescriptor Descriptor { get; } = new("HAPG7041", "A service's memory limit is too low", RuleSeverity.Warning);
 
     /// <summary>Connections that a cluster of any size has, and the most that one pooler or proxy is likely to have.</summary>
     private const int Few = 1000,
@@ -44,13 +43,14 @@ internal sealed class ServiceMemoryRule : Rule
             : Math.Min(stated, Many);
         if (need.For(count) <= limit)
             return;
-        string from = written ? "" : ", which follows from the smallest host's memory",
+        string from = written ? "" : " (derived from the smallest host's memory)",
             path = $"{service}.resources.limits.memory";
         long fits = need.Within(limit);
         context.Report(
             Descriptor,
-            $"{setting} {stated} x {need.Each} + {need.Idle} = {need.For(stated).Bytes >> 20}MB, and the memory limit of {service} is "
-                + $"{limit}{from}: with so many connected the kernel kills it, and all of them are cut off. "
+            $"{setting} {stated} x {need.Each} + {need.Idle} = {need.For(stated).Bytes >> 20}MB, but the memory limit of {service} is "
+                + $"{limit}{from}. With that many connections, the OOM killer terminates the service and all its clients are "
+                + "disconnected. "
                 + (fits >= Few / 10 ? $"Lower {setting} to {fits}, or raise {path}" : $"Raise {path}"),
             fits >= Few / 10 ? [$"{service}.{setting}", path] : [path]
         );
@@ -62,24 +62,24 @@ internal sealed class ServiceMemoryRule : Rule
         if (resources.MemoryReservation > resources.MemoryLimit)
             context.Report(
                 Descriptor,
-                $"{resources.MemoryReservation} are kept free for the service beside each repository, which may use "
-                    + $"{resources.MemoryLimit}: the rest is lost to everything else. Lower the reservation, or raise the limit",
+                $"the repository service reserves {resources.MemoryReservation} of memory, but its limit is {resources.MemoryLimit}. "
+                    + "Other services cannot reserve the excess. Lower the reservation, or raise the limit",
                 "backup.resources.reservations.memory",
                 "backup.resources.limits.memory"
             );
-        string limit = $"the memory limit of the service beside each repository is {resources.MemoryLimit}";
+        string limit = $"the memory limit of the repository service is {resources.MemoryLimit}";
         if (resources.MemoryLimit < ServiceMemory.Backup)
             context.Report(
                 Descriptor,
-                $"{limit}, and a backup takes {ServiceMemory.Backup}: the kernel kills it each time, and there never is one. Write "
+                $"{limit}, but a backup needs {ServiceMemory.Backup}. Every backup would run out of memory. Set the limit to "
                     + $"{ServiceMemory.Verification} or more",
                 "backup.resources.limits.memory"
             );
         else if (resources.MemoryLimit < ServiceMemory.Verification && backup.Verify is not null)
             context.Report(
                 Descriptor,
-                $"{limit}, and to verify a backup PostgreSQL recovers it there, with shared buffers of {ServiceMemory.Verification}: the "
-                    + $"kernel kills it, and no backup is proved. Write {ServiceMemory.Verification} or more",
+                $"{limit}, but backup verification starts PostgreSQL there with {ServiceMemory.Verification} of shared buffers. "
+                    + $"Verification would run out of memory. Set the limit to {ServiceMemory.Verification} or more",
                 "backup.resources.limits.memory"
             );
     }
@@ -91,21 +91,21 @@ internal sealed class ServiceMemoryRule : Rule
         if (limit < ServiceMemory.WorkingEtcd)
             context.Report(
                 Descriptor,
-                $"the memory limit of etcd is {limit}, and a member has "
+                $"the memory limit of etcd is {limit}, but an etcd member uses "
                     + (
                         limit < ServiceMemory.Etcd
-                            ? $"{ServiceMemory.Etcd} before it does anything"
-                            : $"{ServiceMemory.WorkingEtcd} after some hours, since it keeps the last changes in memory"
+                            ? $"{ServiceMemory.Etcd} at startup"
+                            : $"{ServiceMemory.WorkingEtcd} after a few hours, because it keeps recent changes in memory"
                     )
-                    + ": the kernel kills it again and again, and without etcd no member leads. Write 128MB or more",
+                    + ". The OOM killer would terminate etcd repeatedly, and Patroni cannot elect a leader without it. Set the limit to "
+                    + "128MB or more",
                 "etcd.resources.limits.memory"
             );
         else if (limit < quota && context.States("etcd.quotaBackend") && context.States("etcd.resources.limits.memory"))
             context.Report(
                 Descriptor,
-                $"quotaBackend lets etcd's database grow to {quota}, which etcd maps into memory, and its limit is {limit}: long "
-                    + $"before the quota each read goes to the disk, and elections begin. Raise the limit to {quota}, or lower "
-                    + "quotaBackend",
+                $"quotaBackend allows etcd's memory-mapped database to grow to {quota}, but the memory limit is {limit}. If the database "
+                    + $"outgrows the limit, slow disk reads can trigger elections. Raise the limit to {quota}, or lower quotaBackend",
                 "etcd.quotaBackend",
                 "etcd.resources.limits.memory"
             );

@@ -2,8 +2,7 @@ namespace HAPostgres.Rules;
 
 internal sealed class SharedMemoryFileSystemRule : Rule
 {
-    public override RuleDescriptor Descriptor { get; } =
-        new("HAPG7032", "/dev/shm does not fit PostgreSQL or the memory limit", RuleSeverity.Warning);
+    public override RuleDescriptor Descriptor { get; } = new("HAPG7032", "/dev/shm is too small or too large", RuleSeverity.Warning);
 
     public override void Check(RuleContext context)
     {
@@ -15,8 +14,8 @@ internal sealed class SharedMemoryFileSystemRule : Rule
         {
             context.Report(
                 Descriptor,
-                $"sharedMemory {size} is more than the member's memory limit {limit}, in which it counts: parallel queries that fill it "
-                    + $"end with the kernel killing PostgreSQL. Write at most {limit / 2}",
+                $"sharedMemory {size} exceeds the member's memory limit of {limit}. If parallel queries fill /dev/shm, the OOM killer "
+                    + $"terminates PostgreSQL. Set sharedMemory to at most {limit / 2}",
                 "patroni.sharedMemory",
                 "patroni.resources.limits.memory"
             );
@@ -27,8 +26,8 @@ internal sealed class SharedMemoryFileSystemRule : Rule
         {
             context.Report(
                 Descriptor,
-                $"sharedMemory {size} + shared_buffers {buffers} = {size + buffers}, and both count in {context.Memory.Text}: parallel "
-                    + "queries that fill the first end with the kernel killing PostgreSQL. Write at most "
+                $"sharedMemory {size} + shared_buffers {buffers} = {size + buffers}, which exceeds {context.Memory.Text}. If parallel "
+                    + "queries fill /dev/shm, the OOM killer terminates PostgreSQL. Set sharedMemory to at most "
                     + $"{new ByteSize((limit.Bytes - buffers.Bytes) / 2)}",
                 "patroni.sharedMemory",
                 "postgres.parameters.shared_buffers",
@@ -46,9 +45,9 @@ internal sealed class SharedMemoryFileSystemRule : Rule
         if (processes > 1 && hash > size)
             context.Report(
                 Descriptor,
-                $"sharedMemory is {size}, and one parallel hash join may need work_mem {work} x hash_mem_multiplier {multiplier} x "
-                    + $"{processes} processes = {hash} in /dev/shm: the query fails with \"could not resize shared memory segment: No "
-                    + $"space left on device\". Write {hash} or more, or lower work_mem",
+                $"sharedMemory is {size}, but one parallel hash join can need work_mem {work} x hash_mem_multiplier {multiplier} x "
+                    + $"{processes} processes = {hash} in /dev/shm. The query would fail with \"could not resize shared memory segment: "
+                    + $"No space left on device\". Set sharedMemory to {hash} or more, or lower work_mem",
                 "patroni.sharedMemory",
                 "postgres.parameters.work_mem",
                 "postgres.parameters.max_parallel_workers_per_gather"

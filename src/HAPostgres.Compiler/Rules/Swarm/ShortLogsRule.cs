@@ -8,7 +8,7 @@ internal sealed class ShortLogsRule : Rule
     private static readonly ByteSize s_least = ByteSize.FromMegabytes(5),
         s_leastWithAudit = ByteSize.FromMegabytes(50);
 
-    public override RuleDescriptor Descriptor { get; } = new("HAPG7045", "Logs are gone when they are needed", RuleSeverity.Warning);
+    public override RuleDescriptor Descriptor { get; } = new("HAPG7045", "Log retention is too short", RuleSeverity.Warning);
 
     public override void Check(RuleContext context)
     {
@@ -18,10 +18,11 @@ internal sealed class ShortLogsRule : Rule
         if (kept < (audited ? s_leastWithAudit : s_least))
             context.Report(
                 Descriptor,
-                $"each container keeps {logging.MaxFiles} x {logging.MaxSize} of logs"
-                    + (logging.Logins ? $", in which every login leaves a line: {kept.Bytes / s_login.Bytes} of them fill it" : "")
-                    + (audited ? ", and they hold the only copy of the audit trail" : "")
-                    + ". After a failure its cause is no longer there. Write maxSize \"50MB\" and maxFiles 5, which are the defaults",
+                $"each container keeps only {logging.MaxFiles} x {logging.MaxSize} of logs"
+                    + (logging.Logins ? $", enough for about {kept.Bytes / s_login.Bytes} logins" : "")
+                    + (audited ? ". These logs are the only copy of the audit trail" : "")
+                    + ". Log rotation can delete the cause of a failure before you read it. Use the defaults, maxSize \"50MB\" and "
+                    + "maxFiles 5",
                 "logging.maxSize",
                 "logging.maxFiles"
             );

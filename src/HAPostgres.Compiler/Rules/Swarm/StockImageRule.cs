@@ -28,17 +28,13 @@ internal sealed class StockImageRule : Rule
         if (s_stock.IsMatch(repository))
             context.Report(
                 Descriptor,
-                $"the image \"{image}\" lacks /usr/local/bin/entrypoint and /usr/local/bin/healthcheck, with which the stack starts and "
-                    + $"watches {kind}: no task would become healthy. "
-                    + $"Leave the setting out, or build your image FROM {own} (artifacts' images/{kind}/Dockerfile) and name that",
+                $"image \"{image}\" does not contain /usr/local/bin/entrypoint and /usr/local/bin/healthcheck, which the stack needs to "
+                    + $"start and check {kind}. Remove the setting, or build a custom image FROM {own} (see images/{kind}/Dockerfile in "
+                    + "the artifacts)",
                 path
             );
         else if (parts.Length > 1 && parts[parts.Length - 2] == "hapostgres" && s_kinds.Contains(name) && name != kind)
-            context.Report(
-                Descriptor,
-                $"the image \"{image}\" is that of {name}, and this is the one of {kind}; write \"{own}\", or leave the setting out",
-                path
-            );
+            context.Report(Descriptor, $"image \"{image}\" is for {name}, not {kind}. Use \"{own}\", or remove the setting", path);
         else if (
             kind == "patroni"
             && parts.Length > 1
@@ -48,8 +44,8 @@ internal sealed class StockImageRule : Rule
         )
             context.Report(
                 Descriptor,
-                $"the image \"{image}\" holds PostgreSQL {major.Groups[1].Value}, and postgres.version is "
-                    + $"{context.Topology.Postgres.Version}; write \"{own}\", or change postgres.version",
+                $"image \"{image}\" contains PostgreSQL {major.Groups[1].Value}, but postgres.version is "
+                    + $"{context.Topology.Postgres.Version}. Use \"{own}\", or change postgres.version",
                 path,
                 "postgres.version"
             );

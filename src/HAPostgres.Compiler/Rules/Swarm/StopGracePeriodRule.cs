@@ -11,9 +11,9 @@ internal sealed class StopGracePeriodRule : Rule
         if (patroni.StopGracePeriod < needed)
             context.Report(
                 Descriptor,
-                $"stopGracePeriod {patroni.StopGracePeriod} is shorter than primaryStopTimeout {patroni.PrimaryStopTimeout} and 30s for "
-                    + "the last checkpoint; Swarm would kill PostgreSQL and every update becomes a crash recovery. Write at least "
-                    + $"{needed}",
+                $"stopGracePeriod {patroni.StopGracePeriod} is shorter than primaryStopTimeout {patroni.PrimaryStopTimeout} plus 30s for "
+                    + "the shutdown checkpoint. Swarm could kill PostgreSQL during an update, which forces crash recovery. Set "
+                    + $"stopGracePeriod to at least {needed}",
                 "patroni.stopGracePeriod",
                 "patroni.primaryStopTimeout"
             );

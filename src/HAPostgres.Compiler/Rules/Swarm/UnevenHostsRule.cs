@@ -11,9 +11,9 @@ internal sealed class UnevenHostsRule : Rule
         if (Smallest(topology, static h => h.Disk, HasMember) is { } disk)
             context.Report(
                 Descriptor,
-                $"each member has a copy of all data, and \"{disk.Host}\" has a disk of {disk.Least}, the others {disk.Next} or more: with "
-                    + $"more than {disk.Least} of data its member stops, and never comes back. Use disks of one size, or leave that host "
-                    + "out of patroni.members",
+                $"host \"{disk.Host}\" has a {disk.Least} disk, while the other hosts have {disk.Next} or more. Every member stores all "
+                    + $"data, so this member fails if the data exceeds {disk.Least}. Use disks of the same size, or remove the host from "
+                    + "patroni.members",
                 FormattableString.Invariant($"hosts[{disk.Index}].disk")
             );
         // Where it is stated, the limit of members does not follow from the hosts.
@@ -23,12 +23,13 @@ internal sealed class UnevenHostsRule : Rule
         )
             context.Report(
                 Descriptor,
-                $"\"{memory.Host}\" has {memory.Least} of memory, the others {memory.Next} or more, and all members get what fits the "
-                    + $"smallest host: PostgreSQL has {topology.Patroni.Resources.MemoryLimit} on each. "
+                $"host \"{memory.Host}\" has {memory.Least} of memory, while the other hosts have {memory.Next} or more. All members are "
+                    + $"sized for the smallest host, so PostgreSQL is limited to {topology.Patroni.Resources.MemoryLimit}. "
                     + (
                         HasMember(memory.Host)
-                            ? "Use hosts of one size, or leave that one out of patroni.members and state patroni.resources.limits.memory"
-                            : "State patroni.resources.limits.memory"
+                            ? "Use hosts of the same size, or remove this host from patroni.members and set "
+                                + "patroni.resources.limits.memory"
+                            : "Set patroni.resources.limits.memory"
                     ),
                 FormattableString.Invariant($"hosts[{memory.Index}].memory")
             );

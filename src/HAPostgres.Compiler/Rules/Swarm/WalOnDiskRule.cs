@@ -2,7 +2,7 @@ namespace HAPostgres.Rules;
 
 internal sealed class WalOnDiskRule : Rule
 {
-    public override RuleDescriptor Descriptor { get; } = new("HAPG7010", "WAL alone can fill the disk", RuleSeverity.Error);
+    public override RuleDescriptor Descriptor { get; } = new("HAPG7010", "Retained WAL can fill the disk", RuleSeverity.Error);
 
     public override void Check(RuleContext context)
     {
@@ -22,9 +22,9 @@ internal sealed class WalOnDiskRule : Rule
         if (found is not null)
             context.Report(
                 Descriptor,
-                $"max_wal_size {wal} + {keeper} {kept} = {wal + kept}, and the disk of \"{found.Worst.Name}\"{found.Others} has "
-                    + $"{found.Worst.Disk}: with {(keeper == Queue ? "no repository" : "one replica away")} for long enough there is no "
-                    + "room for the data, and PostgreSQL stops. Lower them, to half of the disk at the most",
+                $"max_wal_size {wal} + {keeper} {kept} = {wal + kept}, but the disk of \"{found.Worst.Name}\"{found.Others} has "
+                    + $"{found.Worst.Disk}. If a {(keeper == Queue ? "repository" : "replica")} is unavailable for long enough, WAL "
+                    + "fills the disk and PostgreSQL stops. Lower the sum to at most half of the disk size",
                 keeper == Queue ? Queue : "postgres.parameters.max_slot_wal_keep_size",
                 "postgres.parameters.max_wal_size",
                 $"hosts[{found.Index}].disk"

@@ -18,9 +18,9 @@ internal sealed class DuplicateHostRule : Rule
             }
             string message =
                 other.Name == hosts[i].Name
-                    ? $"the host \"{other.Name}\" is listed twice; members are placed by the host's name, so each host needs its own"
-                    : $"the hosts \"{other.Name}\" and \"{hosts[i].Name}\" differ only in case or dots, which the names of services "
-                        + "cannot show; rename one";
+                    ? $"host \"{other.Name}\" is listed twice. Members are placed by host name, so each name must be unique"
+                    : $"hosts \"{other.Name}\" and \"{hosts[i].Name}\" differ only in case or punctuation and would get the same service "
+                        + "names. Rename one of the hosts";
             context.ReportUnusable(Descriptor, message, $"hosts[{i}].name");
         }
     }

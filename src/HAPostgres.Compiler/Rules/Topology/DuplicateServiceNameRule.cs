@@ -30,7 +30,7 @@ internal sealed class DuplicateServiceNameRule : Rule
             if (!taken.Add(name))
                 context.Report(
                     Descriptor,
-                    $"a service named \"{name}\" is already in this stack; name this member otherwise",
+                    $"the stack already has a service named \"{name}\". Choose another name for this member",
                     $"{path}.name",
                     $"{path}.host",
                     "hosts"

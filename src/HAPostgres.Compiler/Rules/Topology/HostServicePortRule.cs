@@ -2,7 +2,8 @@ namespace HAPostgres.Rules;
 
 internal sealed class HostServicePortRule : Rule
 {
-    public override RuleDescriptor Descriptor { get; } = new("HAPG1019", "Hosts commonly use a published port", RuleSeverity.Warning);
+    public override RuleDescriptor Descriptor { get; } =
+        new("HAPG1019", "A published port is commonly used by a host service", RuleSeverity.Warning);
 
     public override void Check(RuleContext context)
     {
@@ -11,7 +12,8 @@ internal sealed class HostServicePortRule : Rule
             if (s_services.TryGetValue(port, out string? service))
                 context.Report(
                     Descriptor,
-                    $"{path} is {port}, the port of {service}. The container cannot start on a host that uses this port. Choose another",
+                    $"{path} is {port}, the port of {service}. The container cannot start on a host that uses this port. Choose another "
+                        + "port",
                     path
                 );
         }
@@ -23,6 +25,6 @@ internal sealed class HostServicePortRule : Rule
         [53] = "DNS",
         [2375] = "the Docker API",
         [2376] = "the Docker API with TLS",
-        [9100] = "Prometheus's node exporter",
+        [9100] = "the Prometheus node exporter",
     };
 }

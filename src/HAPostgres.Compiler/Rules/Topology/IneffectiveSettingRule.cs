@@ -8,7 +8,7 @@ internal sealed class IneffectiveSettingRule : Rule
     private const long MetricBytesPerDay = 500 * 5760;
 
     public override RuleDescriptor Descriptor { get; } =
-        new("HAPG1017", "A setting has no effect because of another one", RuleSeverity.Warning);
+        new("HAPG1017", "A setting has no effect because of another setting", RuleSeverity.Warning);
 
     public override void Check(RuleContext context)
     {

@@ -13,9 +13,9 @@ internal sealed class MtuRule : Rule
         if (context.Topology.Networks.Mtu is int mtu and (< Least or > Most))
             context.Report(
                 Descriptor,
-                $"networks.mtu is {mtu}, and networks between hosts normally have {Least} to {Most}. "
+                $"networks.mtu is {mtu}, outside the usual range of {Least} to {Most}. "
                     + (mtu < Least ? "Small packets slow down replication" : "Connections hang on packets that the network cannot carry")
-                    + ". Write the MTU that \"ip link\" shows for the interface between the hosts",
+                    + ". Use the MTU that \"ip link\" shows for the interface between the hosts",
                 "networks.mtu"
             );
     }

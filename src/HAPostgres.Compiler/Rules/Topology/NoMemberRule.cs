@@ -2,15 +2,15 @@ namespace HAPostgres.Rules;
 
 internal sealed class NoMemberRule : Rule
 {
-    public override RuleDescriptor Descriptor { get; } = new("HAPG1010", "The cluster has no PostgreSQL", RuleSeverity.Error);
+    public override RuleDescriptor Descriptor { get; } = new("HAPG1010", "The cluster has no PostgreSQL members", RuleSeverity.Error);
 
     public override void Check(RuleContext context)
     {
         if (context.Topology.Patroni.Members.Count == 0)
             context.Report(
                 Descriptor,
-                "patroni.members is empty, so nothing runs PostgreSQL; name three hosts, or leave the setting out for a member on every "
-                    + "host",
+                "patroni.members is empty, so no host runs PostgreSQL. List three hosts, or remove the setting to place a member on "
+                    + "every host",
                 "patroni.members"
             );
     }

@@ -10,8 +10,8 @@ internal sealed class NoReplicaRule : Rule
         if (members == 1)
             context.Report(
                 Descriptor,
-                "a single PostgreSQL member has no replica to fail over to; place members on at least two hosts, and three to survive the "
-                    + "loss of one and still replicate",
+                "the cluster has only one PostgreSQL member and cannot fail over. Place members on at least two hosts, or on three so "
+                    + "that replication continues after a host failure",
                 "patroni.members",
                 "hosts"
             );

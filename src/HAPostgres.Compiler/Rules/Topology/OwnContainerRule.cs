@@ -6,7 +6,7 @@ namespace HAPostgres.Rules;
 internal sealed class OwnContainerRule : Rule
 {
     public override RuleDescriptor Descriptor { get; } =
-        new("HAPG1013", "A server's address is that of the container itself", RuleSeverity.Warning);
+        new("HAPG1013", "A server address refers to the container itself", RuleSeverity.Warning);
 
     public override void Check(RuleContext context)
     {
@@ -15,8 +15,8 @@ internal sealed class OwnContainerRule : Rule
             if (IsOwn(host))
                 context.Report(
                     Descriptor,
-                    $"\"{host}\" is the container that asks, and nothing listens there. Write the name or address by which the other hosts "
-                        + "reach the server, also where it runs on one of the cluster's hosts",
+                    $"inside a container, \"{host}\" refers to the container itself. Use a name or address of the server that other "
+                        + "hosts can reach, even if the server runs on a cluster host",
                     path
                 );
         }

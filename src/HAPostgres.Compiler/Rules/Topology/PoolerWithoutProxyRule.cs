@@ -14,8 +14,7 @@ internal sealed class PoolerWithoutProxyRule : Rule
             if (!proxies.Contains(host))
                 context.Report(
                     Descriptor,
-                    $"the pooler on \"{host}\" reaches the leader through the proxy of the same host, and there is none; add \"{host}\" "
-                        + "to haproxy.hosts",
+                    $"PgBouncer on \"{host}\" needs HAProxy on the same host to locate the leader. Add \"{host}\" to haproxy.hosts",
                     $"pgbouncer.hosts[{i}]",
                     "haproxy.hosts"
                 );

@@ -2,7 +2,7 @@ namespace HAPostgres.Rules;
 
 internal sealed class PortCollisionRule : Rule
 {
-    public override RuleDescriptor Descriptor { get; } = new("HAPG1005", "A published port is taken", RuleSeverity.Error);
+    public override RuleDescriptor Descriptor { get; } = new("HAPG1005", "A published port is already in use", RuleSeverity.Error);
 
     public override void Check(RuleContext context)
     {
@@ -11,16 +11,12 @@ internal sealed class PortCollisionRule : Rule
         {
             (string path, int port) = ports[i];
             if (s_swarmPorts.TryGetValue(port, out string? use))
-                context.Report(
-                    Descriptor,
-                    $"{path} is {port}, which Docker Swarm itself needs on every host for {use}; choose another port",
-                    path
-                );
+                context.Report(Descriptor, $"{path} is {port}, which Docker Swarm uses for {use}. Choose another port", path);
             int other = Array.FindIndex(ports, p => p.Port == port);
             if (other < i)
                 context.Report(
                     Descriptor,
-                    $"{path} and {ports[other].Path} are both {port}, and one port of a host can be published only once; choose another",
+                    $"{path} and {ports[other].Path} are both {port}, but a port can be published only once per host. Choose another port",
                     path,
                     ports[other].Path
                 );
@@ -44,8 +40,8 @@ internal sealed class PortCollisionRule : Rule
     /// <summary>Docker manual, "Swarm mode: open protocols and ports between the hosts".</summary>
     private static readonly Dictionary<int, string> s_swarmPorts = new()
     {
-        [2377] = "the managers",
+        [2377] = "cluster management",
         [4789] = "overlay traffic",
-        [7946] = "gossip between the engines",
+        [7946] = "node discovery",
     };
 }

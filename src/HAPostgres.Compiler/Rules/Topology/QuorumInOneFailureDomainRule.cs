@@ -2,7 +2,8 @@ namespace HAPostgres.Rules;
 
 internal sealed class QuorumInOneFailureDomainRule : Rule
 {
-    public override RuleDescriptor Descriptor { get; } = new("HAPG1007", "One failure domain holds etcd's quorum", RuleSeverity.Warning);
+    public override RuleDescriptor Descriptor { get; } =
+        new("HAPG1007", "etcd loses quorum if one failure domain fails", RuleSeverity.Warning);
 
     public override void Check(RuleContext context)
     {
@@ -13,9 +14,9 @@ internal sealed class QuorumInOneFailureDomainRule : Rule
             if (etcd.Members.Count > 1 && etcd.Members.Count - domain.Count() < etcd.Quorum)
                 context.Report(
                     Descriptor,
-                    $"the failure domain \"{domain.Key}\" holds {domain.Count()} of {etcd.Members.Count} etcd members; without it "
-                        + $"{etcd.Members.Count - domain.Count()} remain, and the quorum is {etcd.Quorum}. Spread the members over "
-                        + "three domains",
+                    $"failure domain \"{domain.Key}\" contains {domain.Count()} of {etcd.Members.Count} etcd members. Its failure leaves "
+                        + $"{etcd.Members.Count - domain.Count()}, but the quorum is {etcd.Quorum}. Spread the members across three "
+                        + "failure domains",
                     "etcd.members",
                     "hosts"
                 );

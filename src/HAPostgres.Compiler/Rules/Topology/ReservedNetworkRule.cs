@@ -11,8 +11,8 @@ internal sealed class ReservedNetworkRule : Rule
         if (s_own.Contains(name))
             context.Report(
                 Descriptor,
-                $"networks.application is \"{name}\", which is a network that every engine has and no service of this stack can join; "
-                    + $"choose another name, such as \"{context.Topology.Name}-network\"",
+                $"networks.application is \"{name}\", a predefined Docker network that the stack cannot use. Choose another name, such "
+                    + $"as \"{context.Topology.Name}-network\"",
                 "networks.application.name"
             );
     }

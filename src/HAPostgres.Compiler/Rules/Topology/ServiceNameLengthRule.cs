@@ -2,7 +2,7 @@ namespace HAPostgres.Rules;
 
 internal sealed class ServiceNameLengthRule : Rule
 {
-    public override RuleDescriptor Descriptor { get; } = new("HAPG1011", "A service's name is too long for Swarm", RuleSeverity.Error);
+    public override RuleDescriptor Descriptor { get; } = new("HAPG1011", "A service name is too long for Swarm", RuleSeverity.Error);
 
     public override void Check(RuleContext context)
     {
@@ -26,8 +26,8 @@ internal sealed class ServiceNameLengthRule : Rule
                 hosts.TryGetValue(host, out index);
             context.ReportUnusable(
                 Descriptor,
-                $"the service \"{service}\" has {service.Length} characters, and Swarm takes {MaxLength}; give the member a shorter name, "
-                    + "or the cluster",
+                $"service name \"{service}\" has {service.Length} characters, but Swarm allows at most {MaxLength}. Shorten the member "
+                    + "name or the cluster name",
                 $"{path}.name",
                 $"{path}.host",
                 $"hosts[{index}].name"

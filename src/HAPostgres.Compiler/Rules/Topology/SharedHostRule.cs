@@ -4,7 +4,8 @@ namespace HAPostgres.Rules;
 
 internal sealed class SharedHostRule : Rule
 {
-    public override RuleDescriptor Descriptor { get; } = new("HAPG1003", "Two members of one kind on the same host", RuleSeverity.Error);
+    public override RuleDescriptor Descriptor { get; } =
+        new("HAPG1003", "Two instances of a component run on the same host", RuleSeverity.Error);
 
     public override void Check(RuleContext context)
     {
@@ -33,8 +34,7 @@ internal sealed class SharedHostRule : Rule
             else
                 context.ReportUnusable(
                     Descriptor,
-                    $"{kind} {first + 1} and {i + 1} both run on \"{host}\", so the loss of one host takes two; give each a host of "
-                        + "its own",
+                    $"{kind} {first + 1} and {i + 1} both run on \"{host}\" and would fail together. Place them on different hosts",
                     string.Format(CultureInfo.InvariantCulture, pathFormat, i)
                 );
         }

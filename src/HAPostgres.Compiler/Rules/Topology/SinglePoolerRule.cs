@@ -2,7 +2,8 @@ namespace HAPostgres.Rules;
 
 internal sealed class SinglePoolerRule : Rule
 {
-    public override RuleDescriptor Descriptor { get; } = new("HAPG1009", "One host carries every pooler or proxy", RuleSeverity.Warning);
+    public override RuleDescriptor Descriptor { get; } =
+        new("HAPG1009", "PgBouncer or HAProxy is a single point of failure", RuleSeverity.Warning);
 
     public override void Check(RuleContext context)
     {
@@ -12,24 +13,24 @@ internal sealed class SinglePoolerRule : Rule
         if (topology.PgBouncer.Hosts.Count == 1)
             context.Report(
                 Descriptor,
-                $"the only pooler runs on \"{topology.PgBouncer.Hosts[0]}\", and port {topology.PgBouncer.Port} is lost with that host; "
-                    + "name a second host",
+                $"PgBouncer runs only on \"{topology.PgBouncer.Hosts[0]}\". If that host fails, port {topology.PgBouncer.Port} is "
+                    + "unavailable. Add a second host",
                 "pgbouncer.hosts",
                 "hosts"
             );
         if (topology.PgBouncer.Hosts.Count > 1 && Domain(context, topology.PgBouncer.Hosts) is string domain)
             context.Report(
                 Descriptor,
-                $"every pooler runs in the failure domain \"{domain}\", and port {topology.PgBouncer.Port} is lost with it, though "
-                    + "members in others go on; name a host of another domain",
+                $"PgBouncer runs only in failure domain \"{domain}\". If that domain fails, port {topology.PgBouncer.Port} is "
+                    + "unavailable although members in other domains keep running. Add a host from another domain",
                 "pgbouncer.hosts",
                 "hosts"
             );
         if (topology.HAProxy.Hosts.Count == 1)
             context.Report(
                 Descriptor,
-                $"the only proxy runs on \"{topology.HAProxy.Hosts[0]}\", and port {topology.HAProxy.PrimaryPort} is lost with that host; "
-                    + "name a second host",
+                $"HAProxy runs only on \"{topology.HAProxy.Hosts[0]}\". If that host fails, port {topology.HAProxy.PrimaryPort} is "
+                    + "unavailable. Add a second host",
                 "haproxy.hosts",
                 "hosts"
             );

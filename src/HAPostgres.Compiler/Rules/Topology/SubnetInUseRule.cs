@@ -15,8 +15,8 @@ internal sealed class SubnetInUseRule : Rule
             if (Conflict(context.Topology, subnet) is var (use, other))
                 context.Report(
                     Descriptor,
-                    $"{path} is {subnet}, which overlaps {use}. Containers cannot reach addresses outside their network that are also in "
-                        + "its subnet. Choose a free private network, such as one in 172.28.0.0/16",
+                    $"{path} is {subnet}, which overlaps {use}. Containers cannot reach external addresses that fall within their "
+                        + "subnet. Choose an unused subnet, for example within 172.28.0.0/16",
                     other is null ? [path] : [path, other]
                 );
         }

@@ -4,7 +4,7 @@ namespace HAPostgres.Rules;
 
 internal sealed class SubnetOverlapRule : Rule
 {
-    public override RuleDescriptor Descriptor { get; } = new("HAPG1015", "Two networks have addresses in common", RuleSeverity.Error);
+    public override RuleDescriptor Descriptor { get; } = new("HAPG1015", "Two subnets overlap", RuleSeverity.Error);
 
     public override void Check(RuleContext context)
     {
@@ -15,8 +15,8 @@ internal sealed class SubnetOverlapRule : Rule
             foreach ((string other, Subnet taken) in before.Where(b => b.Subnet.Overlaps(subnet)).Take(1))
                 context.Report(
                     Descriptor,
-                    $"{path} is {subnet}, and {other} is {taken}, which have addresses in common: Swarm gives them to one network "
-                        + "only, and containers of the other never start. Choose a free one",
+                    $"{path} ({subnet}) overlaps {other} ({taken}). Swarm allocates the addresses to only one network, so containers on "
+                        + "the other network cannot start. Choose an unused subnet",
                     path,
                     other
                 );

@@ -7,7 +7,7 @@ internal sealed class SubnetSizeRule : Rule
     /// <summary>The network's own address, its gateway's, and the one for all.</summary>
     private const int Reserved = 3;
 
-    public override RuleDescriptor Descriptor { get; } = new("HAPG1014", "A subnet cannot hold its network", RuleSeverity.Error);
+    public override RuleDescriptor Descriptor { get; } = new("HAPG1014", "A subnet is invalid or too small", RuleSeverity.Error);
 
     public override void Check(RuleContext context)
     {
@@ -19,11 +19,11 @@ internal sealed class SubnetSizeRule : Rule
             // An update or a command starts containers beside those that run.
             int needed = Reserved + hosts + (2 * containers);
             string? fault =
-                subnet != subnet.Network ? $"the address of one machine, and Docker takes the network's: write {subnet.Network}"
+                subnet != subnet.Network ? $"which is a host address. Docker requires the network address. Use {subnet.Network}"
                 : subnet.Size < needed
-                    ? $"{subnet.Size} addresses, but the network needs {needed}: {containers} for the cluster's containers there, as many "
-                        + $"for those that updates and commands start, {hosts} for Swarm on the hosts, and {Reserved} that every network "
-                        + $"keeps. Write a network of /{Subnet.LongestFor(needed)} or a larger one"
+                    ? $"which has {subnet.Size} addresses, but the network needs {needed}: {containers} for the cluster's containers, "
+                        + $"the same number for updates and jobs, {hosts} for Swarm on the hosts, and {Reserved} reserved. Use a "
+                        + $"/{Subnet.LongestFor(needed)} or larger subnet"
                 : null;
             if (fault is not null)
                 context.Report(Descriptor, $"{network.Setting}.subnet is {subnet}, {fault}", $"{network.Setting}.subnet");

@@ -28,7 +28,7 @@ internal sealed class UnknownHostRule : Rule
                 if (host is not null && !known.Contains(host))
                     context.ReportUnusable(
                         Descriptor,
-                        $"there is no host \"{host}\" in \"hosts\"; {proposal.For(host)}",
+                        $"host \"{host}\" is not listed in \"hosts\"; {proposal.For(host)}",
                         string.Format(CultureInfo.InvariantCulture, pathFormat, index)
                     );
             }

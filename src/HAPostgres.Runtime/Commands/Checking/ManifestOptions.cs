@@ -8,12 +8,13 @@ internal static class ManifestOptions
     private static readonly Option<string[]> s_manifest = new("--manifest")
     {
         Description =
-            "The manifest; repeat it to compare several with each other. Default: the nearest one, here, above, or above the program.",
+            "Manifest file. Repeat the option to check several manifests for conflicts. Default: the nearest manifest, searching "
+            + "upward from the current directory, then from the executable.",
         HelpName = "file",
     };
     private static readonly Option<string> s_environment = new("--environment")
     {
-        Description = "Merge the overlay of this environment, as the build does. Default: the variable HAPostgresEnvironment.",
+        Description = "Apply the overlay of this environment. Default: the HAPostgresEnvironment environment variable.",
         HelpName = "name",
         DefaultValueFactory = static _ => Environment.GetEnvironmentVariable("HAPostgresEnvironment") ?? "",
     };

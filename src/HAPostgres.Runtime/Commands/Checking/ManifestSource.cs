@@ -35,7 +35,7 @@ internal sealed record ManifestSource(ManifestFile Manifest, ManifestFile? Overl
                     return known;
             }
         }
-        throw Missing($"{string.Join(" or ", starts)}, or above");
+        throw Missing($"{string.Join(" or ", starts)}, or in any parent directory");
     }
 
     // An overlay ends in .hapg.<environment>.json.
@@ -57,7 +57,7 @@ internal sealed record ManifestSource(ManifestFile Manifest, ManifestFile? Overl
     }
 
     private static DeployException Missing(string places) =>
-        new(ExitCode.BadUsage, $"No manifest (*.hapg.json) in {places}.", "Name the manifest with --manifest FILE.");
+        new(ExitCode.BadUsage, $"No manifest (*.hapg.json) in {places}.", "Specify the manifest with --manifest FILE.");
 
     private static string Choose(string[] manifests, string? cluster)
     {
@@ -66,14 +66,14 @@ internal sealed record ManifestSource(ManifestFile Manifest, ManifestFile? Overl
         if (manifests.FirstOrDefault(static m => Path.GetFileName(m) == DefaultName) is { } usual)
             return usual;
         string[] named = cluster is null ? [] : [.. manifests.Where(m => ManifestCompiler.Compile(ReadFile(m)).Topology?.Name == cluster)];
-        string own = cluster is null ? "" : $"; {named.Length} of them are of {cluster}";
+        string own = cluster is null ? "" : $" ({named.Length} for cluster {cluster})";
         return named is [var one]
             ? one
             : throw new DeployException(
                 ExitCode.BadUsage,
                 $"{Path.GetDirectoryName(manifests[0])} has {manifests.Length} manifests{own}: "
                     + $"{string.Join(", ", manifests.Select(Path.GetFileName))}.",
-                "Name the manifest with --manifest FILE."
+                "Specify the manifest with --manifest FILE."
             );
     }
 
@@ -97,7 +97,7 @@ internal sealed record ManifestSource(ManifestFile Manifest, ManifestFile? Overl
             throw new DeployException(
                 ExitCode.BadUsage,
                 $"The manifest '{path}' cannot be read: {e.Message}",
-                "Check the path, and that the file may be read."
+                "Check the path and the file's permissions."
             );
         }
     }

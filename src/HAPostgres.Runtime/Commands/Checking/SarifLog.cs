@@ -50,7 +50,7 @@ internal static class SarifLog
     {
         using Stream page =
             typeof(SarifLog).Assembly.GetManifestResourceStream(rule.Page)
-            ?? throw new InvalidOperationException($"{rule.Page} is not part of the program");
+            ?? throw new InvalidOperationException($"The embedded resource {rule.Page} is missing.");
         using StreamReader reader = new(page);
         return reader.ReadToEnd();
     }

@@ -43,6 +43,7 @@ internal sealed class InPlaceRestore(CommandContext context)
         CancellationToken cancel
     )
     {
+        context.Report.Step("Selecting a backup");
         SwarmJobResult result = await RunAsync(
             first,
             "recovery-path",
@@ -69,14 +70,15 @@ internal sealed class InPlaceRestore(CommandContext context)
     public async Task CopyAnewAsync(CancellationToken cancel)
     {
         string id = NewId();
-        await context.Report.StepAsync("stop all members", () => StopAsync(cancel));
+        await context.Report.StepAsync("stop all members", "Stopping all members", () => StopAsync(cancel));
         try
         {
             await context.Report.StepAsync(
                 "keep the members' data aside",
+                "Renaming the data directories",
                 () => Task.WhenAll(Topology.Patroni.Members.Select(m => AsideAsync(m.Name, id, cancel)))
             );
-            await context.Report.StepAsync("clear Patroni's state in etcd", () => ForgetAsync(cancel));
+            await context.Report.StepAsync("clear Patroni's state in etcd", "Clearing Patroni's state in etcd", () => ForgetAsync(cancel));
         }
         finally
         {
@@ -88,7 +90,7 @@ internal sealed class InPlaceRestore(CommandContext context)
     }
 
     public void ReportKept(string id) =>
-        context.Report.Line("kept", $"the previous data is in data.before-{id} of each member, until 'restore --discard'");
+        context.Report.Line("kept", $"the previous data is in data.before-{id} on each member; 'restore --discard' deletes it");
 
     public Task AsideAsync(string member, string id, CancellationToken cancel) => RunDataScriptAsync(member, "aside", id, cancel);
 
@@ -113,6 +115,7 @@ internal sealed class InPlaceRestore(CommandContext context)
     {
         foreach (PatroniMember member in Topology.Patroni.Members)
         {
+            context.Report.Step($"Deleting the previous data of {member.Name}");
             SwarmJobResult result = await RunDataScriptAsync(member.Name, "discard", "", cancel);
             foreach (string line in result.Lines)
                 context.Report.Good(member.Name, line.Replace('|', ' '));
@@ -160,10 +163,14 @@ internal sealed class InPlaceRestore(CommandContext context)
         foreach (string line in result.Lines.Where(static l => l.StartsWith("settings|", StringComparison.Ordinal)))
             context.Report.Warn(
                 member,
-                $"does not start with what ALTER SYSTEM had set at that time, which is in postgresql.auto.conf.restored: {line[9..]}"
+                "PostgreSQL did not start with the restored ALTER SYSTEM settings, so they were moved to "
+                    + $"postgresql.auto.conf.restored: {line[9..]}"
             );
         string[] row = result.Lines.Select(static l => l.Split('|')).FirstOrDefault(static r => r is ["recovered", _, _]) ?? ["", "", ""];
-        context.Report.Good(member, $"the last transaction is of {(row[1].Length > 0 ? row[1] : "an unknown time")}, on timeline {row[2]}");
+        context.Report.Good(
+            member,
+            $"recovered on timeline {row[2]}; the last transaction was committed at {(row[1].Length > 0 ? row[1] : "an unknown time")}"
+        );
         return null;
     }
 
@@ -218,8 +225,9 @@ internal sealed class InPlaceRestore(CommandContext context)
                 ExitCode.Failed,
                 $"{member.Name}: {BackupProbe.Shortened(result.Error.Length > 0 ? result.Error : result.Output)}.",
                 result.Started
-                    ? "Nothing of that member was changed."
-                    : "'status' shows whether a restore is unfinished, and how to continue. --member NAME restores another member first."
+                    ? "The member's data was not changed."
+                    : "Run 'status' to see whether a restore is unfinished and how to continue. Use --member NAME to restore "
+                        + "another member first."
             );
     }
 

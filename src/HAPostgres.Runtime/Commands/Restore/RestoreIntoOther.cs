@@ -30,8 +30,8 @@ internal static class RestoreIntoOther
         if ((await context.Swarm.ServicesAsync(to, cancel)).Count == 0)
             throw new DeployException(
                 ExitCode.PreconditionMissing,
-                $"{to} does not run in this swarm.",
-                $"Run 'setup' and 'deploy' for {to} first; the empty cluster that they make gets the data."
+                $"{to} is not deployed in this swarm.",
+                $"Run 'setup' and 'deploy' for {to} first to create an empty target cluster."
             );
         RestoreSource source = await RestoreCommand.SourceAsync(origin, cancel);
         RestoreWorkflow workflow = new(context);
@@ -42,8 +42,8 @@ internal static class RestoreIntoOther
             path = path with { LastTimeline = Math.Max(path.LastTimeline, await LastTimelineAsync(context, repository, cancel)) };
         workflow.Confirm(
             restore,
-            $"All members of {to} are stopped, and its data is replaced by that of {from} as of {restore.Target.Text}, from "
-                + $"{RestoreCommand.Origin(path)}. The current data is put aside on each host. {from} is not touched.",
+            $"All members of {to} will stop, and its data will be replaced with the data of {from} as of {restore.Target.Text}, "
+                + $"from {RestoreCommand.Origin(path)}. The current data directories are renamed and kept. {from} is not affected.",
             request.Confirm
         );
         restore = await workflow.RunAsync(
@@ -56,7 +56,11 @@ internal static class RestoreIntoOther
             {
                 // They were made for the empty cluster, and pgBackRest takes no WAL of another one.
                 foreach (BackupRepository repository in context.Topology.Backup?.Repositories ?? [])
-                    await context.Report.StepAsync($"archive into {repository.Name}", () => AcceptAsync(context, repository, cancel));
+                    await context.Report.StepAsync(
+                        $"archive into {repository.Name}",
+                        $"Setting up WAL archiving to {repository.Name}",
+                        () => AcceptAsync(context, repository, cancel)
+                    );
             },
             cancel
         );
@@ -90,8 +94,8 @@ internal static class RestoreIntoOther
         if (different.Length > 0)
             throw new DeployException(
                 ExitCode.BadUsage,
-                $"{target.Name} cannot take the data of {origin.Name}: {string.Join("; ", different)}.",
-                $"Give {target.Name} the same in its manifest, build, and deploy it anew."
+                $"{origin.Name} cannot be restored into {target.Name}: {string.Join("; ", different)}.",
+                $"Use the same values in the manifest of {target.Name}, build, and recreate that cluster."
             );
     }
 
@@ -111,8 +115,8 @@ internal static class RestoreIntoOther
             ? last
             : throw new DeployException(
                 ExitCode.PreconditionMissing,
-                $"What {repository.Name} has archived of {context.Topology.Name} could not be read: {BackupProbe.Shortened(result.Error)}.",
-                $"'logs {repository.Name}' shows more. Nothing was changed."
+                $"The archive of {context.Topology.Name} in {repository.Name} could not be read: {BackupProbe.Shortened(result.Error)}.",
+                $"Run 'logs {repository.Name}' for details. Nothing was changed."
             );
     }
 
@@ -130,8 +134,10 @@ internal static class RestoreIntoOther
         if (!result.Succeeded)
             throw new DeployException(
                 ExitCode.Failed,
-                $"{context.Topology.Name} is restored, but {repository.Name} does not take its WAL: {BackupProbe.Shortened(result.Error)}.",
-                $"'logs {repository.Name}' shows more. Until it does, WAL waits on the members; run 'restore --to' again when it answers."
+                $"{context.Topology.Name} is restored, but {repository.Name} does not accept its WAL: "
+                    + $"{BackupProbe.Shortened(result.Error)}.",
+                $"Check 'logs {repository.Name}', and run 'restore --to' again when the repository responds. Until then, WAL "
+                    + "accumulates on the members."
             );
     }
 }

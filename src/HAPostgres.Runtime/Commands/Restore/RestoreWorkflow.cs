@@ -60,7 +60,7 @@ internal sealed class RestoreWorkflow(CommandContext context)
         context.Report.ConfirmTyped(
             restore.Stage == RestoreStage.Restored
                 ? $"{restore.Member} already has the data of {restore.From} as of {restore.Target.Text}. Members of {Cluster} that "
-                    + "still have the previous data put it aside and copy the restored data."
+                    + "still have the previous data will rename their data directories and copy the restored data."
                 : warning,
             Cluster,
             confirm
@@ -80,10 +80,22 @@ internal sealed class RestoreWorkflow(CommandContext context)
         {
             if (restore.Stage == RestoreStage.Recovering || (await _steps.MemberAsync(restore.Member, cancel)).IsFenced())
             {
-                await context.Report.StepAsync("stop all members", () => MemberFence.FenceAllAsync(context, cancel));
-                restore = await context.Report.StepAsync($"restore {restore.Member}", () => RecoverAsync(restore, source, cancel));
+                await context.Report.StepAsync(
+                    "stop all members",
+                    "Stopping all members",
+                    () => MemberFence.FenceAllAsync(context, cancel)
+                );
+                restore = await context.Report.StepAsync(
+                    $"restore {restore.Member}",
+                    $"Restoring {restore.Member} and replaying WAL",
+                    () => RecoverAsync(restore, source, cancel)
+                );
                 await (restore with { Stage = RestoreStage.Restored }).SaveAsync(context, cancel);
-                await context.Report.StepAsync("clear Patroni's state in etcd", () => _steps.ForgetAsync(cancel));
+                await context.Report.StepAsync(
+                    "clear Patroni's state in etcd",
+                    "Clearing Patroni's state in etcd",
+                    () => _steps.ForgetAsync(cancel)
+                );
             }
             await StartMembersAsync(restore, cancel);
         }
@@ -94,13 +106,23 @@ internal sealed class RestoreWorkflow(CommandContext context)
         }
         await FinishAsync(
             cancel,
-            () => context.Report.StepAsync("copy the restored data", () => ClusterHealth.WaitAsync(context, cancel)),
+            () =>
+                context.Report.StepAsync(
+                    "copy the restored data",
+                    "Copying the restored data to the replicas",
+                    () => ClusterHealth.WaitAsync(context, cancel)
+                ),
             // Proxies learn of a leader a little later than Patroni.
-            () => context.Report.StepAsync("ports", () => new PublishedPorts(context).WaitAsync("The cluster is restored", cancel)),
+            () =>
+                context.Report.StepAsync(
+                    "ports",
+                    "Checking the published ports",
+                    () => new PublishedPorts(context).WaitAsync("The cluster is restored", cancel)
+                ),
             connectArchive
         );
-        context.Report.Good("restored", $"{Cluster} is restored to {restore.Target.Text}, from {RestoreCommand.Origin(restore.Path)}");
         _steps.ReportKept(restore.Id);
+        context.Report.Good("restored", $"{Cluster} is restored to {restore.Target.Text}, from {RestoreCommand.Origin(restore.Path)}");
         return restore;
     }
 
@@ -124,14 +146,18 @@ internal sealed class RestoreWorkflow(CommandContext context)
                 restore.Remedy(Cluster)
             );
         context.Report.ConfirmTyped(
-            $"The restore of {Cluster} to {restore.Target.Text} is abandoned. The partly or fully restored copy on {restore.Member} is "
-                + "deleted, and all members start with the data that they had before the restore.",
+            $"The restore of {Cluster} to {restore.Target.Text} will be abandoned. The partly or fully restored copy on "
+                + $"{restore.Member} will be deleted, and all members will start with their previous data.",
             Cluster,
             confirm
         );
         await RevertAsync(restore, cancel);
-        await context.Report.StepAsync("wait for the members", () => ClusterHealth.WaitAsync(context, cancel));
-        await context.Report.StepAsync("ports", () => new PublishedPorts(context).WaitAsync("The restore is abandoned", cancel));
+        await context.Report.StepAsync("wait for the members", "Waiting for the members", () => ClusterHealth.WaitAsync(context, cancel));
+        await context.Report.StepAsync(
+            "ports",
+            "Checking the published ports",
+            () => new PublishedPorts(context).WaitAsync("The restore is abandoned", cancel)
+        );
         context.Report.Good("abandoned", $"{Cluster} runs with the data that it had before the restore");
     }
 
@@ -154,7 +180,7 @@ internal sealed class RestoreWorkflow(CommandContext context)
         while (true)
         {
             RecoveryPath path = restore.Path;
-            context.Report.Line("restore", $"restoring {restore.Member} from {RestoreCommand.Origin(path)}");
+            context.Report.Line("restore", $"using {RestoreCommand.Origin(path)}");
             if (await _steps.RestoreAsync(restore, source, cancel) is not { } error)
                 return restore;
             string failure = $"the backup {path.Backup} is corrupt: {error}";
@@ -162,9 +188,12 @@ internal sealed class RestoreWorkflow(CommandContext context)
                 throw new DeployException(
                     ExitCode.Failed,
                     $"{path.Repository}: {failure}.",
-                    "A backup that --backup specifies is never replaced. Specify another one, or use --time; 'backups' lists them."
+                    "With --backup, there is no fallback to another backup. Specify a different backup from 'backups', or use --time."
                 );
-            context.Report.Warn(path.Repository, $"{failure}. Falling back to another backup; 'restore --verify' marks this one as bad");
+            context.Report.Warn(
+                path.Repository,
+                $"{failure}. Falling back to another backup. Run 'restore --verify' to mark the corrupt backup as bad."
+            );
             corrupt.Add(path.Backup);
             RecoveryPath next = await _steps.FindPathAsync(restore.Target, source, restore.Member, corrupt, cancel);
             next = next with
@@ -184,9 +213,14 @@ internal sealed class RestoreWorkflow(CommandContext context)
         DeployedMember[] old = [.. members.Where(m => m.Name != restore.Member && m.IsFenced())];
         foreach (DeployedMember member in members.Except(old))
             await MemberFence.ReleaseAsync(context, member, cancel);
-        await context.Report.StepAsync("leader", () => WaitForLeaderAsync(restore, old, cancel));
+        await context.Report.StepAsync(
+            "leader",
+            $"Waiting for {restore.Member} to become the leader",
+            () => WaitForLeaderAsync(restore, old, cancel)
+        );
         await context.Report.StepAsync(
             "keep the other members' data aside",
+            "Renaming the data directories of the replicas",
             async () =>
             {
                 // A host that is down does not keep the members on other hosts from starting.
@@ -213,8 +247,8 @@ internal sealed class RestoreWorkflow(CommandContext context)
         if (!found)
             throw new DeployException(
                 ExitCode.TimedOut,
-                $"{restore.Member} does not lead {context.Options.Timeout.TotalSeconds:0} s after its data was restored.",
-                $"'logs {restore.Member}' shows why. The previous data is in data.before-{restore.Id} of its directory."
+                $"{restore.Member} has not become the leader {context.Options.Timeout.TotalSeconds:0} s after its data was restored.",
+                $"Check 'logs {restore.Member}'. The previous data is in data.before-{restore.Id} in the member's directory."
             );
     }
 
@@ -251,11 +285,11 @@ internal sealed class RestoreWorkflow(CommandContext context)
         UnfinishedRestore? restore = await UnfinishedRestore.ReadAsync(context, CancellationToken.None);
         if (restore is { CanAbandon: true })
         {
-            context.Report.Warn("restore", "the restore did not succeed; the members start again with their previous data");
+            context.Report.Warn("restore", "the restore did not succeed; restarting the members with their previous data");
             await RevertAsync(restore, CancellationToken.None);
         }
         else if (restore is not null)
-            context.Report.Warn("left", $"{restore.Describe(Cluster)}. {restore.Remedy(Cluster)}");
+            context.Report.Warn("unfinished", $"{restore.Describe(Cluster)}. {restore.Remedy(Cluster)}");
     }
 
     private async Task RevertAsync(UnfinishedRestore restore, CancellationToken cancel)
@@ -264,7 +298,11 @@ internal sealed class RestoreWorkflow(CommandContext context)
         IReadOnlyList<DeployedMember> members = await MemberFence.MembersAsync(context, cancel);
         // If the first member is not fenced, its data was never touched or is already back.
         Task undo = members.Any(m => m.Name == restore.Member && m.IsFenced())
-            ? context.Report.StepAsync($"revert {restore.Member}", () => _steps.UndoAsync(restore, cancel))
+            ? context.Report.StepAsync(
+                $"revert {restore.Member}",
+                $"Reverting {restore.Member} to its previous data",
+                () => _steps.UndoAsync(restore, cancel)
+            )
             : Task.CompletedTask;
         await Task.WhenAny(undo);
         // The other members start even if the first member's host is lost.

@@ -40,7 +40,7 @@ if recovered_by "$HAPG_ID" >/dev/null; then
   exit
 fi
 [[ ! -e $home/data/postmaster.pid ]] || {
-  echo "a PostgreSQL runs on $home/data, or did not end well: postmaster.pid is there" >&2
+  echo "PostgreSQL is running on $home/data or did not shut down cleanly: postmaster.pid exists" >&2
   exit 1
 }
 
@@ -59,7 +59,7 @@ tablespaces_aside "$home/data" "$HAPG_ID"
 pgbackrest --set="$HAPG_SET" --target-timeline="$HAPG_TIMELINE" restore >/tmp/error 2>&1 || {
   # pgBackRest's errors for a wrong checksum, an invalid format, a truncated file, a missing file and failed decryption.
   case $? in 26 | 29 | 42 | 55 | 95) fail_status=65 ;; esac
-  fail "pgBackRest restored nothing: $(tail -n 5 /tmp/error)"
+  fail "pgBackRest could not restore the backup: $(tail -n 5 /tmp/error)"
 }
 
 rm -rf /tmp/isolated
@@ -84,8 +84,8 @@ isolated_recover off "${target[@]}" -c archive_mode=on -c archive_command='exit 
 if [[ -z $HAPG_TYPE ]]; then
   ended=$(isolated_ask "SELECT pg_walfile_name(pg_last_wal_replay_lsn() - 1::numeric)")
   [[ ! ${ended:8} < ${HAPG_NEWEST:8} ]] ||
-    fail "recovery ended in WAL $ended, but the archive goes on to $HAPG_NEWEST: a file after it is missing or damaged." \
-      "What can be restored ends at $(isolated_ask 'SELECT pg_last_xact_replay_timestamp()'): ask for a time before it"
+    fail "recovery ended in WAL $ended, but the archive continues to $HAPG_NEWEST: a later segment is missing or corrupt." \
+      "The last recoverable transaction is at $(isolated_ask 'SELECT pg_last_xact_replay_timestamp()'). Specify an earlier --time"
 fi
 # The first commit of the timeline says when it began.
 isolated_ask 'SELECT pg_current_xact_id()' >/dev/null
@@ -93,7 +93,7 @@ recovered=$(isolated_ask "SELECT coalesce(pg_last_xact_replay_timestamp()::text,
 for word in ${HAPG_PASSWORDS-}; do
   # By the environment, so that it is in no command line.
   HAPG_PASSWORD=$(<"/run/secrets/${word#*=}") psql --username="$HAPG_SUPERUSER" --dbname=postgres --no-psqlrc --quiet \
-    --set=ON_ERROR_STOP=1 --set=role="${word%%=*}" >/tmp/error 2>&1 <<'SQL' || fail "no password for ${word%%=*}: $(tail -n 1 /tmp/error)"
+    --set=ON_ERROR_STOP=1 --set=role="${word%%=*}" >/tmp/error 2>&1 <<'SQL' || fail "cannot update ${word%%=*}: $(tail -n 1 /tmp/error)"
 SET password_encryption = 'scram-sha-256';
 \getenv password HAPG_PASSWORD
 SELECT format('ALTER ROLE %I PASSWORD %L', rolname, :'password') FROM pg_catalog.pg_roles WHERE rolname = :'role' \gexec

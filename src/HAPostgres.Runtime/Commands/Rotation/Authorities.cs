@@ -20,8 +20,8 @@ internal sealed record Authorities(string Path, IReadOnlyList<string> Keys)
             ? new(path, [.. all.Select(ClusterCertificate.KeyOf)])
             : throw new DeployException(
                 ExitCode.PreconditionMissing,
-                $"{path} is missing, or holds no certificate in PEM.",
-                "'secrets fetch' gets it."
+                $"{path} is missing or contains no PEM certificate.",
+                "Run 'secrets fetch' to retrieve it."
             );
     }
 
@@ -32,8 +32,8 @@ internal sealed record Authorities(string Path, IReadOnlyList<string> Keys)
         if (!deployed.Where(static c => c.File == ClusterCertificate.Authority).Select(static c => c.Key).ToHashSet().SetEquals(Keys))
             throw new DeployException(
                 ExitCode.PreconditionMissing,
-                $"{Path} is not the ca.crt that the cluster has: its authority was replaced from another machine. Nothing was changed.",
-                "Copy the secrets directory from there first."
+                $"{Path} does not match the cluster's ca.crt. The CA was rotated from another machine. Nothing was changed.",
+                "Copy the secrets directory from that machine first."
             );
     }
 }

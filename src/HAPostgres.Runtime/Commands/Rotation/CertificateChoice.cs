@@ -19,9 +19,10 @@ internal static class CertificateChoice
         if (all.GroupBy(static s => s.Name).FirstOrDefault(g => g.Count() > 1 && g.Any(chosen.Contains)) is { } shared)
             throw new DeployException(
                 ExitCode.PreconditionMissing,
-                $"{string.Join(", ", shared.Select(static s => s.Key))} are one Swarm secret, {shared.Key}, by the manifest's "
-                    + "secrets.names. Nothing was changed.",
-                "Take those names out of it, run 'setup', which signs a certificate for each, and 'deploy' (docs/certificates.md)."
+                $"secrets.names maps {string.Join(", ", shared.Select(static s => s.Key))} to the same Swarm secret, {shared.Key}. "
+                    + "Nothing was changed.",
+                "Remove these entries from secrets.names and build. Run 'setup' to issue separate certificates, then 'deploy' "
+                    + "(docs/certificates.md)."
             );
         return chosen;
     }
@@ -36,9 +37,9 @@ internal static class CertificateChoice
         if (files.FirstOrDefault(f => context.Secrets.Given.TlsFile(f.Key) is not null) is { } given)
             throw new DeployException(
                 ExitCode.PreconditionMissing,
-                $"The environment gives {given.Key} ({GivenSecrets.TlsVariable(given.Key)}), and new certificates are made in the secrets "
-                    + "directory. Nothing was changed.",
-                "Run this with the secrets directory and without such variables; then give the pipeline the new files."
+                $"{given.Key} comes from the environment ({GivenSecrets.TlsVariable(given.Key)}), but new certificates are created "
+                    + "in the secrets directory. Nothing was changed.",
+                "Unset the certificate variables and rerun the command with the secrets directory. Then copy the new files to the pipeline."
             );
     }
 
@@ -52,15 +53,15 @@ internal static class CertificateChoice
         {
             { Key: ClusterCertificate.Authority } => new DeployException(
                 ExitCode.BadUsage,
-                "'ca' is the authority, which signs the others.",
-                "'certs rotate-ca' replaces it, and all certificates with it."
+                "'ca' is the CA certificate, which 'certs renew' cannot renew.",
+                "Run 'certs rotate-ca' to replace the CA and all certificates."
             ),
             { Given: true, Kind: not SecretKind.Password } => new DeployException(
                 ExitCode.BadUsage,
-                $"'{name}' is of whoever runs that server, and is renewed there.",
-                "Name a new Swarm secret for it in secrets.names (docs/certificates.md)."
+                $"'{name}' belongs to an external server and must be renewed by that server's operator.",
+                "Create a Swarm secret with the renewed file and specify it in secrets.names (docs/certificates.md)."
             ),
-            _ => new DeployException(ExitCode.BadUsage, $"The cluster has no certificate '{name}'.", $"It has {known}."),
+            _ => new DeployException(ExitCode.BadUsage, $"The cluster has no certificate '{name}'.", $"Certificates: {known}."),
         };
     }
 }

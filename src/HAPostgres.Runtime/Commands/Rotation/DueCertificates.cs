@@ -17,7 +17,7 @@ internal static class DueCertificates
         List<SecretFile> own = [.. CertificateChoice.Own(context.Topology)];
         List<SecretFile> begun = [.. new NewSecrets(context).Unfinished];
         if (begun.Count > 0)
-            return begun.TrueForAll(own.Contains) ? With(begun.Where(IsCertificate).Select(static s => (s, "is half replaced"))) : basis;
+            return begun.TrueForAll(own.Contains) ? With(begun.Where(IsCertificate).Select(static s => (s, "is partly renewed"))) : basis;
         DateTimeOffset now = DateTimeOffset.UtcNow;
         if (!CanSign(context, own) || !own.Where(IsCertificate).Any(s => MayBeDue(context.Secrets.TlsFile(s.Key), now)))
             return basis;
@@ -39,7 +39,7 @@ internal static class DueCertificates
             basis with
             {
                 Renewals = Observation.Seen<IReadOnlyList<Change>>([
-                    .. renewed.Select(r => new Change(Subject.Secret, r.File.Key, "", r.Why, "a new one", EffectOf(r.File))),
+                    .. renewed.Select(r => new Change(Subject.Secret, r.File.Key, "", r.Why, "a new certificate", EffectOf(r.File))),
                 ]),
             };
 

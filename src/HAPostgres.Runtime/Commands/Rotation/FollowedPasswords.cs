@@ -49,15 +49,15 @@ internal sealed class FollowedPasswords
         if (_theirs[next] is not null)
             throw new DeployException(
                 ExitCode.PreconditionMissing,
-                $"{variable} is being changed in the other cluster: {_theirs.Path} has two values. Nothing was changed.",
-                "Run 'secrets rotate' there again, then here."
+                $"The rotation of {variable} is incomplete in the primary cluster: {_theirs.Path} has two values. Nothing was changed.",
+                "Run 'secrets rotate' for the primary cluster, then for this cluster."
             );
         return _theirs[variable]
             ?? throw new DeployException(
                 ExitCode.PreconditionMissing,
-                $"{_theirs.Path} has no {variable}, which is the password of a role that comes with the other cluster's data. "
-                    + "Nothing was changed.",
-                $"Copy that directory from the machine on which 'secrets rotate' ran, or give the password as {next}."
+                $"{_theirs.Path} has no {variable}, the password of a role that is replicated from the primary cluster. Nothing was "
+                    + "changed.",
+                $"Copy that directory from the machine that ran 'secrets rotate', or set {next} to the password."
             );
     }
 }

@@ -15,8 +15,8 @@ internal static class Followers
         if (!result.Succeeded)
             throw new DeployException(
                 ExitCode.Failed,
-                $"Whether another cluster follows {topology.Name} could not be read: {result.Error}. Nothing was changed.",
-                "'status' shows which members run."
+                $"The replication clients of {topology.Name} could not be read: {result.Error}. Nothing was changed.",
+                "Run 'status' to see which members are running."
             );
         // Each replica streams once, under its member's name.
         List<string> others = [.. result.Lines];

@@ -48,8 +48,8 @@ internal sealed class NewSecrets(CommandContext context)
         if (given[next] is null && ScramVerifier.Is(given[secret.Variable]))
             throw new DeployException(
                 ExitCode.PreconditionMissing,
-                $"{secret.Variable} is a SCRAM verifier: whoever has the role's password chooses the next one. Nothing was changed.",
-                $"Give its verifier, or a password, as {next}."
+                $"{secret.Variable} is a SCRAM verifier, so a new password is not generated automatically. Nothing was changed.",
+                $"Set {next} to the new verifier or password."
             );
         string value = given[next] ?? EnvFile.NewPassword();
         SecretStore.CheckPassword(next, value, _env.Path);
@@ -57,14 +57,15 @@ internal sealed class NewSecrets(CommandContext context)
             ? value
             : throw new DeployException(
                 ExitCode.PreconditionMissing,
-                $"{next} is the present password. Nothing was changed.",
-                "Give another one, or none: then one is made."
+                $"{next} is the same as the current password. Nothing was changed.",
+                "Set a different password, or unset the variable to generate a password."
             );
     }
 
     /// <summary>Makes their Swarm secrets, which count from now on; a certificate and its key from the same moment.</summary>
     public async Task PublishAsync(IReadOnlyList<SecretFile> chosen, CancellationToken cancel)
     {
+        context.Report.Step("Creating new Swarm secrets");
         SwarmSecrets there = await SwarmSecrets.ReadAsync(context.Swarm, cancel);
         foreach (SecretFile secret in chosen.Where(s => !there.Has(_env[SecretOf(s)]!)))
         {
@@ -80,7 +81,7 @@ internal sealed class NewSecrets(CommandContext context)
                     : Encoding.ASCII.GetBytes(_env[EnvFile.NextOf(secret.Variable)]!),
             };
             await context.Swarm.Api.Secrets.CreateAsync(spec, cancel);
-            context.Report.Good("secret", spec.Name);
+            context.Report.Detail("secret", spec.Name);
         }
     }
 
@@ -114,7 +115,7 @@ internal sealed class NewSecrets(CommandContext context)
         )
             context.Report.Warn(
                 "environment",
-                $"{given} comes from the environment, and is the earlier password: the new one is in {_env.Path}"
+                $"the environment variable {given} still has the old password; the new password is in {_env.Path}"
             );
     }
 

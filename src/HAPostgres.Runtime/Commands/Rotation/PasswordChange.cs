@@ -54,10 +54,10 @@ internal sealed record PasswordChange
         if (!result.Succeeded)
             throw new DeployException(
                 ExitCode.Failed,
-                $"PostgreSQL did not take new passwords: {result.Error}",
-                "Run 'secrets rotate' again when the cause is gone: it goes on."
+                $"Could not change the passwords in PostgreSQL: {result.Error}",
+                "Fix the cause, then run 'secrets rotate' again to resume."
             );
         if (change.Roles.Count > 0)
-            context.Report.Good("roles", $"new passwords for {string.Join(", ", change.Roles.Select(static r => r.Role))}");
+            context.Report.Detail("roles", $"new passwords for {string.Join(", ", change.Roles.Select(static r => r.Role))}");
     }
 }

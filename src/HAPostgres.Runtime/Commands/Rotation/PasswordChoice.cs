@@ -28,21 +28,21 @@ internal static class PasswordChoice
         string known = string.Join(", ", all.Select(static s => s.Key));
         throw topology.Secrets.FirstOrDefault(s => s.Key == name) switch
         {
-            null => new DeployException(ExitCode.BadUsage, $"The cluster has no password '{name}'.", $"It has {known}."),
+            null => new DeployException(ExitCode.BadUsage, $"The cluster has no password '{name}'.", $"Passwords: {known}."),
             { Key: "backup_passphrase" } => new DeployException(
                 ExitCode.BadUsage,
-                "A repository keeps the passphrase that it was made with: with another one none of its backups could be read.",
-                "For another passphrase make another repository (docs/backup.md)."
+                "The passphrase of a repository cannot be rotated, because its existing backups would become unreadable.",
+                "To use a different passphrase, create a new repository (docs/backup.md)."
             ),
             { Given: true } => new DeployException(
                 ExitCode.BadUsage,
-                $"'{name}' is made by whoever runs the bucket or the server, and is changed there first.",
-                "docs/backup.md says how the cluster gets it."
+                $"'{name}' is issued by the operator of the bucket or server and must be changed there first.",
+                "See docs/backup.md for how to update it in the cluster."
             ),
             _ => new DeployException(
                 ExitCode.BadUsage,
-                $"'{name}' is a certificate or a key, and no password.",
-                "'certs renew' replaces it."
+                $"'{name}' is a certificate or key, not a password.",
+                "Run 'certs renew' to replace it."
             ),
         };
     }

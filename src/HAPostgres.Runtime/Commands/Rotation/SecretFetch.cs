@@ -22,10 +22,11 @@ internal sealed class SecretFetch(CommandContext context)
         if (new NewSecrets(context).Unfinished.FirstOrDefault() is { } begun)
             throw new DeployException(
                 ExitCode.PreconditionMissing,
-                $"A change of {begun.Key} was begun on this machine and not ended. Nothing was changed.",
-                "Run the command that began it again: it goes on."
+                $"A rotation of {begun.Key} that was started on this machine is incomplete. Nothing was changed.",
+                "Rerun the command that started the rotation to finish it."
             );
         List<SecretFile> chosen = [.. (names.Count > 0 ? names : s_needed).Select(Find).Distinct()];
+        context.Report.Step("Fetching secrets from the swarm");
         IReadOnlyList<byte[]> values = await ReadAsync(chosen, cancel);
         context.Secrets.Open(new SecretsOwner(context.Topology.Name, context.Swarm.SwarmId));
         return [.. chosen.Where((s, i) => s.Variable.Length > 0 ? WritePassword(s, values[i]) : WriteFile(s, values[i]))];
@@ -41,8 +42,8 @@ internal sealed class SecretFetch(CommandContext context)
                 ExitCode.BadUsage,
                 $"The cluster has no Swarm secret '{name}'.",
                 name == "ca.key"
-                    ? "Only the machine on which 'setup' ran has it. Without it, 'certs rotate-ca' makes another authority."
-                    : $"It has {string.Join(", ", all.Select(static s => s.Key))}."
+                    ? "ca.key is stored only on the machine that ran 'setup'. If it is lost, run 'certs rotate-ca' to create a new CA."
+                    : $"Secrets: {string.Join(", ", all.Select(static s => s.Key))}."
             );
     }
 
@@ -53,7 +54,7 @@ internal sealed class SecretFetch(CommandContext context)
             throw new DeployException(
                 ExitCode.PreconditionMissing,
                 $"The swarm has no secret {missing.Name}.",
-                "'setup' makes those of a new cluster. Of one that runs elsewhere the wrong engine was asked: --host, DOCKER_HOST."
+                "For a new cluster, run 'setup'. For an existing cluster, check that --host or DOCKER_HOST points to its swarm."
             );
         using RSA key = RSA.Create(3072);
         SwarmJobResult result = await context.Jobs.RunAsync(
@@ -74,8 +75,8 @@ internal sealed class SecretFetch(CommandContext context)
         if (!result.Succeeded || chosen.Where((_, i) => !parts.Contains($"{i}")).Any())
             throw new DeployException(
                 ExitCode.Failed,
-                $"The secrets could not be read: {(result.Succeeded ? "the answer lacks one" : result.Error)}. Nothing was changed.",
-                "Run the command again; an image of your own needs openssl for it."
+                $"The secrets could not be read: {(result.Succeeded ? "the response is incomplete" : result.Error)}. Nothing was changed.",
+                "Rerun the command. A custom image must include openssl."
             );
         return [.. chosen.Select((_, i) => parts[$"{i}"].SelectMany(Open).ToArray())];
 
@@ -88,8 +89,8 @@ internal sealed class SecretFetch(CommandContext context)
         if (value.Any(char.IsControl))
             throw new DeployException(
                 ExitCode.Failed,
-                $"The Swarm secret {secret.Name} has several lines, and .env takes one.",
-                $"Get it from whoever made it, and name its file in {secret.Variable}_FILE."
+                $"The Swarm secret {secret.Name} has multiple lines, which .env does not support.",
+                $"Obtain the original file and set {secret.Variable}_FILE to its path."
             );
         EnvFile env = EnvFile.Read(context.Secrets.EnvPath, new GivenSecrets(static _ => null));
         (string? earlier, string kept) = (env[secret.Variable], $"{secret.Variable}_REPLACED");
@@ -118,7 +119,7 @@ internal sealed class SecretFetch(CommandContext context)
     {
         context.Report.Good(
             secret.Key,
-            same ? $"{place} is the swarm's already" : $"written to {place}{(kept is null ? "" : $"; what was there stays as {kept}")}"
+            same ? $"{place} is up to date" : $"written to {place}{(kept is null ? "" : $"; the previous value is kept as {kept}")}"
         );
         return !same;
     }

@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Output;
 using HAPostgres.Runtime.Patroni;
 using HAPostgres.Runtime.Planning;
 using HAPostgres.Runtime.Postgres;
@@ -24,8 +25,8 @@ internal sealed class SecretRotation(CommandContext command, bool back = false)
         if (!authority && unfinished.Any(static s => s.Key == ClusterCertificate.Authority))
             throw new DeployException(
                 ExitCode.PreconditionMissing,
-                $"The authority of {command.Topology.Name} is being replaced. Nothing was changed.",
-                "Run 'certs rotate-ca' again first: it goes on, and says who needs the new one."
+                $"A CA rotation of {command.Topology.Name} is incomplete. Nothing was changed.",
+                "Run 'certs rotate-ca' first. It resumes the rotation and lists the clients that need the new CA certificate."
             );
         if (unfinished.Count > 0)
             await ChangeAsync(unfinished, null, cancel);
@@ -40,7 +41,7 @@ internal sealed class SecretRotation(CommandContext command, bool back = false)
         bool goesOn = make is null;
         string list = string.Join(", ", chosen.Select(static s => s.Key));
         if (goesOn)
-            command.Report.Line("secrets", $"the change of {list} was begun and not ended: it goes on");
+            command.Report.Line("secrets", $"resuming the interrupted rotation of {list}");
         // A standby cluster's PostgreSQL takes no change of a role, and has it already.
         bool follows = chosen.Any(s => FollowedPasswords.IsRole(command.Topology, s)) && await FollowedPasswords.AreAsync(command, cancel);
         bool restarts = follows || !chosen.All(PasswordChoice.IsApplications);
@@ -73,17 +74,18 @@ internal sealed class SecretRotation(CommandContext command, bool back = false)
         else
         {
             await secrets.PublishAsync(chosen, cancel);
+            context.Report.Step("Changing passwords in PostgreSQL");
             await PasswordChange.RunAsync(both, new PasswordChange { Roles = PasswordChange.RolesOf(context.Topology, chosen) }, cancel);
         }
         foreach ((string name, string user) in await EarlierSecrets.RemoveAsync(context, cancel))
-            context.Report.Line("secret", $"{name} stays, since {user} mounts it; what it holds is replaced");
+            context.Report.Line("secret", $"{name} is outdated, but is kept because {user} still mounts it");
         secrets.Finish(chosen);
         await TellAsync(context, chosen, cancel);
 
         async Task BeginAsync()
         {
             context.Report.Confirm(
-                $"Change {list}?{(restarts ? " What uses them restarts, one after the other, the leader after a switchover." : "")}",
+                $"Rotate {list}?{(restarts ? " Affected services restart one at a time, the leader after a switchover." : "")}",
                 context.Options.Yes
             );
             make?.Invoke();
@@ -102,21 +104,25 @@ internal sealed class SecretRotation(CommandContext command, bool back = false)
     )
     {
         ClusterTopology topology = context.Topology;
-        PlanBasis before = await context.Report.StepAsync("plan", () => new PlanBasisReader(context).ReadAsync(cancel));
+        PlanBasis before = await context.Report.StepAsync(
+            "plan",
+            "Comparing the cluster with the desired state",
+            () => new PlanBasisReader(context).ReadAsync(cancel)
+        );
         DesiredState desired = DesiredState.Of(topology, context.Swarm.SwarmId).WithHostNames(topology, before.State.Nodes);
         ClusterState cluster = before.State;
         if (cluster.UnseenForOrder is { Count: > 0 } unseen)
             throw new DeployException(
                 ExitCode.Failed,
-                $"Not all of the running cluster could be read: {string.Join("; ", unseen)}. Nothing was changed.",
-                "'status' and 'doctor' show more."
+                $"Part of the cluster state could not be read: {string.Join("; ", unseen)}. Nothing was changed.",
+                "Run 'status' and 'doctor' to find the cause."
             );
         if (!goesOn && cluster.Dynamic.IsSeen(out JsonObject? dynamic, out _) && CertificateLogins.AreOpen(dynamic, topology))
             throw new DeployException(
                 ExitCode.PreconditionMissing,
-                $"The passwords of {topology.Name} are being changed from another machine, whose {context.Secrets.EnvPath} has the new "
-                    + "ones. Nothing was changed.",
-                "Run 'secrets rotate' there again: it goes on. Or copy the secrets directory from there first."
+                $"A password rotation of {topology.Name} was started on another machine and is incomplete. The new passwords are in "
+                    + $"that machine's {context.Secrets.EnvPath}. Nothing was changed.",
+                "Run 'secrets rotate' on that machine to finish it, or copy the secrets directory from there first."
             );
         // Configs that no service mounts change nothing.
         List<Change> others =
@@ -128,12 +134,11 @@ internal sealed class SecretRotation(CommandContext command, bool back = false)
         if (others.Count > 0)
             throw new DeployException(
                 ExitCode.Failed,
-                "The cluster is not as the manifest has it "
-                    + $"({others[0].Name}{(others.Count > 1 ? $" and {others.Count - 1} more changes" : "")}), and only secrets shall "
-                    + "change now. Nothing was changed.",
+                $"Secrets cannot be rotated while the cluster differs from the manifest ({others[0].Name}"
+                    + $"{(others.Count > 1 ? $" and {Plural.Of(others.Count - 1, "more change")}" : "")}). Nothing was changed.",
                 goesOn
-                    ? "Build the manifest that is deployed, and run this again; then 'deploy' the other one."
-                    : "'deploy' first; 'plan' shows what it does."
+                    ? "Build the currently deployed manifest and rerun this command. Then build and 'deploy' the new manifest."
+                    : "Run 'deploy' first. 'plan' shows the pending changes."
             );
         // A standby cluster may be unhealthy for the very reason that it has the earlier passwords.
         if (!follows)
@@ -144,13 +149,12 @@ internal sealed class SecretRotation(CommandContext command, bool back = false)
     private static async Task TellAsync(CommandContext context, IReadOnlyList<SecretFile> chosen, CancellationToken cancel)
     {
         SwarmSecrets there = await SwarmSecrets.ReadAsync(context.Swarm, cancel);
-        foreach (SecretFile secret in chosen)
-            context.Report.Good(
+        foreach (SecretFile secret in chosen.Where(PasswordChoice.IsApplications))
+            context.Report.Line(
                 secret.Key,
-                PasswordChoice.IsApplications(secret)
-                    ? $"changed; its application takes the Swarm secret {there.Find(secret.Name)?.Spec?.Name}, or {secret.Variable} of "
-                        + $"{context.Secrets.EnvPath}"
-                    : "changed"
+                $"update the application to use the Swarm secret {there.Find(secret.Name)?.Spec?.Name}, or {secret.Variable} from "
+                    + $"{context.Secrets.EnvPath}"
             );
+        context.Report.Good("rotated", string.Join(", ", chosen.Select(static s => s.Key)));
     }
 }

@@ -42,14 +42,7 @@ internal sealed class ServiceRotation(
     private bool ChangesLookup => ChangesLookupRole(chosen);
 
     /// <summary>Whether a change of the plan is one that an unfinished rotation leaves.</summary>
-    public static bool Makes(Change change) =>
-        change switch
-        {
-            { Subject: Subject.Service } => change.What.StartsWith("secret ", StringComparison.Ordinal)
-                || change.What == $"environment {LookupVariable}",
-            { Subject: Subject.Setting } => change.Name == "patroni postgresql.pg_hba",
-            _ => false,
-        };
+    public static bool Makes(Change change) => change.IsSecretMount || change.IsEnvironmentVariable(LookupVariable) || change.IsPgHba;
 
     /// <param name="publish">Makes the Swarm secrets.</param>
     public async Task RunAsync(Func<Task> publish, CancellationToken cancel)
@@ -64,11 +57,11 @@ internal sealed class ServiceRotation(
         try
         {
             if (_roles.Count > 0)
-                await context.Report.StepAsync("roles", () => ChangeRolesAsync(cancel));
+                await context.Report.StepAsync("roles", "Changing passwords in PostgreSQL", () => ChangeRolesAsync(cancel));
             // Without a new password it has no metrics of PostgreSQL.
             await UpdateAsync(ServiceKind.Metrics, static s => s, readiness, cancel);
             if (ChangesLookup)
-                await context.Report.StepAsync("poolers", () => ChangePoolersAsync(readiness, cancel));
+                await context.Report.StepAsync("poolers", "Updating the poolers", () => ChangePoolersAsync(readiness, cancel));
             PlanBasis now = before with
             {
                 State = before.State with { Dynamic = Observation.Seen(_meanwhile.Dynamic) },
@@ -83,15 +76,16 @@ internal sealed class ServiceRotation(
                         cancel
                     )
             );
-            await context.Report.StepAsync("wait", () => readiness.WaitAsync(cancel));
+            await context.Report.StepAsync("wait", "Waiting for the cluster to be ready", () => readiness.WaitAsync(cancel));
         }
         catch (ServiceFailure failure)
         {
             throw new DeployException(
                 failure.ToDeployException("").ExitCode,
                 failure.Message,
-                $"'status' and 'logs' show why. {(_roles.Count > 0 ? "Members let each other in meanwhile, by their certificates. " : "")}"
-                    + "Run the same command again: it goes on."
+                "Check 'status' and 'logs'. "
+                    + $"{(_roles.Count > 0 ? "Members authenticate with certificates until the rotation finishes. " : "")}Rerun the "
+                    + "command to resume."
             );
         }
         await settings.ApplyAsync(wanted.Dynamic, cancel);
@@ -185,8 +179,9 @@ internal sealed class ServiceRotation(
         if (!result.Succeeded)
             throw new DeployException(
                 ExitCode.PreconditionMissing,
-                $"{Lookup} cannot be changed with the image {image}: its entrypoint does not know {LookupVariable}. Nothing was changed.",
-                "Deploy the image of this release first, or name other passwords to change."
+                $"{Lookup} cannot be rotated because the entrypoint of image {image} does not support {LookupVariable}. Nothing was "
+                    + "changed.",
+                "Deploy the image of this release first, or specify other passwords to rotate."
             );
     }
 }

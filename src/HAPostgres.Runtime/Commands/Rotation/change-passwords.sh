@@ -48,7 +48,7 @@ for member in $HAPG_MEMBERS; do
   hosts+=${hosts:+,}$member.$HAPG_DOMAIN
   [[ $HAPG_WAIT == 1 ]] || continue
   until error=$(PGPASSFILE=/dev/null ask "$member.$HAPG_DOMAIN" --no-password --command='SELECT 1'); do
-    ((SECONDS < patience)) || fail "$member does not let the superuser in by its certificate alone: $error"
+    ((SECONDS < patience)) || fail "$member does not accept certificate authentication for the superuser: $error"
     sleep 0.5
   done
 done
@@ -57,5 +57,5 @@ leader=$(ask "$hosts target_session_attrs=read-write" --command='\echo :HOST') |
 error=$(change_second) || fail "$error"
 for word in $HAPG_ROLES; do
   password=$(<"/run/secrets/${word#*=}")
-  error=$(change_password "${word%%=*}" "$password") || fail "no new password for ${word%%=*}: ${error##*$'\n'}"
+  error=$(change_password "${word%%=*}" "$password") || fail "could not change the password of ${word%%=*}: ${error##*$'\n'}"
 done

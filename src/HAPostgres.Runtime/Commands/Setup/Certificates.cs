@@ -43,8 +43,8 @@ internal sealed class Certificates(string directory, ClusterTopology topology)
             if (leaves.Select(static l => $"{l.Name}.crt").Where(Exists).ToList() is { Count: > 0 } signed)
                 throw new DeployException(
                     ExitCode.PreconditionMissing,
-                    $"{directory} holds {string.Join(", ", signed)}, but not the authority that signed them (ca.crt).",
-                    "Put ca.crt back, or move the whole directory away so that setup makes a new one."
+                    $"{directory} contains {string.Join(", ", signed)}, but the CA certificate (ca.crt) is missing.",
+                    "Restore ca.crt, or move the directory elsewhere so that 'setup' creates a new CA."
                 );
             MakeAuthority(directory, "");
             made.Add(AuthorityFile);
@@ -69,9 +69,9 @@ internal sealed class Certificates(string directory, ClusterTopology topology)
         if (new DateTimeOffset(issuer.NotAfter) - DateTimeOffset.UtcNow < ClusterCertificate.Soon)
             throw new DeployException(
                 ExitCode.PreconditionMissing,
-                $"The authority {FullName(AuthorityFile)} ends on {issuer.NotAfter:yyyy-MM-dd}, and what it signs ends with it. Nothing "
-                    + "was changed.",
-                "'certs rotate-ca' replaces it, and all certificates with it."
+                $"The CA certificate {FullName(AuthorityFile)} expires on {issuer.NotAfter:yyyy-MM-dd}, and renewed certificates "
+                    + "would expire with it. Nothing was changed.",
+                "Run 'certs rotate-ca' to replace the CA and all certificates."
             );
         Empty(into);
         foreach (Leaf leaf in chosen)
@@ -146,9 +146,8 @@ internal sealed class Certificates(string directory, ClusterTopology topology)
         if (!Exists("ca.key"))
             throw new DeployException(
                 ExitCode.PreconditionMissing,
-                $"{what} must be signed, and {directory} does not hold ca.key, the key of the authority ca.crt.",
-                "Put ca.key there for this run of setup; afterwards it may go back to where it is kept. If it is lost: "
-                    + "docs/certificates.md."
+                $"Cannot sign {what}: the CA's private key, ca.key, is missing from {directory}.",
+                "Copy ca.key there and rerun the command. You can remove it again afterward. If it is lost, see docs/certificates.md."
             );
         try
         {
@@ -158,8 +157,8 @@ internal sealed class Certificates(string directory, ClusterTopology topology)
         {
             throw new DeployException(
                 ExitCode.PreconditionMissing,
-                $"{what} must be signed, and ca.key in {directory} is not the key of ca.crt: {e.Message}",
-                "Put the ca.key there that was made together with this ca.crt."
+                $"Cannot sign {what}: ca.key in {directory} does not match ca.crt: {e.Message}",
+                "Replace ca.key with the private key that belongs to this ca.crt."
             );
         }
     }
@@ -203,7 +202,7 @@ internal sealed class Certificates(string directory, ClusterTopology topology)
     {
         using ECDsa key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         // A person tells two of them apart by the day.
-        string name = string.Create(CultureInfo.InvariantCulture, $"CN={topology.Name} authority of {DateTime.UtcNow:yyyy-MM-dd}");
+        string name = string.Create(CultureInfo.InvariantCulture, $"CN={topology.Name} CA {DateTime.UtcNow:yyyy-MM-dd}");
         CertificateRequest request = new(name, key, HashAlgorithmName.SHA256);
         request.CertificateExtensions.Add(new X509BasicConstraintsExtension(true, true, 0, true));
         request.CertificateExtensions.Add(new X509KeyUsageExtension(X509KeyUsageFlags.KeyCertSign | X509KeyUsageFlags.CrlSign, true));

@@ -37,13 +37,13 @@ internal sealed class InheritedSecrets
             ? new(from, there)
             : throw new DeployException(
                 ExitCode.PreconditionMissing,
-                $"{context.Topology.Name} has the roles of {other.Cluster}, and so its passwords and its certificate authority; "
-                    + $"{from.FullPath} does not hold them.",
+                $"{context.Topology.Name} is a standby of {other.Cluster} and needs its passwords and CA, which are missing from "
+                    + $"{from.FullPath}.",
                 $"Copy {string.Join(", ", s_files)} from the machine on which 'setup' ran for {other.Cluster} to {context.Secrets.Chosen}."
             );
     }
 
-    public string Describe() => $"copy {string.Join(", ", _files)} from {_from.FullPath}: the roles of that cluster come with its data";
+    public string Describe() => $"copy {string.Join(", ", _files)} from {_from.FullPath}, because roles are replicated from that cluster";
 
     public void Apply(SecretsDirectory secrets, SecretsOwner owner, Reporter report)
     {
@@ -58,6 +58,6 @@ internal sealed class InheritedSecrets
                 text = $"{text.TrimEnd('\n')}\n{File.ReadAllText(target)}";
             PrivateFile.Write(target, text);
         }
-        report.Good("copied", $"{string.Join(", ", _files)} to {secrets.Chosen}");
+        report.Detail("copied", $"{string.Join(", ", _files)} to {secrets.Chosen}");
     }
 }

@@ -60,23 +60,21 @@ internal sealed class SecretStore(SwarmClient swarm, ClusterTopology topology, S
         if (Array.Find(absent, static s => s.Kind == SecretKind.Configuration) is { } file)
             throw new DeployException(
                 ExitCode.PreconditionMissing,
-                $"The swarm has no secret '{file.Name}', which secrets.names gives for {file.Key}, and setup cannot make it.",
-                $"Make it from your file: docker secret create {file.Name} {file.Key}"
+                $"The swarm has no secret '{file.Name}', which secrets.names specifies for {file.Key}. 'setup' cannot generate it.",
+                $"Create it from your file: docker secret create {file.Name} {file.Key}"
             );
         string[] variables = [.. absent.Select(static s => s.Variable).Where(static v => v.Length > 0)];
         SecretFile[] files = [.. absent.Where(static s => s.Variable.Length == 0)];
         string[] wanted =
         [
-            .. variables.Length > 0 ? [$"write {string.Join(" and ", variables)} into {env.Path}"] : Array.Empty<string>(),
-            .. files.Length > 0
-                ? [$"put {string.Join(" and ", files.Select(LocalFile))} there, readable for you alone"]
-                : Array.Empty<string>(),
+            .. variables.Length > 0 ? [$"set {string.Join(" and ", variables)} in {env.Path}"] : Array.Empty<string>(),
+            .. files.Length > 0 ? [$"create {string.Join(" and ", files.Select(LocalFile))}, readable only by you"] : Array.Empty<string>(),
         ];
         throw new DeployException(
             ExitCode.PreconditionMissing,
-            $"The credentials of {string.Join(", ", absent.Select(static s => s.Repository).Distinct())} are missing, and setup cannot "
-                + "make them.",
-            $"Get them from whoever runs the bucket or the server; then {string.Join(", and ", wanted)}. A pipeline gives them as "
+            $"The credentials of {string.Join(", ", absent.Select(static s => s.Repository).Distinct())} are missing, and 'setup' "
+                + "cannot generate them.",
+            $"Get them from the operator of the bucket or server, then {string.Join(", and ", wanted)}. In a pipeline, set "
                 + $"{string.Join(", ", variables.Concat(files.Select(static s => GivenSecrets.TlsVariable(s.Key))))}."
         );
     }
@@ -88,16 +86,18 @@ internal sealed class SecretStore(SwarmClient swarm, ClusterTopology topology, S
         if (absent.Count > 0 && inSwarm.Contains(SwarmName("ca.crt")) && !File.Exists(secrets.CaPath))
             throw new DeployException(
                 ExitCode.PreconditionMissing,
-                $"{secrets.CaPath} is missing, which the swarm has, and without it {Keys(absent)} cannot be made.",
-                "Copy the directory from the machine on which setup ran first. A new authority would not be trusted by what runs."
+                $"Cannot create {Keys(absent)}: the swarm already has a CA, but {secrets.CaPath} is missing.",
+                "Copy the secrets directory from the machine that first ran 'setup'. Running services would not trust a new CA."
             );
         if (incomplete.Find(p => p.Any(s => inSwarm.Contains(s.Name))) is { } torn)
         {
             string names = string.Join(", ", torn.Where(s => inSwarm.Contains(s.Name)).Select(static s => s.Name));
             throw new DeployException(
                 ExitCode.PreconditionMissing,
-                $"Of {Keys(torn)} the swarm has only {names}, and {secrets.TlsDirectory} lacks {Keys(torn.Where(absent.Contains))}.",
-                $"Copy the directory from the machine on which setup ran first; or, where no service uses it: docker secret rm {names}"
+                $"The pair {Keys(torn)} is incomplete: the swarm has only {names}, and {secrets.TlsDirectory} is missing "
+                    + $"{Keys(torn.Where(absent.Contains))}.",
+                "Copy the secrets directory from the machine that first ran 'setup'. Alternatively, if no service uses the secret, "
+                    + $"run: docker secret rm {names}"
             );
         }
     }
@@ -110,8 +110,8 @@ internal sealed class SecretStore(SwarmClient swarm, ClusterTopology topology, S
         string missing = string.Join(", ", absent.Select(static s => GivenSecrets.TlsVariable(s.Key)));
         throw new DeployException(
             ExitCode.PreconditionMissing,
-            $"The environment gives some certificates and keys, but not {missing}.",
-            "Give all of them, or none."
+            $"The environment provides some certificates and keys, but not {missing}.",
+            "Set all of these variables, or none."
         );
     }
 
@@ -126,7 +126,7 @@ internal sealed class SecretStore(SwarmClient swarm, ClusterTopology topology, S
                 .Select(s => $"{s.Variable} ({Use(s.Target)})"),
         ];
         if (inSwarm.Contains(SwarmName("ca.crt")) && !File.Exists(secrets.CaPath))
-            gaps.Add("tls/ca.crt (deploy, verify and status check the servers with it)");
+            gaps.Add("tls/ca.crt (deploy, verify and status need it to verify server certificates)");
         return gaps;
     }
 
@@ -174,8 +174,8 @@ internal sealed class SecretStore(SwarmClient swarm, ClusterTopology topology, S
             return password.Any(static c => c is <= ' ' or > '~')
                 ? throw new DeployException(
                     ExitCode.PreconditionMissing,
-                    $"{secret.Variable} in {env.Path} holds a blank or a character that is not ASCII.",
-                    "Copy it once more from where it was made."
+                    $"{secret.Variable} in {env.Path} contains whitespace or a non-ASCII character.",
+                    "Copy the value again from its source."
                 )
                 : Encoding.ASCII.GetBytes(password);
         CheckPassword(secret.Variable, password, env.Path);
@@ -191,16 +191,16 @@ internal sealed class SecretStore(SwarmClient swarm, ClusterTopology topology, S
             if (!ScramVerifier.Is(password))
                 throw new DeployException(
                     ExitCode.PreconditionMissing,
-                    $"{variable} in {path} begins as a SCRAM verifier, and is none.",
-                    "Copy all of it: SCRAM-SHA-256$ITERATIONS:SALT$KEY:KEY. In a shell it needs single quotes."
+                    $"{variable} in {path} starts with SCRAM- but is not a valid SCRAM verifier.",
+                    "Copy the complete value: SCRAM-SHA-256$ITERATIONS:SALT$KEY:KEY. In a shell, enclose it in single quotes."
                 );
         }
         else if (password.Any(static c => !char.IsAsciiLetterOrDigit(c)))
             throw new DeployException(
                 ExitCode.PreconditionMissing,
-                $"{variable} in {path} holds a character that is no letter or digit.",
-                "Passwords travel through files of four programs with four kinds of quoting: use letters and digits only, 32 of them, or "
-                    + "delete the line so that one is made."
+                $"{variable} in {path} contains a character that is not a letter or digit.",
+                "Use only letters and digits (32 are recommended), or delete the line to generate a password. Passwords are "
+                    + "written to configuration files with different quoting rules."
             );
     }
 
@@ -213,8 +213,8 @@ internal sealed class SecretStore(SwarmClient swarm, ClusterTopology topology, S
     private static string Use(string target) =>
         target switch
         {
-            "monitor_password" => "verify and status log in with it",
-            "haproxy_stats_password" => "deploy, verify and status read the cluster's state with it",
-            _ => "nothing here needs it; the operator does",
+            "monitor_password" => "verify and status need it to log in",
+            "haproxy_stats_password" => "deploy, verify and status need it to read the cluster state",
+            _ => "needed only for manual access",
         };
 }

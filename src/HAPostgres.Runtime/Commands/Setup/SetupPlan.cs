@@ -1,5 +1,6 @@
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Hosts;
+using HAPostgres.Runtime.Output;
 using HAPostgres.Runtime.Secrets;
 using HAPostgres.Runtime.Swarm;
 
@@ -74,23 +75,22 @@ internal sealed record SetupPlan
         foreach (HostWork host in Hosts)
         {
             if (host.Lost is { } lost)
-                yield return $"take the labels of {host.Host} from node {lost.Hostname}, which is down: its members are built anew on "
-                    + $"{host.Node.Hostname}, and what {lost.Hostname} holds is left where it is";
+                yield return $"remove the labels of {host.Host} from node {lost.Hostname}, which is down. Its members will be "
+                    + $"rebuilt on {host.Node.Hostname}. The data on {lost.Hostname} is not deleted.";
             if (host.Labels.Count > 0)
                 yield return $"label node {host.Node.Hostname}: {string.Join(", ", host.Labels)}";
             foreach (MemberDirectory directory in host.Directories.Except(host.Recognized))
-                yield return $"make {directory.Path} on {host.Host} for uid 999, mode 0700, and mark it as {directory.Member}'s";
+                yield return $"create {directory.Path} on {host.Host} for {directory.Member} (uid 999, mode 0700)";
             foreach (MemberDirectory directory in host.Recognized)
-                yield return $"mark {directory.Path} on {host.Host}, which holds data of this cluster already, as {directory.Member}'s";
+                yield return $"mark the existing cluster data in {directory.Path} on {host.Host} as belonging to {directory.Member}";
             foreach (string image in host.Images)
                 yield return ImagePull.Describe(image, host.Host);
         }
         if (MissingSecrets.Count > 0)
-            yield return $"make {MissingSecrets.Count} secrets in the swarm "
-                + $"({string.Join(", ", MissingSecrets.Select(static s => s.Key))}), and the passwords and certificates for them that "
-                + "are not there yet";
+            yield return $"create {Plural.Of(MissingSecrets.Count, "Swarm secret")}, generating missing passwords and certificates: "
+                + $"{string.Join(", ", MissingSecrets.Select(static s => s.Key))}";
         if (Network is not null)
-            yield return $"make the overlay network {Network}";
+            yield return $"create the overlay network {Network}";
     }
 
     public async Task ApplyAsync(CommandContext context, CancellationToken cancel)
@@ -105,19 +105,19 @@ internal sealed record SetupPlan
             if (host.Lost is not { } lost)
                 continue;
             await NodeLabels.RemoveAsync(context.Swarm, lost, NodeLabels.Names(context.Topology), cancel);
-            context.Report.Good("label", $"{lost.Hostname}: no longer {host.Host}");
+            context.Report.Detail("label", $"{lost.Hostname}: no longer {host.Host}");
         }
         foreach (HostWork host in Hosts.Where(static h => h.Labels.Count > 0))
         {
             await NodeLabels.SetAsync(context.Swarm, host.Node, NodeLabels.Of(context.Topology, host.Host), cancel);
-            context.Report.Good("label", $"{host.Node.Hostname}: {string.Join(", ", host.Labels)}");
+            context.Report.Detail("label", $"{host.Node.Hostname}: {string.Join(", ", host.Labels)}");
         }
         if (MissingSecrets.Count > 0)
             await MakeSecretsAsync(context, cancel);
         if (Network is not null)
         {
             await ApplicationNetwork.CreateAsync(context.Swarm, context.Topology, cancel);
-            context.Report.Good("network", Network);
+            context.Report.Detail("network", Network);
         }
     }
 
@@ -134,7 +134,7 @@ internal sealed record SetupPlan
             cancel
         );
         foreach (MemberDirectory directory in work.Directories)
-            context.Report.Good("directory", $"{directory.Path} on {work.Host}");
+            context.Report.Detail("directory", $"{directory.Path} on {work.Host}");
     }
 
     private async Task MakeSecretsAsync(CommandContext context, CancellationToken cancel)
@@ -144,9 +144,9 @@ internal sealed record SetupPlan
         foreach (
             string made in secrets.CompleteLocally(SecretsInSwarm, names, new SecretsOwner(context.Topology.Name, context.Swarm.SwarmId))
         )
-            context.Report.Good("made", $"{made} in {context.Secrets.Chosen}");
+            context.Report.Detail("generated", $"{made} in {context.Secrets.Chosen}");
         await secrets.CreateAsync(MissingSecrets, cancel);
-        context.Report.Good("secrets", $"{MissingSecrets.Count} made in the swarm");
+        context.Report.Detail("secrets", $"{MissingSecrets.Count} created in the swarm");
     }
 }
 

@@ -31,8 +31,9 @@ internal static class LastPosition
             ? long.Parse(position, CultureInfo.InvariantCulture)
             : throw new DeployException(
                 ExitCode.Failed,
-                $"The last position of {name} could not be read: {result.Error}. The cluster starts again and takes writes as before.",
-                $"'logs {name}' shows how its PostgreSQL stopped; then run 'demote' again."
+                $"The final WAL position of {name} could not be read: {result.Error}. The cluster is restarting and will accept "
+                    + "writes again.",
+                $"Check the PostgreSQL shutdown in 'logs {name}', then run 'demote' again."
             );
     }
 }

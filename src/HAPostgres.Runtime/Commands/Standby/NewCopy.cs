@@ -34,14 +34,14 @@ internal static class NewCopy
         FollowedHistory? history = compared ? new(other.Cluster, here!, there!) : null;
         if (history?.Follows == true)
         {
-            context.Report.Good("leader", $"{topology.Name} follows {other.Cluster} already");
+            context.Report.Good("leader", $"{topology.Name} is already a standby of {other.Cluster}");
             return;
         }
         if (history is null && !discardWrites)
         {
             context.Report.Warn(
                 "history",
-                $"whether {topology.Name} can go on following {other.Cluster} could not be read: {reason ?? unseen}"
+                $"could not determine whether {topology.Name} can still replicate from {other.Cluster}: {reason ?? unseen}"
             );
             return;
         }
@@ -54,17 +54,23 @@ internal static class NewCopy
         if (unseen is not null)
             throw new DeployException(
                 ExitCode.PreconditionMissing,
-                $"{other.Cluster} could not be read ({unseen}), so there may be nothing to copy. Nothing was changed.",
-                "Its hosts, port and repository are those of standbyOf."
+                $"The state of {other.Cluster} could not be read ({unseen}), so its data may not be available to copy. Nothing was "
+                    + "changed.",
+                "Check the hosts, port and repository in standbyOf."
             );
         context.Report.ConfirmTyped(
             (history is null ? "" : $"{topology.Name} {history}. ")
-                + $"All members of {topology.Name} will stop, put their data aside and copy that of {other.Cluster}.",
+                + $"All members of {topology.Name} will stop and copy the data of {other.Cluster}. The current data directories are "
+                + "renamed and kept.",
             topology.Name,
             confirm
         );
         await new InPlaceRestore(context).CopyAnewAsync(cancel);
-        await context.Report.StepAsync($"copy {other.Cluster}", () => DemoteCommand.FollowsAsync(context, other, cancel));
-        context.Report.Good("copied", $"{topology.Name} follows {other.Cluster}");
+        await context.Report.StepAsync(
+            $"copy {other.Cluster}",
+            $"Copying the data of {other.Cluster}",
+            () => DemoteCommand.FollowsAsync(context, other, cancel)
+        );
+        context.Report.Good("copied", $"{topology.Name} is a standby of {other.Cluster}");
     }
 }

@@ -9,7 +9,7 @@ hold_directory /var/lib/postgresql /var/lib/postgresql/.hapostgres.lock
 
 control=$(pg_controldata /var/lib/postgresql/data)
 [[ $control == *"Database cluster state:               shut down"$'\n'* ]] || {
-  echo "it did not stop cleanly: $(grep '^Database cluster state' <<<"$control")" >&2
+  echo "PostgreSQL did not shut down cleanly: $(grep '^Database cluster state' <<<"$control")" >&2
   exit 1
 }
 position=$(sed -n 's/^Latest checkpoint location: *//p' <<<"$control")

@@ -45,34 +45,41 @@ internal static class BackupFindings
                 yield return new(
                     Severity.Problem,
                     other.Name,
-                    $"holds the backups of another cluster (system id {other.SystemId}, this one has {database.SystemId}): nothing of "
-                        + "this one is kept",
-                    "Restore that cluster ('restore'), or give this one an empty directory or path in backup.repositories."
+                    $"the repository belongs to another cluster (system identifier {other.SystemId}, expected {database.SystemId}), so "
+                        + "this cluster is not backed up to it",
+                    "Run 'restore' to restore that cluster, or give this cluster an empty directory or path in backup.repositories."
                 );
         }
         foreach (RepositoryState faulty in report.Set.Repositories.Where(static r => r.Fault is not (null or NoBackup)))
-            yield return new(Severity.Problem, faulty.Name, $"has a fault: {faulty.Fault}", $"'logs {faulty.Name}' shows more.");
+            yield return Finding.For(
+                "<repository>",
+                Severity.Problem,
+                faulty.Name,
+                $"repository error: {faulty.Fault}",
+                "Run 'logs <repository>' for details."
+            );
         foreach (BackupRepository empty in backup.Repositories.Where(r => !Holds(r.Name) && !Faulty(r.Name)))
-            yield return new(
+            yield return Finding.For(
+                "<repository>",
                 Severity.Warning,
                 empty.Name,
-                "holds no backup yet: the cluster cannot be restored from it",
-                $"The first one begins by itself, and lasts as long as a copy of the cluster; 'logs {empty.Name}' shows it."
+                "no backup yet, so the cluster cannot be restored from the repository",
+                "The first backup starts automatically and copies the entire cluster. Run 'logs <repository>' to see its progress."
             );
         foreach (StoredBackup bad in report.Set.Damaged)
             yield return new(
                 Severity.Problem,
                 bad.Repository,
-                $"its newest backup {bad.Label} met damaged pages, so nothing is restored from it: {report.PagesOf(bad)}",
-                "A disk has changed them. Read the whole table on each member: it fails where the pages are damaged. 'reinit' that member, "
-                    + "the leader after a 'switchover'; an index is made again with REINDEX. Then 'backup --full'. Older backups stay "
-                    + "until then."
+                $"the newest backup {bad.Label} contains corrupt pages and is not used for restores: {report.PagesOf(bad)}",
+                "Read the entire table on each member to find the member with the corrupt pages, and rebuild it with 'reinit'. If it is "
+                    + "the leader, run 'switchover' first. Rebuild a corrupt index with REINDEX. Then run 'backup --full'. Older "
+                    + "backups are kept until then."
             );
         foreach (IGrouping<string, StoredBackup> bad in report.Set.Bad.GroupBy(static b => b.Repository))
         {
-            string what = $"its backup {bad.First().Label} is bad: {bad.First().Bad}";
+            string what = $"backup {bad.First().Label} is bad: {bad.First().Bad}";
             if (bad.Count() > 1)
-                what += $". {bad.Count()} backups are bad in all; 'backups' lists them";
+                what += $". In total, {bad.Count()} backups are bad (see 'backups')";
             yield return bad.All(report.Set.IsReplaced)
                 ? new(
                     Severity.Warning,
@@ -93,62 +100,65 @@ internal static class BackupFindings
             if (!look.IsSeen(out RepositoryFacts? facts, out _))
                 continue;
             if (Holds(name) && facts.DueSince is { } since && now - since > s_backupLate)
-                yield return new(
+                yield return Finding.For(
+                    "<repository>",
                     Severity.Problem,
                     name,
-                    $"the {facts.Due} backup of {StoredBackup.Utc(since)} has not been taken",
-                    $"'logs {name}' shows why; 'backup' takes one now."
+                    $"the {facts.Due} backup scheduled for {StoredBackup.Utc(since)} is overdue",
+                    "Run 'logs <repository>' to find the cause, or 'backup' to take a backup now."
                 );
             if (facts.Room is { } room && room.Free < room.Spare + room.Needed)
                 yield return new(
                     room.Free < room.Spare ? Severity.Problem : Severity.Warning,
                     name,
-                    $"its disk runs full: {Size(room.Free)} are free, of which {Size(room.Spare)} are kept for WAL, and the next full "
-                        + $"backup takes {Size(room.Needed)}",
-                    "Make the disk larger, or backup.retention shorter: after 'deploy' older backups go at once."
+                    $"low disk space: {Size(room.Free)} free, of which {Size(room.Spare)} is reserved for WAL. The next full backup "
+                        + $"needs {Size(room.Needed)}",
+                    "Enlarge the disk, or reduce backup.retention and run 'deploy', which expires older backups immediately."
                 );
             foreach (ArchiveGap gap in facts.Gaps)
                 yield return report.Set.RestorableOf(name).Any(gap.IsBefore)
                     ? new(
                         Severity.Warning,
                         name,
-                        $"its archive misses WAL {gap.First} to {gap.Last}: no restore to a time from there until the next backup",
-                        "Backups since then are complete; no action is needed."
+                        $"the archive is missing WAL {gap.First} to {gap.Last}, so PITR is not possible between this gap and the next "
+                            + "backup",
+                        "No action is needed. Later backups are complete."
                     )
                     : new(
                         Severity.Problem,
                         name,
-                        $"its archive misses WAL {gap.First} to {gap.Last}: what was written from there on cannot be restored",
-                        "Run 'backup --full' now. Members drop WAL when more than backup.archiveQueue waits for the repository."
+                        $"the archive is missing WAL {gap.First} to {gap.Last}, so later writes cannot be restored",
+                        "Run 'backup --full' now. Members discard WAL if the unarchived amount exceeds backup.archiveQueue."
                     );
             if (facts.Verified is { Inconclusive: true } unknown)
                 yield return new(
                     Severity.Warning,
                     name,
-                    $"its verification at {StoredBackup.Utc(unknown.Ended)} could not run: {unknown.Message}",
-                    "Whether the backups can be restored is unknown. Remove the cause, then run 'restore --verify'."
+                    $"the verification at {StoredBackup.Utc(unknown.Ended)} could not run: {unknown.Message}",
+                    "It is unknown whether the backups can be restored. Fix the cause, then run 'restore --verify'."
                 );
             else if (facts.Verified is { Passed: false } failed)
                 yield return new(
                     Severity.Problem,
                     name,
-                    $"its verification at {StoredBackup.Utc(failed.Ended)} failed: {failed.Message}",
-                    "Take a full backup ('backup --full'), then 'restore --verify'."
+                    $"the verification at {StoredBackup.Utc(failed.Ended)} failed: {failed.Message}",
+                    "Run 'backup --full', then 'restore --verify'."
                 );
             else if (facts.VerificationDueSince is { } verification && now - verification > s_verificationLate)
-                yield return new(
+                yield return Finding.For(
+                    "<repository>",
                     Severity.Warning,
                     name,
-                    $"its verification of {StoredBackup.Utc(verification)} has not ended",
-                    $"'logs {name}' shows why; 'restore --verify' does it now."
+                    $"the verification scheduled for {StoredBackup.Utc(verification)} is overdue",
+                    "Run 'logs <repository>' to find the cause, or 'restore --verify' to verify now."
                 );
             if (facts.Verified is { Passed: true, Heartbeats: 0 } unproven)
                 yield return new(
                     Severity.Warning,
                     name,
-                    $"the copy that was verified at {StoredBackup.Utc(unproven.Ended)} held no heartbeat: nothing shows that it "
-                        + "has all that the cluster wrote",
-                    "The leader writes one every 10 s, and its 'logs' say why where it does not; then 'restore --verify'."
+                    $"the data verified at {StoredBackup.Utc(unproven.Ended)} contained no heartbeat, so it is unknown whether the "
+                        + "restore was complete",
+                    "The leader should write a heartbeat every 10 s. Check its 'logs' for errors, then run 'restore --verify'."
                 );
             if (
                 topology.Objectives.RestoreTime is { } promised
@@ -158,9 +168,9 @@ internal static class BackupFindings
                 yield return new(
                     Severity.Problem,
                     name,
-                    $"the restore of its verification that ended at {StoredBackup.Utc(verified.Ended)} took {restored}: the "
-                        + $"restore time of {promised} is not met",
-                    "Backups more often (backup.schedule) leave less WAL to replay; otherwise state a longer objectives.restoreTime."
+                    $"the test restore at {StoredBackup.Utc(verified.Ended)} took {restored}, which exceeds the restore time objective "
+                        + $"of {promised}",
+                    "Take backups more often (backup.schedule) to reduce WAL replay, or increase objectives.restoreTime."
                 );
         }
 
@@ -180,9 +190,9 @@ internal static class BackupFindings
             yield return new(
                 Severity.Problem,
                 "archive",
-                $"{queue.Files} WAL files wait for the repositories, the first for {queue.Oldest.TotalMinutes:0} min: the recovery "
-                    + $"point of {topology.Objectives.RecoveryPoint} is not met",
-                "'backup check' says why."
+                $"{queue.Files} WAL files are waiting to be archived, the oldest for {queue.Oldest.TotalMinutes:0} min, which exceeds "
+                    + $"the recovery point objective (RPO) of {topology.Objectives.RecoveryPoint}",
+                "Run 'backup check' to find the cause."
             );
     }
 }

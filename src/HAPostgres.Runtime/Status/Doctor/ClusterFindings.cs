@@ -35,22 +35,22 @@ internal static class ClusterFindings
             yield return new(
                 Severity.Warning,
                 "patroni",
-                "is in maintenance mode: no failover happens, and a PostgreSQL that has stopped is not started again",
-                "'resume' ends it."
+                "maintenance mode is on, so Patroni does not fail over or restart a stopped PostgreSQL server",
+                "Run 'resume' to leave maintenance mode."
             );
         if (view.Leader is not { } leader)
         {
             yield return new(
                 Severity.Problem,
                 "patroni",
-                "has no leader: nothing can be written",
+                "the cluster has no leader and cannot accept writes",
                 view.Paused
-                    ? "'resume' lets Patroni find one."
-                    : "'logs' of the members shows why; 'failover --to <member>' where none comes back by itself."
+                    ? "Run 'resume' so that Patroni can elect a leader."
+                    : "Check the members' 'logs' for the cause. If no leader is elected automatically, run 'failover --to <member>'."
                         + (
                             topology.StandbyOf is { } other
-                                ? $" Where {topology.Name} followed {other.Cluster}, and that one was restored since: 'demote "
-                                    + "--discard-writes'."
+                                ? $" If {topology.Name} was replicating from {other.Cluster} and that cluster has since been restored, "
+                                    + "run 'demote --discard-writes'."
                                 : ""
                         )
             );
@@ -60,48 +60,57 @@ internal static class ClusterFindings
             yield return new(
                 Severity.Problem,
                 leader.Name,
-                $"leads, but its PostgreSQL does not run (state {leader.State}): nothing can be written",
-                $"'logs {leader.Name}' shows why; 'failover --to <member>' where it does not come back and a replica could lead."
+                $"PostgreSQL is not running on the leader (state {leader.State}), so the cluster cannot accept writes",
+                $"Run 'logs {leader.Name}' to find the cause. If the leader does not recover and a replica is eligible, run 'failover "
+                    + "--to <member>'."
             );
         foreach (PatroniMember down in topology.Patroni.Members.Where(m => view.Members.All(v => v.Name != m.Name)))
-            yield return new(Severity.Problem, down.Name, "is down", $"'logs {down.Name}' shows why.");
+            yield return Finding.For(
+                "<member>",
+                Severity.Problem,
+                down.Name,
+                "the member is down",
+                "Run 'logs <member>' to find the cause."
+            );
         foreach (MemberView replica in view.Replicas)
         {
             if (!replica.Streams(topology.Postgres.Version))
-                yield return new(
+                yield return Finding.For(
+                    "<member>",
                     Severity.Problem,
                     replica.Name,
-                    $"does not stream (state {replica.State})",
-                    $"'logs {replica.Name}' shows why; 'reinit {replica.Name}' copies its data anew."
+                    $"the replica is not streaming (state {replica.State})",
+                    "Run 'logs <member>' to find the cause. To rebuild the replica, run 'reinit <member>'."
                 );
             else if (replica.Timeline != leader.Timeline)
-                yield return new(
+                yield return Finding.For(
+                    "<member>",
                     Severity.Problem,
                     replica.Name,
-                    $"is on timeline {replica.Timeline}, the leader on {leader.Timeline}",
-                    $"'reinit {replica.Name}' copies its data anew."
+                    $"the replica is on timeline {replica.Timeline}, but the leader is on timeline {leader.Timeline}",
+                    "Run 'reinit <member>' to rebuild the replica."
                 );
             else if (replica.Lag > LagLimit)
                 yield return new(
                     Severity.Warning,
                     replica.Name,
-                    $"is {replica.Lag} bytes behind",
-                    "If it does not catch up: look at its disk and network with 'status'."
+                    $"replication lag is {replica.Lag} bytes",
+                    "Watch the lag with 'status'. If the replica does not catch up, check its disk and network."
                 );
         }
         foreach (MemberView waiting in view.Members.Where(static m => m.PendingRestart))
             yield return new(
                 Severity.Advice,
                 waiting.Name,
-                "has changed settings that wait for a restart",
-                "'restart --pending' restarts one member after the other."
+                "changed settings require a restart",
+                "Run 'restart --pending' for a rolling restart."
             );
         int synchronous = view.Members.Count(static m => m.IsSynchronous);
         if (synchronous < topology.Patroni.SynchronousReplicas)
             yield return new(
                 Severity.Warning,
                 "patroni",
-                $"{synchronous} of {topology.Patroni.SynchronousReplicas} replicas are synchronous: a failover could lose rows",
+                $"{synchronous} of {topology.Patroni.SynchronousReplicas} replicas are synchronous, so a failover could lose commits",
                 "No action is needed once the replicas stream again."
             );
     }
@@ -117,38 +126,40 @@ internal static class ClusterFindings
         if (!cluster.Etcd.IsSeen(out IReadOnlyList<EtcdView>? members, out _))
             yield break;
         foreach (EtcdView member in members.Where(static m => !m.Healthy))
-            yield return new(
+            yield return Finding.For(
+                "<member>",
                 Severity.Problem,
                 member.Name,
-                "does not answer a read that needs the quorum",
-                $"'logs {member.Name}' shows why."
+                "the etcd member does not respond to quorum reads",
+                "Run 'logs <member>' to find the cause."
             );
         if (EtcdHealth.Alarm(members) is { } alarm)
             yield return new(
                 Severity.Problem,
                 "etcd",
                 alarm,
-                "'deploy' compacts its history, defragments its members one by one and ends the alarm. Where it comes back, raise "
-                    + "etcd.quotaBackend. The alarm CORRUPT is not about space: 'logs' of that member, and etcd's own documents."
+                "For NOSPACE, run 'deploy' to compact and defragment etcd and clear the alarm. If the alarm returns, raise "
+                    + "etcd.quotaBackend. For CORRUPT, check the member's 'logs' and the etcd documentation."
             );
         foreach (string member in cluster.StoredAsLearners.IsSeen(out IReadOnlyList<string>? learners, out _) ? learners : [])
             yield return new(
                 Severity.Warning,
                 member,
-                "votes, but etcd's database has it as a learner: etcd 3.5.1 to 3.5.19 does not store a promotion, and with etcd 3.6 "
-                    + "it would lose its vote",
-                "'deploy' takes it off the list and adds it anew, when all members answer; or update etcd to 3.5.26 or later, which "
-                    + "corrects it."
+                "the voting member is recorded as a learner and would lose its vote with etcd 3.6, because etcd 3.5.1 to 3.5.19 does "
+                    + "not persist a promotion",
+                "When all etcd members are healthy, run 'deploy' to remove and re-add the member. Alternatively, update etcd to 3.5.26 "
+                    + "or later, which repairs the record."
             );
         foreach (
             EtcdView member in members.Where(m => m.DatabaseSize is { } size && size.Bytes > QuotaLimit * topology.Etcd.QuotaBackend.Bytes)
         )
-            yield return new(
+            yield return Finding.For(
+                "<member>",
                 Severity.Warning,
                 member.Name,
-                $"its database has {member.DatabaseSize}, near the quota of {topology.Etcd.QuotaBackend} at which it takes no more writes",
-                $"On its host: docker exec $(docker ps -qf name={topology.Name}_{member.Name}) entrypoint etcdctl defrag. "
-                    + "Its history is compacted every hour; where the database stays as large, raise etcd.quotaBackend."
+                $"the database size is {member.DatabaseSize}, near the quota of {topology.Etcd.QuotaBackend} at which etcd rejects writes",
+                $"Run this on the member's host: docker exec $(docker ps -qf name={topology.Name}_<member>) entrypoint etcdctl "
+                    + "defrag. History is compacted every hour. If the database does not shrink, raise etcd.quotaBackend."
             );
     }
 
@@ -160,7 +171,7 @@ internal static class ClusterFindings
                 yield return new(
                     Severity.Warning,
                     $"pooler at {pooler.Address}",
-                    "was left paused by a switchover that was killed, and is resumed now",
+                    "the pooler was left paused by an interrupted switchover and has been resumed",
                     "No action is needed."
                 );
             else if (pooler.State != "active")
@@ -168,9 +179,10 @@ internal static class ClusterFindings
                     Severity.Problem,
                     $"pooler at {pooler.Address}",
                     pooler.State is "paused" or "suspended"
-                        ? $"is {pooler.State}: queries wait"
-                        : $"does not report its state: {pooler.State}",
-                    "'doctor' resumes a paused one when no command that changes the cluster is running; 'logs pgbouncer' shows more."
+                        ? $"the pooler is {pooler.State}, so queries are waiting"
+                        : $"could not read the pooler state: {pooler.State}",
+                    "To resume a paused pooler, run 'doctor' while no other command is changing the cluster. Run 'logs pgbouncer' for "
+                        + "details."
                 );
         }
     }
@@ -188,20 +200,20 @@ internal static class ClusterFindings
             yield return new(
                 Severity.Warning,
                 $"slot {slot.Name}",
-                $"is inactive and keeps {new ByteSize(slot.RetainedBytes)} of WAL on the leader",
-                member ? "Its member does not stream: bring it back, or 'reinit' it."
+                $"the slot is inactive and retains {new ByteSize(slot.RetainedBytes)} of WAL on the leader",
+                member ? "The slot's member is not streaming. Bring it back, or rebuild it with 'reinit'."
                     : listed
-                        ? "If it is no longer needed, remove it from patroni.slots in the manifest and deploy: Patroni makes it again as "
-                            + "long as it is there."
-                    : $"If it is no longer needed: SELECT pg_drop_replication_slot('{slot.Name}')"
+                        ? "If the slot is no longer needed, remove it from patroni.slots in the manifest and deploy. Patroni recreates "
+                            + "the slots listed there."
+                    : $"If the slot is no longer needed, drop it: SELECT pg_drop_replication_slot('{slot.Name}')"
             );
         }
         foreach (string name in database.CollationMismatches)
             yield return new(
                 Severity.Problem,
                 $"database {name}",
-                "was made with another version of the collation library: indexes over text may be wrong",
-                $"REINDEX its text indexes, then ALTER DATABASE {name} REFRESH COLLATION VERSION."
+                "collation version mismatch, so text indexes may be corrupt",
+                $"REINDEX the text indexes, then run ALTER DATABASE {name} REFRESH COLLATION VERSION."
             );
     }
 }

@@ -19,7 +19,7 @@ internal static class ConnectionFindings
             IsFull(use) ? Severity.Problem : Severity.Warning,
             "the leader",
             $"uses {use.Used} of {use.Limit} connections (max_connections), {use.Reserved} of which are reserved"
-                + (IsFull(use) ? ": it rejects new connections of applications" : ""),
+                + (IsFull(use) ? ", so new application connections are rejected" : ""),
             "pg_stat_activity shows which roles hold them. Close unused sessions, move direct clients to the pooler, or raise "
                 + "max_connections in postgres.parameters (docs/sizing.md)."
         );

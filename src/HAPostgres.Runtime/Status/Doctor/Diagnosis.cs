@@ -15,8 +15,21 @@ internal static class Diagnosis
                 snapshot.Unseen.Select(static u => new Finding(
                     Severity.Problem,
                     "doctor",
-                    $"not everything could be read, so the cluster's health is uncertain: {u}",
-                    "Fix what the message names, then run 'doctor' again."
+                    $"the check is incomplete, could not read {u}",
+                    "Fix the cause, then run 'doctor' again."
                 )),
             }.SelectMany(static f => f).OrderByDescending(static f => f.Severity)];
+
+    /// <summary>Merges findings that differ only in their host, member or service. For display only: JSON lists each finding.</summary>
+    public static IReadOnlyList<Finding> Grouped(IEnumerable<Finding> findings) =>
+        [
+            .. findings
+                .Distinct()
+                .GroupBy(static f => (f.Severity, f.What, Remedy: f.SharedRemedy ?? f.Remedy))
+                .Select(static g =>
+                    g.Count() == 1
+                        ? g.First()
+                        : new Finding(g.Key.Severity, string.Join(", ", g.Select(static f => f.Where)), g.Key.What, g.Key.Remedy)
+                ),
+        ];
 }

@@ -23,7 +23,8 @@ internal static class HostFindings
                 host.Node,
                 string.Create(
                     CultureInfo.InvariantCulture,
-                    $"its clock is at least {Math.Abs(host.ClockSkew):0.0} s {(host.ClockSkew > 0 ? "ahead of" : "behind")} this machine's"
+                    $"the clock is at least {Math.Abs(host.ClockSkew):0.0} s {(host.ClockSkew > 0 ? "ahead of" : "behind")} this "
+                        + $"machine's"
                 ),
                 "Run chrony or systemd-timesyncd on every host."
             );
@@ -31,9 +32,8 @@ internal static class HostFindings
             yield return new(
                 Severity.Warning,
                 host.Node,
-                $"does not reach {port}/tcp of {other}: after a cut between them, members of etcd may not find each other for up to a "
-                    + "minute",
-                "Let the hosts reach each other there (docs/security.md), or take etcd.hostPort out of the manifest."
+                $"cannot reach {port}/tcp on {other}, so etcd members may take up to a minute to reconnect after a network partition",
+                "Allow this port between the hosts (docs/networking.md), or remove etcd.hostPort from the manifest."
             );
         foreach (DiskUse disk in host.Disks)
         {
@@ -41,37 +41,38 @@ internal static class HostFindings
                 yield return new(
                     disk.Space >= Full ? Severity.Problem : Severity.Warning,
                     host.Node,
-                    $"the disk of {disk.Path} is {disk.Space} % full",
-                    "Free space or enlarge it: PostgreSQL stops when it cannot write WAL. Inactive replication slots keep WAL."
+                    $"the disk that holds {disk.Path} is {disk.Space}% full",
+                    "Free space or enlarge the disk, and check for inactive replication slots, which retain WAL. PostgreSQL stops if it "
+                        + "cannot write WAL."
                 );
             if (disk.Inodes >= NearlyFull)
                 yield return new(
                     disk.Inodes >= Full ? Severity.Problem : Severity.Warning,
                     host.Node,
-                    $"{disk.Inodes} % of the inodes of {disk.Path} are in use",
-                    "Remove small files: docker image prune, docker container prune."
+                    $"{disk.Inodes}% of the inodes on the disk that holds {disk.Path} are in use",
+                    "Remove unused files, for example with 'docker image prune' and 'docker container prune'."
                 );
         }
         if (Value(host, "vm.overcommit_memory") is 0 or 1)
             yield return new(
                 Severity.Advice,
                 host.Node,
-                $"vm.overcommit_memory is {host.Kernel["vm.overcommit_memory"]}: the kernel may kill PostgreSQL when memory runs out",
-                "sysctl -w vm.overcommit_memory=2 on a host that runs nothing but the cluster, with vm.overcommit_ratio to fit."
+                $"vm.overcommit_memory is {host.Kernel["vm.overcommit_memory"]}, so the kernel may kill PostgreSQL if memory runs out",
+                "If the host is dedicated to the cluster, run 'sysctl -w vm.overcommit_memory=2' and adjust vm.overcommit_ratio."
             );
         if (Value(host, "vm.swappiness") is > 10)
             yield return new(
                 Severity.Advice,
                 host.Node,
-                $"vm.swappiness is {host.Kernel["vm.swappiness"]}: a database's memory should stay in memory",
-                "sysctl -w vm.swappiness=1, and in /etc/sysctl.d to keep it."
+                $"vm.swappiness is {host.Kernel["vm.swappiness"]}, so the kernel may swap out database memory",
+                "Run 'sysctl -w vm.swappiness=1', and persist the setting in /etc/sysctl.d."
             );
         if (host.Kernel.GetValueOrDefault("transparent_hugepage") == "always")
             yield return new(
                 Severity.Advice,
                 host.Node,
-                "transparent huge pages are always on: compaction stalls processes",
-                "echo madvise > /sys/kernel/mm/transparent_hugepage/enabled, and at every start."
+                "transparent huge pages are always enabled, so memory compaction can stall processes",
+                "Run 'echo madvise > /sys/kernel/mm/transparent_hugepage/enabled' now and at every boot."
             );
     }
 
@@ -91,7 +92,7 @@ internal static class HostFindings
         )
             throw new DeployException(ExitCode.Failed, $"{node} did not report its time");
         if (rows.FirstOrDefault(static r => r[0] == "disk" && !(r is [_, _, _, _] && int.TryParse(r[2], out _))) is [_, var directory, ..])
-            throw new DeployException(ExitCode.Failed, $"{node} did not report how full the disk of {directory} is");
+            throw new DeployException(ExitCode.Failed, $"{node} did not report the disk usage of {directory}");
         return new HostFacts(
             node,
             [

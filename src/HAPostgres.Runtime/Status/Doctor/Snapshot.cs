@@ -45,14 +45,14 @@ internal sealed record Snapshot
             .. State is { IsAsked: true } cluster
                 ?
                 [
-                    .. cluster.Members.Unseen("Patroni's members"),
+                    .. cluster.Members.Unseen("Patroni members"),
                     .. cluster.Etcd.Unseen("etcd"),
-                    .. cluster.StoredAsLearners.Unseen("etcd's databases"),
+                    .. cluster.StoredAsLearners.Unseen("etcd databases"),
                     .. cluster.Poolers.Unseen("poolers"),
                     .. cluster.Database.Unseen("the database"),
                     .. cluster.Objects.IsAsked ? cluster.Objects.Unseen(DeclaredObjects.Name) : [],
                     .. cluster.Certificates.IsAsked ? cluster.Certificates.Unseen("certificates") : [],
-                    .. cluster.History.IsAsked ? cluster.History.Unseen("the history of the cluster that this one follows") : [],
+                    .. cluster.History.IsAsked ? cluster.History.Unseen("the primary cluster's timeline history") : [],
                     .. cluster.Backups.IsAsked ? cluster.Backups.Unseen("backups") : [],
                     .. cluster.Backups.IsSeen(out BackupReport? backups, out _) ? backups.Unseen : [],
                 ]

@@ -18,29 +18,35 @@ internal static class SwarmFindings
     private static IEnumerable<Finding> Nodes(ClusterTopology topology, Snapshot snapshot)
     {
         foreach (SwarmNode node in snapshot.State.Nodes.Where(static n => !n.Ready))
-            yield return new(Severity.Problem, node.Hostname, "is down, as the swarm sees it", "Start its engine, or look at its network.");
-        foreach (SwarmNode node in snapshot.State.Nodes.Where(static n => n.Ready && n.Availability != "active"))
             yield return new(
+                Severity.Problem,
+                node.Hostname,
+                "Swarm reports that the node is down",
+                "Start Docker Engine on the node, or check its network."
+            );
+        foreach (SwarmNode node in snapshot.State.Nodes.Where(static n => n.Ready && n.Availability != "active"))
+            yield return Finding.For(
+                "<node>",
                 Severity.Warning,
                 node.Hostname,
-                $"takes no tasks (availability {node.Availability})",
-                $"docker node update --availability active {node.Hostname}"
+                $"the node does not accept tasks (availability {node.Availability})",
+                "Run 'docker node update --availability active <node>'."
             );
         int managers = snapshot.State.Nodes.Count(static n => n.Manager);
         if (managers is > 0 and < 3 && snapshot.State.Nodes.Count >= 3)
             yield return new(
                 Severity.Warning,
                 "swarm",
-                $"has {managers} manager{(managers == 1 ? "" : "s")}: after the loss of one the swarm has no quorum, and nothing can be "
+                $"the swarm has {managers} manager{(managers == 1 ? "" : "s")}. If a manager fails, the swarm loses quorum and cannot be "
                     + "changed",
-                "Promote a worker: docker node promote <node>. Three managers survive the loss of one."
+                "Promote workers with 'docker node promote <node>'. Three managers tolerate one failure."
             );
         else if (managers is 2)
             yield return new(
                 Severity.Warning,
                 "swarm",
-                "has 2 managers, which need each other: the loss of either leaves no majority",
-                "Have one or three."
+                "the swarm has 2 managers and loses quorum if either fails",
+                "Use one or three managers."
             );
         List<string> versions =
         [
@@ -50,8 +56,9 @@ internal static class SwarmFindings
             yield return new(
                 Severity.Advice,
                 "swarm",
-                $"engines differ: {string.Join(", ", snapshot.State.Nodes.Select(static n => $"{n.Hostname} {n.EngineVersion}"))}",
-                "Bring the hosts to one version, one at a time."
+                "Docker Engine versions differ: "
+                    + $"{string.Join(", ", snapshot.State.Nodes.Select(static n => $"{n.Hostname} {n.EngineVersion}"))}",
+                "Update the hosts to the same version, one at a time."
             );
         if (snapshot.Heartbeat is { } heartbeat && SwarmHeartbeat.Advice(heartbeat) is { } advice)
             yield return new(Severity.Advice, "swarm", advice.What, advice.Remedy);
@@ -62,31 +69,33 @@ internal static class SwarmFindings
                 .Needed(topology)
                 .Where(l => snapshot.State.Nodes.Count > 0 && !snapshot.State.Nodes.Any(n => n.Label(l) is not null))
         )
-            yield return new(Severity.Problem, "swarm", $"no node carries the label {label}", "'setup' labels the nodes.");
+            yield return new(Severity.Problem, "swarm", $"no node has the label {label}", "Run 'setup' to label the nodes.");
     }
 
     private static IEnumerable<Finding> Services(ClusterTopology topology, Snapshot snapshot)
     {
         if (snapshot.State.IsStopped)
-            yield return new(Severity.Problem, topology.Name, "is stopped: nobody can read or write", "'start' brings it back.");
+            yield return new(Severity.Problem, topology.Name, "the cluster is stopped and does not accept connections", "Run 'start'.");
         foreach (string name in snapshot.Leftovers)
-            yield return new(
+            yield return Finding.For(
+                "<job>",
                 Severity.Advice,
                 name,
-                "is a one-shot service that a killed program left behind",
-                $"docker service rm {name}; the next command that changes the cluster does it too."
+                "leftover job from an interrupted command",
+                "Run 'docker service rm <job>', or let the next command that changes the cluster remove it."
             );
         Dictionary<string, string> names = snapshot.State.Services.ToDictionary(static s => s.ID ?? "", s => s.Spec?.Name ?? "");
         foreach (
             IGrouping<string, TaskResponse> killed in snapshot
-                .State.Tasks.Where(t => IsOutOfMemory(t) && names.ContainsKey(t.ServiceID ?? ""))
+                .State.Tasks.Where(t => WasKilled(t) && names.ContainsKey(t.ServiceID ?? ""))
                 .GroupBy(static t => t.ServiceID!)
         )
             yield return new(
                 Severity.Problem,
                 names[killed.Key],
-                $"was killed {killed.Count()} times, as containers are that pass their memory limit (exit code 137)",
-                "Raise its memory limit in the manifest, or lower what it may use; 'logs' shows what it did."
+                $"the container was killed with SIGKILL (exit code 137) {(killed.Count() == 1 ? "once" : $"{killed.Count()} times")}",
+                "Swarm does not record the cause. If the kill was not intentional, check 'logs', and check State.OOMKilled with 'docker "
+                    + "inspect' on the container's host."
             );
         foreach (
             SwarmService service in snapshot.State.Services.Where(static s =>
@@ -98,14 +107,16 @@ internal static class SwarmFindings
             string? waits = snapshot
                 .State.Tasks.FirstOrDefault(t => t.ServiceID == service.ID && t.Status is { State: TaskState.Pending, Err.Length: > 0 })
                 ?.Status?.Err;
-            yield return new(
+            yield return Finding.For(
+                "<service>",
                 Severity.Problem,
                 service.Spec!.Name!,
-                $"{service.ServiceStatus!.RunningTasks} of {service.ServiceStatus.DesiredTasks} tasks "
-                    + $"run{(waits is null ? "" : $": {waits}")}",
+                $"{service.ServiceStatus!.RunningTasks} of {service.ServiceStatus.DesiredTasks} tasks are "
+                    + $"running{(waits is null ? "" : $": {waits}")}",
                 waits is null
-                    ? $"'logs {service.Spec.Name![(topology.Name.Length + 1)..]}' shows why."
-                    : "Swarm starts the task as soon as a node takes it; 'status' shows the nodes with their state and labels."
+                    ? "Run 'logs <service>' to find the cause."
+                    : "Swarm starts the task when a suitable node is available. Run 'status' to check the node states and labels.",
+                ServiceKinds.KeyOf(topology, service.Spec.Name!)
             );
         }
     }
@@ -124,13 +135,13 @@ internal static class SwarmFindings
                     (Wanted: wanted.GetValueOrDefault(t.ServiceID ?? ""), Image: t.Spec?.ContainerSpec?.Image?.Split('@')[0], t.NodeID)
                 )
                 .Where(static t => t is { Wanted: not null, Image: not null } && t.Image != t.Wanted)
-                .GroupBy(static t => (t.Image, t.Wanted), t => nodes.GetValueOrDefault(t.NodeID ?? "", t.NodeID ?? "a node that has left"))
+                .GroupBy(static t => (t.Image, t.Wanted), t => nodes.GetValueOrDefault(t.NodeID ?? "", t.NodeID ?? "a removed node"))
         )
             yield return new(
                 Severity.Advice,
                 string.Join(", ", other.Distinct().Order(StringComparer.Ordinal)),
-                $"runs the image {other.Key.Image}, and the manifest has {other.Key.Wanted}",
-                "'plan' shows what an update changes, and 'deploy' does it."
+                $"the running image is {other.Key.Image}, but the manifest specifies {other.Key.Wanted}",
+                "Run 'plan' to review the update, and 'deploy' to apply it."
             );
         foreach (ImageUpdates due in snapshot.Updates.IsSeen(out IReadOnlyList<ImageUpdates>? known, out _) ? known : [])
             yield return new(Severity.Warning, due.Image, due.Describe(), SecurityUpdates.Remedy);
@@ -153,24 +164,26 @@ internal static class SwarmFindings
     private static IEnumerable<Finding> Secrets(ClusterTopology topology, Snapshot snapshot)
     {
         foreach (SecretFile secret in topology.Secrets.Where(s => !snapshot.SecretNames.Contains(s.Name)))
-            yield return new(Severity.Problem, secret.Name, "is a secret that the swarm does not have", "'setup' makes it.");
+            yield return new(Severity.Problem, secret.Name, "the Swarm secret is missing", "Run 'setup' to create it.");
         foreach (
             string unused in snapshot.SecretNames.Where(n =>
                 n.StartsWith($"{topology.Name}_", StringComparison.Ordinal) && topology.Secrets.All(s => s.Name != n)
             )
         )
-            yield return new(
+            yield return Finding.For(
+                "<secret>",
                 Severity.Advice,
                 unused,
-                "is a secret of this cluster that the manifest does not use",
-                $"When no service needs it: docker secret rm {unused}"
+                "the manifest does not use this Swarm secret",
+                "If no service needs it, run 'docker secret rm <secret>'."
             );
         foreach ((string path, string mode) in snapshot.ExposedSecrets)
             yield return new(
                 Severity.Problem,
                 path,
-                $"is open to others on this machine (mode {mode})",
-                "'setup' makes it private. If others may have read it, the passwords and keys in it are no longer secret."
+                $"accessible to other users of this machine (mode {mode})",
+                "Run 'setup' to restrict the permissions. If other users may have read the passwords and keys, treat them as "
+                    + "compromised."
             );
         foreach (
             ClusterCertificate due in snapshot.State.Certificates.IsSeen(out IReadOnlyList<ClusterCertificate>? all, out _)
@@ -189,19 +202,19 @@ internal static class SwarmFindings
     {
         string overlay = topology.Networks.Encrypted
             ? ""
-            : "; if 4789/udp does too, packets can be put into the cluster's networks from here";
+            : ". If 4789/udp is also reachable, this machine can inject packets into the cluster's networks";
         foreach (IGrouping<int, OpenPort> open in snapshot.OpenPorts.GroupBy(static p => p.Port).OrderBy(static g => g.Key))
         {
             yield return new(
                 Severity.Warning,
                 string.Join(", ", open.Select(static p => p.Node)),
-                $"{open.Key}/tcp answers this machine, which is no host of the swarm{overlay}",
-                "A firewall on each host takes it from the swarm's hosts only, and 2377/tcp, 7946/tcp, 7946/udp and 4789/udp: "
-                    + "docs/security.md."
+                $"{open.Key}/tcp is reachable from this machine, which is outside the swarm{overlay}",
+                "Configure the firewall on each host to allow this port and all Swarm ports (2377, 7946, 4789) only from swarm "
+                    + "hosts (docs/networking.md)."
             );
         }
     }
 
     // 128 and the number of SIGKILL; the engine does not tell the swarm who sent it.
-    private static bool IsOutOfMemory(TaskResponse task) => task.Status is { State: TaskState.Failed, ContainerStatus.ExitCode: 137 };
+    private static bool WasKilled(TaskResponse task) => task.Status is { State: TaskState.Failed, ContainerStatus.ExitCode: 137 };
 }

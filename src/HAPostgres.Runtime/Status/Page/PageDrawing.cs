@@ -5,7 +5,7 @@ namespace HAPostgres.Runtime.Status.Page;
 /// <summary>What the drawing of the cluster says of its parts.</summary>
 internal static class PageDrawing
 {
-    private static readonly DrawnPart s_unseen = new("not seen", DrawnLook.Unseen);
+    private static readonly DrawnPart s_unseen = new("unknown", DrawnLook.Unseen);
 
     public static DrawnState Of(ClusterTopology topology, PageState state)
     {
@@ -29,32 +29,32 @@ internal static class PageDrawing
             Leader = members?.FirstOrDefault(Leads)?.Name,
             Receiving = [.. (members ?? []).Where(Streams).Select(static m => m.Name)],
             Parts = parts,
-            Caption = seen ? "" : "Who leads is not known. ",
+            Caption = seen ? "" : "The leader is unknown. ",
         };
     }
 
     private static DrawnPart Host(PageState state, string node) =>
         !state.Nodes.IsCurrent(out IReadOnlyList<NodeStatus>? nodes) ? s_unseen
-        : nodes.FirstOrDefault(n => n.Node == node) is not { } host ? new("is no node of the swarm", DrawnLook.Fault)
+        : nodes.FirstOrDefault(n => n.Node == node) is not { } host ? new("not in the swarm", DrawnLook.Fault)
         : host.State == "active" ? new("", DrawnLook.Works)
         : new(host.State, DrawnLook.Fault);
 
     private static DrawnPart Member(PageState state, string name) =>
         !state.Members.IsCurrent(out IReadOnlyList<MemberStatus>? members) ? s_unseen
         : members.FirstOrDefault(m => m.Name == name) is not { } member ? new("down", DrawnLook.Fault)
-        : Leads(member) ? new($"leads, timeline {member.Timeline}", DrawnLook.Leads)
+        : Leads(member) ? new($"leader, timeline {member.Timeline}", DrawnLook.Leads)
         : Streams(member) ? new($"{Role(member)}, {Lag(member)}", DrawnLook.Works)
         : new($"{Role(member)}, {member.State}", DrawnLook.Fault);
 
     private static DrawnPart Etcd(PageState state, string name, string node) =>
         Service(state, name, node) is { Look: not DrawnLook.Works } task ? task
         : !state.Etcd.IsCurrent(out IReadOnlyList<EtcdView>? members) ? s_unseen
-        : members.FirstOrDefault(m => m.Name == name) is not { Healthy: true } member ? new("does not answer", DrawnLook.Fault)
-        : new(member.Leader ? "answers, leads" : "answers", DrawnLook.Works);
+        : members.FirstOrDefault(m => m.Name == name) is not { Healthy: true } member ? new("not responding", DrawnLook.Fault)
+        : new(member.Leader ? "healthy, leader" : "healthy", DrawnLook.Works);
 
     private static DrawnPart Service(PageState state, string name, string node) =>
         !state.Tasks.IsCurrent(out IReadOnlyList<TaskStatusRow>? tasks) ? s_unseen
-        : tasks.FirstOrDefault(t => t.Service == name && t.Node == node) is not { } task ? new("does not run", DrawnLook.Fault)
+        : tasks.FirstOrDefault(t => t.Service == name && t.Node == node) is not { } task ? new("not running", DrawnLook.Fault)
         : new(task.State, task.State == "running" ? DrawnLook.Works : DrawnLook.Fault);
 
     /// <summary>The node that a host is: <c>setup --map</c> may have mapped it to one of another name, where its members run.</summary>
@@ -76,7 +76,7 @@ internal static class PageDrawing
     private static string Lag(MemberStatus member) =>
         member.LagBytes switch
         {
-            null => "lag not known",
+            null => "lag unknown",
             < 1 << 10 and var bytes => $"lag {bytes} B",
             < 1 << 20 and var bytes => $"lag {bytes >> 10} kB",
             var bytes => $"lag {bytes >> 20} MB",

@@ -14,7 +14,7 @@ internal sealed record PageEvent(DateTimeOffset At, string Where, string What)
         if (before.Members.Rows is { } old && after.Members.IsCurrent(out IReadOnlyList<MemberStatus>? now))
         {
             if (old.Any(Leads) && !now.Any(Leads))
-                yield return new(after.At, "patroni", "nobody leads: nothing can be written");
+                yield return new(after.At, "patroni", "no leader, writes are unavailable");
             foreach (MemberStatus member in now)
             {
                 MemberStatus? was = old.FirstOrDefault(m => m.Name == member.Name);
@@ -22,11 +22,13 @@ internal sealed record PageEvent(DateTimeOffset At, string Where, string What)
                     yield return new(
                         after.At,
                         member.Name,
-                        Leads(member) ? $"leads, on timeline {member.Timeline}" : $"is {member.Role.Replace('_', ' ')}, {member.State}"
+                        Leads(member)
+                            ? $"is the leader on timeline {member.Timeline}"
+                            : $"is {member.Role.Replace('_', ' ')}, {member.State}"
                     );
             }
             foreach (MemberStatus gone in old.Where(m => now.All(n => n.Name != m.Name)))
-                yield return new(after.At, gone.Name, "is down, or no member of Patroni any more");
+                yield return new(after.At, gone.Name, "is down or has left the Patroni cluster");
         }
         if (before.Nodes.Rows is { } nodes && after.Nodes.IsCurrent(out IReadOnlyList<NodeStatus>? hosts))
         {
@@ -46,8 +48,8 @@ internal sealed record PageEvent(DateTimeOffset At, string Where, string What)
     private static string? Sight<T>(PagePart<T> before, PagePart<T> after) =>
         (before.Unseen, after.Unseen) switch
         {
-            (null, { } reason) => $"cannot be seen: {reason}",
-            ({ }, null) when before.Rows is not null => "is seen again",
+            (null, { } reason) => $"could not be read: {reason}",
+            ({ }, null) when before.Rows is not null => "is reachable again",
             _ => null,
         };
 }

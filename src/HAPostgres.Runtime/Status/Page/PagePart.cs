@@ -11,7 +11,7 @@ namespace HAPostgres.Runtime.Status.Page;
 /// <param name="Unseen">Why the last look saw nothing; null where it did.</param>
 internal sealed record PagePart<T>(IReadOnlyList<T>? Rows, DateTimeOffset? Seen, string? Unseen)
 {
-    public static PagePart<T> NotYet { get; } = new(null, null, "being read for the first time");
+    public static PagePart<T> NotYet { get; } = new(null, null, "loading");
 
     public PagePart<T> Next(Observation<IReadOnlyList<T>> look, DateTimeOffset at) =>
         look.IsSeen(out IReadOnlyList<T>? rows, out string? reason) ? new(rows, at, null) : this with { Unseen = reason };

@@ -48,17 +48,17 @@ internal sealed record PageState
 
     /// <summary>The page's first line.</summary>
     public PageSummary Summary =>
-        !Members.IsCurrent(out IReadOnlyList<MemberStatus>? members) ? new("unseen", "Who leads is not known")
+        !Members.IsCurrent(out IReadOnlyList<MemberStatus>? members) ? new("unseen", "The leader is unknown")
         : members.FirstOrDefault(static m => MemberView.Serves(m.Role, m.State)) is not { } leader
-            ? new("problem", "Nobody leads: nothing can be written")
-        : Findings.Seen is null ? new("unseen", $"{leader.Name} leads; all else is still being read")
+            ? new("problem", "No leader: writes are unavailable")
+        : Findings.Seen is null ? new("unseen", $"{leader.Name} is the leader, health checks in progress")
         : !Findings.IsCurrent(out IReadOnlyList<PageFinding>? findings)
-            ? new("unseen", $"{leader.Name} leads; whether anything is wrong is not known")
+            ? new("unseen", $"{leader.Name} is the leader, cluster health unknown")
         : findings.Count(static f => f.Severity == "problem") is > 0 and var problems
-            ? new("problem", $"{leader.Name} leads; {Count(problems, "problem")}")
+            ? new("problem", $"{leader.Name} is the leader, {Count(problems, "problem")}")
         : findings.Count(static f => f.Severity == "warning") is > 0 and var warnings
-            ? new("warning", $"{leader.Name} leads; {Count(warnings, "warning")}")
-        : new("good", $"{leader.Name} leads; nothing is wrong");
+            ? new("warning", $"{leader.Name} is the leader, {Count(warnings, "warning")}")
+        : new("good", $"{leader.Name} is the leader, no problems found");
 
     private static string Count(int count, string what) => $"{count} {what}{(count == 1 ? "" : "s")}";
 }

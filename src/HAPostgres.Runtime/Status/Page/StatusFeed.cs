@@ -159,12 +159,14 @@ internal sealed class StatusFeed(CommandContext context, bool inSwarm = false)
     /// <param name="state">Newer than the examination, without what only that read.</param>
     private IEnumerable<PageFinding> Findings(Snapshot examined, ClusterState state) =>
         Diagnosis
-            .Of(
-                Topology,
-                examined with
-                {
-                    State = state.IsAsked ? examined.State.WithSwarmOf(state) with { Members = state.Members } : state,
-                }
+            .Grouped(
+                Diagnosis.Of(
+                    Topology,
+                    examined with
+                    {
+                        State = state.IsAsked ? examined.State.WithSwarmOf(state) with { Members = state.Members } : state,
+                    }
+                )
             )
             .Select(static f => new PageFinding($"{f.Severity}".ToLowerInvariant(), f.Where, f.What, f.Remedy));
 

@@ -42,8 +42,8 @@ internal sealed class StatusServer : IDisposable
         {
             throw new DeployException(
                 ExitCode.PreconditionMissing,
-                $"The page cannot be served on port {port} of this machine: {e.Message.TrimEnd('.')}.",
-                "Name another port with --port, or end the program that has this one."
+                $"Could not serve the status page on port {port}: {e.Message.TrimEnd('.')}.",
+                "Choose another port with --port, or stop the process that uses this port."
             );
         }
     }
@@ -125,7 +125,7 @@ internal sealed class StatusServer : IDisposable
         catch (Exception e)
 #pragma warning restore CA1031
         {
-            _report.Warn("page", $"{request.Request.Url?.AbsolutePath} could not be answered: {e.Message}");
+            _report.Warn("page", $"the request for {request.Request.Url?.AbsolutePath} failed: {e.Message}");
             response.Abort();
         }
     }

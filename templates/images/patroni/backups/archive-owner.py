@@ -32,9 +32,9 @@ PATIENCE = 60
 OURS, FREE, OTHERS = 'ours', 'free', 'others'
 
 MEANING = {
-    OURS: 'the archive is of this cluster',
-    FREE: 'the archive holds WAL of a cluster that is not here; nothing is written',
-    OTHERS: 'the archive is of the same cluster in another swarm; nothing is written',
+    OURS: 'the archive belongs to this cluster',
+    FREE: 'the archive contains WAL from an unrecognized cluster; writes are disabled',
+    OTHERS: 'the archive belongs to a cluster of the same name in another swarm; writes are disabled',
 }
 
 FOREIGN_WAL = 3
@@ -58,7 +58,7 @@ def read() -> dict:
     try:
         answer = subprocess.run(command, capture_output=True, encoding='utf-8', errors='replace', timeout=PATIENCE)
     except subprocess.TimeoutExpired:
-        raise repository.Unreadable(f'no answer within {PATIENCE} s') from None
+        raise repository.Unreadable(f'no response within {PATIENCE} s') from None
     # 1 is a missing file, and nothing else: errors begin with 25.
     if answer.returncode == 1 and not answer.stderr:
         return {}
@@ -67,7 +67,7 @@ def read() -> dict:
     try:
         return dict(json.loads(answer.stdout))
     except (TypeError, ValueError) as fault:
-        raise repository.Unreadable(f'{path()} in the repository says nothing of its owner: {fault}') from fault
+        raise repository.Unreadable(f'{path()} in the repository is not a valid ownership record: {fault}') from fault
 
 
 def write(record: dict) -> None:
@@ -114,7 +114,7 @@ def guard(swarm: str) -> None:
             found = look(swarm)
             text = MEANING[found]
         except (repository.Unreadable, subprocess.SubprocessError) as fault:
-            found, text = None, f'whose the archive is could not be read, and nothing is written: {fault}'
+            found, text = None, f'could not read the owner of the archive, so writes are disabled: {fault}'
         if text != said:
             allow(found)
             print(f'archive-owner: {text}', file=sys.stderr, flush=True)
@@ -163,10 +163,10 @@ def check(swarm: str) -> str:
     record = read()
     if state(record, swarm) != OTHERS:
         return ''
-    whose = f"the swarm {record['swarm']}" if record.get('swarm') else 'another swarm'
+    whose = f"swarm {record['swarm']}" if record.get('swarm') else 'another swarm'
     return (
-        f'its archive is of a cluster in {whose}, and this one writes nothing there: give this one another path or directory in '
-        "backup.repositories; or, once the other one is gone for good, 'backup take-over'"
+        f'the archive belongs to a cluster in {whose}, so this cluster does not write to it. Set a different path or directory in '
+        "backup.repositories. If the other cluster is permanently gone, run 'backup take-over' instead"
     )
 
 
@@ -190,4 +190,4 @@ if __name__ == '__main__':
     try:
         sys.exit(main(*sys.argv[1:]))
     except repository.Unreadable as fault:
-        sys.exit(f'whose the archive is could not be read: {fault}')
+        sys.exit(f'could not read the owner of the archive: {fault}')

@@ -11,7 +11,7 @@ fail() {
 }
 
 [[ -d $home && -O $home && -w $home ]] ||
-  fail "$home must be a directory of uid $(id -u) on this host: run setup, or chown it to $(id -u):$(id -g)"
+  fail "$home must be a writable directory owned by uid $(id -u). Run 'setup', or chown the host directory to $(id -u):$(id -g)"
 
 # shellcheck source=/dev/null
 source /usr/local/bin/hold-directory
@@ -25,7 +25,8 @@ readonly closed=$home/lock/$PGBACKREST_STANZA.stop
 if [[ ${HAPG_SWARM-} ]]; then
   pgbackrest --log-level-console=warn stop
 else
-  echo "backup-repository: 'docker stack deploy' does not say which swarm this is: another cluster may archive here, too" >&2
+  echo "backup-repository: archive ownership is not checked because 'docker stack deploy' does not provide the swarm ID." \
+    "Make sure that no other cluster writes to this repository." >&2
   rm -f "$closed"
 fi
 
@@ -52,4 +53,4 @@ trap 'kill "$server" "$schedule" 2>/dev/null; rm -f "$closed"; exit 0' TERM INT
 } &
 status=0
 wait "$server" || status=$?
-fail "the server or the schedule ended; the server's exit code is $status"
+fail "the pgBackRest server or the backup scheduler exited (server exit code $status)"

@@ -165,12 +165,12 @@ def metrics(held, seen, last, schedule, now):
     """What Prometheus gets of a repository, which held that at the time `seen`; None where it could not be read."""
     found = findings.conclusive(last)
     lines = [
-        *hapostgres_metrics.series('hapostgres_verification_passed', 'Whether the newest one did.', {'': found and int(found['ok'])}),
-        *hapostgres_metrics.series('hapostgres_verification_end_time_seconds', 'Of the newest one.', {'': found and found['ended']}),
+        *hapostgres_metrics.series('hapostgres_verification_passed', '1 if verification passed.', {'': found and int(found['ok'])}),
+        *hapostgres_metrics.series('hapostgres_verification_end_time_seconds', 'Last verification time.', {'': found and found['ended']}),
     ]
     if found and found.get('recoveredAt'):
         restored = {'': found['recoveredAt'] - found['started']}
-        lines += hapostgres_metrics.series('hapostgres_restore_duration_seconds', 'What a restore lasted, by the newest proof.', restored)
+        lines += hapostgres_metrics.series('hapostgres_restore_duration_seconds', 'Duration of the last trial restore.', restored)
     if held is None:
         return lines
     newest = {
@@ -181,9 +181,9 @@ def metrics(held, seen, last, schedule, now):
     dates = {'of="backup"': wanted and wanted.since, 'of="verification"': verification_due_since(held, last, schedule['verify'], now)}
     return [
         *lines,
-        *hapostgres_metrics.series('hapostgres_repository_read_time_seconds', 'When it was read.', {'': seen}),
-        *hapostgres_metrics.series('hapostgres_backup_end_time_seconds', 'Of the newest one that is not known to be bad.', newest),
-        *hapostgres_metrics.series('hapostgres_due_time_seconds', 'Since when something is due that was not done.', dates),
+        *hapostgres_metrics.series('hapostgres_repository_read_time_seconds', 'Time of the last repository read.', {'': seen}),
+        *hapostgres_metrics.series('hapostgres_backup_end_time_seconds', 'Completion time of the newest usable backup.', newest),
+        *hapostgres_metrics.series('hapostgres_due_time_seconds', 'Time at which a pending backup or verification became due.', dates),
     ]
 
 
@@ -245,7 +245,7 @@ def take(place, held, kind):
     if missing_room(held, kind, place.room()):
         place.discard_copy()
     if missing := missing_room(held, kind, place.room()):
-        raise NotDone(f'no {kind} backup: {missing}')
+        raise NotDone(f'not enough disk space for the {kind} backup: {missing}')
     place.backup(kind, options_of(held, kind))
 
 
@@ -282,8 +282,8 @@ def report_damage(place, backup):
     if backup.damaged:
         for file in place.damaged_files(backup):
             say(
-                f'{backup.label} met damaged pages, so nothing is restored from it: database {file.database}, file {file.file}, '
-                f"pages {file.pages}; 'doctor' names the table"
+                f'backup {backup.label} has corrupt pages, so restores skip it: database {file.database}, file {file.file}, '
+                f"pages {file.pages}. Run 'doctor' to identify the table."
             )
 
 
@@ -316,13 +316,13 @@ def main():
             pause = PAUSE
             continue
         except subprocess.CalledProcessError as failure:
-            reason = f'{failure.cmd[0]} {failure.cmd[-1]} ended with {failure.returncode}'
+            reason = f'{failure.cmd[0]} {failure.cmd[-1]} exited with code {failure.returncode}'
             wait = STANZA_PAUSE if failure.cmd[-1] == 'stanza-create' else pause
         except Unreadable as fault:
-            reason, wait = f'nothing is backed up or deleted while the repository cannot be read: {fault}', pause
+            reason, wait = f'backups and retention are suspended because the repository could not be read: {fault}', pause
         except NotDone as fault:
             reason, wait = str(fault), pause
-        say(f'{reason}; next attempt in {wait} s')
+        say(f'{reason}; retrying in {wait} s')
         time.sleep(wait)
         pause = min(2 * pause, LONGEST_PAUSE)
 

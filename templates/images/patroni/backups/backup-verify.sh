@@ -47,19 +47,19 @@ restore() { # OPTION...
   if ((status != 0)); then
     # ChecksumError, FormatError and CryptoError. A failed TLS connection is a CryptoError, too.
     [[ $status != @(26|29|95) ]] || grep -qE 'certificate|TLS' "$copy/error" || outcome=bad-restore
-    finish "$outcome" "pgBackRest restored nothing: $(end_of "$copy/error")"
+    finish "$outcome" "pgBackRest could not restore the backup: $(end_of "$copy/error")"
   fi
   isolate "$copy/data" "$copy/run"
 }
 
 stop() {
-  isolated_end INT || finish unknown "the recovered PostgreSQL did not stop: $(end_of "$copy/run/log")"
+  isolated_end INT || finish unknown "PostgreSQL did not stop after recovery: $(end_of "$copy/run/log")"
 }
 
 not_recovered() {
   local log=$copy/run/log outcome=unknown
   ! grep -q 'Create this directory for the tablespace' "$log" ||
-    finish unknown "skipped: a tablespace was made since the newest backup, and has no place here; the next backup has it"
+    finish unknown "skipped: a tablespace created after the newest backup cannot be restored here. The next backup will include it"
   # If the archive cannot be read, or WAL of the backup is missing, the checksum verification finds out whether the repository is at fault.
   if grep -q 'CONTEXT:  WAL redo at' "$log" && ! grep -q 'could not restore file' "$log"; then
     outcome=bad-restore
@@ -123,8 +123,8 @@ report backup "$set"
 
 read -r free block < <(stat --file-system --format='%a %S' "$copy")
 ((free * block - bytes >= reserve)) ||
-  finish unknown "skipped, as the disk has too little room: a copy takes $((bytes >> 20)) MB, and of the $((free * block >> 20)) MB that" \
-    "are free $((reserve >> 20)) MB are for WAL"
+  finish unknown "skipped: not enough disk space. The trial restore needs $((bytes >> 20)) MB, and $((free * block >> 20)) MB" \
+    "are free, of which $((reserve >> 20)) MB are reserved for WAL"
 
 restore
 if [[ -n $target ]]; then
@@ -146,7 +146,7 @@ report recoveredAt "$(date +%s)"
 report target "$target"
 ended=$(isolated_ask "SELECT pg_walfile_name(pg_last_wal_replay_lsn() - 1::numeric)")
 [[ ! ${ended:8} < ${newest:8} ]] ||
-  finish lost-wal "recovery ended in WAL $ended, but the archive goes on to $newest: a file after it is missing or damaged"
+  finish lost-wal "recovery stopped at WAL $ended, but the archive continues to $newest: a WAL file is missing or corrupt"
 recovered=$(isolated_ask "SELECT coalesce(to_char(pg_last_xact_replay_timestamp() AT TIME ZONE 'UTC', 'YYYY-MM-DD HH24:MI:SS'), '')")
 
 [[ -n $target ]] || read_heartbeat
@@ -157,8 +157,8 @@ IFS='|' read -r heartbeats fault <<<"${compared:-0|}"
 report heartbeats "$heartbeats"
 case $fault in
   '') ;;
-  'the leader wrote no heartbeat'*) finish failed "restored to ${target:-the end of the archive}, $fault" ;;
-  *) finish bad-data "restored to ${target:-the end of the archive}, $fault" ;;
+  'the leader wrote no heartbeat'*) finish failed "heartbeat check at ${target:-the end of the archive}: $fault" ;;
+  *) finish bad-data "heartbeat check at ${target:-the end of the archive}: $fault" ;;
 esac
 
 check_relations

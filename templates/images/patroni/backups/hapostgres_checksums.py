@@ -98,7 +98,7 @@ def verify(report: Report, deadline: float, *options: str) -> int:
         raise
     parse(answer.stdout, answer.stderr)
     if answer.returncode:
-        report.incomplete(f'pgbackrest verify exited with {answer.returncode}')
+        report.incomplete(f'pgbackrest verify exited with code {answer.returncode}')
     return answer.returncode
 
 

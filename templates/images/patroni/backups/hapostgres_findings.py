@@ -102,7 +102,7 @@ def publish(held: Holdings) -> None:
             try:
                 repository.ask(f'--set={label}', *(f'--annotation={key}={reason}' for key, reason in changes.items()), 'annotate')
             except Unreadable as fault:
-                print(f'the finding about {label} is not in the repository yet: {fault}', file=sys.stderr, flush=True)
+                print(f'could not store the verification result of {label} in the repository yet: {fault}', file=sys.stderr, flush=True)
                 continue
         for key in changes:
             with contextlib.suppress(FileNotFoundError):

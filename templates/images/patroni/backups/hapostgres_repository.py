@@ -175,9 +175,9 @@ def ask(*arguments: str, patience: float = PATIENCE) -> str:
         # What a repository with another passphrase holds is no text, and pgBackRest shows it.
         answer = subprocess.run(command, capture_output=True, encoding='utf-8', errors='replace', timeout=patience)
     except subprocess.TimeoutExpired:
-        raise Unreadable(f'pgbackrest {arguments[-1]} had no answer within {patience:.0f} s') from None
+        raise Unreadable(f'pgbackrest {arguments[-1]} did not respond within {patience:.0f} s') from None
     if answer.returncode:
-        raise Unreadable(f'pgbackrest {arguments[-1]} ended with {answer.returncode}: {" ".join(answer.stderr.split())}')
+        raise Unreadable(f'pgbackrest {arguments[-1]} exited with code {answer.returncode}: {" ".join(answer.stderr.split())}')
     return answer.stdout
 
 
@@ -196,17 +196,17 @@ def parse(text: str) -> Holdings:
         # What it shows of a file that it cannot decrypt has control characters.
         stanzas = json.loads(text, strict=False)
         if len(stanzas) != 1:
-            raise Unreadable(f'pgBackRest lists {len(stanzas)} stanzas where one was asked for')
+            raise Unreadable(f'expected one stanza, but pgBackRest listed {len(stanzas)}')
         return holdings(stanzas[0])
     except (AttributeError, KeyError, TypeError, ValueError) as fault:
-        raise Unreadable(f'pgBackRest answered what is no list of backups: {fault!r}') from fault
+        raise Unreadable(f'could not parse the output of pgbackrest info: {fault!r}') from fault
 
 
 def holdings(stanza: dict) -> Holdings:
     states = {r['key']: r['status'] for r in stanza['repo']}
     faults = [reason(key, status['message']) for key, status in states.items() if status['code'] not in (OK, *WITHOUT_STANZA, NO_BACKUP)]
     if faults or not states:
-        raise Unreadable('; '.join(faults) or 'pgBackRest names no repository')
+        raise Unreadable('; '.join(faults) or 'pgBackRest listed no repository')
     return Holdings(
         {key: status['code'] for key, status in states.items()},
         [Database(d['repo-key'], d['id'], d['system-id'], d['version']) for d in stanza['db']],
@@ -221,7 +221,7 @@ def holdings(stanza: dict) -> Holdings:
 
 def reason(key: int, message: str) -> str:
     if 'FormatError' in message or 'CryptoError' in message:
-        return f'repository {key} is encrypted with another passphrase than backup_passphrase, or its backup.info is damaged'
+        return f'repository {key} could not be decrypted: backup_passphrase is wrong, or backup.info is corrupt'
     return f'repository {key}: {message.splitlines()[0]}'
 
 

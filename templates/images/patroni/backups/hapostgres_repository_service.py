@@ -76,7 +76,7 @@ class Repository:
                 if room and room.free < room.spare:
                     process.terminate()
                     process.wait()
-                    raise NotDone(f'the {kind} backup was ended: {megabytes(room.free)} are free, and WAL needs them') from None
+                    raise NotDone(f'the {kind} backup was canceled: the remaining {megabytes(room.free)} are reserved for WAL') from None
         if process.returncode:
             raise subprocess.CalledProcessError(process.returncode, process.args)
 
@@ -92,7 +92,7 @@ class Repository:
                     os.posix_fallocate(file.fileno(), 0, RESERVE_BYTES)
                 except OSError as full:
                     findings.release_reserve()
-                    say(f'no room to delete backups later: {full.strerror}')
+                    say(f'could not reserve the disk space that deleting backups requires: {full.strerror}')
 
     def clear(self):
         """Deletes what a backup left that did not end; pgBackRest keeps it, to go on with."""
@@ -109,7 +109,7 @@ class Repository:
                 except BlockingIOError:
                     return
             for path in unfinished:
-                say(f'WAL needs room: what there is of the unfinished backup {os.path.basename(path)} goes')
+                say(f'deleting the incomplete backup {os.path.basename(path)} to free disk space for WAL')
                 shutil.rmtree(path)
 
     def verifying(self) -> bool:

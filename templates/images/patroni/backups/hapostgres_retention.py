@@ -95,8 +95,8 @@ def missing_room(held: Holdings, kind: str, room: Optional[Room]) -> str:
     if size + room.spare <= room.free:
         return ''
     return (
-        f'{megabytes(size)} are needed, as for the last one, and {megabytes(room.free)} are free, of which {megabytes(room.spare)} are '
-        'kept for WAL: make the disk larger, or backup.retention shorter'
+        f'an estimated {megabytes(size)} are needed, and {megabytes(room.free)} are free, of which {megabytes(room.spare)} are '
+        'reserved for WAL. Enlarge the disk or shorten backup.retention'
     )
 
 

@@ -198,7 +198,7 @@ def main() -> int:
     # The schedule takes the lock for a moment to see whether a verification is running.
     with lock(2) as acquired:
         if not acquired:
-            print('backup-verify: another verification is under way', file=sys.stderr)
+            print('backup-verify: another verification is in progress', file=sys.stderr)
             return LOCKED
         result = verify(findings.last_result())
         print(json.dumps(result), flush=True)

@@ -176,7 +176,7 @@ for repository in "${!repositories[@]}"; do
   for file in "${waiting[@]}"; do
     sent "$repository" "$file" || : >"$out/$file.ok"
   done
-  echo "pgbackrest-push: more than $limit bytes of WAL wait, so repository $repository never gets ${lacks[repository]} files up to" \
+  echo "pgbackrest-push: the WAL archive queue exceeds $limit bytes; dropped ${lacks[repository]} files for repository $repository, up to" \
     "${waiting[-1]}" >&2
 done
 exit "$left"

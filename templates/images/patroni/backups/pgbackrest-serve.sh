@@ -8,6 +8,6 @@ export PGPASSWORD
 
 while :; do
   pgbackrest server
-  echo "pgbackrest-serve: the server ended with $?; another one starts in 5 s" >&2
+  echo "pgbackrest-serve: the server exited with code $?; restarting it in 5 s" >&2
   sleep 5
 done

@@ -121,7 +121,7 @@ def commits(file: str, after: int = 0) -> list:
     command = ['pgbackrest', '--log-level-console=off', '--log-level-stderr=error', 'repo-get', file]
     answer = subprocess.run(command, capture_output=True, timeout=repository.PATIENCE)
     if answer.returncode:
-        raise Unreadable(f'{file} cannot be read: {answer.stderr.decode(errors="replace").strip()}')
+        raise Unreadable(f'could not read {file}: {answer.stderr.decode(errors="replace").strip()}')
     with tempfile.TemporaryDirectory() as directory:
         segment = os.path.join(directory, os.path.basename(file)[:24])
         with open(segment, 'wb') as copy:
@@ -160,12 +160,12 @@ def last_commit(archive: Archive) -> float:
 def archive_of(holdings: Holdings) -> Archive:
     archive = holdings.archive
     if archive is None:
-        raise NoWay('no WAL is archived', "'backups' shows what is wrong.")
+        raise NoWay('the archive contains no WAL', "Run 'backups' for details.")
     return Archive(repository.archive_path(holdings), archive.last, repository.histories(archive))
 
 
 def fault_of(backup: Backup) -> str:
-    return backup.bad or 'it has damaged pages'
+    return backup.bad or 'it has corrupt pages'
 
 
 def without(holdings: Holdings, excluded: tuple) -> Holdings:
@@ -194,13 +194,13 @@ def find(holdings: Holdings, archive: Archive, kind: str, target: str, last_reso
     if backup is None and any(b.bad for b in skipped):
         reasons = '; '.join(f'{b.label}: {fault_of(b)}' for b in skipped)
         raise NoWay(
-            f'every backup that leads to this target on timeline {timeline} is bad ({reasons})',
-            "Choose a target after the end of a good backup; 'backups' lists them.",
+            f'every backup that can reach this target on timeline {timeline} is bad ({reasons})',
+            "Choose a target after the end of a good backup. Run 'backups' to list the backups.",
         )
     if backup is None:
         raise NoWay(
-            f'no backup without damaged pages leads to this target on timeline {timeline}',
-            "Choose a later target, or 'restore --backup' with a label; 'backups' shows them.",
+            f'no backup without corrupt pages can reach this target on timeline {timeline}',
+            "Choose a later target, or pass a backup label to 'restore --backup'. Run 'backups' to list the labels.",
         )
     return Path(backup, timeline, archive, skipped)
 
@@ -211,7 +211,8 @@ def other_version(holdings: Holdings, server: str) -> None:
     if versions and server.split('.')[0] not in versions:
         there = ', '.join(sorted(versions))
         raise NoWay(
-            f'the repository holds backups of PostgreSQL {there}, and this is {server}', f'Restore with postgres.version {there}.'
+            f'the repository contains backups of PostgreSQL {there}, but this server runs {server}',
+            f'Set postgres.version to {there} to restore them.',
         )
 
 
@@ -246,26 +247,27 @@ def check(read: dict, unread: dict, kind: str, target: str, label: str) -> None:
     if unread and (not backups or not kind):
         name, fault = next(iter(unread.items()))
         raise NoWay(
-            f'{name} could not be read, and its archive may be the one that reaches furthest: {fault}',
-            "Bring it back ('logs' of its service shows more). If it is lost, take it out of backup.repositories, build and deploy; or "
-            'restore to a --time that is known to be in the others.',
+            f'{name} could not be read, and its archive may contain the most recent WAL: {fault}',
+            "Make the repository available again (check its service with 'logs'). If it is lost, remove it from backup.repositories, "
+            'then build and deploy. Alternatively, restore to a --time that the other repositories cover.',
         )
     if not backups:
-        raise NoWay('no repository holds a backup', "'backups' shows what is wrong.")
+        raise NoWay('no repository contains a backup', "Run 'backups' for details.")
     clusters = {name: d.system_id for name, holdings in read.items() for d in holdings.databases if d.id == holdings.current}
     if len(set(clusters.values())) > 1:
         raise NoWay(
-            f"the repositories hold backups of different clusters: {', '.join(f'{n} of {system}' for n, system in clusters.items())}",
-            'A repository that was lost and made anew holds those of the cluster that was deployed since. Take it out of '
-            'backup.repositories, build, deploy and restore; afterwards state it again with an empty directory or path.',
+            'the repositories contain backups of different clusters: '
+            f"{', '.join(f'{n} (system ID {system})' for n, system in clusters.items())}",
+            'A repository that was lost and recreated contains backups of the newly deployed cluster. Remove it from '
+            'backup.repositories, then build, deploy and restore. Afterward, add it again with an empty directory or path.',
         )
     if label and all(b.label != label for b in backups):
-        raise Mistaken(f'no repository holds the backup {label}', f"There are {', '.join(sorted({b.label for b in backups}))}.")
+        raise Mistaken(f'no repository contains backup {label}', f"Available backups: {', '.join(sorted({b.label for b in backups}))}.")
     oldest = min(b.stop for b in backups)
     if kind == 'time' and datetime.datetime.fromisoformat(f'{target}:00').timestamp() < oldest + 1:
         raise Mistaken(
             f'{target} is before the end of the oldest backup, {utc(oldest)}',
-            "Choose a later time, or 'restore --backup' with the label of the oldest one.",
+            "Choose a later time, or pass the label of the oldest backup to 'restore --backup'.",
         )
 
 
@@ -279,8 +281,9 @@ def room(path: Path, free: int) -> None:
     """Fails where a host has less free than a restore beside the member's data takes."""
     if needed(path) > free:
         raise NoWay(
-            f'the restored data takes {gigabytes(needed(path))} beside that of this member, whose disk has {gigabytes(free)} free',
-            "Make room ('restore --discard' deletes what earlier restores kept aside), or restore another member first: --member NAME.",
+            f'the restore needs {gigabytes(needed(path))} in addition to the current data, but the disk has only {gigabytes(free)} free',
+            "Free disk space ('restore --discard' deletes the data that previous restores retained), or restore another member first "
+            'with --member NAME.',
         )
 
 
@@ -288,7 +291,7 @@ def plan(kind: str, target: str, label: str, excluded: tuple = ()) -> dict:
     """The way that reaches furthest, of all repositories."""
     names = known()
     if not names:
-        raise NoWay('this member knows no repository', "Run 'deploy' first.")
+        raise NoWay('no repository is configured on this member', "Run 'deploy' first.")
     read, unread, archives, paths, dead_ends = {}, {}, [], {}, []
     for number, name in names.items():
         use(number)

@@ -21,4 +21,4 @@ def raise_for_failure(response):
         return
     error = answer['error'] if isinstance(answer.get('error'), dict) else answer
     if error.get('code', error.get('grpc_code')) in FAILURES:
-        raise ConnectionError(f'etcd fails: {error}')
+        raise ConnectionError(f'etcd request failed: {error}')

@@ -21,8 +21,8 @@ def disks(**paths):
         except OSError:
             continue
     return [
-        *series('hapostgres_disk_free_bytes', 'What a disk has left.', {label: disk.free for label, disk in found.values()}),
-        *series('hapostgres_disk_size_bytes', 'What a disk holds.', {label: disk.total for label, disk in found.values()}),
+        *series('hapostgres_disk_free_bytes', 'Available disk space in bytes.', {label: disk.free for label, disk in found.values()}),
+        *series('hapostgres_disk_size_bytes', 'Total disk size in bytes.', {label: disk.total for label, disk in found.values()}),
     ]
 
 

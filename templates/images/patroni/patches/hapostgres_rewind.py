@@ -46,10 +46,10 @@ def recover(ha):
     # Whoever has the lock and was rewound leads a standby cluster.
     if ha.has_lock():
         ha.release_leader_key_voluntarily()
-        return 'pg_rewind ended half way: released the leader key'
+        return 'pg_rewind was interrupted: released the leader key'
     leader = ha.cluster.leader
     if ha.cluster.is_unlocked() or leader.member.state != 'running':
-        return 'pg_rewind ended half way: waiting for a leader to copy the data from'
+        return 'pg_rewind was interrupted: waiting for a leader to copy the data from'
 
     def copy(cluster):
         copied = ha._do_reinitialize(cluster)
@@ -57,5 +57,5 @@ def recover(ha):
             unmark(ha.state_handler)
         return copied
 
-    message = 'pg_rewind ended half way: copying the data anew'
+    message = 'pg_rewind was interrupted: reinitializing the member'
     return ha._async_executor.try_run_async(message, copy, args=(ha.cluster,)) or message

@@ -16,7 +16,7 @@ change() { # FILE TIMES PATTERN EXPRESSION...
   sed --in-place "${expressions[@]}" "$file"
   found=$(grep --count --regexp "$pattern" "$file" || true)
   ((found == times)) || {
-    echo "patch-patroni.sh: $file has '$pattern' $found times, not $times: this version of Patroni is another one" >&2
+    echo "patch-patroni.sh: unsupported Patroni version: expected $times matches of '$pattern' in $file, found $found" >&2
     exit 1
   }
   python3 -m py_compile "$file"

@@ -29,16 +29,16 @@ export PGBACKREST_CONFIG=/tmp/replica.conf PGBACKREST_ARCHIVE_ASYNC=n PGBACKREST
 export PGBACKREST_IO_TIMEOUT=3
 
 IFS='|' read -r system timeline position _ < <(psql "$source replication=true" -XAt --command=IDENTIFY_SYSTEM) ||
-  fail "no answer from $source"
+  fail "could not query $source"
 
 newest_backup() {
   # Seconds. pgBackRest waits for minutes where a repository is connected and says nothing.
   timeout 15 python3 /usr/local/bin/recovery-path 2>/tmp/error ||
-    fail "the repository gives no backup: $(tail -n 1 /tmp/error)"
+    fail "could not select a backup: $(tail -n 1 /tmp/error)"
 }
 path=$(newest_backup)
 read -r _ label archived_timeline <<<"$path"
-((archived_timeline == timeline)) || fail "the repository ends on timeline $archived_timeline, and the cluster is on $timeline"
+((archived_timeline == timeline)) || fail "the archive is on timeline $archived_timeline, but the cluster is on timeline $timeline"
 
 pgbackrest --output=json --set="$label" info | python3 -c '
 import json, sys
@@ -46,18 +46,18 @@ system, position, most = sys.argv[1:]
 stanza = json.load(sys.stdin)[0]
 backup = stanza["backup"][0]
 if str(next(db["system-id"] for db in stanza["db"] if db["id"] == backup["database"]["id"])) != system:
-    sys.exit("the repository holds another cluster")
+    sys.exit("the repository contains backups of another cluster")
 def at(lsn):
     high, low = lsn.split("/")
     return (int(high, 16) << 32) + int(low, 16)
 wal, size = at(position) - at(backup["lsn"]["start"]), backup["info"]["size"]
 if wal * 100 > size * int(most):
-    sys.exit(f"{wal >> 20} MB of WAL follow the backup of {size >> 20} MB: a copy is faster")
+    sys.exit(f"skipping the {size >> 20} MB backup: copying a member is faster than replaying {wal >> 20} MB of WAL")
 ' "$system" "$position" "$most_wal" 2>/tmp/error || fail "$(tail -n 1 /tmp/error)"
 
 mkdir --parents "$data"
 chmod 0700 "$data"
-pgbackrest --delta --type=none --set="$label" --log-level-console=warn restore >&2 || fail "nothing was restored"
+pgbackrest --delta --type=none --set="$label" --log-level-console=warn restore >&2 || fail "could not restore backup $label"
 
 # Members archive what they get, and this they need not.
 came_from_archive() { # FILE
@@ -71,7 +71,7 @@ read -r newest _ <<<"$path"
 timelines=("$(printf %08X "$timeline")")
 if ((timeline > 1)); then
   history=$data/pg_wal/${timelines[0]}.history
-  pgbackrest archive-get "${history##*/}" "$history" || fail "no ${history##*/} in the archive"
+  pgbackrest archive-get "${history##*/}" "$history" || fail "could not read ${history##*/} from the archive"
   came_from_archive "${history##*/}"
   mapfile -t -O 1 timelines < <(awk '$1 ~ /^[0-9]+$/ { printf "%08X\n", $1 }' "$history" | tac)
 fi
@@ -93,10 +93,10 @@ fetch() { # NUMBER
         return
         ;;
       1) ;; # Not there.
-      *) fail "$file cannot be read" ;;
+      *) fail "could not read WAL $file" ;;
     esac
   done
-  fail "WAL is missing in the archive: ${file:8}"
+  fail "WAL is missing from the archive: ${file:8}"
 }
 
 first=$(sed -n 's/^START WAL LOCATION: .*(file \(.*\))$/\1/p' "$data/backup_label")

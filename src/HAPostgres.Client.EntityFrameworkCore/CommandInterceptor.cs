@@ -1,0 +1,70 @@
+using System.Data.Common;
+using Microsoft.EntityFrameworkCore.Diagnostics;
+using Npgsql;
+
+namespace HAPostgres.Client;
+
+/// <summary>Starts a transaction for a command that needs one. EF Core executes the command itself.</summary>
+internal sealed class CommandInterceptor : DbCommandInterceptor
+{
+    public override InterceptionResult<int> NonQueryExecuting(
+        DbCommand command,
+        CommandEventData eventData,
+        InterceptionResult<int> result
+    ) => ExecutingAsync(command, eventData, result, async: false, CancellationToken.None).GetAwaiter().GetResult();
+
+    public override ValueTask<InterceptionResult<int>> NonQueryExecutingAsync(
+        DbCommand command,
+        CommandEventData eventData,
+        InterceptionResult<int> result,
+        CancellationToken cancellationToken = default
+    ) => new(ExecutingAsync(command, eventData, result, async: true, cancellationToken));
+
+    public override InterceptionResult<DbDataReader> ReaderExecuting(
+        DbCommand command,
+        CommandEventData eventData,
+        InterceptionResult<DbDataReader> result
+    ) => ExecutingAsync(command, eventData, result, async: false, CancellationToken.None).GetAwaiter().GetResult();
+
+    public override ValueTask<InterceptionResult<DbDataReader>> ReaderExecutingAsync(
+        DbCommand command,
+        CommandEventData eventData,
+        InterceptionResult<DbDataReader> result,
+        CancellationToken cancellationToken = default
+    ) => new(ExecutingAsync(command, eventData, result, async: true, cancellationToken));
+
+    public static bool IsQuery(CommandEventData eventData) =>
+        eventData.CommandSource is CommandSource.LinqQuery or CommandSource.FromSqlQuery;
+
+    public static bool IsBulkWrite(CommandEventData eventData) =>
+        eventData.CommandSource is CommandSource.ExecuteUpdate or CommandSource.ExecuteDelete;
+
+    private static async Task<InterceptionResult<T>> ExecutingAsync<T>(
+        DbCommand command,
+        CommandEventData eventData,
+        InterceptionResult<T> result,
+        bool async,
+        CancellationToken cancel
+    )
+    {
+        if (result.HasResult || eventData.Context is null)
+            return result;
+        var session = ContextSession.Of(eventData.Context);
+        await session.ThrowIfSessionWasLostAsync(async).ConfigureAwait(false);
+        if (command.Connection is not NpgsqlConnection connection)
+            return result;
+        if (IsBulkWrite(eventData) && !session.HasTransaction)
+        {
+            await session.Database.PrepareAsync(connection, async, cancel).ConfigureAwait(false);
+            session.CommandTransaction = await connection.TryBeginAsync(async).ConfigureAwait(false);
+        }
+        else if (IsQuery(eventData) && Operation.Current?.RepeatsQueriesOf(session) == true && !session.HasTransaction)
+        {
+            // A query can write, for example through FromSql or a function. The server rejects a repetition that would write again.
+            session.CommandTransaction = await connection.TryBeginAsync(async).ConfigureAwait(false);
+            if (session.CommandTransaction is not null)
+                await connection.ScalarAsync("SET TRANSACTION READ ONLY", async, cancel).ConfigureAwait(false);
+        }
+        return result;
+    }
+}

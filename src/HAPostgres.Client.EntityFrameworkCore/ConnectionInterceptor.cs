@@ -1,0 +1,117 @@
+using System.Data;
+using System.Data.Common;
+using System.Runtime.ExceptionServices;
+using Microsoft.EntityFrameworkCore.Diagnostics;
+using Npgsql;
+
+namespace HAPostgres.Client;
+
+/// <summary>Supplies the connection of a context, and waits for a failover when it is opened.</summary>
+internal sealed class ConnectionInterceptor : DbConnectionInterceptor
+{
+    public override InterceptionResult<DbConnection> ConnectionCreating(
+        ConnectionCreatingEventData eventData,
+        InterceptionResult<DbConnection> result
+    )
+    {
+        if (result.HasResult)
+            return result;
+        var session = ContextSession.Of(eventData.Context!);
+        HostsDataSource pool = session.Database.Pool;
+        if (eventData.ConnectionId != session.Connection.ConnectionId)
+        {
+            // The provider's connection to the administrative database. For a tenant, the provider has no data source with the password.
+            if (!session.UsesDataSource)
+                return result;
+            using NpgsqlConnection template = pool.NewConnection();
+            return InterceptionResult<DbConnection>.SuppressWithResult(template.CloneWith(eventData.ConnectionString!));
+        }
+        HAPostgresOptionsExtension.SelectTenant(session.Connection, session.Database);
+        return session.UsesDataSource ? InterceptionResult<DbConnection>.SuppressWithResult(pool.NewConnection()) : result;
+    }
+
+    public override InterceptionResult ConnectionOpening(
+        DbConnection connection,
+        ConnectionEventData eventData,
+        InterceptionResult result
+    ) => OpenAsync(connection, eventData, result, async: false, CancellationToken.None).GetAwaiter().GetResult();
+
+    public override ValueTask<InterceptionResult> ConnectionOpeningAsync(
+        DbConnection connection,
+        ConnectionEventData eventData,
+        InterceptionResult result,
+        CancellationToken cancellationToken = default
+    ) => new(OpenAsync(connection, eventData, result, async: true, cancellationToken));
+
+    public override InterceptionResult ConnectionClosing(
+        DbConnection connection,
+        ConnectionEventData eventData,
+        InterceptionResult result
+    ) => ClosingAsync(connection, eventData, result, async: false).GetAwaiter().GetResult();
+
+    public override ValueTask<InterceptionResult> ConnectionClosingAsync(
+        DbConnection connection,
+        ConnectionEventData eventData,
+        InterceptionResult result
+    ) => new(ClosingAsync(connection, eventData, result, async: true));
+
+    public override void ConnectionClosed(DbConnection connection, ConnectionEndEventData eventData) =>
+        ContextSession.Of(eventData.Context!).ReloadChangedTypesAsync(async: false).GetAwaiter().GetResult();
+
+    public override Task ConnectionClosedAsync(DbConnection connection, ConnectionEndEventData eventData) =>
+        ContextSession.Of(eventData.Context!).ReloadChangedTypesAsync(async: true);
+
+    private static async Task<InterceptionResult> OpenAsync(
+        DbConnection connection,
+        ConnectionEventData eventData,
+        InterceptionResult result,
+        bool async,
+        CancellationToken cancel
+    )
+    {
+        if (result.IsSuppressed || connection is not NpgsqlConnection { State: ConnectionState.Closed } closed)
+            return result;
+        var session = ContextSession.Of(eventData.Context!);
+        if (session.Unit is { } unit && eventData.ConnectionId == session.Connection.ConnectionId)
+            throw unit.Ended();
+        if (session.OpenMode == OpenMode.NoWait)
+            return result;
+        try
+        {
+            await session.Database.Pool.OpenAsync(closed, async, cancel).ConfigureAwait(false);
+        }
+        catch (NpgsqlException e) when (MissingDatabase(e) is { } missing)
+        {
+            // If a host is down, Npgsql wraps the errors of all hosts, and the provider does not recognize this one.
+            if (session.OpenMode == OpenMode.Open)
+                ExceptionDispatchInfo.Throw(missing);
+            // EF Core's own attempt gets the same error at the place where the provider expects it.
+            return result;
+        }
+        catch (NpgsqlException e) when (Failures.IsFinal(e) && Operation.Current is { } running)
+        {
+            running.ExpiredWait = e;
+            throw;
+        }
+        if (session.OpenMode == OpenMode.Open)
+            return InterceptionResult.Suppress();
+        await closed.CloseAsync(async).ConfigureAwait(false);
+        return result;
+    }
+
+    private static PostgresException? MissingDatabase(Exception error) =>
+        Failures.Chain(error).OfType<PostgresException>().FirstOrDefault(static e => e.SqlState == PostgresErrorCodes.InvalidCatalogName);
+
+    private static async Task<InterceptionResult> ClosingAsync(
+        DbConnection connection,
+        ConnectionEventData eventData,
+        InterceptionResult result,
+        bool async
+    )
+    {
+        var session = ContextSession.Of(eventData.Context!);
+        await session.EndCommandTransactionAsync(async).ConfigureAwait(false);
+        await session.InspectFailureAsync(connection, async).ConfigureAwait(false);
+        return result;
+    }
+}

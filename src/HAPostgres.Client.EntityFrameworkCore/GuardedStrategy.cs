@@ -1,0 +1,95 @@
+using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Infrastructure;
+using Microsoft.EntityFrameworkCore.Storage;
+using Npgsql;
+
+namespace HAPostgres.Client;
+
+/// <summary>
+/// Lets a retrying strategy repeat an operation only if that is safe. The strategy is <see cref="FailoverStrategy"/> or one that the
+/// application has configured. Inside a transaction, an operation runs once.
+/// </summary>
+internal sealed class GuardedStrategy(IExecutionStrategy inner, DbContext context) : IExecutionStrategy
+{
+    public static IExecutionStrategy Around(IExecutionStrategy strategy, ExecutionStrategyDependencies dependencies) =>
+        // The property of an ExecutionStrategy depends on whether another strategy is running.
+        strategy is ExecutionStrategy { MaxRetryCount: > 0 }
+        || strategy.RetriesOnFailure
+            ? new GuardedStrategy(strategy, dependencies.CurrentContext.Context)
+            : strategy;
+
+    /// <summary>
+    /// EF Core reads this when it initializes the context, and then buffers query results. Versions 9 and later also reject migrations in a
+    /// transaction if it is true.
+    /// </summary>
+    public bool RetriesOnFailure => context.GetService<IRelationalConnection>().CurrentTransaction is null;
+
+    public TResult Execute<TState, TResult>(
+        TState state,
+        Func<DbContext, TState, TResult> operation,
+        Func<DbContext, TState, ExecutionResult<TResult>>? verifySucceeded
+    )
+    {
+        Task<TResult> RunAsync(CancellationToken _) => Task.FromResult(operation(context, state));
+        if (Start(operation) is not { } running)
+            return OnceAsync(RunAsync, CancellationToken.None).GetAwaiter().GetResult();
+        TResult Attempt(DbContext _, TState __) =>
+            running.AttemptAsync(RunAsync, async: false, CancellationToken.None).GetAwaiter().GetResult();
+        return running.LeavesRetriesToOuter ? Attempt(context, state) : inner.Execute(state, Attempt, verifySucceeded);
+    }
+
+    public async Task<TResult> ExecuteAsync<TState, TResult>(
+        TState state,
+        Func<DbContext, TState, CancellationToken, Task<TResult>> operation,
+        Func<DbContext, TState, CancellationToken, Task<ExecutionResult<TResult>>>? verifySucceeded,
+        CancellationToken cancellationToken = default
+    )
+    {
+        Task<TResult> RunAsync(CancellationToken cancel) => operation(context, state, cancel);
+        if (Start(operation) is not { } running)
+            return await OnceAsync(RunAsync, cancellationToken).ConfigureAwait(false);
+        Task<TResult> AttemptAsync(DbContext _, TState __, CancellationToken cancel) => running.AttemptAsync(RunAsync, async: true, cancel);
+        return await (
+            running.LeavesRetriesToOuter
+                ? AttemptAsync(context, state, cancellationToken)
+                : inner.ExecuteAsync(state, AttemptAsync, verifySucceeded, cancellationToken)
+        ).ConfigureAwait(false);
+    }
+
+    private Operation? Start(Delegate operation)
+    {
+        var session = ContextSession.Of(context);
+        if (session.HasTransaction || session.OpenMode == OpenMode.NoWait)
+            return null;
+        // EF Core uses the scoped instance, and CreateExecutionStrategy returns another one.
+        if (context.GetService<IExecutionStrategy>() != this)
+            return new(session, OperationKind.Delegate);
+        bool isMigration =
+            operation.Method.DeclaringType?.Namespace?.StartsWith("Microsoft.EntityFrameworkCore.Migrations", StringComparison.Ordinal)
+            == true;
+        return new(session, isMigration ? OperationKind.Migration : OperationKind.Single);
+    }
+
+    /// <summary>Unless an outer strategy may retry, a transient failure has the same exception type as with <c>UseNpgsql</c>.</summary>
+    private static async Task<TResult> OnceAsync<TResult>(Func<CancellationToken, Task<TResult>> operation, CancellationToken cancel)
+    {
+        try
+        {
+            return await operation(cancel).ConfigureAwait(false);
+        }
+        catch (Exception e)
+            when (Attempt.Current is null
+                && ExecutionStrategy.Current is null
+                && ExecutionStrategy.CallOnWrappedException(
+                    e,
+                    static cause => cause is NpgsqlException { IsTransient: true } or TimeoutException
+                )
+            )
+        {
+            throw new InvalidOperationException(
+                "A transient failure occurred in a transaction that cannot be retried. Use RunAsync to retry the whole transaction.",
+                e
+            );
+        }
+    }
+}

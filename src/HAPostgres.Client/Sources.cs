@@ -1,0 +1,119 @@
+using System.Collections.Concurrent;
+using Npgsql;
+
+namespace HAPostgres.Client;
+
+/// <summary>
+/// Npgsql's data sources for one port of the cluster. All connections normally come from <see cref="All"/>. Npgsql retries a silent host
+/// periodically, and a request waits for each retry, so other sources are used while a host is silent.
+/// </summary>
+internal sealed class Sources : IDisposable
+{
+    private readonly Func<NpgsqlDataSourceBuilder> _configure;
+    private readonly ConcurrentDictionary<string, Lazy<NpgsqlDataSource>> _others = new();
+    private readonly CancellationTokenSource _disposed = new();
+    private readonly Host[] _hosts;
+    private readonly int _defaultPort;
+    private volatile string[] _silent = [];
+
+    /// <param name="configure">Returns a new builder with the settings of the manifest and of the application.</param>
+    public Sources(Func<NpgsqlDataSourceBuilder> configure)
+    {
+        _configure = configure;
+        NpgsqlDataSourceBuilder builder = configure();
+        All = builder.Build();
+        _defaultPort = builder.ConnectionStringBuilder.Port;
+        _hosts =
+        [
+            .. builder
+                .ConnectionStringBuilder.Host!.Split(',', StringSplitOptions.TrimEntries)
+                .Select(address => new Host(address, () => Probe(address), Update, _disposed.Token)),
+        ];
+    }
+
+    public NpgsqlDataSource All { get; }
+
+    public bool HasSeveralHosts => _hosts.Length > 1;
+
+    /// <summary>For a connection that is opened immediately.</summary>
+    public NpgsqlDataSource WithoutSilentHosts => _silent is [_, ..] silent ? Of(Addresses.Except(silent), balances: true) : All;
+
+    /// <summary>For a connection that can be kept and reopened. It must be able to use a host that has returned.</summary>
+    public NpgsqlDataSource WithSilentHostsLast =>
+        _silent is [_, ..] silent ? Of(Addresses.Except(silent).Concat(silent), balances: false) : All;
+
+    private IEnumerable<string> Addresses => _hosts.Select(static h => h.Address);
+
+    private IEnumerable<NpgsqlDataSource> Created =>
+        _others.Values.Where(static s => s.IsValueCreated).Select(static s => s.Value).Prepend(All);
+
+    public bool Owns(NpgsqlConnection connection) => Created.Any(s => s.ConnectionString == connection.ConnectionString);
+
+    /// <summary>Makes Npgsql try each host again, and check an idle connection before it is reused.</summary>
+    public void ForgetHostStates()
+    {
+        foreach (NpgsqlMultiHostDataSource source in Created.OfType<NpgsqlMultiHostDataSource>())
+            source.ClearDatabaseStates();
+    }
+
+    public void CheckHosts()
+    {
+        foreach (Host host in _hosts)
+            host.Check();
+    }
+
+    public void Leave(string name, int port)
+    {
+        string[] forms = [$"{name}:{port}", $"[{name}]:{port}", .. port == _defaultPort ? [name] : Array.Empty<string>()];
+        if (HasSeveralHosts)
+            Array.Find(_hosts, h => forms.Contains(h.Address))?.Leave();
+    }
+
+    private void Update()
+    {
+        lock (_hosts)
+            _silent = _hosts.All(static h => h.IsSilent) ? [] : [.. _hosts.Where(static h => h.IsSilent).Select(static h => h.Address)];
+    }
+
+    private NpgsqlDataSource Of(IEnumerable<string> addresses, bool balances)
+    {
+        string list = string.Join(',', addresses);
+        return Other(
+            $"{list} {balances}",
+            builder =>
+            {
+                builder.ConnectionStringBuilder.Host = list;
+                builder.ConnectionStringBuilder.LoadBalanceHosts &= balances;
+                return builder.BuildMultiHost();
+            }
+        );
+    }
+
+    private NpgsqlConnection Probe(string address) =>
+        Other(
+                address,
+                builder =>
+                {
+                    NpgsqlConnectionStringBuilder text = builder.ConnectionStringBuilder;
+                    (text.Host, text.TargetSessionAttributes, text.Pooling, text.Multiplexing) = (address, null, false, false);
+                    (text.Timeout, text.CommandTimeout, text.CancellationTimeout) = (Host.ProbeSeconds, Host.ProbeSeconds, -1);
+                    // Loading types is a query, which can wait for a busy pool.
+                    text.ServerCompatibilityMode = ServerCompatibilityMode.NoTypeLoading;
+                    return builder.UsePhysicalConnectionInitializer(null, null).Build();
+                }
+            )
+            .CreateConnection();
+
+    private NpgsqlDataSource Other(string key, Func<NpgsqlDataSourceBuilder, NpgsqlDataSource> build)
+    {
+        ObjectDisposedException.ThrowIf(_disposed.IsCancellationRequested, this);
+        return _others.GetOrAdd(key, _ => new(() => build(_configure()))).Value;
+    }
+
+    public void Dispose()
+    {
+        _disposed.Cancel();
+        foreach (NpgsqlDataSource source in Created)
+            source.Dispose();
+    }
+}

@@ -1,0 +1,97 @@
+using System.Data;
+using Npgsql;
+using Transaction = System.Transactions.Transaction;
+
+namespace HAPostgres.Client;
+
+/// <summary>Runs units of work, and runs them again after a temporary error.</summary>
+internal sealed class Units(HostsDataSource pool, Outcomes outcomes, TimeSpan maxWait, Log log)
+{
+    public Task<T> InTransactionAsync<T>(
+        IsolationLevel level,
+        bool readOnly,
+        Func<NpgsqlConnection, NpgsqlTransaction, CancellationToken, Task<T>> work,
+        CancellationToken cancel
+    ) =>
+        RetryAsync(
+            async (connection, _) =>
+            {
+                if (IsEnlisted(connection))
+                    throw new InvalidOperationException(
+                        "A unit of work has its own transaction and cannot join a TransactionScope. Move the statements of the scope into "
+                            + "RunAsync, or use Pool.OpenConnectionAsync inside the scope."
+                    );
+                if (!readOnly)
+                    await outcomes.PrepareAsync(connection, async: true, cancel).ConfigureAwait(false);
+                await using NpgsqlTransaction transaction = await connection.BeginTransactionAsync(level, cancel).ConfigureAwait(false);
+                if (readOnly)
+                    await connection.ScalarAsync("SET TRANSACTION READ ONLY", async: true, cancel).ConfigureAwait(false);
+                T result = await GuardAsync(connection, transaction, work, cancel).ConfigureAwait(false);
+                cancel.ThrowIfCancellationRequested();
+                await (readOnly ? transaction.CommitAsync(cancel) : outcomes.CommitAsync(connection, async: true)).ConfigureAwait(false);
+                return result;
+            },
+            cancel
+        );
+
+    private static async Task<T> GuardAsync<T>(
+        NpgsqlConnection connection,
+        NpgsqlTransaction transaction,
+        Func<NpgsqlConnection, NpgsqlTransaction, CancellationToken, Task<T>> work,
+        CancellationToken cancel
+    )
+    {
+        using Unit unit = new(connection, transaction);
+        try
+        {
+            T result = await work(connection, transaction, cancel).ConfigureAwait(false);
+            unit.Check();
+            return result;
+        }
+        catch (Exception e) when (unit.IsBroken && Failures.FollowsBreak(e))
+        {
+            throw Failures.NotCommitted(e);
+        }
+        catch (Exception e)
+        {
+            await Failures.InspectAsync(connection, e, async: true, rollsBack: true).ConfigureAwait(false);
+            throw;
+        }
+    }
+
+    public async Task<T> RetryAsync<T>(Func<NpgsqlConnection, CancellationToken, Task<T>> work, CancellationToken cancel)
+    {
+        Retries retries = new(maxWait, log);
+        while (true)
+        {
+            Exception failure;
+            NpgsqlConnection connection = await pool.OpenAsync(retries, validates: false, async: true, cancel).ConfigureAwait(false);
+            await using (connection.ConfigureAwait(false))
+            {
+                using var attempt = Attempt.Begin();
+                try
+                {
+                    return await work(connection, cancel).ConfigureAwait(false);
+                }
+                catch (Exception e) when (!cancel.IsCancellationRequested)
+                {
+                    await Failures.InspectAsync(connection, e, async: true).ConfigureAwait(false);
+                    log.Advise(e);
+                    // A failure also ends an ambient transaction, and its earlier statements cannot be repeated here.
+                    if (!Failures.MayPass(e) || IsEnlisted(connection))
+                        throw;
+                    if (attempt.HasCommitted)
+                    {
+                        log.NotRepeated(e);
+                        throw;
+                    }
+                    failure = e;
+                }
+            }
+            await retries.WaitAsync(failure, async: true, cancel).ConfigureAwait(false);
+        }
+    }
+
+    private static bool IsEnlisted(NpgsqlConnection connection) =>
+        Transaction.Current is not null && new NpgsqlConnectionStringBuilder(connection.ConnectionString).Enlist;
+}

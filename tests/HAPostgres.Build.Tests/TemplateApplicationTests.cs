@@ -1,0 +1,94 @@
+using System.Net;
+using System.Net.Http.Json;
+using System.Net.Sockets;
+using Xunit;
+
+namespace HAPostgres.Build;
+
+/// <summary>The application of <c>dotnet new hapg-app</c>, built from the packages and run against a real server.</summary>
+[Trait("Category", "Build")]
+[Collection(typeof(PackedProjects))]
+public sealed class TemplateApplicationTests(PackedProjects packed) : IDisposable
+{
+    private const int Requests = 30;
+
+    /// <summary>A DNS label has at most 63 characters, so the resolver rejects this name without sending a query.</summary>
+    private static readonly string s_unresolvable = $"{new string('x', 64)}.invalid";
+
+    private readonly ThrowAwayFolder _folder = packed.Folder;
+    private readonly LocalPostgres _postgres = new();
+
+    [Theory]
+    [InlineData("8.0.9")]
+    [InlineData("9.0.2")]
+    [InlineData("10.0.3")]
+    public async Task All_requests_succeed_while_a_host_is_down_or_its_name_does_not_resolve(string npgsql)
+    {
+        Assert.Throws<SocketException>(static () => Dns.GetHostAddresses(s_unresolvable));
+        using Socket down = LocalPostgres.ClosedPort();
+        string project = Create($"npgsql-{npgsql}");
+        _folder.Write(
+            $"{project}/Directory.Build.props",
+            $"""<Project><ItemGroup><PackageReference Include="Npgsql" Version="[{npgsql}]" /></ItemGroup></Project>"""
+        );
+        Build(project);
+
+        await ServeRequests(project, down.LocalEndPoint!.ToString()!);
+        await ServeRequests(project, $"{s_unresolvable}:{_postgres.Port}");
+
+        Assert.Equal($"{2 * Requests}|{2 * Requests}", _postgres.Sql("SELECT count(*), count(DISTINCT text) FROM notes"));
+    }
+
+    [LongFact]
+    public void The_included_test_passes_with_the_development_settings()
+    {
+        string project = Create("development");
+        string settings = $"{project}/appsettings.Development.json";
+        _folder.Write(settings, _folder.Read(settings).Replace("=localhost;", $"=localhost:{_postgres.Port};", StringComparison.Ordinal));
+        Assert.Contains($":{_postgres.Port};", _folder.Read(settings), StringComparison.Ordinal);
+        Build($"{project}/tests");
+
+        Outcome tests = _folder.Run("run", "--no-build", "--project", $"{project}/tests").Succeeded();
+
+        Assert.True(_postgres.Sql("SELECT text FROM notes") == "tea", tests.Output);
+    }
+
+    private string Create(string folder)
+    {
+        _folder.Write($"{folder}/deploy/cluster.hapg.json", ThrowAwayFolder.Shop);
+        packed.New("hapg-app", "--output", $"{folder}/notes");
+        return $"{folder}/notes";
+    }
+
+    private void Build(string project) =>
+        _folder.Run("build", project, "-warnaserror", $"-p:RestoreAdditionalProjectSources={_folder.PathOf("feed")}").Succeeded();
+
+    /// <summary>The requests are concurrent, so the application has to open further connections after its start.</summary>
+    private async Task ServeRequests(string project, string failedHost)
+    {
+        CancellationToken cancel = TestContext.Current.CancellationToken;
+        using WebProcess application = new(
+            _folder.PathOf($"{project}/bin/Debug/net10.0/notes.dll"),
+            $"--HAPostgres:orders:ConnectionString={_postgres.ConnectionString(failedHost)}"
+        );
+        using HttpClient client = await application.ConnectAsync(cancel);
+
+        await Task.WhenAll(Enumerable.Range(0, Requests).Select(i => StoreAndRead($"{failedHost} {i}")));
+
+        async Task StoreAndRead(string text)
+        {
+            string id = await Body(client.PostAsJsonAsync("/notes", new { text }, cancel));
+            Assert.Equal($$"""{"text":"{{text}}"}""", await Body(client.GetAsync($"/notes/{id}", cancel)));
+            Assert.Equal("Healthy", await Body(client.GetAsync("/health", cancel)));
+        }
+
+        async Task<string> Body(Task<HttpResponseMessage> request)
+        {
+            using HttpResponseMessage response = await request;
+            Assert.True(response.IsSuccessStatusCode, $"{response.StatusCode} without {failedHost}:\n{application.Output}");
+            return await response.Content.ReadAsStringAsync(cancel);
+        }
+    }
+
+    public void Dispose() => _postgres.Dispose();
+}

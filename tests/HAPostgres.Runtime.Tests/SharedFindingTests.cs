@@ -1,0 +1,77 @@
+using Docker.DotNet.Models;
+using HAPostgres.Runtime.Commands;
+using HAPostgres.Runtime.Output;
+using HAPostgres.Runtime.Status;
+using HAPostgres.Runtime.Status.Doctor;
+using HAPostgres.Testing;
+using Xunit;
+
+namespace HAPostgres.Runtime.Tests;
+
+public class SharedFindingTests
+{
+    [Fact]
+    public void Doctor_prints_a_shared_finding_once_and_lists_it_per_member_in_JSON() =>
+        VirtualTime.Run(static async clock =>
+        {
+            using InMemoryCluster cluster = await CommandRun.UpAsync(clock);
+            string[] broken = ["patroni-b", "patroni-c"];
+            cluster.Patroni.Broken.UnionWith(broken);
+            CommandAnswer answer = await cluster.RunAsync(DoctorCommand.Definition);
+
+            string line = Assert.Single(answer.Said.Split('\n'), static l => l.Contains("state starting", StringComparison.Ordinal));
+            Assert.Contains("patroni-b, patroni-c:", line, StringComparison.Ordinal);
+            Assert.Contains("'reinit <member>'", answer.Said, StringComparison.Ordinal);
+            foreach (string member in broken)
+            {
+                var finding = Assert.Single(answer.Json.EnumerateArray(), f => f.GetProperty("where").GetString() == member);
+                Assert.Equal(["severity", "where", "what", "remedy"], finding.EnumerateObject().Select(static p => p.Name));
+                Assert.Contains($"'reinit {member}'", finding.GetProperty("remedy").GetString(), StringComparison.Ordinal);
+            }
+        });
+
+    [Fact]
+    public void Hosts_with_different_values_are_not_merged()
+    {
+        Snapshot snapshot = new() { At = default, Hosts = [Host("a", "60"), Host("b", "30"), Host("c", "60")] };
+        Assert.Equal(["a, c", "b"], Diagnosis.Grouped(HostFindings.Of(snapshot)).Select(static f => f.Where));
+
+        static (string, Observation<HostFacts>) Host(string name, string swappiness) =>
+            (name, Observation.Seen(new HostFacts(name, [], new Dictionary<string, string> { ["vm.swappiness"] = swappiness }, 0)));
+    }
+
+    [Fact]
+    public void Only_checks_that_fail_for_the_same_reason_are_merged()
+    {
+        Check[] checks = [new("a", false, "x"), new("b", true, "x"), new("c", false, "x"), new("d", false, "y"), new("e", true, "x")];
+        Assert.Equal([new("a, c", false, "x"), checks[1], checks[3], checks[4]], CheckGroups.Of(checks));
+    }
+
+    [Fact]
+    public void SIGKILL_is_not_attributed_to_the_memory_limit()
+    {
+        Snapshot snapshot = new()
+        {
+            At = default,
+            State = new()
+            {
+                Services = [new() { ID = "1", Spec = PlanExample.Service("patroni-a") }],
+                Tasks =
+                [
+                    new()
+                    {
+                        ServiceID = "1",
+                        Status = new()
+                        {
+                            State = TaskState.Failed,
+                            ContainerStatus = new() { ExitCode = 137 },
+                        },
+                    },
+                ],
+            },
+        };
+        Finding finding = Assert.Single(SwarmFindings.Of(Example.Topology, snapshot), static f => f.Where == "orders_patroni-a");
+        Assert.Contains("SIGKILL", finding.What, StringComparison.Ordinal);
+        Assert.DoesNotContain("memory", finding.What + finding.Remedy, StringComparison.Ordinal);
+    }
+}
