@@ -261,7 +261,9 @@ internal sealed class Scene
                 .Parse(json[json.IndexOf('[', StringComparison.Ordinal)..])
                 .RootElement[0]
                 .GetProperty("Status");
-            if (status.GetProperty("leader").GetUInt64() == status.GetProperty("header").GetProperty("member_id").GetUInt64())
+            ulong id = status.GetProperty("header").GetProperty("member_id").GetUInt64();
+            // etcd omits the field during an election.
+            if (status.TryGetProperty("leader", out JsonElement leader) && leader.GetUInt64() == id)
                 return member.Host;
         }
         return null;
