@@ -52,6 +52,7 @@ public class LayerTests
                 "Backups",
                 "Planning",
                 "Rollout",
+                "Workflows",
                 "Status",
                 "Cli",
                 "Commands",

@@ -3,6 +3,8 @@ using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Commands;
 using HAPostgres.Runtime.Planning;
 using HAPostgres.Runtime.Rollout;
+using HAPostgres.Runtime.Workflows;
+using HAPostgres.Runtime.Workflows.Lifecycle;
 using HAPostgres.Testing;
 using Xunit;
 
@@ -73,10 +75,22 @@ internal static class InMemoryRun
         );
 
     public static Task StopUntilAsync(this InMemoryCluster cluster, CancellationToken cancel) =>
-        GuardedAsync(cluster, cluster.Manifest, "stop", static (context, token) => StopCommand.RunAsync(context, "orders", token), cancel);
+        GuardedAsync(
+            cluster,
+            cluster.Manifest,
+            "stop",
+            static (context, token) => new WorkflowRunner(context).RunAsync(new StopWorkflow(context, "orders"), token),
+            cancel
+        );
 
     public static Task StartUntilAsync(this InMemoryCluster cluster, CancellationToken cancel) =>
-        GuardedAsync(cluster, cluster.Manifest, "start", static (context, token) => StartCommand.RunAsync(context, token), cancel);
+        GuardedAsync(
+            cluster,
+            cluster.Manifest,
+            "start",
+            static (context, token) => new WorkflowRunner(context).RunAsync(new StartWorkflow(context), token),
+            cancel
+        );
 
     /// <summary>Removes everything, data and labels included.</summary>
     public static Task RemoveAsync(this InMemoryCluster cluster, string manifest) => cluster.RemoveUntilAsync(manifest, Never);

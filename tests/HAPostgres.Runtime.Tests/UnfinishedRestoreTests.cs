@@ -53,7 +53,7 @@ public class UnfinishedRestoreTests
             {
                 Assert.Empty(
                     CommandLine
-                        .Commands.Where(static c => c.Guard.DuringRestore != DuringRestore.Allowed)
+                        .Commands.Where(static c => c.Guard.WhileUnfinished != WhileUnfinished.Allowed)
                         .Select(static c => c.Name)
                         .Except(s_changing.Select(static c => c.Split(' ')[0]))
                 );

@@ -1,3 +1,4 @@
+using System.Text.Json;
 using System.Text.Json.Serialization;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Repositories;
@@ -33,33 +34,30 @@ internal sealed record UnfinishedRestore(
     [property: JsonRequired] bool Replaces
 )
 {
-    /// <summary>What the record is called if it cannot be read.</summary>
-    public const string Subject = "the record of unfinished restores";
-
     [JsonIgnore]
     public bool CanAbandon => Stage != RestoreStage.Restored && !Replaces;
 
-    /// <returns>An empty list if no restore is unfinished; otherwise one entry.</returns>
-    public static Task<Observation<IReadOnlyList<UnfinishedRestore>>> LookAsync(CommandContext context, CancellationToken cancel) =>
-        Observation.OfAsync(() => Stored(context).ReadAsync(cancel), cancel);
-
     /// <returns>Null if no restore is unfinished.</returns>
-    /// <exception cref="DeployException">The record could not be read.</exception>
     public static async Task<UnfinishedRestore?> ReadAsync(CommandContext context, CancellationToken cancel) =>
-        (await LookAsync(context, cancel)).IsSeen(out IReadOnlyList<UnfinishedRestore>? all, out string? reason)
-            ? all.SingleOrDefault()
-            : throw new DeployException(
-                ExitCode.PreconditionMissing,
-                $"A restore of {context.Topology.Name} may be unfinished: {Subject} could not be read: {reason}. Nothing was changed.",
-                "Run the command again. If the config is corrupt, delete it with 'docker config rm'. If 'history' shows a restore that "
-                    + "did not succeed, repeat that restore before any other command."
-            );
+        (await UnfinishedOperation.FindAsync(context, OperationKind.Restore, cancel))?.Data.Deserialize<UnfinishedRestore>();
 
-    public static Task ClearAsync(CommandContext context, CancellationToken cancel) => Stored(context).ChangeAsync(static _ => [], cancel);
+    public static Task ClearAsync(CommandContext context, CancellationToken cancel) =>
+        UnfinishedOperation.Journal(context).ChangeAsync(static all => all.Where(static o => o.Kind != OperationKind.Restore), cancel);
 
     public async Task<UnfinishedRestore> SaveAsync(CommandContext context, CancellationToken cancel)
     {
-        await Stored(context).ChangeAsync(_ => [this], cancel);
+        string cluster = context.Topology.Name;
+        UnfinishedOperation record = new(
+            OperationKind.Restore,
+            $"a restore of {cluster} to {Target.Text}",
+            Remedy(cluster),
+            Started,
+            $"{Stage}",
+            JsonSerializer.SerializeToElement(this)
+        );
+        await UnfinishedOperation
+            .Journal(context)
+            .ChangeAsync(all => [.. all.Where(static o => o.Kind != OperationKind.Restore), record], cancel);
         return this;
     }
 
@@ -78,6 +76,4 @@ internal sealed record UnfinishedRestore(
                         ? "To keep the previous data instead, run 'restore --abandon'."
                         : "It can no longer be abandoned, but a restore with another target or --member replaces it."
                 );
-
-    private static StoredList<UnfinishedRestore> Stored(CommandContext context) => new(context, "restore");
 }

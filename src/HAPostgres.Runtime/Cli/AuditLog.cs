@@ -24,7 +24,13 @@ internal static class AuditLog
         string line,
         Func<CancellationToken, Task<T>> work,
         CancellationToken cancel
-    ) => ClusterGuard.RunAsync(context, request, request.Guard.Locks ? held => RecordedAsync(context, line, work, held) : work, cancel);
+    ) =>
+        ClusterGuard.RunAsync(
+            context,
+            request,
+            request.Guard.Locks && !context.Options.DryRun ? held => RecordedAsync(context, line, work, held) : work,
+            cancel
+        );
 
     private static async Task<T> RecordedAsync<T>(
         CommandContext context,

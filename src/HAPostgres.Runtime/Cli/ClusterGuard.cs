@@ -1,16 +1,16 @@
 using Docker.DotNet.Models;
-using HAPostgres.Runtime.Backups;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Hosts;
 using HAPostgres.Runtime.Output;
 using HAPostgres.Runtime.Patroni;
 using HAPostgres.Runtime.Proxies;
 using HAPostgres.Runtime.Swarm;
+using HAPostgres.Runtime.Workflows;
 
 namespace HAPostgres.Runtime.Cli;
 
 /// <summary>
-/// The checks before a command changes anything: the cluster's lock, leftovers of a killed command, an unfinished restore, Patroni's
+/// The checks before a command changes anything: the cluster's lock, leftovers of a killed command, an unfinished operation, Patroni's
 /// maintenance mode, and service updates in progress. The command receives a token that is cancelled if the lock is lost.
 /// </summary>
 internal static class ClusterGuard
@@ -28,16 +28,24 @@ internal static class ClusterGuard
         CancellationToken cancel
     )
     {
-        if (!request.Guard.Locks)
+        if (context.Options.DryRun && request.Guard.Operation is null)
+            throw new DeployException(
+                ExitCode.BadUsage,
+                $"This form of '{request.Command}' has no steps to list. Nothing was changed.",
+                "Omit --dry-run."
+            );
+        if (!request.Guard.Locks || context.Options.DryRun)
         {
-            if (request.Guard.DuringRestore != DuringRestore.Allowed)
-                await CheckRestoreAsync(context, request, cancel);
+            if (request.Guard.Locks)
+                await CheckAsync(context, request, cancel);
+            else if (request.Guard.WhileUnfinished != WhileUnfinished.Allowed)
+                await CheckUnfinishedAsync(context, request, cancel);
             return await work(cancel);
         }
         await using ClusterLock held = await ClusterLock.TakeAsync(context, request.Command, request.BreakLock, cancel);
         try
         {
-            await CheckAsync(context, request, held.DeadOwner, held.Held);
+            await PrepareAsync(context, request, held.DeadOwner, held.Held);
             return await work(held.Held);
         }
         catch (OperationCanceledException) when (held.Lost)
@@ -50,23 +58,11 @@ internal static class ClusterGuard
         }
     }
 
-    private static async Task CheckAsync(CommandContext context, GuardRequest request, string? deadOwner, CancellationToken cancel)
+    private static async Task PrepareAsync(CommandContext context, GuardRequest request, string? deadOwner, CancellationToken cancel)
     {
         await AwaitSwitchoverAsync(context, cancel);
         int left = await context.Jobs.RemoveLeftoversAsync(deadOwner, cancel);
-        bool restoring = await CheckRestoreAsync(context, request, cancel);
-        IReadOnlyList<SwarmService> services = await context.Swarm.ServicesAsync(context.Topology.Name, cancel);
-        if (!request.Guard.WorksStopped && services.Any(StoppedService.Is))
-            throw new DeployException(
-                ExitCode.Failed,
-                $"{context.Topology.Name} is stopped, and '{request.Command}' requires a running cluster. Nothing was changed.",
-                $"Run 'start', then '{request.Command}' again."
-            );
-        // During a restore the members may be fenced, so that none can report maintenance mode.
-        if (request.Guard.Maintenance != InMaintenance.Allowed && !restoring)
-            Refuse(context, request, await MaintenanceMode.LookAsync(context, services, cancel));
-        if (request.Guard.RefusedInRollout)
-            await RefuseInRolloutAsync(context, request, cancel);
+        IReadOnlyList<SwarmService> services = await CheckAsync(context, request, cancel);
         // A switchover that was killed may have left poolers paused. What is refused in maintenance mode needs a cluster that works.
         bool killed = left > 0 || deadOwner is not null;
         if (
@@ -78,28 +74,57 @@ internal static class ClusterGuard
             context.Report.Warn("poolers", $"resumed {Plural.Of(resumed, "pooler")} that an interrupted command had left paused");
     }
 
-    /// <returns>Whether a restore may be unfinished.</returns>
-    /// <exception cref="DeployException">A restore is or may be unfinished, and the command must not run during it.</exception>
-    private static async Task<bool> CheckRestoreAsync(CommandContext context, GuardRequest request, CancellationToken cancel)
+    /// <returns>The services of the stack.</returns>
+    private static async Task<IReadOnlyList<SwarmService>> CheckAsync(
+        CommandContext context,
+        GuardRequest request,
+        CancellationToken cancel
+    )
     {
-        if (request.Guard.DuringRestore == DuringRestore.Allowed)
-            return !(await UnfinishedRestore.LookAsync(context, cancel)).IsSeen(out IReadOnlyList<UnfinishedRestore>? all, out _)
-                || all.Count > 0;
-        if (await UnfinishedRestore.ReadAsync(context, cancel) is not { } restore)
-            return false;
-        bool needed = request.Guard.DuringRestore switch
-        {
-            DuringRestore.IfHostIsDown => await IsHostDownAsync(context, cancel),
-            DuringRestore.IfInMaintenance => (await context.Observer.LookAsync(cancel)).IsSeen(out ClusterView? view, out _) && view.Paused,
-            _ => false,
-        };
-        return needed
-            ? true
-            : throw new DeployException(
+        bool offline = await CheckUnfinishedAsync(context, request, cancel);
+        IReadOnlyList<SwarmService> services = await context.Swarm.ServicesAsync(context.Topology.Name, cancel);
+        if (!request.Guard.WorksStopped && services.Any(StoppedService.Is))
+            throw new DeployException(
                 ExitCode.Failed,
-                $"'{request.Command}' cannot run: {restore.Describe(context.Topology.Name)}. Nothing was changed.",
-                restore.Remedy(context.Topology.Name)
+                $"{context.Topology.Name} is stopped, and '{request.Command}' requires a running cluster. Nothing was changed.",
+                $"Run 'start', then '{request.Command}' again."
             );
+        // Members that an operation has stopped cannot report maintenance mode.
+        if (request.Guard.Maintenance != InMaintenance.Allowed && !offline)
+            Refuse(context, request, await MaintenanceMode.LookAsync(context, services, cancel));
+        if (request.Guard.RefusedInRollout)
+            await RefuseInRolloutAsync(context, request, cancel);
+        return services;
+    }
+
+    /// <returns>Whether an unfinished operation may have stopped the members.</returns>
+    /// <exception cref="DeployException">An operation is or may be unfinished, and the command conflicts with it.</exception>
+    private static async Task<bool> CheckUnfinishedAsync(CommandContext context, GuardRequest request, CancellationToken cancel)
+    {
+        if (request.Guard.WhileUnfinished == WhileUnfinished.Allowed)
+            return !(await UnfinishedOperation.LookAsync(context, cancel)).IsSeen(out IReadOnlyList<UnfinishedOperation>? seen, out _)
+                || seen.Any(static o => Conflicts.IsOffline(o.Kind));
+        IReadOnlyList<UnfinishedOperation> all = await UnfinishedOperation.ReadAsync(context, cancel);
+        foreach (UnfinishedOperation unfinished in all.Reverse())
+        {
+            bool allowed = request.Guard.WhileUnfinished switch
+            {
+                _ when request.Guard.Operation is { } next => Conflicts.Allows(unfinished.Kind, next),
+                WhileUnfinished.Refused => false,
+                _ when !Conflicts.IsOffline(unfinished.Kind) => true,
+                WhileUnfinished.IfHostIsDown => await IsHostDownAsync(context, cancel),
+                WhileUnfinished.IfInMaintenance => (await context.Observer.LookAsync(cancel)).IsSeen(out ClusterView? view, out _)
+                    && view.Paused,
+                _ => false,
+            };
+            if (!allowed)
+                throw new DeployException(
+                    ExitCode.Failed,
+                    $"'{request.Command}' cannot run: {unfinished}. Nothing was changed.",
+                    unfinished.Remedy
+                );
+        }
+        return all.Any(static o => Conflicts.IsOffline(o.Kind));
     }
 
     private static async Task<bool> IsHostDownAsync(CommandContext context, CancellationToken cancel)

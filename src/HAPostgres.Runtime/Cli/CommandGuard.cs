@@ -1,3 +1,5 @@
+using HAPostgres.Runtime.Cluster;
+
 namespace HAPostgres.Runtime.Cli;
 
 /// <summary>What has to hold before a command may change anything.</summary>
@@ -10,25 +12,28 @@ internal sealed record CommandGuard(bool Locks, InMaintenance Maintenance, bool 
     /// <summary>Whether it works on a cluster that 'stop' has stopped.</summary>
     public bool WorksStopped { get; init; }
 
-    public DuringRestore DuringRestore { get; init; }
+    /// <summary>The operation that the command runs. <see cref="Workflows.Conflicts"/> decides whether it may start.</summary>
+    public OperationKind? Operation { get; init; }
+
+    public WhileUnfinished WhileUnfinished { get; init; }
 
     /// <summary>Of whatever only looks.</summary>
     public static CommandGuard Reads { get; } =
-        new(false, InMaintenance.Allowed, false, "it is read-only") { DuringRestore = DuringRestore.Allowed };
+        new(false, InMaintenance.Allowed, false, "it is read-only") { WhileUnfinished = WhileUnfinished.Allowed };
 }
 
-/// <summary>Whether a command runs while a restore is unfinished.</summary>
-internal enum DuringRestore
+/// <summary>Whether a command runs while an operation is unfinished.</summary>
+internal enum WhileUnfinished
 {
-    /// <summary>Refused, also if the record of the restore could not be read.</summary>
+    /// <summary>Allowed unless the operation takes the members offline. The command may be the repair that the operation needs.</summary>
+    IfOnline,
+    Allowed,
     Refused,
 
-    Allowed,
-
-    /// <summary>Allowed only if a member's host is down: the restore cannot end until that host is back or replaced.</summary>
+    /// <summary>As <see cref="IfOnline"/>, and also allowed if a member's host is down and must be replaced.</summary>
     IfHostIsDown,
 
-    /// <summary>Allowed only in maintenance mode, in which Patroni does not start the restored member.</summary>
+    /// <summary>As <see cref="IfOnline"/>, and also allowed in maintenance mode, in which Patroni starts no member.</summary>
     IfInMaintenance,
 }
 

@@ -79,6 +79,7 @@ internal static class GlobalOptions
             Secrets = parsed.GetValue(s_secrets),
             Timeout = parsed.GetValue(s_timeout) ?? TimeSpan.FromMinutes(10),
             Yes = parsed.GetValue(s_yes),
+            DryRun = parsed.GetValue(GuardOptions.DryRun),
             Json = parsed.GetValue(s_json),
             Verbose = parsed.GetValue(s_verbose),
             Map = (parsed.GetValue(s_map) ?? [])

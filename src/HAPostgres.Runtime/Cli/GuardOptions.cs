@@ -17,6 +17,8 @@ internal static class GuardOptions
         Description = "Continue even if the maintenance mode could not be read. Use this to repair a cluster that does not respond.",
     };
 
+    public static Option<bool> DryRun { get; } = new("--dry-run") { Description = "List the steps without changing anything." };
+
     public static IEnumerable<Option> Of(CommandGuard guard)
     {
         if (guard.Locks)

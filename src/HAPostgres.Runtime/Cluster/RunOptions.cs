@@ -10,6 +10,8 @@ internal sealed record RunOptions : ClusterOptions
 
     public bool Yes { get; init; }
 
+    public bool DryRun { get; init; }
+
     public bool Json { get; init; }
 
     public bool Verbose { get; init; }

@@ -19,17 +19,19 @@ internal sealed class StoredList<T>(CommandContext context, string kind)
     public async Task ChangeAsync(Func<IReadOnlyList<T>, IEnumerable<T>> change, CancellationToken cancel)
     {
         IReadOnlyList<SwarmConfig> before = await ConfigsAsync(cancel);
+        T[] items = [.. change(Newest(before))];
         string cluster = context.Topology.Name;
         // A config cannot be changed, so there is a new one. Its number is the highest whatever the clock of the last writer said.
         long number = before.Select(static c => NumberOf(c) + 1).Append(context.Clock.GetUtcNow().ToUnixTimeMilliseconds()).Max();
         SwarmConfigSpec spec = new()
         {
             Name = string.Create(CultureInfo.InvariantCulture, $"{(cluster.Length > 40 ? cluster[..40] : cluster)}_{kind}_{number}"),
-            Data = JsonSerializer.SerializeToUtf8Bytes(change(Newest(before))),
+            Data = JsonSerializer.SerializeToUtf8Bytes(items),
             Labels = new Dictionary<string, string> { [StackLabels.Namespace] = cluster, [StackLabels.Record] = Mark },
         };
-        await context.Swarm.Api.Configs.CreateConfigAsync(new SwarmCreateConfigParameters { Config = spec }, cancel);
-        foreach (SwarmConfig config in before)
+        if (items.Length > 0)
+            await context.Swarm.Api.Configs.CreateConfigAsync(new SwarmCreateConfigParameters { Config = spec }, cancel);
+        foreach (SwarmConfig config in before.OrderBy(NumberOf))
             await context.Swarm.Api.Configs.RemoveConfigAsync(config.ID!, cancel);
     }
 

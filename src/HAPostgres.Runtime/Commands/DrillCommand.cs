@@ -53,7 +53,10 @@ internal static class DrillCommand
             static (context, parsed, cancel) => RunAsync(context, parsed.GetValue(s_only) ?? [], parsed.GetValue(s_runs), cancel)
         )
         {
-            Guard = new(true, InMaintenance.Refused, true, "it injects failures, and automatic failover is disabled"),
+            Guard = new(true, InMaintenance.Refused, true, "it injects failures, and automatic failover is disabled")
+            {
+                WhileUnfinished = WhileUnfinished.Refused,
+            },
             Options = [s_only, s_runs],
             ExitCodes = "drill: 1 if an objective is missed or an acknowledged row is lost.",
             Examples =

@@ -48,7 +48,7 @@ internal static class RemoveCommand
             Guard = new(true, InMaintenance.Allowed, false, "it removes the stack in any state") { WorksStopped = true },
             // Without --all-data the record of an unfinished restore would be removed, and the members' different data would stay.
             LesserGuard = static parsed =>
-                parsed.GetValue(s_allData) ? Definition!.Guard with { DuringRestore = DuringRestore.Allowed } : null,
+                parsed.GetValue(s_allData) ? Definition!.Guard with { WhileUnfinished = WhileUnfinished.Allowed } : null,
             Options = [s_keepData, s_etcdVolumes, s_allData, s_confirm, s_labels],
             Examples =
             [

@@ -79,7 +79,7 @@ internal static class RestoreCommand
         "it stops all members, and Patroni would not start them again"
     )
     {
-        DuringRestore = DuringRestore.Allowed,
+        WhileUnfinished = WhileUnfinished.Allowed,
     };
 
     public static CommandDefinition Definition { get; } =
@@ -94,7 +94,7 @@ internal static class RestoreCommand
             LesserGuard = static parsed =>
                 parsed.GetValue(s_verify) || parsed.GetValue(s_to) is not null ? CommandGuard.Reads
                 // An unfinished restore may still need the data that --discard deletes.
-                : parsed.GetValue(s_discard) ? s_guard with { DuringRestore = DuringRestore.Refused }
+                : parsed.GetValue(s_discard) ? s_guard with { WhileUnfinished = WhileUnfinished.IfOnline }
                 : null,
             Options = [s_time, s_name, s_position, s_backup, s_member, s_to, s_toSecrets, s_verify, s_discard, s_abandon, s_confirm],
             Examples =

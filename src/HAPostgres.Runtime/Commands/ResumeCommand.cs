@@ -13,7 +13,7 @@ internal static class ResumeCommand
         {
             Guard = new(true, InMaintenance.Allowed, false, "it disables maintenance mode")
             {
-                DuringRestore = DuringRestore.IfInMaintenance,
+                WhileUnfinished = WhileUnfinished.IfInMaintenance,
             },
             Examples = ["resume                               enable automatic failover again"],
         };

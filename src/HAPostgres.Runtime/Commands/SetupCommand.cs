@@ -39,7 +39,7 @@ internal static class SetupCommand
             Guard = new(true, InMaintenance.Allowed, false, "it prepares hosts, labels and secrets, and restarts nothing")
             {
                 WorksStopped = true,
-                DuringRestore = DuringRestore.IfHostIsDown,
+                WhileUnfinished = WhileUnfinished.IfHostIsDown,
             },
             NeedsStack = true,
             Options = [CommandDefinition.NewSwarm, TakeData],

@@ -111,8 +111,8 @@ internal static class StatusCommand
     {
         if (status.Stopped)
             report.Warn("stopped", $"{status.Cluster} is stopped; run 'start' to start it");
-        if (status.UnfinishedRestores.IsSeen(out IReadOnlyList<RestoreStatus>? restores, out _) && restores is [var restore])
-            report.Bad("restore", $"{restore.Description}. {restore.Remedy}");
+        foreach (OperationStatus operation in status.Unfinished.IsSeen(out IReadOnlyList<OperationStatus>? all, out _) ? all : [])
+            report.Bad(operation.Operation, $"{operation.Description}. {operation.Remedy}");
         report.Table(
             "Nodes",
             ["node", "address", "state", "role", "engine", "cpus", "memory", "labels"],

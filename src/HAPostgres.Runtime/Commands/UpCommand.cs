@@ -49,7 +49,7 @@ internal static class UpCommand
         {
             Guard = new(true, InMaintenance.RefusedWhenSeen, false, "Patroni would not start PostgreSQL on a restarted member"),
             LesserGuard = static parsed =>
-                parsed.GetValue(s_restore) is null ? null : Definition!.Guard with { DuringRestore = DuringRestore.Allowed },
+                parsed.GetValue(s_restore) is null ? null : Definition!.Guard with { WhileUnfinished = WhileUnfinished.Allowed },
             NeedsStack = true,
             Options =
             [

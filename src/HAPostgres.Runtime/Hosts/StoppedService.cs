@@ -20,8 +20,8 @@ internal static class StoppedService
 
     public static bool Led(SwarmService service) => service.Spec?.Labels?.ContainsKey(Leader) == true;
 
-    public static Task StopAsync(CommandContext context, SwarmService service, bool leads, CancellationToken cancel) =>
-        context.Swarm.UpdateServiceAsync(service.Spec!.Name!, now => Stopped(now, leads), cancel);
+    public static Task StopAsync(CommandContext context, string service, bool leads, CancellationToken cancel) =>
+        context.Swarm.UpdateServiceAsync(service, now => Stopped(now, leads), cancel);
 
     /// <summary>The member that led keeps its mark, for a start that is cut short.</summary>
     public static Task StartAsync(CommandContext context, SwarmService service, CancellationToken cancel) =>

@@ -41,13 +41,11 @@ internal sealed class StatusCollector(CommandContext context)
     public async Task<StatusReport> CollectAsync(ClusterState state, Func<Task<ClusterState>> read, CancellationToken cancel)
     {
         StatusReport report = await MeasureAsync(state, read, cancel);
-        Observation<IReadOnlyList<RestoreStatus>> restores = (await UnfinishedRestore.LookAsync(context, cancel)).IsSeen(
-            out IReadOnlyList<UnfinishedRestore>? all,
-            out string? reason
-        )
-            ? Observation.Seen<IReadOnlyList<RestoreStatus>>([.. all.Select(r => RestoreStatus.Of(Topology.Name, r))])
-            : Observation.NotSeen<IReadOnlyList<RestoreStatus>>(reason);
-        return report with { UnfinishedRestores = restores, Gaps = [.. report.Gaps, .. restores.Unseen(UnfinishedRestore.Subject)] };
+        Observation<IReadOnlyList<OperationStatus>> unfinished = await Observation.OfAsync<IReadOnlyList<OperationStatus>>(
+            async () => [.. (await UnfinishedOperation.Journal(context).ReadAsync(cancel)).Select(OperationStatus.Of)],
+            cancel
+        );
+        return report with { Unfinished = unfinished, Gaps = [.. report.Gaps, .. unfinished.Unseen(UnfinishedOperation.Subject)] };
     }
 
     private async Task<StatusReport> MeasureAsync(ClusterState state, Func<Task<ClusterState>> read, CancellationToken cancel)

@@ -29,7 +29,7 @@ public sealed record StatusReport
         {
             Cluster,
             Stopped,
-            UnfinishedRestores = OrNull(UnfinishedRestores),
+            Unfinished = OrNull(Unfinished),
             Nodes,
             Tasks,
             Etcd = OrNull(Etcd),
@@ -50,8 +50,8 @@ public sealed record StatusReport
     /// <summary>Whether 'stop' has stopped it, or has begun to.</summary>
     public bool Stopped { get; init; }
 
-    /// <summary>The restore that is running or was interrupted; empty if there is none.</summary>
-    public Observation<IReadOnlyList<RestoreStatus>> UnfinishedRestores { get; init; } = Observation.NotYet<IReadOnlyList<RestoreStatus>>();
+    /// <summary>The operations that are running or were interrupted.</summary>
+    public Observation<IReadOnlyList<OperationStatus>> Unfinished { get; init; } = Observation.NotYet<IReadOnlyList<OperationStatus>>();
 
     public required IReadOnlyList<NodeStatus> Nodes { get; init; }
 
@@ -205,31 +205,13 @@ public sealed record TaskStatusRow(string Service, string Node, string State, st
 
 public sealed record MemberStatus(string Name, string Host, string Role, string State, long? Timeline, long? LagBytes, bool PendingRestart);
 
-/// <summary>A restore that is running or was interrupted.</summary>
-/// <param name="From">The cluster whose backups are restored.</param>
-/// <param name="Member">The member that is restored first.</param>
-/// <param name="CanAbandon">Whether <c>restore --abandon</c> is still possible.</param>
+/// <summary>An operation that is running or was interrupted.</summary>
+/// <param name="Operation">Its kind, such as "deploy", "restore" or "rotation".</param>
 /// <param name="Remedy">How to finish or abandon it.</param>
-public sealed record RestoreStatus(
-    DateTimeOffset Started,
-    string From,
-    string Target,
-    string Member,
-    bool CanAbandon,
-    string Description,
-    string Remedy
-)
+public sealed record OperationStatus(string Operation, DateTimeOffset Started, string Description, string Remedy)
 {
-    internal static RestoreStatus Of(string cluster, UnfinishedRestore restore) =>
-        new(
-            restore.Started,
-            restore.From,
-            restore.Target.Text,
-            restore.Member,
-            restore.CanAbandon,
-            restore.Describe(cluster),
-            restore.Remedy(cluster)
-        );
+    internal static OperationStatus Of(UnfinishedOperation operation) =>
+        new($"{operation.Kind}".ToLowerInvariant(), operation.Started, $"{operation}", operation.Remedy);
 }
 
 /// <param name="Follows">The other cluster's name.</param>

@@ -24,12 +24,6 @@ internal static class BackupFindings
             ? [.. Repositories(topology, backup, snapshot.State, snapshot.At), .. Archive(topology, snapshot.State)]
             : [];
 
-    /// <summary>A cluster without backups can be the target of a restore, too.</summary>
-    public static IEnumerable<Finding> Restores(ClusterTopology topology, Snapshot snapshot) =>
-        snapshot.Restores.IsSeen(out IReadOnlyList<UnfinishedRestore>? restores, out _)
-            ? restores.Select(r => new Finding(Severity.Problem, "restore", r.Describe(topology.Name), r.Remedy(topology.Name)))
-            : [];
-
     private static IEnumerable<Finding> Repositories(
         ClusterTopology topology,
         BackupTopology backup,

@@ -6,7 +6,11 @@ internal static class Diagnosis
     public static IReadOnlyList<Finding> Of(ClusterTopology topology, Snapshot snapshot) => [.. new[]
             {
                 // First, because it explains why members are down.
-                BackupFindings.Restores(topology, snapshot),
+                snapshot.Unfinished.IsSeen(out var unfinished, out _)
+                    ? unfinished
+                        .Select(OperationStatus.Of)
+                        .Select(static o => new Finding(Severity.Problem, o.Operation, o.Description, o.Remedy))
+                    : [],
                 SwarmFindings.Of(topology, snapshot),
                 HostFindings.Of(snapshot),
                 ClusterFindings.Of(topology, snapshot.State),

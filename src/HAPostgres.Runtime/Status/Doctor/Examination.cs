@@ -47,7 +47,7 @@ internal sealed class Examination(CommandContext context, bool resumes = true, b
             Hosts = [.. hosts.Zip(facts, static (host, look) => (host.Hostname, look))],
             ExposedSecrets = SecretsUpkeep.Exposed(context.Secrets.FullPath),
             Updates = await SecurityUpdates.KnownAsync(context, cancel),
-            Restores = await UnfinishedRestore.LookAsync(context, cancel),
+            Unfinished = await UnfinishedOperation.LookAsync(context, cancel),
             OpenPorts = inSwarm ? [] : await SwarmPorts.LookAsync(swarm.Nodes, Topology.Etcd.HostPort, cancel),
         };
         // Last: its own one-shot services have shown by then what time the swarm has.

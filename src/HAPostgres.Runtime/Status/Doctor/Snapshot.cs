@@ -1,4 +1,5 @@
 using HAPostgres.Runtime.Backups;
+using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Hosts;
 using HAPostgres.Runtime.Planning;
 using HAPostgres.Runtime.Postgres;
@@ -37,7 +38,8 @@ internal sealed record Snapshot
     /// <summary>Images that were asked for their security updates just now and got no answer, each with the reason.</summary>
     public IReadOnlyList<string> UnseenUpdates { get; init; } = [];
 
-    public Observation<IReadOnlyList<UnfinishedRestore>> Restores { get; init; } = Observation.NotYet<IReadOnlyList<UnfinishedRestore>>();
+    public Observation<IReadOnlyList<UnfinishedOperation>> Unfinished { get; init; } =
+        Observation.NotYet<IReadOnlyList<UnfinishedOperation>>();
 
     /// <summary>What could not be read, and why.</summary>
     public IEnumerable<string> Unseen =>
@@ -60,7 +62,7 @@ internal sealed record Snapshot
             .. Hosts.SelectMany(static h => h.Look.Unseen(h.Node)),
             .. Updates.IsAsked ? Updates.Unseen("security updates") : [],
             .. UnseenUpdates,
-            .. Restores.IsAsked ? Restores.Unseen(UnfinishedRestore.Subject) : [],
+            .. Unfinished.IsAsked ? Unfinished.Unseen(UnfinishedOperation.Subject) : [],
         ];
 }
 

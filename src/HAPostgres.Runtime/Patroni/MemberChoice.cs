@@ -1,7 +1,6 @@
 using HAPostgres.Runtime.Cluster;
-using HAPostgres.Runtime.Patroni;
 
-namespace HAPostgres.Runtime.Commands;
+namespace HAPostgres.Runtime.Patroni;
 
 /// <summary>The members that a command was asked for, in an order in which one after the other may be touched: replicas first.</summary>
 internal static class MemberChoice

@@ -3,7 +3,7 @@ using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Hosts;
 using HAPostgres.Runtime.Swarm;
 
-namespace HAPostgres.Runtime.Commands;
+namespace HAPostgres.Runtime.Workflows.Lifecycle;
 
 /// <summary>The order in which a cluster's services stop; they start the other way round.</summary>
 internal enum StopOrder
@@ -25,12 +25,15 @@ internal enum StopOrder
 
 internal static class StopOrders
 {
-    /// <param name="leader">The member that leads; null where none does, or it has its mark.</param>
-    public static IEnumerable<IGrouping<StopOrder, SwarmService>> Group(
-        ClusterTopology topology,
-        IEnumerable<SwarmService> services,
-        string? leader
-    ) => services.GroupBy(s => Of(topology, s, leader)).OrderBy(static g => g.Key);
+    /// <exception cref="DeployException">The cluster has no services.</exception>
+    public static async Task<IReadOnlyList<SwarmService>> DeployedAsync(CommandContext context, CancellationToken cancel) =>
+        await context.Swarm.ServicesAsync(context.Topology.Name, cancel) is { Count: > 0 } services
+            ? services
+            : throw new DeployException(ExitCode.Failed, $"{context.Topology.Name} is not deployed.", "Run 'deploy' first.");
+
+    /// <param name="leader">Null if there is no leader, or if its service is already labeled.</param>
+    public static ILookup<StopOrder, SwarmService> Group(ClusterTopology topology, IEnumerable<SwarmService> services, string? leader) =>
+        services.ToLookup(s => Of(topology, s, leader));
 
     private static StopOrder Of(ClusterTopology topology, SwarmService service, string? leader) =>
         MemberServices.Of(topology, service) is { } member

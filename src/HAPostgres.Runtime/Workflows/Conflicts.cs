@@ -1,0 +1,21 @@
+using HAPostgres.Runtime.Cluster;
+using static HAPostgres.Runtime.Cluster.OperationKind;
+
+namespace HAPostgres.Runtime.Workflows;
+
+/// <summary>Which operation may start while another one is unfinished.</summary>
+internal static class Conflicts
+{
+    /// <summary>Whether the operation stops the members and decides with which data or role they start again.</summary>
+    public static bool IsOffline(OperationKind operation) => operation is Restore or Demote;
+
+    public static bool Allows(OperationKind unfinished, OperationKind next) =>
+        Replaces(unfinished, next)
+        // An emergency cannot wait for a rolling change, which can be resumed afterwards.
+        || (unfinished, next) is (Deploy or Rotation or Promote or Restart, Stop or Start or Restore or Promote);
+
+    /// <summary>Whether <paramref name="next"/> takes the place of the unfinished operation.</summary>
+    public static bool Replaces(OperationKind unfinished, OperationKind next) =>
+        unfinished == next
+        || (unfinished, next) is (Stop, Start) or (Start, Stop) or (Promote, Demote) or (Restart, not (Start or Promote));
+}
