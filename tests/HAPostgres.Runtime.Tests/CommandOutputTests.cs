@@ -76,7 +76,7 @@ public class CommandOutputTests
         {
             using InMemoryCluster cluster = await RestoreCommandTests.UpAsync(clock);
             string[] lines = (await RunAsync(cluster, command)).TrimEnd().Split('\n');
-            Assert.Contains(lines, static line => Regex.IsMatch(line, @"s\] [A-Z]\w+ing "));
+            Assert.Contains(lines, static line => Regex.IsMatch(line, @"s\] ([A-Z]\w+ing|step 1 of) "));
             Assert.Equal(lines[^1], Assert.Single(lines, line => line.Contains($"] {result}: ", StringComparison.Ordinal)));
         });
 

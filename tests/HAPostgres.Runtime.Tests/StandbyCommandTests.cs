@@ -344,7 +344,7 @@ public class StandbyCommandTests
             Assert.False(cluster.Patroni.IsStandby);
         });
 
-    private static async Task<InMemoryCluster> UpAsync(TimeProvider clock, string manifest = Manifest)
+    internal static async Task<InMemoryCluster> UpAsync(TimeProvider clock, string manifest = Manifest)
     {
         InMemoryCluster cluster = new(clock, "a", "b", "c");
         using (CommandContext context = cluster.Open(manifest))
@@ -374,7 +374,7 @@ public class StandbyCommandTests
         });
 
     /// <summary>The same cluster after it was promoted.</summary>
-    private static async Task<InMemoryCluster> PrimaryAsync(TimeProvider clock)
+    internal static async Task<InMemoryCluster> PrimaryAsync(TimeProvider clock)
     {
         InMemoryCluster cluster = await UpAsync(clock);
         cluster.Patroni.Patch(new JsonObject { ["standby_cluster"] = null });

@@ -53,10 +53,10 @@ internal sealed class Reporter
             Console.Profile.Width = 4096;
     }
 
-    public IAnsiConsole Console { get; }
+    public IAnsiConsole Console { get; init; }
 
     /// <summary>Whether a person sits in front of it who can answer.</summary>
-    public bool Interactive { get; }
+    public bool Interactive { get; init; }
 
     /// <summary>Whether <c>--verbose</c> was passed.</summary>
     public bool Verbose { get; init; }
