@@ -55,12 +55,12 @@ internal sealed class WorkflowRunner(CommandContext context)
             state = await workflow.RefreshAsync(state, null, cancel);
             while (workflow.Plan(state).Where(s => done.TrueForAll(d => d.Key != s.Key)).ToList() is [Step step, ..] left)
             {
-                if (!IsCovered(step, approved))
-                    approved.AddRange(ConfirmAgain(left, done.Count + 1));
                 string number = $"step {done.Count + 1} of {done.Count + left.Count}";
                 (string name, string remedy, object? data) = workflow.Checkpoint(state);
                 record = new(workflow.Kind, name, remedy, started, $"{number}: {step.Title}", JsonSerializer.SerializeToElement(data));
                 await RecordAsync(workflow.Kind, [record], cancel);
+                if (!IsCovered(step, approved))
+                    approved.AddRange(ConfirmAgain(left, done.Count + 1));
                 Report.Line(number, step.Brief);
                 bool counts = await TakeAsync(step, deferred, cancel);
                 if (counts)
