@@ -1,7 +1,9 @@
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Commands;
-using HAPostgres.Runtime.Commands.Restore;
+using HAPostgres.Runtime.Hosts;
 using HAPostgres.Runtime.Output;
+using HAPostgres.Runtime.Workflows;
+using HAPostgres.Runtime.Workflows.Restore;
 using HAPostgres.Testing;
 using Xunit;
 
@@ -63,6 +65,44 @@ public class RestoreCommandTests
             );
         });
 
+    [Fact]
+    public void The_leader_stops_last_even_if_another_member_is_restored() =>
+        VirtualTime.Run(static async clock =>
+        {
+            using InMemoryCluster cluster = await UpAsync(clock);
+            List<string> changes = cluster.Record();
+            await cluster.RunAsync(RestoreCommand.Definition, "--member", "patroni-b", "--confirm", "orders");
+            Assert.Equal(
+                ["update orders_patroni-b", "update orders_patroni-c", "update orders_patroni-a"],
+                changes.Where(static c => c.StartsWith("update orders_patroni", StringComparison.Ordinal)).Distinct()
+            );
+        });
+
+    /// <summary>That release scaled the members to 0 and recorded nothing.</summary>
+    [Fact]
+    public void A_restore_that_c8723b09_left_unfinished_is_completed() =>
+        VirtualTime.Run(static async clock =>
+        {
+            using InMemoryCluster cluster = await UpAsync(clock);
+            using CommandContext context = cluster.Open(Manifest);
+            foreach (string member in CommandRun.Members)
+                await ServiceScale.SetAsync(context, $"orders_{member}", 0, CancellationToken.None);
+            cluster.Settle();
+            await cluster.RunAsync(RestoreCommand.Definition, "--member", "patroni-a", "--maintenance-unseen", "--confirm", "orders");
+            Assert.Equal(["restore a", "aside b", "aside c"], cluster.Repository.Done);
+            Assert.Equal(CommandRun.Members, cluster.Patroni.Running);
+        });
+
+    [Fact]
+    public void The_guard_of_the_origin_accepts_a_dry_run() =>
+        VirtualTime.Run(static async clock =>
+        {
+            using InMemoryCluster cluster = await UpAsync(clock);
+            using CommandContext context = cluster.Open(Manifest);
+            string[] arguments = ["--to", context.Artifacts.FullPath, "--dry-run"];
+            await cluster.RefusesAsync(ExitCode.BadUsage, "artifacts of orders itself", RestoreCommand.Definition, arguments);
+        });
+
     /// <summary>Swarm says "running" of its task for a day.</summary>
     [LongFact]
     public void A_restore_whose_host_is_lost_ends_and_the_other_members_go_on() =>
@@ -121,15 +161,13 @@ public class RestoreCommandTests
                     {
                         Report = new Reporter(json: true, TextWriter.Null, TextWriter.Null, redirected: true),
                     };
-            Task<ExitCode> restore = RestoreIntoOther.RunAsync(
-                origin,
-                copy,
-                new RestoreRequest { Confirm = typed },
+            Task<Outcome<RestoreState>> restore = new WorkflowRunner(copy).RunAsync(
+                new RestoreWorkflow(copy, new(typed), origin),
                 TestContext.Current.CancellationToken
             );
             if (typed?.Trim() == "orders")
             {
-                Assert.Equal(ExitCode.Success, await restore);
+                Assert.Equal("archive into backup-c", (await restore).Steps[^1].Title);
                 // The copy's own archive has a fourth timeline, and that of the cluster that was backed up three.
                 Assert.Equal("4", asked["HAPG_LAST_TIMELINE"]);
                 return;

@@ -1,6 +1,7 @@
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Commands;
 using HAPostgres.Runtime.Hosts;
+using HAPostgres.Runtime.Workflows.Restore;
 using HAPostgres.Testing;
 using Xunit;
 
@@ -77,7 +78,7 @@ public class RestoreInterruptionTests
                 changes.AddRange(made);
             }
         );
-        // From the creation of the first record until before the creation of the last, which is empty.
+        // From the creation of the first record until before the creation of the last.
         int first = changes.FindIndex(IsRecord),
             last = changes.FindLastIndex(IsRecord);
         int[] steps = [.. Enumerable.Range(first, last - first).Where(i => !InterruptionTests.IsLook(changes[i]))];
@@ -98,7 +99,7 @@ public class RestoreInterruptionTests
         }
 
         static bool IsRecord(string change) =>
-            change.StartsWith("create", StringComparison.Ordinal) && change.Contains(" orders_restore_", StringComparison.Ordinal);
+            change.StartsWith("create", StringComparison.Ordinal) && change.Contains(" orders_journal_", StringComparison.Ordinal);
 
         void Run(Func<InMemoryCluster, SortedDictionary<string, string>, Task> test) =>
             VirtualTime.Run(async clock =>
@@ -156,6 +157,8 @@ public class RestoreInterruptionTests
     private static async Task<bool?> RecordAsync(InMemoryCluster cluster)
     {
         using CommandContext context = cluster.Open(cluster.Manifest);
-        return (await Backups.UnfinishedRestore.ReadAsync(context, CancellationToken.None))?.CanAbandon;
+        return UnfinishedRestore
+            .Of(await UnfinishedOperation.FindAsync(context, OperationKind.Restore, CancellationToken.None))
+            ?.CanAbandon;
     }
 }

@@ -165,8 +165,7 @@ public class StandbyCommandTests
             int failovers = cluster.Patroni.Failovers;
             CommandAnswer answer = await cluster.RunAsync(DemoteCommand.Definition, "--yes");
             Assert.Equal((ExitCode.Success, "orders"), (answer.ExitCode, answer.Text("follows")));
-            Assert.Equal(leader, running[1]);
-            Assert.Equal("", running[2]);
+            Assert.Equal([leader, ""], running.Distinct().Skip(1).Take(2));
             Assert.Equal(failovers, cluster.Patroni.Failovers);
             Assert.True(cluster.Patroni.IsStandby);
             Assert.Equal("upstream.orders.internal", (string?)cluster.Patroni.Dynamic["standby_cluster"]!["host"]);

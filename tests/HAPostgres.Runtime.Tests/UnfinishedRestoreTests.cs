@@ -1,11 +1,10 @@
 using System.Text.Json;
-using HAPostgres.Runtime.Backups;
 using HAPostgres.Runtime.Cli;
 using HAPostgres.Runtime.Client;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Commands;
-using HAPostgres.Runtime.Commands.Restore;
 using HAPostgres.Runtime.Output;
+using HAPostgres.Runtime.Workflows.Restore;
 using HAPostgres.Testing;
 using Xunit;
 
@@ -79,10 +78,13 @@ public class UnfinishedRestoreTests
                     Assert.Contains("is unfinished", (await Assert.ThrowsAsync<DeployException>(call)).Message, StringComparison.Ordinal);
                 Assert.Equal(before, cluster.Picture());
 
-                JsonElement shown = (await cluster.RunAsync(StatusCommand.Definition)).Json.GetProperty("unfinishedRestores")[0];
+                JsonElement shown = (await cluster.RunAsync(StatusCommand.Definition)).Json.GetProperty("unfinished")[0];
                 Assert.Equal(
-                    ("the restore point P", canAbandon),
-                    (shown.GetProperty("target").GetString(), shown.GetProperty("canAbandon").GetBoolean())
+                    ("restore", canAbandon),
+                    (
+                        shown.GetProperty("operation").GetString(),
+                        shown.GetProperty("remedy").GetString()!.Contains("--abandon", StringComparison.Ordinal)
+                    )
                 );
                 using StringWriter text = new();
                 using CommandContext context = cluster.Open(cluster.Manifest) with
@@ -100,18 +102,18 @@ public class UnfinishedRestoreTests
         VirtualTime.Run(static async clock =>
         {
             using InMemoryCluster cluster = await RestoreCommandTests.UpAsync(clock);
-            Assert.Equal(0, (await cluster.RunAsync(StatusCommand.Definition)).Json.GetProperty("unfinishedRestores").GetArrayLength());
+            Assert.Equal(0, (await cluster.RunAsync(StatusCommand.Definition)).Json.GetProperty("unfinished").GetArrayLength());
             using CommandContext context = cluster.Open(cluster.Manifest);
-            await new StoredList<object>(context, "restore").ChangeAsync(static _ => [new { Id = "1" }], CancellationToken.None);
+            await new StoredList<object>(context, "journal").ChangeAsync(static _ => [new { Id = "1" }], CancellationToken.None);
             await cluster.RefusesAsync(ExitCode.PreconditionMissing, "may be unfinished", DeployCommand.Definition, "--maintenance-unseen");
             await cluster.RefusesAsync(ExitCode.PreconditionMissing, "may be unfinished", RestoreCommand.Definition, "--confirm", "orders");
             CommandAnswer status = await cluster.RunAsync(StatusCommand.Definition);
-            Assert.Equal(JsonValueKind.Null, status.Json.GetProperty("unfinishedRestores").ValueKind);
+            Assert.Equal(JsonValueKind.Null, status.Json.GetProperty("unfinished").ValueKind);
             Assert.Contains(
                 status.Strings("gaps"),
-                static g => g!.StartsWith("the record of unfinished restores", StringComparison.Ordinal)
+                static g => g!.StartsWith("the record of unfinished operations", StringComparison.Ordinal)
             );
-            Assert.Contains("the record of unfinished restores", $"{await DoctorAsync(cluster)}", StringComparison.Ordinal);
+            Assert.Contains("the record of unfinished operations", $"{await DoctorAsync(cluster)}", StringComparison.Ordinal);
         });
 
     [Fact]
@@ -180,7 +182,7 @@ public class UnfinishedRestoreTests
                 cluster.Swarm.Objects.RemoveConfig(
                     cluster
                         .Swarm.Objects.ListConfigs()
-                        .Single(static c => c.Spec!.Name!.StartsWith("orders_restore_", StringComparison.Ordinal))
+                        .Single(static c => c.Spec!.Name!.StartsWith("orders_journal_", StringComparison.Ordinal))
                         .ID!
                 );
                 cluster.Repository.Faults["restore"] = "PostgreSQL did not recover";
@@ -253,12 +255,11 @@ public class UnfinishedRestoreTests
         {
             using InMemoryCluster cluster = await RestoreCommandTests.UpAsync(clock);
             using CommandContext context = cluster.Open(cluster.Manifest);
-            RestoreSource own = await RestoreCommand.SourceAsync(context, CancellationToken.None),
-                stock = own with { Cluster = own.Cluster with { Name = "stock" } };
-            RestoreWorkflow workflow = new(context);
-            UnfinishedRestore planned = await workflow.PlanAsync(new RestoreRequest(), own, CancellationToken.None);
-            await (planned with { From = "stock" }).SaveAsync(context, CancellationToken.None);
-            await MemberFence.FenceAllAsync(context, CancellationToken.None);
+            await KillAsync(cluster, Swapped);
+            UnfinishedOperation record = (await UnfinishedOperation.ReadAsync(context, CancellationToken.None))[0];
+            (string name, string remedy, object? data) = (UnfinishedRestore.Of(record)! with { From = "stock" }).Checkpoint("orders");
+            record = record with { Name = name, Remedy = remedy, Data = JsonSerializer.SerializeToElement(data) };
+            await UnfinishedOperation.Journal(context).ChangeAsync(_ => [record], CancellationToken.None);
             DeployException refused = await cluster.RefusesAsync(
                 ExitCode.Failed,
                 "of stock",
@@ -267,7 +268,8 @@ public class UnfinishedRestoreTests
                 "orders"
             );
             Assert.Contains("'restore --to orders' for stock", refused.Remedy, StringComparison.Ordinal);
-            Assert.Equal("stock", (await workflow.PlanAsync(new RestoreRequest(), stock, CancellationToken.None)).From);
+            RestoreWorkflow workflow = new(context, new("orders"), context with { Topology = context.Topology with { Name = "stock" } });
+            Assert.Equal("stock", (await workflow.ObserveAsync(record, CancellationToken.None)).Restore.From);
         });
 
     [Fact]

@@ -97,6 +97,7 @@ internal sealed class InMemoryCluster : IDisposable
         (Manifest, _topology, _dynamic) = (manifest, topology, rendered.Dynamic);
         Etcd ??= new InMemoryEtcd(topology, m => TaskOf(m) is not null, () => Patroni.Leader)
         {
+            Read = key => key.EndsWith("/config", StringComparison.Ordinal) ? Patroni.Dynamic.ToJsonString() : "",
             Written = (key, value) =>
             {
                 if (key.EndsWith("/config", StringComparison.Ordinal))

@@ -26,6 +26,9 @@ internal sealed class InMemoryEtcd(ClusterTopology topology, Func<string, bool> 
     /// <summary>Gets each key that is written, and its value.</summary>
     public Action<string, string> Written { get; set; } = static (_, _) => { };
 
+    /// <summary>Returns the value of a key.</summary>
+    public Func<string, string> Read { get; set; } = static _ => "";
+
     public bool HasQuorum => _members.Count(m => m.Votes && Healthy(m)) > _members.Count(static m => m.Votes) / 2;
 
     /// <summary>The first members found the cluster that their settings name.</summary>
@@ -71,6 +74,8 @@ internal sealed class InMemoryEtcd(ClusterTopology topology, Func<string, bool> 
             return new JobAnswer("", 1, refused);
         Settle();
         List<string> lines = [$"list|{List()}"];
+        if (job["HAPG_CHANGE"].Split(' ') is ["get", var key, _])
+            lines.Insert(0, $"value|{Read(key)}");
         foreach (string endpoint in job.Words("HAPG_ENDPOINTS"))
         {
             Member? member = Answers(endpoint);
@@ -89,7 +94,7 @@ internal sealed class InMemoryEtcd(ClusterTopology topology, Func<string, bool> 
             return "etcdserver: mvcc: database space exceeded";
         switch (change)
         {
-            case []:
+            case [] or ["get", _, "--print-value-only"]:
                 return null;
             case ["put", var key]:
                 Written(key, value);

@@ -92,7 +92,8 @@ internal static class ClusterGuard
         // Members that an operation has stopped cannot report maintenance mode.
         if (request.Guard.Maintenance != InMaintenance.Allowed && !offline)
             Refuse(context, request, await MaintenanceMode.LookAsync(context, services, cancel));
-        if (request.Guard.RefusedInRollout)
+        // The service updates of an unfinished operation must not keep it from resuming.
+        if (request.Guard.RefusedInRollout && !(offline && request.Guard.Operation is not null))
             await RefuseInRolloutAsync(context, request, cancel);
         return services;
     }

@@ -4,7 +4,8 @@ using System.Globalization;
 using HAPostgres.Runtime.Backups;
 using HAPostgres.Runtime.Cli;
 using HAPostgres.Runtime.Cluster;
-using HAPostgres.Runtime.Commands.Restore;
+using HAPostgres.Runtime.Workflows.Members;
+using HAPostgres.Runtime.Workflows.Restore;
 
 namespace HAPostgres.Runtime.Commands;
 
@@ -79,7 +80,7 @@ internal static class RestoreCommand
         "it stops all members, and Patroni would not start them again"
     )
     {
-        WhileUnfinished = WhileUnfinished.Allowed,
+        Operation = OperationKind.Restore,
     };
 
     public static CommandDefinition Definition { get; } =
@@ -92,11 +93,27 @@ internal static class RestoreCommand
         {
             Guard = s_guard,
             LesserGuard = static parsed =>
-                parsed.GetValue(s_verify) || parsed.GetValue(s_to) is not null ? CommandGuard.Reads
+                parsed.GetValue(s_verify) ? CommandGuard.Reads
+                // The full guard applies to the other cluster.
+                : parsed.GetValue(s_to) is not null ? CommandGuard.Reads with { Operation = OperationKind.Restore }
                 // An unfinished restore may still need the data that --discard deletes.
-                : parsed.GetValue(s_discard) ? s_guard with { WhileUnfinished = WhileUnfinished.IfOnline }
+                : parsed.GetValue(s_discard) ? s_guard with { Operation = null }
                 : null,
-            Options = [s_time, s_name, s_position, s_backup, s_member, s_to, s_toSecrets, s_verify, s_discard, s_abandon, s_confirm],
+            Options =
+            [
+                s_time,
+                s_name,
+                s_position,
+                s_backup,
+                s_member,
+                s_to,
+                s_toSecrets,
+                s_verify,
+                s_discard,
+                s_abandon,
+                s_confirm,
+                GuardOptions.DryRun,
+            ],
             Examples =
             [
                 "restore --time \"2026-11-30 10:41:59+00\"    restore to a point in time",
@@ -110,25 +127,67 @@ internal static class RestoreCommand
 
     private static async Task<ExitCode> RunAsync(CommandContext context, ParseResult parsed, CancellationToken cancel)
     {
-        RestoreRequest request = new()
+        RestoreRequest request = new(parsed.GetValue(s_confirm), Target(parsed), parsed.GetValue(s_member));
+        if (parsed.GetValue(s_verify))
         {
-            Target = Target(parsed),
-            Member = parsed.GetValue(s_member),
-            Verify = parsed.GetValue(s_verify),
-            Discard = parsed.GetValue(s_discard),
-            Abandon = parsed.GetValue(s_abandon),
-            Confirm = parsed.GetValue(s_confirm),
-        };
+            ExitCode result = await Verification.RunAsync(context, cancel);
+            if (result == ExitCode.Success)
+                context.Report.Good("verification", "all repositories passed");
+            else
+                context.Report.Bad("verification", "at least one repository did not pass");
+            return result;
+        }
+        if (parsed.GetValue(s_discard))
+        {
+            context.Report.ConfirmTyped(
+                "The data directories that previous restores kept will be deleted on every host.",
+                context.Topology.Name,
+                request.Confirm
+            );
+            await new MemberData(context).DiscardAsync(cancel);
+            context.Report.Good("discarded", $"the data that previous restores of {context.Topology.Name} kept");
+            context.Report.Json(new { Discarded = true });
+            return ExitCode.Success;
+        }
         if (parsed.GetValue(s_to) is not { } to)
-            return await RunAsync(context, request, cancel);
+            return await RunOnAsync(context, null, cancel);
         using CommandContext other = OtherCluster.Open(context, to, parsed.GetValue(s_toSecrets));
-        return await ClusterGuard.RunAsync(
-            other,
-            GuardOptions.Read(Definition.Guard, Name, parsed),
-            token => request.Abandon ? RunAsync(other, request, token) : RestoreIntoOther.RunAsync(context, other, request, token),
-            cancel
-        );
+        return await ClusterGuard.RunAsync(other, GuardOptions.Read(s_guard, Name, parsed), t => RunOnAsync(other, context, t), cancel);
+
+        Task<ExitCode> RunOnAsync(CommandContext target, CommandContext? origin, CancellationToken token) =>
+            parsed.GetValue(s_abandon)
+                ? OperationOutput.RunAsync(
+                    target,
+                    new AbandonRestoreWorkflow(target, request.Confirm),
+                    _ =>
+                        (
+                            "abandoned",
+                            $"{target.Topology.Name} runs with the data that it had before the restore",
+                            new { Abandoned = true }
+                        ),
+                    token
+                )
+                : OperationOutput.RunAsync(
+                    target,
+                    new RestoreWorkflow(target, request, origin),
+                    o => Result(target.Topology.Name, o.State.Restore),
+                    token
+                );
     }
+
+    private static (string, string, object) Result(string cluster, UnfinishedRestore done) =>
+        (
+            "restored",
+            $"{cluster} is restored to {done.Target.Text}, from {done.BackupText}",
+            new
+            {
+                Restored = done.Target.Text,
+                done.From,
+                To = cluster,
+                Leader = done.Member,
+                done.Path.Backup,
+            }
+        );
 
     /// <exception cref="DeployException">More than one target is given, or options exclude each other.</exception>
     private static RestoreTarget? Target(ParseResult parsed)
@@ -187,124 +246,4 @@ internal static class RestoreCommand
         result.AddError($"'{text}' is not a time with a UTC offset. Use the format \"2026-11-30 10:42:00+00\".");
         return null;
     }
-
-    public static async Task<ExitCode> RunAsync(CommandContext context, RestoreRequest request, CancellationToken cancel)
-    {
-        ClusterTopology topology = context.Topology;
-        if (request.Verify)
-        {
-            ExitCode result = await Verification.RunAsync(context, cancel);
-            if (result == ExitCode.Success)
-                context.Report.Good("verification", "all repositories passed");
-            else
-                context.Report.Bad("verification", "at least one repository did not pass");
-            return result;
-        }
-        if (request.Discard)
-        {
-            context.Report.ConfirmTyped(
-                "The data directories that previous restores kept will be deleted on every host.",
-                topology.Name,
-                request.Confirm
-            );
-            await new InPlaceRestore(context).DiscardAsync(cancel);
-            context.Report.Good("discarded", $"the data that previous restores of {topology.Name} kept");
-            context.Report.Json(new { Discarded = true });
-            return ExitCode.Success;
-        }
-        if (request.Abandon)
-        {
-            await new RestoreWorkflow(context).AbandonAsync(request.Confirm, cancel);
-            context.Report.Json(new { Abandoned = true });
-            return ExitCode.Success;
-        }
-        UnfinishedRestore done = await RestoreAsync(context, request, cancel);
-        context.Report.Json(
-            new
-            {
-                Restored = done.Target.Text,
-                Leader = done.Member,
-                done.Path.Backup,
-            }
-        );
-        return ExitCode.Success;
-    }
-
-    /// <exception cref="DeployException">It was not confirmed, the target cannot be reached, or a member did not come back.</exception>
-    public static async Task<UnfinishedRestore> RestoreAsync(CommandContext context, RestoreRequest request, CancellationToken cancel)
-    {
-        ClusterTopology topology = context.Topology;
-        RestoreSource source = await SourceAsync(context, cancel);
-        RestoreWorkflow workflow = new(context);
-        UnfinishedRestore restore = await workflow.PlanAsync(request, source, cancel);
-        ArchiveOwnership archives = new(context);
-        string others = await archives.LookAsync(cancel);
-        workflow.Confirm(
-            restore,
-            $"All members of {topology.Name} will stop, and the cluster will be restored to {restore.Target.Text}, from "
-                + $"{Origin(restore.Path)}. Later writes will be lost. The current data directories are renamed and kept. "
-                + $"{restore.Member} is restored first and becomes the leader.{others}{archives.Unseen}",
-            request.Confirm
-        );
-        await archives.LeaveAsync(cancel);
-        return await workflow.RunAsync(restore, source, () => archives.TakeAsync(cancel), cancel);
-    }
-
-    /// <summary>Where the backups of a cluster are read, and with what.</summary>
-    /// <exception cref="DeployException">It has none.</exception>
-    public static async Task<RestoreSource> SourceAsync(CommandContext context, CancellationToken cancel)
-    {
-        BackupProbe.Stated(context.Topology);
-        return new(context.Topology, await BackupProbe.ContainerAsync(context, context.Topology.Patroni.Members[0].Name, cancel));
-    }
-
-    /// <summary>What a restore begins with, for the one who confirms it.</summary>
-    public static string Origin(RecoveryPath path) =>
-        $"backup {path.Backup} in {path.Repository}"
-        + (path.Damaged ? ", which CONTAINS CORRUPT PAGES (the repository's 'logs' list the files)" : "")
-        + (path.Bad.Length > 0 ? $", which FAILED VERIFICATION ({path.Bad})" : "");
-
-    /// <summary>The member to restore first: the one that is named, or the leader.</summary>
-    /// <exception cref="DeployException">It may not lead, or it could not be seen which one leads.</exception>
-    public static async Task<PatroniMember> FirstAsync(CommandContext context, string? name, CancellationToken cancel)
-    {
-        ClusterTopology topology = context.Topology;
-        if (name is not null)
-            return topology.Patroni.Members.FirstOrDefault(m => m.Name == name && m.MayLead)
-                ?? throw new DeployException(
-                    ExitCode.BadUsage,
-                    $"{name} is not a member that can become the leader.",
-                    "Eligible members: "
-                        + $"{string.Join(", ", topology.Patroni.Members.Where(static m => m.MayLead).Select(static m => m.Name))}."
-                );
-        if (!(await context.Observer.LookAsync(cancel)).IsSeen(out ClusterView? view, out string? reason))
-            throw new DeployException(
-                ExitCode.PreconditionMissing,
-                $"The leader is restored first by default, but the cluster state could not be read: {reason}.",
-                "Specify the member to restore first with --member NAME."
-            );
-        string? leader = view.Leader?.Name;
-        return topology.Patroni.Members.FirstOrDefault(m => m.Name == leader) ?? topology.Patroni.Members.First(static m => m.MayLead);
-    }
-}
-
-internal sealed record RestoreRequest
-{
-    /// <summary>Null for the target of the unfinished restore or, if there is none, for the end of the archive.</summary>
-    public RestoreTarget? Target { get; init; }
-
-    /// <summary>The member to restore first; null for the leader.</summary>
-    public string? Member { get; init; }
-
-    /// <summary>Whether to prove the repositories, and restore nothing of the cluster.</summary>
-    public bool Verify { get; init; }
-
-    /// <summary>Whether to delete what restores put aside, instead of a restore.</summary>
-    public bool Discard { get; init; }
-
-    /// <summary>Whether to abandon the unfinished restore.</summary>
-    public bool Abandon { get; init; }
-
-    /// <summary>The name of the cluster whose data is replaced, typed.</summary>
-    public string? Confirm { get; init; }
 }

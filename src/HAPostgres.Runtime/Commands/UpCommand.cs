@@ -1,6 +1,8 @@
 using System.CommandLine;
-using HAPostgres.Runtime.Backups;
 using HAPostgres.Runtime.Cli;
+using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Workflows;
+using HAPostgres.Runtime.Workflows.Restore;
 
 namespace HAPostgres.Runtime.Commands;
 
@@ -35,13 +37,13 @@ internal static class UpCommand
                         $"Use --restore {context.Topology.Name}."
                     );
                 // If the restore of a previous 'up --restore' is unfinished, the cluster is already deployed.
-                if (await UnfinishedRestore.ReadAsync(context, cancel) is null)
+                if (await UnfinishedOperation.FindAsync(context, OperationKind.Restore, cancel) is null)
                 {
                     await SetupCommand.RunAsync(context, parsed.GetValue(SetupCommand.TakeData) ?? [], cancel);
                     await DeployCommand.RunAsync(context, DeployCommand.Read(parsed, s_confirm), cancel);
                 }
                 if (restore is not null)
-                    await RestoreCommand.RestoreAsync(context, new RestoreRequest { Confirm = restore }, cancel);
+                    await new WorkflowRunner(context).RunAsync(new RestoreWorkflow(context, new(restore)), cancel);
                 context.Report.Step("Verifying the cluster");
                 return await VerifyCommand.RunAsync(context, cancel);
             }
@@ -49,7 +51,7 @@ internal static class UpCommand
         {
             Guard = new(true, InMaintenance.RefusedWhenSeen, false, "Patroni would not start PostgreSQL on a restarted member"),
             LesserGuard = static parsed =>
-                parsed.GetValue(s_restore) is null ? null : Definition!.Guard with { WhileUnfinished = WhileUnfinished.Allowed },
+                parsed.GetValue(s_restore) is null ? null : Definition!.Guard with { Operation = OperationKind.Restore },
             NeedsStack = true,
             Options =
             [

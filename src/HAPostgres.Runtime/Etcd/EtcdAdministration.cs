@@ -81,15 +81,18 @@ internal sealed class EtcdAdministration(CommandContext context)
             );
     }
 
-    /// <summary>Writes a key. A value may hold blanks, so it is no argument.</summary>
-    public async Task PutAsync(string key, string value, CancellationToken cancel)
+    /// <summary>Reads a key whose value is one line, and writes the changed value.</summary>
+    public async Task UpdateAsync(string key, Func<string, string> change, CancellationToken cancel)
     {
         string[] names = [.. Topology.Etcd.Members.Select(static m => m.Name)];
-        SwarmJobResult result = await RunAsync(names, $"put {key}", null, s_changePatience, stored: false, cancel, value);
-        if (!result.Succeeded)
+        SwarmJobResult result = await RunAsync(names, $"get {key} --print-value-only", null, s_changePatience, stored: false, cancel);
+        string? value = result.Lines.Select(static l => l.Split('|', 2)).FirstOrDefault(static r => r is ["value", not ""])?[1];
+        if (value is not null)
+            result = await RunAsync(names, $"put {key}", null, s_changePatience, stored: false, cancel, change(value));
+        if (value is null || !result.Succeeded)
             throw new DeployException(
                 ExitCode.Failed,
-                $"Could not write etcd key {key}: {result.Error}.",
+                $"Could not update etcd key {key}: {(result.Succeeded ? "it does not exist" : result.Error)}.",
                 "Run 'status' to check the etcd members."
             );
     }

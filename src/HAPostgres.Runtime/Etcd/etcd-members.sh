@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Makes HAPG_CHANGE, arguments of etcdctl, where there is one; HAPG_VALUE is what a "put" writes. Then writes "list|JSON", once, and for
 # each of HAPG_ENDPOINTS "member|ENDPOINT|healthy|STATUS in JSON". Tried on one member after the other. A change that was made already, by
-# an earlier try whose answer was lost, is no error.
+# an earlier try whose answer was lost, is no error. A "get" first writes "value|VALUE".
 # With HAPG_STORED also "stored|ENDPOINT|JSON" for each member as the database of that endpoint has it, which need not be what the list says
 # (etcd issue 19557), and "read|ENDPOINT" once its database was read to its end.
 
@@ -51,6 +51,7 @@ while [ -n "$HAPG_CHANGE" ]; do
   ((SECONDS < end)) || give_up
   sleep 1
 done
+[[ $HAPG_CHANGE != "get "* ]] || echo "value|$output"
 HAPG_AT=
 until anywhere member list -w json; do
   ((SECONDS < end)) || give_up

@@ -1,6 +1,5 @@
 using Docker.DotNet.Models;
 using HAPostgres.Runtime.Cluster;
-using HAPostgres.Runtime.Output;
 
 namespace HAPostgres.Runtime.Hosts;
 
@@ -19,20 +18,6 @@ internal static class ServiceScale
             },
             cancel
         );
-
-    /// <summary>
-    /// Starts the members of Patroni again after a command that had stopped them has failed, also where Ctrl-C ended it: a cluster that is
-    /// stopped helps nobody.
-    /// </summary>
-    public static async Task StartAgainAsync(CommandContext context)
-    {
-        foreach (string member in context.Topology.Patroni.Members.Select(static m => m.Name))
-            await Cleanup.TryAsync(
-                context.Report,
-                $"could not start {member} (run 'deploy' to start it)",
-                () => SetAsync(context, $"{context.Topology.Name}_{member}", 1, CancellationToken.None)
-            );
-    }
 
     /// <summary>Waits until no container of the service runs on a host that can be reached.</summary>
     public static async Task EndedAsync(CommandContext context, string service, CancellationToken cancel)

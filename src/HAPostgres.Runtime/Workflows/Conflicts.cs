@@ -7,12 +7,12 @@ namespace HAPostgres.Runtime.Workflows;
 internal static class Conflicts
 {
     /// <summary>Whether the operation stops the members and decides with which data or role they start again.</summary>
-    public static bool IsOffline(OperationKind operation) => operation is Restore or Demote;
+    public static bool IsOffline(OperationKind operation) => operation is OperationKind.Restore or Demote;
 
     public static bool Allows(OperationKind unfinished, OperationKind next) =>
         Replaces(unfinished, next)
         // An emergency cannot wait for a rolling change, which can be resumed afterwards.
-        || (unfinished, next) is (Deploy or Rotation or Promote or Restart, Stop or Start or Restore or Promote);
+        || (unfinished, next) is (Deploy or Rotation or Promote or Restart, Stop or Start or OperationKind.Restore or Promote or Demote);
 
     /// <summary>Whether <paramref name="next"/> takes the place of the unfinished operation.</summary>
     public static bool Replaces(OperationKind unfinished, OperationKind next) =>

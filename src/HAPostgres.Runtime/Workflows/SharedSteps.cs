@@ -1,8 +1,10 @@
 using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Etcd;
 using HAPostgres.Runtime.Hosts;
 using HAPostgres.Runtime.Patroni;
 using HAPostgres.Runtime.Planning;
 using HAPostgres.Runtime.Proxies;
+using HAPostgres.Runtime.Workflows.Members;
 
 namespace HAPostgres.Runtime.Workflows;
 
@@ -12,17 +14,59 @@ internal sealed class SharedSteps(CommandContext context)
     /// <summary>Stops services and waits until their containers have exited.</summary>
     /// <param name="stop">Changes one service so that it has no tasks.</param>
     public Step Stop(string subject, Effect effect, IReadOnlyList<string> services, Func<string, CancellationToken, Task> stop) =>
+        new("stop", subject, $"stop {subject}", effect, cancel => StopAsync(services, stop, cancel));
+
+    /// <summary>Stops and fences the members. The leader stops last, because it would hand over its role to a running replica.</summary>
+    public Step StopMembers(IEnumerable<DeployedMember> members, string? leader) =>
         new(
             "stop",
-            subject,
-            $"stop {subject}",
-            effect,
+            "members",
+            "stop all members",
+            Effect.RestartOfLeader,
             async cancel =>
             {
-                foreach (string service in services)
-                    await stop(service, cancel);
-                foreach (string service in services)
-                    await ServiceScale.EndedAsync(context, service, cancel);
+                foreach (var group in members.GroupBy(m => m.Name == leader, static m => m.Service.Spec!.Name!).OrderBy(static g => g.Key))
+                    await StopAsync([.. group], (service, token) => MemberFence.FenceAsync(context, service, token), cancel);
+            }
+        );
+
+    public Step StartMembers(string subject, IEnumerable<DeployedMember> members) =>
+        new("start", subject, $"start {subject}", Effect.Nothing, cancel => MemberFence.ReleaseAsync(context, members, cancel));
+
+    /// <summary>Renames the data directories of stopped members, so that they copy the data when they start.</summary>
+    /// <param name="start">Whether each member then starts, even if another member's host is down.</param>
+    public Step RenameData(string subject, IReadOnlyList<DeployedMember> members, string id, bool start) =>
+        new(
+            "rename-data",
+            subject,
+            $"rename the data directories of {subject}{(start ? " and start them" : "")}",
+            Effect.DataAtRisk,
+            async cancel =>
+            {
+                Task[] moves = [.. members.Select(m => new MemberData(context).RunAsync(m.Name, "aside", id, cancel))];
+                await Task.WhenAny(Task.WhenAll(moves));
+                await MemberFence.ReleaseAsync(context, members.Where((_, i) => start && moves[i].IsCompletedSuccessfully), cancel);
+                await Task.WhenAll(moves);
+                context.Report.Line("kept", $"the previous data is in data.before-{id} on each member; 'restore --discard' deletes it");
+            }
+        );
+
+    /// <summary>
+    /// Patroni does not promote a member that is behind the position in etcd or was not synchronous. It also rejects data whose system
+    /// identifier differs from the key "initialize".
+    /// </summary>
+    public Step ClearPatroniState() =>
+        new(
+            "clear-state",
+            "etcd",
+            "clear Patroni's state in etcd",
+            Effect.Nothing,
+            async cancel =>
+            {
+                string[] names = [.. context.Topology.Etcd.Members.Select(static m => m.Name)];
+                string prefix = $"{context.Topology.Patroni.Namespace}/{context.Topology.Patroni.Scope}";
+                foreach (string key in new[] { "leader", "status", "sync", "failover", "initialize" })
+                    await new EtcdAdministration(context).ChangeAsync(names, $"del {prefix}/{key}", at: null, cancel);
             }
         );
 
@@ -67,4 +111,12 @@ internal sealed class SharedSteps(CommandContext context)
             SpanName = "ports",
             DefersFailure = true,
         };
+
+    private async Task StopAsync(IReadOnlyList<string> services, Func<string, CancellationToken, Task> stop, CancellationToken cancel)
+    {
+        foreach (string service in services)
+            await stop(service, cancel);
+        foreach (string service in services)
+            await ServiceScale.EndedAsync(context, service, cancel);
+    }
 }

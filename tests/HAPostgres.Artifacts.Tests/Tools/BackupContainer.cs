@@ -1,5 +1,6 @@
-using HAPostgres.Runtime.Commands.Restore;
 using HAPostgres.Runtime.Swarm;
+using HAPostgres.Runtime.Workflows.Members;
+using HAPostgres.Runtime.Workflows.Restore;
 using YamlDotNet.RepresentationModel;
 
 namespace HAPostgres.Artifacts.Tests.Tools;
@@ -202,10 +203,10 @@ internal static class BackupContainer
             .Replace("upstream.orders-dr.internal", $"{name}.{topology.Domain}", StringComparison.Ordinal)
             .Replace($"repo1-host-{port}", $"repo1-host-{other}", StringComparison.Ordinal)
             .Replace("/run/secrets", "/tmp/secrets", StringComparison.Ordinal);
-        files["/recovery-path.sh"] = InPlaceRestore.PathScript;
-        files["/restore.sh"] = InPlaceRestore.RestoreScript;
+        files["/recovery-path.sh"] = Recovery.PathScript;
+        files["/restore.sh"] = Recovery.RestoreScript;
         foreach (string file in new[] { "aside.sh", "discard.sh", "undo.sh" })
-            files[$"/{file}"] = InPlaceRestore.DataScript(file);
+            files[$"/{file}"] = MemberData.Script(file);
         foreach (string file in new[] { "last-timeline.sh", "restore-point-note.sh" })
             files[$"/{file}"] = SwarmJobScripts.Read(file);
         (int code, string output) = await ToolImage.Run(

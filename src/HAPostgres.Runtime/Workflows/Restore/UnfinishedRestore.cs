@@ -1,9 +1,9 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using HAPostgres.Runtime.Backups;
 using HAPostgres.Runtime.Cluster;
-using HAPostgres.Runtime.Repositories;
 
-namespace HAPostgres.Runtime.Backups;
+namespace HAPostgres.Runtime.Workflows.Restore;
 
 [JsonConverter(typeof(JsonStringEnumConverter<RestoreStage>))]
 internal enum RestoreStage
@@ -18,14 +18,13 @@ internal enum RestoreStage
     Abandoning,
 }
 
-/// <summary>A restore as recorded in the swarm, from before its first change until after its last.</summary>
+/// <summary>The data of a restore's checkpoint.</summary>
 /// <param name="Id">Part of the name of the directory that keeps each member's previous data.</param>
 /// <param name="From">The cluster whose backups are restored.</param>
 /// <param name="Member">The member that is restored first and becomes the leader.</param>
 /// <param name="Replaces">Whether it replaced another unfinished restore, so that the members may have different data.</param>
 internal sealed record UnfinishedRestore(
     [property: JsonRequired] string Id,
-    [property: JsonRequired] DateTimeOffset Started,
     [property: JsonRequired] string From,
     [property: JsonRequired] RestoreTarget Target,
     [property: JsonRequired] RecoveryPath Path,
@@ -37,37 +36,20 @@ internal sealed record UnfinishedRestore(
     [JsonIgnore]
     public bool CanAbandon => Stage != RestoreStage.Restored && !Replaces;
 
-    /// <returns>Null if no restore is unfinished.</returns>
-    public static async Task<UnfinishedRestore?> ReadAsync(CommandContext context, CancellationToken cancel) =>
-        (await UnfinishedOperation.FindAsync(context, OperationKind.Restore, cancel))?.Data.Deserialize<UnfinishedRestore>();
+    /// <summary>Names the backup and its known defects.</summary>
+    [JsonIgnore]
+    public string BackupText =>
+        $"backup {Path.Backup} in {Path.Repository}"
+        + (Path.Damaged ? ", which CONTAINS CORRUPT PAGES (the repository's 'logs' list the files)" : "")
+        + (Path.Bad.Length > 0 ? $", which FAILED VERIFICATION ({Path.Bad})" : "");
 
-    public static Task ClearAsync(CommandContext context, CancellationToken cancel) =>
-        UnfinishedOperation.Journal(context).ChangeAsync(static all => all.Where(static o => o.Kind != OperationKind.Restore), cancel);
+    public static UnfinishedRestore? Of(UnfinishedOperation? operation) => operation?.Data.Deserialize<UnfinishedRestore>();
 
-    public async Task<UnfinishedRestore> SaveAsync(CommandContext context, CancellationToken cancel)
-    {
-        string cluster = context.Topology.Name;
-        UnfinishedOperation record = new(
-            OperationKind.Restore,
-            $"a restore of {cluster} to {Target.Text}",
-            Remedy(cluster),
-            Started,
-            $"{Stage}",
-            JsonSerializer.SerializeToElement(this)
-        );
-        await UnfinishedOperation
-            .Journal(context)
-            .ChangeAsync(all => [.. all.Where(static o => o.Kind != OperationKind.Restore), record], cancel);
-        return this;
-    }
-
-    /// <summary>A clause without a final period.</summary>
-    public string Describe(string cluster) =>
-        $"a restore of {cluster} to {Target.Text}{(From == cluster ? "" : $" of {From}")}, started at {StoredBackup.Utc(Started)}, "
-        + (Stage == RestoreStage.Abandoning ? "is not completely abandoned" : "is unfinished");
+    public Checkpoint Checkpoint(string cluster) =>
+        new($"a restore of {cluster} to {Target.Text}{(From == cluster ? "" : $" of {From}")}", Remedy(cluster), this);
 
     /// <summary>How to finish or abandon it.</summary>
-    public string Remedy(string cluster) =>
+    private string Remedy(string cluster) =>
         Stage == RestoreStage.Abandoning
             ? "Run 'restore --abandon' to start all members with their previous data."
             : $"If it is no longer running, run {(From == cluster ? "'restore'" : $"'restore --to {cluster}' for {From}")} to finish it. "

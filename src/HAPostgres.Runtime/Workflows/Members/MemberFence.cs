@@ -2,15 +2,15 @@ using Docker.DotNet.Models;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Hosts;
 
-namespace HAPostgres.Runtime.Commands.Restore;
+namespace HAPostgres.Runtime.Workflows.Members;
 
 /// <summary>
-/// Keeps members from running during a restore, with a placement constraint that no node satisfies. Swarm enforces it for any image, for
-/// hosts that are down, and for any number of replicas.
+/// Keeps members from running while their data or role changes, with a placement constraint that no node satisfies. Swarm enforces it for
+/// any image, for hosts that are down, and for any number of replicas.
 /// </summary>
 internal static class MemberFence
 {
-    private const string Constraint = "node.labels.hapostgres.restore-finished == true";
+    private const string Constraint = "node.labels.hapostgres.operation-finished == true";
 
     /// <summary>The deployed Patroni members. The manifest on this machine may list different ones.</summary>
     public static async Task<IReadOnlyList<DeployedMember>> MembersAsync(CommandContext context, CancellationToken cancel) =>
@@ -23,22 +23,19 @@ internal static class MemberFence
 
     public static bool IsFenced(this DeployedMember member) => Constraints(member.Service.Spec!).Contains(Constraint);
 
-    /// <summary>Stops all members, and waits until their containers have exited.</summary>
-    public static async Task FenceAllAsync(CommandContext context, CancellationToken cancel)
+    public static async Task FenceAsync(CommandContext context, string service, CancellationToken cancel)
     {
-        string[] services = [.. (await MembersAsync(context, cancel)).Select(static m => m.Service.Spec!.Name!)];
         // A separate update, so that 'docker service rollback' returns to a service without tasks.
-        foreach (string service in services)
-            await ServiceScale.SetAsync(context, service, 0, cancel);
-        foreach (string service in services)
-            await context.Swarm.UpdateServiceAsync(service, static now => Change(now, fenced: true), cancel);
-        foreach (string service in services)
-            await ServiceScale.EndedAsync(context, service, cancel);
+        await ServiceScale.SetAsync(context, service, 0, cancel);
+        await context.Swarm.UpdateServiceAsync(service, static now => Change(now, fenced: true), cancel);
     }
 
-    /// <summary>Removes the constraint and starts the member in one update.</summary>
-    public static Task ReleaseAsync(CommandContext context, DeployedMember member, CancellationToken cancel) =>
-        context.Swarm.UpdateServiceAsync(member.Service.Spec!.Name!, static now => Change(now, fenced: false), cancel);
+    /// <summary>Removes the constraint and starts each member in one update.</summary>
+    public static async Task ReleaseAsync(CommandContext context, IEnumerable<DeployedMember> members, CancellationToken cancel)
+    {
+        foreach (DeployedMember member in members)
+            await context.Swarm.UpdateServiceAsync(member.Service.Spec!.Name!, static now => Change(now, fenced: false), cancel);
+    }
 
     private static ServiceSpec? Change(ServiceSpec spec, bool fenced)
     {
