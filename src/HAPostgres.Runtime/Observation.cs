@@ -28,6 +28,10 @@ public abstract record Observation<T>
     /// <summary>Whether anybody looked.</summary>
     internal bool IsAsked => this is not NotSeen { Asked: false };
 
+    /// <summary>Converts the value. A failed or omitted read stays one.</summary>
+    internal Observation<TResult> Select<TResult>(Func<T, TResult> convert) =>
+        IsSeen(out T? value, out string? reason) ? Observation.Seen(convert(value)) : new Observation<TResult>.NotSeen(reason, IsAsked);
+
     /// <param name="what">What was looked for.</param>
     /// <returns>"what: reason" where it was not seen; nothing where it was.</returns>
     internal string[] Unseen(string what) => IsSeen(out _, out string? reason) ? [] : [$"{what}: {reason}"];

@@ -252,15 +252,7 @@ public class BackupFindingsTests
     private static IReadOnlyList<Finding> Findings(ClusterState cluster) =>
         [
             .. Diagnosis
-                .Of(
-                    s_topology,
-                    new Snapshot
-                    {
-                        At = s_now,
-                        State = cluster,
-                        SecretNames = [.. s_topology.Secrets.Select(static s => s.Name)],
-                    }
-                )
+                .Of(s_topology, cluster, new DoctorFacts { At = s_now, SecretNames = [.. s_topology.Secrets.Select(static s => s.Name)] })
                 .Where(static f => f.Where is not "patroni"),
         ];
 

@@ -23,20 +23,18 @@ public class DoctorTests
         """
     );
 
-    private static Snapshot Healthy { get; } =
+    private static ClusterState HealthyState { get; } =
         new()
         {
-            At = s_now,
-            State = new ClusterState
-            {
-                Members = Observation.Seen(s_healthy),
-                Etcd = Observation.Seen<IReadOnlyList<EtcdView>>([]),
-                StoredAsLearners = Observation.Seen<IReadOnlyList<string>>([]),
-                Poolers = Observation.Seen<IReadOnlyList<PoolerState>>([new PoolerState("10.0.0.3", "active")]),
-                Database = Observation.Seen(Facts([new SlotState("patroni_b", true, 0)], [])),
-            },
-            SecretNames = [.. Example.Topology.Secrets.Select(static s => s.Name)],
+            Members = Observation.Seen(s_healthy),
+            Etcd = Observation.Seen<IReadOnlyList<EtcdView>>([]),
+            StoredAsLearners = Observation.Seen<IReadOnlyList<string>>([]),
+            Poolers = Observation.Seen<IReadOnlyList<PoolerState>>([new PoolerState("10.0.0.3", "active")]),
+            Database = Observation.Seen(Facts([new SlotState("patroni_b", true, 0)], [])),
         };
+
+    private static DoctorFacts Healthy { get; } =
+        new() { At = s_now, SecretNames = [.. Example.Topology.Secrets.Select(static s => s.Name)] };
 
     [Theory]
     [InlineData(5, true)]
@@ -45,7 +43,7 @@ public class DoctorTests
     [InlineData(60, false)]
     public void A_short_swarm_heartbeat_is_reported_with_what_a_longer_one_costs(int seconds, bool told)
     {
-        IReadOnlyList<Finding> findings = Diagnosis.Of(Example.Topology, Healthy with { Heartbeat = TimeSpan.FromSeconds(seconds) });
+        IReadOnlyList<Finding> findings = Seeing(Healthy with { Heartbeat = TimeSpan.FromSeconds(seconds) });
 
         Assert.Equal(told ? 1 : 0, findings.Count);
         Assert.All(
@@ -55,29 +53,33 @@ public class DoctorTests
         Assert.All(findings, static f => Assert.Contains("other stacks", f.Remedy, StringComparison.Ordinal));
     }
 
-    private static Snapshot Seeing(Func<ClusterState, ClusterState> change) => Healthy with { State = change(Healthy.State) };
+    private static IReadOnlyList<Finding> Seeing(Func<ClusterState, ClusterState> change) =>
+        Diagnosis.Of(Example.Topology, change(HealthyState), Healthy);
+
+    private static IReadOnlyList<Finding> Seeing(DoctorFacts facts) => Diagnosis.Of(Example.Topology, HealthyState, facts);
 
     private static DatabaseFacts Facts(IReadOnlyList<SlotState> slots, IReadOnlyList<string> collations) =>
         new(slots, collations, new ArchiveQueue(0, TimeSpan.Zero), "1");
 
-    private static Snapshot Seeing(ClusterView view) => Seeing(c => c with { Members = Observation.Seen(view) });
+    private static IReadOnlyList<Finding> Seeing(ClusterView view) => Seeing(c => c with { Members = Observation.Seen(view) });
 
-    private static Snapshot Seeing(EtcdView member) => Seeing(c => c with { Etcd = Observation.Seen<IReadOnlyList<EtcdView>>([member]) });
+    private static IReadOnlyList<Finding> Seeing(EtcdView member) =>
+        Seeing(c => c with { Etcd = Observation.Seen<IReadOnlyList<EtcdView>>([member]) });
 
-    private static Snapshot Seeing(PoolerState pooler) =>
+    private static IReadOnlyList<Finding> Seeing(PoolerState pooler) =>
         Seeing(c => c with { Poolers = Observation.Seen<IReadOnlyList<PoolerState>>([pooler]) });
 
-    private static Snapshot Seeing(DatabaseFacts database) => Seeing(c => c with { Database = Observation.Seen(database) });
+    private static IReadOnlyList<Finding> Seeing(DatabaseFacts database) => Seeing(c => c with { Database = Observation.Seen(database) });
 
-    private static Snapshot Seeing(ClusterCertificate certificate) =>
+    private static IReadOnlyList<Finding> Seeing(ClusterCertificate certificate) =>
         Seeing(c => c with { Certificates = Observation.Seen<IReadOnlyList<ClusterCertificate>>([certificate]) });
 
     private static ClusterCertificate Certificate(string file, DateTimeOffset ends) => new(file, file, [], file, "authority", [], ends);
 
-    private static Snapshot Seeing(HostFacts host) => Healthy with { Hosts = [("a", Observation.Seen(host))] };
+    private static IReadOnlyList<Finding> Seeing(HostFacts host) => Seeing(Healthy with { Hosts = [("a", Observation.Seen(host))] });
 
     [Fact]
-    public void A_healthy_cluster_has_no_finding() => Assert.Empty(Diagnosis.Of(Example.Topology, Healthy));
+    public void A_healthy_cluster_has_no_finding() => Assert.Empty(Seeing(Healthy));
 
     [Theory]
     [InlineData("server", "", 450, 500, 13, null)]
@@ -91,7 +93,7 @@ public class DoctorTests
     {
         DatabaseFacts facts = Facts([], []) with { Connections = [new(scope, name, used, limit, reserved)] };
 
-        Finding? finding = Diagnosis.Of(Example.Topology, Seeing(facts)).SingleOrDefault();
+        Finding? finding = Seeing(facts).SingleOrDefault();
 
         Assert.Equal(expected, finding is null ? null : $"{finding.Severity} {finding.Where} {finding.What.Split(" (")[0]}");
     }
@@ -104,7 +106,8 @@ public class DoctorTests
         {
             Patroni = Example.Topology.Patroni with { Slots = EquatableArray.Of(new PermanentSlot { Name = "archive" }) },
         };
-        Finding finding = Assert.Single(Diagnosis.Of(topology, Seeing(Facts([new SlotState("archive", false, 1 << 30)], []))));
+        ClusterState state = HealthyState with { Database = Observation.Seen(Facts([new SlotState("archive", false, 1 << 30)], [])) };
+        Finding finding = Assert.Single(Diagnosis.Of(topology, state, Healthy));
         Assert.Contains("remove it from patroni.slots", finding.Remedy, StringComparison.Ordinal);
     }
 
@@ -114,13 +117,13 @@ public class DoctorTests
     [InlineData(2L, false)]
     [InlineData(-1L, false)] // All of them.
     public void A_swarm_that_forgets_failed_tasks_is_reported(long limit, bool told) =>
-        Assert.Equal(told ? 1 : 0, Diagnosis.Of(Example.Topology, Healthy with { TaskHistory = limit }).Count);
+        Assert.Equal(told ? 1 : 0, Seeing(Healthy with { TaskHistory = limit }).Count);
 
     [Fact]
     public void Every_fault_is_found_with_a_remedy()
     {
         string first = Example.Topology.Secrets[0].Name;
-        (Snapshot Snapshot, Severity Severity, string Words)[] faults =
+        (IReadOnlyList<Finding> Findings, Severity Severity, string Words)[] faults =
         [
             (Seeing(s_healthy with { Paused = true }), Severity.Warning, "maintenance mode"),
             (Seeing(new ClusterView([.. s_healthy.Replicas], false)), Severity.Problem, "no leader"),
@@ -163,15 +166,19 @@ public class DoctorTests
             ),
             (Seeing(Facts([], []) with { LacksCommitModule = true }), Severity.Warning, "does not load the module hapostgres_commit"),
             (Seeing(Facts([], ["shop"])), Severity.Problem, "REFRESH COLLATION VERSION"),
-            (Healthy with { SecretNames = [.. Healthy.SecretNames.Where(n => n != first)] }, Severity.Problem, "secret is missing"),
-            (Healthy with { SecretNames = [.. Healthy.SecretNames, "orders_superuser_password_v0"] }, Severity.Advice, "docker secret rm"),
+            (Seeing(Healthy with { SecretNames = [.. Healthy.SecretNames.Where(n => n != first)] }), Severity.Problem, "secret is missing"),
+            (
+                Seeing(Healthy with { SecretNames = [.. Healthy.SecretNames, "orders_superuser_password_v0"] }),
+                Severity.Advice,
+                "docker secret rm"
+            ),
             (Seeing(Certificate("ca.crt", s_now.AddDays(-1))), Severity.Problem, "expired on 2026-11-23"),
             (Seeing(Certificate("ca.crt", s_now.AddDays(9))), Severity.Warning, "'certs rotate-ca'"),
             (Seeing(Certificate("pgbouncer.crt", s_now.AddDays(9))), Severity.Warning, "in 9 days"),
             (Seeing(Certificate("pgbouncer.crt", s_now.AddDays(9))), Severity.Warning, "'certs renew'"),
-            (Healthy with { OpenPorts = [new OpenPort("a", 7946)] }, Severity.Warning, "7946/tcp is reachable"),
-            (Healthy with { Heartbeat = TimeSpan.FromSeconds(5) }, Severity.Advice, "10s to 15s"),
-            (Healthy with { Leftovers = ["orders-api-1"] }, Severity.Advice, "leftover job"),
+            (Seeing(Healthy with { OpenPorts = [new OpenPort("a", 7946)] }), Severity.Warning, "7946/tcp is reachable"),
+            (Seeing(Healthy with { Heartbeat = TimeSpan.FromSeconds(5) }), Severity.Advice, "10s to 15s"),
+            (Seeing(Healthy with { Leftovers = ["orders-api-1"] }), Severity.Advice, "leftover job"),
             (Seeing(Host(disk: new DiskUse("/data", 91, 3))), Severity.Problem, "91% full"),
             (Seeing(Host(disk: new DiskUse("/data", 10, 85))), Severity.Warning, "85% of the inodes"),
             (Seeing(Host(clock: -7)), Severity.Warning, "7.0 s behind"),
@@ -183,7 +190,7 @@ public class DoctorTests
                 Severity.Problem,
                 "could not read etcd: no answer"
             ),
-            (Healthy with { Hosts = [("a", Observation.NotSeen<HostFacts>("no answer"))] }, Severity.Problem, "a: no answer"),
+            (Seeing(Healthy with { Hosts = [("a", Observation.NotSeen<HostFacts>("no answer"))] }), Severity.Problem, "a: no answer"),
             (
                 Waiting("no suitable node (1 node not available for new tasks)"),
                 Severity.Problem,
@@ -195,7 +202,7 @@ public class DoctorTests
             faults,
             static fault =>
                 Assert.Contains(
-                    Diagnosis.Of(Example.Topology, fault.Snapshot),
+                    fault.Findings,
                     f =>
                         f.Severity == fault.Severity
                         && $"{f.What} {f.Remedy}".Contains(fault.Words, StringComparison.Ordinal)
@@ -230,10 +237,9 @@ public class DoctorTests
         );
 
     /// <summary>A member's task that no node has taken yet.</summary>
-    private static Snapshot Waiting(string reason) =>
-        Healthy with
-        {
-            State = Healthy.State with
+    private static IReadOnlyList<Finding> Waiting(string reason) =>
+        Seeing(c =>
+            c with
             {
                 Services =
                 [
@@ -252,8 +258,8 @@ public class DoctorTests
                         Status = new() { State = TaskState.Pending, Err = reason },
                     },
                 ],
-            },
-        };
+            }
+        );
 
     private static ClusterView With(string name, Func<MemberView, MemberView> change) =>
         s_healthy with

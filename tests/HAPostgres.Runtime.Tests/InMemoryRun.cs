@@ -5,6 +5,7 @@ using HAPostgres.Runtime.Planning;
 using HAPostgres.Runtime.Rollout;
 using HAPostgres.Runtime.Workflows;
 using HAPostgres.Runtime.Workflows.Lifecycle;
+using HAPostgres.Runtime.Workflows.Removal;
 using HAPostgres.Testing;
 using Xunit;
 
@@ -173,7 +174,7 @@ internal static class InMemoryRun
     {
         EtcdVolumes = true,
         AllData = true,
-        Confirm = RemoveCommand.Confirmation,
+        Confirm = ClusterRemoval.Confirmation,
         Labels = true,
     };
 

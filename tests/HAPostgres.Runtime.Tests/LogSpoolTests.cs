@@ -1,5 +1,5 @@
 using System.Globalization;
-using HAPostgres.Runtime.Commands.Logs;
+using HAPostgres.Runtime.Status.Logs;
 using Xunit;
 
 namespace HAPostgres.Runtime.Tests;

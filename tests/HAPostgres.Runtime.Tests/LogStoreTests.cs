@@ -1,5 +1,5 @@
 using System.Text.RegularExpressions;
-using HAPostgres.Runtime.Commands.Logs;
+using HAPostgres.Runtime.Status.Logs;
 using HAPostgres.Runtime.Swarm;
 using Xunit;
 

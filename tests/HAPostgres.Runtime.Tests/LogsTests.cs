@@ -1,5 +1,5 @@
 using HAPostgres.Runtime.Commands;
-using HAPostgres.Runtime.Commands.Logs;
+using HAPostgres.Runtime.Status.Logs;
 using HAPostgres.Testing;
 using Xunit;
 

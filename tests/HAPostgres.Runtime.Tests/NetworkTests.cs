@@ -1,6 +1,7 @@
 using Docker.DotNet.Models;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Commands;
+using HAPostgres.Runtime.Workflows.Removal;
 using HAPostgres.Testing;
 using Xunit;
 

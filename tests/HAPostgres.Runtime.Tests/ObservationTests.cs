@@ -220,7 +220,7 @@ public class ObservationTests
     public async Task A_check_that_is_refused_fails_by_itself_and_ends_no_other()
     {
         Check check = Assert.Single(
-            await VerifyCommand.GroupAsync(
+            await ClusterChecks.GroupAsync(
                 "etcd",
                 static () => throw new DeployException(ExitCode.Failed, "The engine is busy."),
                 TestContext.Current.CancellationToken

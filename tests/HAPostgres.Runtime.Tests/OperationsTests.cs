@@ -3,11 +3,12 @@ using System.Globalization;
 using HAPostgres.Runtime.Cli;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Commands;
-using HAPostgres.Runtime.Commands.Drill;
 using HAPostgres.Runtime.Patroni;
 using HAPostgres.Runtime.Planning;
+using HAPostgres.Runtime.Postgres;
 using HAPostgres.Runtime.Proxies;
 using HAPostgres.Runtime.Swarm;
+using HAPostgres.Runtime.Workflows.Drill;
 using Xunit;
 
 namespace HAPostgres.Runtime.Tests;
@@ -24,12 +25,12 @@ public class OperationsTests
     [Fact]
     public void The_history_is_read_with_and_without_times()
     {
-        IReadOnlyList<TimelineEnd> history = HistoryCommand.Parse(
+        IReadOnlyList<TimelineEnd> history = TimelineEnd.Parse(
             """[[1,50331648,"no recovery target specified"],[2,8589934752,"no recovery target specified","2026-11-24T17:00:00+00:00","patroni-b"]]"""
         );
         Assert.Equal(new TimelineEnd(1, "0/3000000", "no recovery target specified", "", ""), history[0]);
         Assert.Equal(new TimelineEnd(2, "2/A0", "no recovery target specified", "2026-11-24T17:00:00+00:00", "patroni-b"), history[1]);
-        Assert.Empty(HistoryCommand.Parse("[]"));
+        Assert.Empty(TimelineEnd.Parse("[]"));
     }
 
     [Fact]
@@ -85,13 +86,13 @@ public class OperationsTests
     public void A_failover_takes_the_synchronous_member_and_of_a_quorum_the_one_that_received_most()
     {
         ClusterView leaderless = ClusterView.Parse(Healthy.Replace("\"leader\"", "\"replica\"", StringComparison.Ordinal));
-        Assert.Equal("patroni-b", FailoverCommand.Best(Example.Topology, leaderless, ReceivedWal.None).Name);
+        Assert.Equal("patroni-b", Failover.Best(Example.Topology, leaderless, ReceivedWal.None).Name);
         ClusterView quorum = ClusterView.Parse(
             Healthy.Replace("\"role\": \"replica\"", "\"role\": \"quorum_standby\"", StringComparison.Ordinal)
         );
         ReceivedWal wal = new(new Dictionary<string, (long, long)> { ["patroni-b"] = (3, 8), ["patroni-c"] = (3, 16) });
-        Assert.Equal("patroni-c", FailoverCommand.Best(Example.Topology, quorum, wal).Name);
-        Assert.Throws<DeployException>(static () => FailoverCommand.Best(Example.Topology, new ClusterView([], false), ReceivedWal.None));
+        Assert.Equal("patroni-c", Failover.Best(Example.Topology, quorum, wal).Name);
+        Assert.Throws<DeployException>(static () => Failover.Best(Example.Topology, new ClusterView([], false), ReceivedWal.None));
     }
 
     [Theory]
@@ -166,14 +167,14 @@ public class OperationsTests
         {
             Objectives = Example.Topology.Objectives with { RecoveryTime = Duration.FromSeconds(60) },
         };
-        DrillRun run = new(DrillCommand.PostgresFault, DateTimeOffset.UnixEpoch, TimeSpan.FromSeconds(seconds), 0, lost);
+        DrillRun run = new(FaultDrill.PostgresFault, DateTimeOffset.UnixEpoch, TimeSpan.FromSeconds(seconds), 0, lost);
         Assert.Equal(passed, DrillResult.Of(topology, run, "a", "b").Passed);
     }
 
     [Fact]
     public void Psql_gets_every_host_the_role_and_no_password()
     {
-        string text = PsqlCommand.ConnectionString(
+        string text = PsqlSession.ConnectionString(
             [("sslrootcert", "/tls/it's.crt")],
             [("10.0.0.1", 5001), ("10.0.0.2", 5001)],
             "app",
@@ -182,8 +183,8 @@ public class OperationsTests
         Assert.Contains("host=10.0.0.1,10.0.0.2 port=5001", text, StringComparison.Ordinal);
         Assert.Contains(@"sslrootcert='/tls/it\'s.crt'", text, StringComparison.Ordinal);
         Assert.DoesNotContain("password", text, StringComparison.Ordinal);
-        Assert.Null(PsqlCommand.Variable(Example.Topology, "nobody"));
-        Assert.Equal("POSTGRES_SUPERUSER_PASSWORD", PsqlCommand.Variable(Example.Topology, Example.Topology.Postgres.Superuser));
+        Assert.Null(PsqlSession.Variable(Example.Topology, "nobody"));
+        Assert.Equal("POSTGRES_SUPERUSER_PASSWORD", PsqlSession.Variable(Example.Topology, Example.Topology.Postgres.Superuser));
     }
 
     [Fact]

@@ -1,4 +1,4 @@
-using HAPostgres.Runtime.Commands;
+using HAPostgres.Runtime.Postgres;
 using HAPostgres.Testing;
 using Xunit;
 
@@ -36,7 +36,7 @@ public class PrivilegeTests
     [InlineData("postgres", "postgres", false)]
     [InlineData("hapostgres", "hapostgres", false)]
     public void Psql_warns_a_privileged_role_in_the_database_of_another_role(string user, string database, bool warns) =>
-        Assert.Equal(warns, PsqlCommand.Caution(Example.Topology, user, database) is not null);
+        Assert.Equal(warns, PsqlSession.Caution(Example.Topology, user, database) is not null);
 
     private static string Manifest(string role) =>
         $$"""{ "name": "orders", "hosts": ["a", "b", "c"], "postgres": { "roles": [{{role}}] } }""";

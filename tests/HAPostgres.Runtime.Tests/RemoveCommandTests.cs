@@ -1,6 +1,8 @@
+using System.Text.Json;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Commands;
 using HAPostgres.Runtime.Output;
+using HAPostgres.Runtime.Workflows.Removal;
 using HAPostgres.Testing;
 using Xunit;
 
@@ -27,6 +29,22 @@ public class RemoveCommandTests
             Assert.Equal(before, cluster.Picture());
         });
 
+    [Theory]
+    [InlineData("--yes")]
+    [InlineData("--all-data", "--confirm", ClusterRemoval.Confirmation)]
+    public void The_record_of_an_unfinished_operation_is_removed(params string[] arguments) =>
+        VirtualTime.Run(async clock =>
+        {
+            using InMemoryCluster cluster = await CommandRun.UpAsync(clock);
+            using CommandContext context = cluster.Open(cluster.Manifest);
+            UnfinishedOperation restart = new(OperationKind.Restart, "a restart", "", clock.GetUtcNow(), "", JsonElement.Parse("{}"));
+            await UnfinishedOperation.Journal(context).ChangeAsync(_ => [restart], CancellationToken.None);
+
+            await cluster.RunAsync(RemoveCommand.Definition, arguments);
+
+            Assert.Empty(await context.Swarm.Api.Configs.ListConfigsAsync(CancellationToken.None));
+        });
+
     /// <summary>Who deletes the passwords next would lose the backups too.</summary>
     [Fact]
     public void Backups_outlive_all_data_and_what_opens_them_is_named() =>
@@ -45,7 +63,7 @@ public class RemoveCommandTests
             {
                 EtcdVolumes = true,
                 AllData = true,
-                Confirm = RemoveCommand.Confirmation,
+                Confirm = ClusterRemoval.Confirmation,
             };
             await RemoveCommand.RunAsync(context, everything, CancellationToken.None);
             string said = string.Join(' ', output.ToString().Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries));

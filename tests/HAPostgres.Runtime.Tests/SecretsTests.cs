@@ -1,6 +1,6 @@
 using System.Diagnostics;
-using HAPostgres.Runtime.Commands;
 using HAPostgres.Runtime.Output;
+using HAPostgres.Runtime.Postgres;
 using HAPostgres.Runtime.Secrets;
 using Xunit;
 
@@ -231,13 +231,13 @@ public sealed class SecretsTests : IDisposable
             certificate = Path.Combine(Chosen, "tls/internal-client.crt"),
             key = Path.Combine(Chosen, "tls/internal-client.key");
 
-        Assert.Equal([("sslrootcert", secrets.CaPath)], PsqlCommand.Files(Example.Topology, secrets, "app"));
-        DeployException refused = Assert.Throws<DeployException>(() => PsqlCommand.Files(Example.Topology, secrets, superuser));
+        Assert.Equal([("sslrootcert", secrets.CaPath)], PsqlSession.Files(Example.Topology, secrets, "app"));
+        DeployException refused = Assert.Throws<DeployException>(() => PsqlSession.Files(Example.Topology, secrets, superuser));
         Assert.EndsWith($": {key}.", refused.Message, StringComparison.Ordinal);
         File.WriteAllText(key, "key");
         Assert.Equal(
             [("sslrootcert", secrets.CaPath), ("sslcert", certificate), ("sslkey", key)],
-            PsqlCommand.Files(Example.Topology, secrets, superuser)
+            PsqlSession.Files(Example.Topology, secrets, superuser)
         );
     }
 

@@ -1,6 +1,7 @@
 using Docker.DotNet.Models;
 using HAPostgres.Runtime.Commands;
 using HAPostgres.Runtime.Output;
+using HAPostgres.Runtime.Planning;
 using HAPostgres.Runtime.Status;
 using HAPostgres.Runtime.Status.Doctor;
 using HAPostgres.Testing;
@@ -20,7 +21,7 @@ public class SharedFindingTests
             CommandAnswer answer = await cluster.RunAsync(DoctorCommand.Definition);
 
             string line = Assert.Single(answer.Said.Split('\n'), static l => l.Contains("state starting", StringComparison.Ordinal));
-            Assert.Contains("patroni-b, patroni-c:", line, StringComparison.Ordinal);
+            Assert.Contains("patroni-b, patroni-c: problem:", line, StringComparison.Ordinal);
             Assert.Contains("'reinit <member>'", answer.Said, StringComparison.Ordinal);
             foreach (string member in broken)
             {
@@ -33,8 +34,8 @@ public class SharedFindingTests
     [Fact]
     public void Hosts_with_different_values_are_not_merged()
     {
-        Snapshot snapshot = new() { At = default, Hosts = [Host("a", "60"), Host("b", "30"), Host("c", "60")] };
-        Assert.Equal(["a, c", "b"], Diagnosis.Grouped(HostFindings.Of(snapshot)).Select(static f => f.Where));
+        DoctorFacts facts = new() { At = default, Hosts = [Host("a", "60"), Host("b", "30"), Host("c", "60")] };
+        Assert.Equal(["a, c", "b"], Diagnosis.Grouped(HostFindings.Of(facts)).Select(static f => f.Where));
 
         static (string, Observation<HostFacts>) Host(string name, string swappiness) =>
             (name, Observation.Seen(new HostFacts(name, [], new Dictionary<string, string> { ["vm.swappiness"] = swappiness }, 0)));
@@ -50,27 +51,26 @@ public class SharedFindingTests
     [Fact]
     public void SIGKILL_is_not_attributed_to_the_memory_limit()
     {
-        Snapshot snapshot = new()
+        ClusterState state = new()
         {
-            At = default,
-            State = new()
-            {
-                Services = [new() { ID = "1", Spec = PlanExample.Service("patroni-a") }],
-                Tasks =
-                [
-                    new()
+            Services = [new() { ID = "1", Spec = PlanExample.Service("patroni-a") }],
+            Tasks =
+            [
+                new()
+                {
+                    ServiceID = "1",
+                    Status = new()
                     {
-                        ServiceID = "1",
-                        Status = new()
-                        {
-                            State = TaskState.Failed,
-                            ContainerStatus = new() { ExitCode = 137 },
-                        },
+                        State = TaskState.Failed,
+                        ContainerStatus = new() { ExitCode = 137 },
                     },
-                ],
-            },
+                },
+            ],
         };
-        Finding finding = Assert.Single(SwarmFindings.Of(Example.Topology, snapshot), static f => f.Where == "orders_patroni-a");
+        Finding finding = Assert.Single(
+            Diagnosis.Of(Example.Topology, state, new() { At = default }),
+            static f => f.Where == "orders_patroni-a"
+        );
         Assert.Contains("SIGKILL", finding.What, StringComparison.Ordinal);
         Assert.DoesNotContain("memory", finding.What + finding.Remedy, StringComparison.Ordinal);
     }

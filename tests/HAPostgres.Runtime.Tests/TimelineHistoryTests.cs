@@ -112,7 +112,7 @@ public class TimelineHistoryTests
         new() { Members = Observation.NotSeen<Cluster.ClusterView>("no answer"), History = look };
 
     private static IReadOnlyList<Finding> Findings(Observation<FollowedHistory> look) =>
-        Diagnosis.Of(s_standby, new Snapshot { At = DateTimeOffset.UnixEpoch, State = State(look) });
+        Diagnosis.Of(s_standby, State(look), new DoctorFacts { At = DateTimeOffset.UnixEpoch });
 
     private static StatusReport Report(Observation<FollowedHistory> look) => StatusReport.Of(s_standby, State(look));
 }

@@ -1,6 +1,6 @@
 using HAPostgres.Runtime.Cluster;
-using HAPostgres.Runtime.Commands;
 using HAPostgres.Runtime.Output;
+using HAPostgres.Runtime.Status;
 using Xunit;
 
 namespace HAPostgres.Runtime.Tests;
@@ -16,7 +16,7 @@ public class VerifyTests
         IEnumerable<EtcdView> Views(string names, bool healthy) =>
             names.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(name => new EtcdView(name, "", healthy, false, null, ""));
 
-        Check check = VerifyCommand.Etcd([.. Views(healthy, true), .. Views(silent, false)], quorum: 2);
+        Check check = ClusterChecks.Etcd([.. Views(healthy, true), .. Views(silent, false)], quorum: 2);
 
         Assert.Equal(new Check("etcd", passes, detail), check);
     }
@@ -24,7 +24,7 @@ public class VerifyTests
     [Fact]
     public void An_etcd_that_takes_no_writes_fails_its_check_although_all_members_answer()
     {
-        Check check = VerifyCommand.Etcd([new EtcdView("etcd1", "", true, true, null, "") { Alarms = EquatableArray.Of("NOSPACE") }], 1);
+        Check check = ClusterChecks.Etcd([new EtcdView("etcd1", "", true, true, null, "") { Alarms = EquatableArray.Of("NOSPACE") }], 1);
 
         Assert.Equal(new Check("etcd", false, "1 of 1 members healthy; etcd rejects writes (active alarm: NOSPACE)"), check);
     }

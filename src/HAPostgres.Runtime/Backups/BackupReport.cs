@@ -33,4 +33,12 @@ internal sealed record BackupReport(BackupSet Set, IReadOnlyDictionary<string, O
 
     /// <summary>What could not be read, and why.</summary>
     public IEnumerable<string> Unseen => Facts.SelectMany(static f => f.Value.Unseen(f.Key));
+
+    public bool IsHealthy =>
+        Set.Repositories.All(static r => r.Fault is null)
+        && Verified.All(static v => v.Passed)
+        && !MissingWal.Any()
+        && !Unseen.Any()
+        && !Set.Damaged.Any()
+        && Set.Bad.All(Set.IsReplaced);
 }

@@ -85,6 +85,8 @@ public sealed record BackupSet(
         if (document.RootElement.EnumerateArray().FirstOrDefault() is not { ValueKind: JsonValueKind.Object } stanza)
             return new([new RepositoryState(asked, "no stanza has been created yet")], [], []);
         string NameOf(JsonElement key) => repositories.ElementAtOrDefault(key.GetInt32() - 1)?.Name ?? $"repository {key}";
+        string RepositoryOf(JsonElement entry) => NameOf(entry.GetProperty("database").GetProperty("repo-key"));
+        JsonElement backups = stanza.GetProperty("backup");
         return new(
             [
                 .. stanza
@@ -96,34 +98,17 @@ public sealed record BackupSet(
                         Unread = Code(r) > LastOfEmpty,
                     }),
             ],
-            [
-                .. stanza
-                    .GetProperty("backup")
-                    .EnumerateArray()
-                    .Select(b =>
-                        StoredBackup.Read(b, stanza.GetProperty("backup"), NameOf(b.GetProperty("database").GetProperty("repo-key")))
-                    ),
-            ],
+            [.. backups.EnumerateArray().Select(b => StoredBackup.Read(b, backups, RepositoryOf(b)))],
             [
                 .. stanza
                     .GetProperty("archive")
                     .EnumerateArray()
                     .Where(static a => a.GetProperty("max").ValueKind == JsonValueKind.String)
-                    .Select(a => new ArchivedWal(
-                        NameOf(a.GetProperty("database").GetProperty("repo-key")),
-                        a.GetProperty("min").GetString()!,
-                        a.GetProperty("max").GetString()!
-                    )),
+                    .Select(a => new ArchivedWal(RepositoryOf(a), a.GetProperty("min").GetString()!, a.GetProperty("max").GetString()!)),
             ]
         )
         {
-            RestorePoints =
-            [
-                .. stanza
-                    .GetProperty("backup")
-                    .EnumerateArray()
-                    .SelectMany(b => RestorePoint.Read(b, NameOf(b.GetProperty("database").GetProperty("repo-key")))),
-            ],
+            RestorePoints = [.. backups.EnumerateArray().SelectMany(b => RestorePoint.Read(b, RepositoryOf(b)))],
         };
     }
 

@@ -13,25 +13,9 @@ internal static class DamagedRelations
         CancellationToken cancel
     )
     {
-        ClusterTopology topology = context.Topology;
+        string list = string.Join('\n', files.Select(static f => $"{f.File}|{f.Database}"));
         Observation<SwarmJobResult> job = await Observation.OfAsync(
-            () =>
-                InternalJob.RunAsync(
-                    context,
-                    "damaged-relations",
-                    ServiceKind.Patroni,
-                    $"{topology.Name}_{topology.Networks.Internal}",
-                    SwarmJobScripts.ReadForSuperuser("damaged-relations.sh"),
-                    new Dictionary<string, string>
-                    {
-                        ["HAPG_HOSTS"] = string.Join(',', topology.Patroni.Members.Select(m => $"{m.Name}.{topology.Domain}")),
-                        ["HAPG_PORT"] = $"{topology.Postgres.Port}",
-                        ["HAPG_SUPERUSER"] = topology.Postgres.Superuser,
-                        ["HAPG_FILES"] = string.Join('\n', files.Select(static f => $"{f.File}|{f.Database}")),
-                    },
-                    InternalJob.Superuser,
-                    cancel
-                ),
+            () => InternalJob.AsSuperuserAsync(context, "damaged-relations", "damaged-relations.sh", [new("HAPG_FILES", list)], [], cancel),
             cancel
         );
         return job.IsSeen(out SwarmJobResult? result, out _) ? Named(files, result.Lines) : files;

@@ -31,8 +31,7 @@ internal sealed record RecoveryPath(
     /// <exception cref="JsonException">The text is not what recovery-path says.</exception>
     public static RecoveryPath Parse(string json)
     {
-        using JsonDocument document = JsonDocument.Parse(json);
-        JsonElement root = document.RootElement;
+        JsonElement root = JsonElement.Parse(json);
         if (root.TryGetProperty("refused", out JsonElement reason))
             throw new DeployException(
                 root.GetProperty("mistaken").GetBoolean() ? ExitCode.BadUsage : ExitCode.PreconditionMissing,

@@ -33,8 +33,7 @@ public sealed record RepositoryFacts(
     /// <exception cref="JsonException">The text is not that.</exception>
     internal static RepositoryFacts Parse(string repository, string json)
     {
-        using JsonDocument document = JsonDocument.Parse(json);
-        JsonElement root = document.RootElement;
+        JsonElement root = JsonElement.Parse(json);
         return new(
             root.GetProperty("due").GetString(),
             Time(root.GetProperty("dueSince")),
@@ -44,10 +43,7 @@ public sealed record RepositoryFacts(
         )
         {
             Damaged = root.TryGetProperty("damaged", out JsonElement damaged) ? [.. damaged.EnumerateArray().Select(DamagedFile.Read)] : [],
-            Room =
-                root.TryGetProperty("room", out JsonElement room) && room.ValueKind == JsonValueKind.Object
-                    ? RepositoryRoom.Read(room)
-                    : null,
+            Room = root.Field("room", JsonValueKind.Object) is { } room ? RepositoryRoom.Read(room) : null,
         };
     }
 

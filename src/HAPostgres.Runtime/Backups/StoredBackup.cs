@@ -73,7 +73,7 @@ public sealed record StoredBackup(
             backup.GetProperty("archive").GetProperty("start").GetString() ?? "",
             info.GetProperty("size").GetInt64(),
             info.GetProperty("repository").GetProperty("delta").GetInt64(),
-            backup.TryGetProperty("error", out JsonElement error) && error.ValueKind == JsonValueKind.True
+            backup.IsTrue("error")
         )
         {
             Bad = Finding(backup, s_faults) ?? Inherited(backup, all),

@@ -38,11 +38,7 @@ public sealed record VerificationResult(string Repository, bool Passed, string M
 
     /// <param name="json">What the image's backup-verify wrote.</param>
     /// <exception cref="JsonException">The text is not that.</exception>
-    internal static VerificationResult Parse(string repository, string json)
-    {
-        using JsonDocument document = JsonDocument.Parse(json);
-        return Read(repository, document.RootElement);
-    }
+    internal static VerificationResult Parse(string repository, string json) => Read(repository, JsonElement.Parse(json));
 
     internal static VerificationResult Read(string repository, JsonElement root) =>
         new(
@@ -57,18 +53,12 @@ public sealed record VerificationResult(string Repository, bool Passed, string M
             Inconclusive = root.TryGetProperty("conclusive", out JsonElement conclusive)
                 ? !conclusive.GetBoolean()
                 : s_notRun.Any(start => root.GetProperty("message").GetString()!.StartsWith(start, StringComparison.Ordinal)),
-            RestoreTime =
-                root.TryGetProperty("recoveredAt", out JsonElement at) && at.ValueKind == JsonValueKind.Number
-                    ? TimeSpan.FromSeconds(at.GetInt64() - root.GetProperty("started").GetInt64())
-                    : null,
+            RestoreTime = root.Number("recoveredAt") is { } at ? TimeSpan.FromSeconds(at - root.GetProperty("started").GetInt64()) : null,
             Target =
                 root.TryGetProperty("target", out JsonElement target) && target.GetString() is { Length: > 0 } time
                     ? DateTimeOffset.Parse(time, CultureInfo.InvariantCulture)
                     : null,
-            Heartbeats =
-                root.TryGetProperty("heartbeats", out JsonElement heartbeats) && heartbeats.ValueKind == JsonValueKind.Number
-                    ? heartbeats.GetInt32()
-                    : null,
+            Heartbeats = (int?)root.Number("heartbeats"),
         };
 
     /// <summary>One word for a table.</summary>

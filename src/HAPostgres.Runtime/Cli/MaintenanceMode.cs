@@ -49,7 +49,7 @@ internal static class MaintenanceMode
                 cancel
             );
         }
-        return look.IsSeen(out ClusterView? view, out string? reason) ? Observation.Seen(view.Paused) : Observation.NotSeen<bool>(reason);
+        return look.Select(static view => view.Paused);
     }
 
     private static async Task<bool> AnyStartsAsync(CommandContext context, IReadOnlyList<DeployedMember> members, CancellationToken cancel)

@@ -3,6 +3,7 @@ using HAPostgres.Runtime.Cli;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Commands;
 using HAPostgres.Runtime.Output;
+using HAPostgres.Runtime.Patroni;
 using HAPostgres.Runtime.Planning;
 using HAPostgres.Runtime.Rollout;
 using HAPostgres.Runtime.Status;
@@ -52,7 +53,7 @@ public sealed class ClusterClient : IDisposable
                     await ClusterSession.OpenAsync(
                         topology,
                         run,
-                        new Reporter(progress ?? new Nobody()),
+                        new Reporter(progress ?? new Progress<ProgressLine>()),
                         ofThisSwarm: true,
                         needsStack: false,
                         cancel
@@ -112,7 +113,7 @@ public sealed class ClusterClient : IDisposable
     /// <returns>Every check, those that failed included.</returns>
     /// <exception cref="DeployException">The swarm cannot be read.</exception>
     public Task<IReadOnlyList<Check>> VerifyAsync(CancellationToken cancel = default) =>
-        RunAsync(VerifyCommand.Definition, token => VerifyCommand.ChecksAsync(Context, token), cancel);
+        RunAsync(VerifyCommand.Definition, token => new ClusterChecks(Context).RunAsync(token), cancel);
 
     /// <summary>Hands the leader's role to a replica, and waits until all members stream again.</summary>
     /// <param name="request">Null for the best replica, with paused poolers where their mode allows it.</param>
@@ -121,7 +122,7 @@ public sealed class ClusterClient : IDisposable
     public Task<SwitchoverResult> SwitchoverAsync(SwitchoverRequest? request = null, CancellationToken cancel = default) =>
         RunAsync(
             SwitchoverCommand.Definition,
-            token => SwitchoverCommand.MoveAsync(Context, request ?? new SwitchoverRequest(), token),
+            token => Switchover.ConfirmAndRunAsync(Context, request ?? new SwitchoverRequest(), token),
             cancel
         );
 
@@ -148,10 +149,5 @@ public sealed class ClusterClient : IDisposable
         {
             throw Failure.OfOperation(e);
         }
-    }
-
-    private sealed class Nobody : IProgress<ProgressLine>
-    {
-        public void Report(ProgressLine value) { }
     }
 }

@@ -126,12 +126,17 @@ internal sealed class ClusterLock : IAsyncDisposable
     private async Task TakeOverAsync(bool breakLock, CancellationToken cancel)
     {
         string cluster = _context.Topology.Name;
-        SwarmService? first = await FindAsync(cancel);
+        SwarmService? first = await FindAsync(_context, cancel);
         SwarmService? now = first;
         if (!breakLock)
         {
             _context.Report.Line("lock", $"held by {Holder(first)}, checking whether that command is still running");
-            await Wait.UntilAsync(_context.Clock, s_patience, async () => Beat(now = await FindAsync(cancel)) != Beat(first), cancel);
+            await Wait.UntilAsync(
+                _context.Clock,
+                s_patience,
+                async () => Beat(now = await FindAsync(_context, cancel)) != Beat(first),
+                cancel
+            );
             if (now is not null && Beat(now) != Beat(first))
                 throw new DeployException(
                     ExitCode.Failed,
@@ -161,7 +166,7 @@ internal sealed class ClusterLock : IAsyncDisposable
             try
             {
                 await Task.Delay(s_beat, _context.Clock, _stop.Token);
-                SwarmService? mine = await FindAsync(_stop.Token);
+                SwarmService? mine = await FindAsync(_context, _stop.Token);
                 if (Label(mine, OwnerLabel) != _context.RunId)
                     Lost = true;
                 else if (await RenewAsync(mine!, _stop.Token))
@@ -202,8 +207,6 @@ internal sealed class ClusterLock : IAsyncDisposable
             return false;
         }
     }
-
-    private Task<SwarmService?> FindAsync(CancellationToken cancel) => FindAsync(_context, cancel);
 
     private static async Task<SwarmService?> FindAsync(CommandContext context, CancellationToken cancel) =>
         (

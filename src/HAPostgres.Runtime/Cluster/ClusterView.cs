@@ -20,12 +20,11 @@ internal sealed record ClusterView(IReadOnlyList<MemberView> Members, bool Pause
 
     public static ClusterView Parse(string json)
     {
-        using JsonDocument document = JsonDocument.Parse(json);
-        JsonElement root = document.RootElement;
+        JsonElement root = JsonElement.Parse(json);
         List<MemberView> members = [];
         if (root.TryGetProperty("members", out JsonElement list))
             members.AddRange(list.EnumerateArray().Select(MemberView.From).OrderBy(static m => m.Name, StringComparer.Ordinal));
-        return new ClusterView(members, root.TryGetProperty("pause", out JsonElement pause) && pause.ValueKind == JsonValueKind.True);
+        return new ClusterView(members, root.IsTrue("pause"));
     }
 }
 
@@ -63,9 +62,9 @@ internal sealed record MemberView(string Name, string Role, string State, long? 
             Text(member, "name"),
             Text(member, "role"),
             Text(member, "state"),
-            Number(member, "timeline"),
-            Number(member, "lag"),
-            member.TryGetProperty("pending_restart", out JsonElement pending) && pending.ValueKind == JsonValueKind.True
+            member.Number("timeline"),
+            member.Number("lag"),
+            member.IsTrue("pending_restart")
         );
 
     public override string ToString() =>
@@ -76,7 +75,4 @@ internal sealed record MemberView(string Name, string Role, string State, long? 
 
     private static string Text(JsonElement element, string name) =>
         element.TryGetProperty(name, out JsonElement value) ? value.ToString() : "";
-
-    private static long? Number(JsonElement element, string name) =>
-        element.TryGetProperty(name, out JsonElement value) && value.ValueKind == JsonValueKind.Number ? value.GetInt64() : null;
 }

@@ -42,6 +42,10 @@ internal sealed record CommandContext(
 
     public EnvFile ReadEnv() => Secrets.ReadEnv();
 
+    /// <summary>The ready nodes that are labeled for a global service, such as "haproxy".</summary>
+    public async Task<IReadOnlyList<SwarmNode>> ReadyNodesAsync(string service, CancellationToken cancel) =>
+        [.. (await Swarm.NodesAsync(cancel)).Where(n => n.Ready && n.Label(Topology.LabelPrefix + service) == "true")];
+
     /// <summary>The same run of the program, for the cluster as another topology has it.</summary>
     public CommandContext With(ClusterTopology topology) =>
         new(topology, Artifacts, Secrets, Swarm, Report, Options) { Jobs = Jobs, Credentials = [.. Credentials, .. topology.Secrets] };

@@ -1,4 +1,5 @@
 using Docker.DotNet.Models;
+using HAPostgres.Runtime.Swarm;
 
 namespace HAPostgres.Runtime.Cluster;
 
@@ -51,7 +52,7 @@ internal static class MemberServices
             if (kind is { } found)
                 return new DeployedMember(
                     found,
-                    KeyOf(topology, service.Spec!.Name!),
+                    ServiceKinds.KeyOf(topology, service.Spec!.Name!),
                     HostOf(topology, found, service.Spec),
                     mount.Source ?? "",
                     service
@@ -70,7 +71,4 @@ internal static class MemberServices
                 ?[1]
             ?? "";
     }
-
-    private static string KeyOf(ClusterTopology topology, string service) =>
-        service.StartsWith(topology.Name + "_", StringComparison.Ordinal) ? service[(topology.Name.Length + 1)..] : service;
 }

@@ -93,21 +93,19 @@ internal sealed class PortForward(CommandContext context) : IDisposable
     // A client whose connection breaks is told so by its socket, as by any port.
     private async Task RelayAsync(TcpClient client, string host, string service, int port, CancellationToken end)
     {
-        using (client)
+        using TcpClient owned = client;
+        try
         {
-            try
-            {
-                if (await FindAsync(host, service, end) is not { } container)
-                    return;
-                using MultiplexedStream remote = await _relayer!.ConnectAsync(Relay, container, port, end);
-                NetworkStream local = client.GetStream();
-                await await Task.WhenAny(SendAsync(local, remote, end), ReceiveAsync(remote, local, end));
-            }
-            catch (Exception e)
-                when (e is IOException or OperationCanceledException or DockerApiException or HttpRequestException or SocketException)
-            {
-                // As above.
-            }
+            if (await FindAsync(host, service, end) is not { } container)
+                return;
+            using MultiplexedStream remote = await _relayer!.ConnectAsync(Relay, container, port, end);
+            NetworkStream local = client.GetStream();
+            await await Task.WhenAny(SendAsync(local, remote, end), ReceiveAsync(remote, local, end));
+        }
+        catch (Exception e)
+            when (e is IOException or OperationCanceledException or DockerApiException or HttpRequestException or SocketException)
+        {
+            // As above.
         }
     }
 

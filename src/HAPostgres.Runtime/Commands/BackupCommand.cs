@@ -3,7 +3,6 @@ using HAPostgres.Runtime.Backups;
 using HAPostgres.Runtime.Cli;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Repositories;
-using HAPostgres.Runtime.Swarm;
 
 namespace HAPostgres.Runtime.Commands;
 
@@ -74,55 +73,16 @@ internal static class BackupCommand
                 .Select(static k => k.Item2),
         ];
 
-    /// <summary>A cluster that is copied for longer than a day needs more than a command in a terminal.</summary>
-    private static readonly TimeSpan s_limit = TimeSpan.FromDays(1);
-
     /// <param name="kind">"full", "diff" or "incr".</param>
     public static async Task<ExitCode> RunAsync(CommandContext context, string kind, CancellationToken cancel)
     {
         BackupTopology backup = BackupProbe.Stated(context.Topology);
-        foreach (BackupRepository repository in backup.Repositories)
-            await context.Report.StepAsync(
-                $"{kind} backup to {repository.Name}",
-                $"Backing up to {repository.Name} ({kind})",
-                () => RunAsync(context, repository, kind, cancel)
-            );
-        BackupSet set = await BackupProbe.LookAsync(context, cancel);
-        List<StoredBackup> newest =
-        [
-            .. backup.Repositories.Select(r => set.Backups.LastOrDefault(b => b.Repository == r.Name)).OfType<StoredBackup>(),
-        ];
+        IReadOnlyList<StoredBackup> newest = await ManualBackup.RunAsync(context, kind, cancel);
         if (context.Options.Json)
             context.Report.Json(newest);
         else
             BackupsCommand.Table(context, newest);
         context.Report.Good("backup", $"completed in {string.Join(", ", backup.Repositories.Select(static r => r.Name))}");
         return ExitCode.Success;
-    }
-
-    private static async Task RunAsync(CommandContext context, BackupRepository repository, string kind, CancellationToken cancel)
-    {
-        SwarmJobResult result = await BackupProbe.BesideAsync(
-            context,
-            repository,
-            "backup",
-            SwarmJobScripts.Read("backup.sh"),
-            new Dictionary<string, string> { ["HAPG_TYPE"] = kind },
-            s_limit,
-            cancel
-        );
-        if (result.Succeeded)
-            return;
-        throw result.ExitCode == BackupProbe.Locked
-            ? new DeployException(
-                ExitCode.Failed,
-                "Another backup is in progress.",
-                "Wait for it to finish. 'backups' lists completed backups."
-            )
-            : new DeployException(
-                ExitCode.Failed,
-                $"The backup failed: {BackupProbe.Shortened(result.Error.Length > 0 ? result.Error : result.Output)}.",
-                $"Run 'logs {repository.Name}' for details."
-            );
     }
 }

@@ -1,6 +1,7 @@
 using HAPostgres.Runtime.Backups;
 using HAPostgres.Runtime.Cli;
 using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Output;
 using HAPostgres.Runtime.Repositories;
 
 namespace HAPostgres.Runtime.Commands;
@@ -23,7 +24,6 @@ internal static class BackupsCommand
     {
         BackupReport report = await BackupProbe.ReadAsync(context, cancel);
         BackupSet set = report.Set;
-        List<VerificationResult> verified = [.. report.Verified];
         if (context.Options.Json)
             context.Report.Json(
                 new
@@ -32,7 +32,7 @@ internal static class BackupsCommand
                     set.Backups,
                     set.Archives,
                     set.RestorePoints,
-                    Verified = verified,
+                    report.Verified,
                     Gaps = report.MissingWal.Select(static m => new
                     {
                         m.Repository,
@@ -50,33 +50,20 @@ internal static class BackupsCommand
             );
         else
             Write(context, report);
-        return
-            set.Repositories.All(static r => r.Fault is null)
-            && verified.All(static v => v.Passed)
-            && !report.MissingWal.Any()
-            && !report.Unseen.Any()
-            && !set.Damaged.Any()
-            && set.Bad.All(set.IsReplaced)
-            ? ExitCode.Success
-            : ExitCode.Failed;
+        return report.IsHealthy ? ExitCode.Success : ExitCode.Failed;
     }
 
     public static void Table(CommandContext context, IReadOnlyList<StoredBackup> backups) =>
         context.Report.Table(
             "Backups",
-            ["repository", "backup", "type", "started", "finished", "database size", "stored size"],
-            backups.Select(static b =>
-                new[]
-                {
-                    b.Repository,
-                    b.Label,
-                    b.Kind + (b.Faulty ? ", corrupt pages" : "") + (b.Bad is null ? "" : ", bad"),
-                    StoredBackup.Utc(b.Start),
-                    StoredBackup.Utc(b.Stop),
-                    Size(b.DatabaseBytes),
-                    Size(b.StoredBytes),
-                }
-            )
+            backups,
+            ("repository", b => b.Repository),
+            ("backup", b => b.Label),
+            ("type", b => b.Kind + (b.Faulty ? ", corrupt pages" : "") + (b.Bad is null ? "" : ", bad")),
+            ("started", b => StoredBackup.Utc(b.Start)),
+            ("finished", b => StoredBackup.Utc(b.Stop)),
+            ("database size", b => Size(b.DatabaseBytes)),
+            ("stored size", b => Size(b.StoredBytes))
         );
 
     private static void Write(CommandContext context, BackupReport report)

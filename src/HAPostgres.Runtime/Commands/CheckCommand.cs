@@ -44,12 +44,7 @@ internal static class CheckCommand
                     run.Verbose,
                     async () =>
                     {
-                        if (run.Json && sarif)
-                            throw new DeployException(
-                                ExitCode.BadUsage,
-                                "--json and --sarif are mutually exclusive.",
-                                "Specify only one of these options."
-                            );
+                        Usage.RejectConflict(run.Json && sarif, "--json and --sarif are mutually exclusive.");
                         ManifestCheck check = await ManifestCheck.RunAsync(() => ManifestOptions.Read(parsed, compiled?.Name), cancel);
                         await Console.Out.WriteAsync(
                             sarif ? SarifLog.Write(check)

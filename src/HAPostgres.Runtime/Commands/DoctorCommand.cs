@@ -41,22 +41,21 @@ internal static class DoctorCommand
         IReadOnlyList<string> unseen = updates
             ? await context.Report.StepAsync("security updates", () => SecurityUpdates.AskAsync(context, cancel))
             : [];
-        Snapshot snapshot = await context.Report.StepAsync("examine", () => new Examination(context).TakeAsync(cancel));
-        IReadOnlyList<Finding> findings = Diagnosis.Of(context.Topology, snapshot with { UnseenUpdates = unseen });
-        if (context.Options.Json)
-            context.Report.Json(
-                findings.Select(static f => new
-                {
-                    Severity = f.Severity.ToString().ToLowerInvariant(),
-                    f.Where,
-                    f.What,
-                    f.Remedy,
-                })
-            );
+        var (state, facts) = await context.Report.StepAsync("examine", () => new Examination(context).TakeAsync(cancel));
+        IReadOnlyList<Finding> findings = Diagnosis.Of(context.Topology, state, facts with { UnseenUpdates = unseen });
+        context.Report.Json(
+            findings.Select(static f => new
+            {
+                Severity = f.SeverityName,
+                f.Where,
+                f.What,
+                f.Remedy,
+            })
+        );
         List<Finding> grouped = [.. Diagnosis.Grouped(findings)];
         foreach (Finding finding in grouped)
         {
-            string text = $"{finding.What}. What to do: {finding.Remedy}";
+            string text = $"{finding.SeverityName}: {finding.What}. What to do: {finding.Remedy}";
             if (finding.Severity == Severity.Problem)
                 context.Report.Bad(finding.Where, text);
             else if (finding.Severity == Severity.Warning)

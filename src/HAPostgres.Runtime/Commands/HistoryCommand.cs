@@ -1,6 +1,4 @@
 using System.CommandLine;
-using System.Globalization;
-using System.Text.Json;
 using HAPostgres.Runtime.Cli;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Patroni;
@@ -34,7 +32,7 @@ internal static class HistoryCommand
         if (!context.Options.Json)
             await CommandsAsync(context, cancel);
         PatroniAnswer answer = (await PatroniApi.AskAnyAsync(context, "GET", "/history", "", cancel)).Succeeded("The history request");
-        IReadOnlyList<TimelineEnd> history = Parse(answer.Text);
+        IReadOnlyList<TimelineEnd> history = TimelineEnd.Parse(answer.Text);
         if (context.Options.Json)
             context.Report.Json(history);
         else if (history.Count == 0)
@@ -71,27 +69,4 @@ internal static class HistoryCommand
                 _ => $"exit code {code}",
             };
     }
-
-    /// <param name="json">Patroni's rows: timeline, position, reason, and in newer rows the time and the new leader.</param>
-    internal static IReadOnlyList<TimelineEnd> Parse(string json)
-    {
-        using JsonDocument document = JsonDocument.Parse(json);
-        return
-        [
-            .. document
-                .RootElement.EnumerateArray()
-                .Select(static row =>
-                {
-                    JsonElement[] cells = [.. row.EnumerateArray()];
-                    string Cell(int index) => index < cells.Length ? cells[index].ToString() : "";
-                    return new TimelineEnd(cells[0].GetInt32(), Position(cells[1].GetInt64()), Cell(2), Cell(3), Cell(4));
-                }),
-        ];
-    }
-
-    // As PostgreSQL writes an LSN: both halves of 64 bits.
-    private static string Position(long lsn) => string.Create(CultureInfo.InvariantCulture, $"{lsn >> 32:X}/{lsn & 0xffffffff:X}");
 }
-
-/// <summary>The end of a timeline.</summary>
-internal sealed record TimelineEnd(int Timeline, string Position, string Reason, string At, string Leader);

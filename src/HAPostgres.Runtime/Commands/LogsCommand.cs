@@ -1,12 +1,9 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
 using System.Text.RegularExpressions;
-using Docker.DotNet;
-using Docker.DotNet.Models;
 using HAPostgres.Runtime.Cli;
 using HAPostgres.Runtime.Cluster;
-using HAPostgres.Runtime.Commands.Logs;
-using HAPostgres.Runtime.Swarm;
+using HAPostgres.Runtime.Status.Logs;
 
 namespace HAPostgres.Runtime.Commands;
 
@@ -44,30 +41,7 @@ internal static class LogsCommand
     static LogsCommand() => s_level.AcceptOnlyFromAmong([.. LogLevels.All]);
 
     public static CommandDefinition Definition { get; } =
-        new(
-            "logs",
-            "Show service logs from all hosts in chronological order.",
-            static (context, parsed, cancel) =>
-                parsed.GetValue(s_follow) && context.Options.Json
-                    ? throw new DeployException(
-                        ExitCode.BadUsage,
-                        "--follow cannot be combined with --json.",
-                        "Specify only one of these options."
-                    )
-                    : RunAsync(
-                        context,
-                        new LogsRequest
-                        {
-                            Service = parsed.GetValue(s_service),
-                            Follow = parsed.GetValue(s_follow),
-                            Since = parsed.GetValue(s_since),
-                            Tail = parsed.GetValue(s_tail),
-                            Level = parsed.GetValue(s_level),
-                            Grep = parsed.GetValue(s_grep),
-                        },
-                        cancel
-                    )
-        )
+        new("logs", "Show service logs from all hosts in chronological order.", RunAsync)
         {
             Guard = CommandGuard.Reads,
             Arguments = [s_service],
@@ -98,26 +72,21 @@ internal static class LogsCommand
 
     private static readonly Lock s_console = new();
 
-    public static async Task<ExitCode> RunAsync(CommandContext context, LogsRequest request, CancellationToken cancel)
+    private static async Task<ExitCode> RunAsync(CommandContext context, ParseResult parsed, CancellationToken cancel)
     {
-        string prefix = $"{context.Topology.Name}_";
-        List<string> names =
-        [
-            .. (await context.Swarm.ServicesAsync(context.Topology.Name, cancel)).Select(s => s.Spec!.Name![prefix.Length..]),
-        ];
-        if (names.Count == 0)
-            throw new DeployException(ExitCode.Failed, $"{context.Topology.Name} is not deployed in this swarm.", "Run 'deploy' first.");
-        if (request.Service is { } asked && !names.Contains(asked))
-            throw new DeployException(ExitCode.BadUsage, $"There is no service '{asked}'.", $"Services: {string.Join(", ", names)}.");
-        List<string> wanted = request.Service is null ? names : [request.Service];
+        bool follow = parsed.GetValue(s_follow);
+        Usage.RejectConflict(follow && context.Options.Json, "--follow cannot be combined with --json.");
+        LogFilter filter = new(parsed.GetValue(s_since), parsed.GetValue(s_tail), parsed.GetValue(s_level), parsed.GetValue(s_grep));
+        LogReader reader = new(context, filter, follow);
+        IReadOnlyList<string> wanted = await reader.ServicesAsync(parsed.GetValue(s_service), cancel);
         int width = wanted.Count > 1 ? wanted.Max(static n => n.Length) : 0;
-        if (request.Follow)
+        if (follow)
             return await Wait.UntilCancelledAsync(
-                () => Task.WhenAll(wanted.Select(n => ReadAsync(context, prefix, n, request, (_, line) => Write(line, width), cancel))),
+                () => Task.WhenAll(wanted.Select(n => reader.ReadAsync(n, (_, line) => Write(line, width), cancel))),
                 cancel
             );
         using LogSpool logs = new();
-        Task all = Task.WhenAll(wanted.Select(n => ReadAsync(context, prefix, n, request, logs.Add, cancel)));
+        Task all = Task.WhenAll(wanted.Select(n => reader.ReadAsync(n, logs.Add, cancel)));
         // What was read is shown, also where one service's log cannot be had.
         await all.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (context.Options.Json)
@@ -129,88 +98,10 @@ internal static class LogsCommand
         return ExitCode.Success;
     }
 
-    /// <param name="take">Gets each line, and which task wrote it.</param>
-    private static async Task ReadAsync(
-        CommandContext context,
-        string prefix,
-        string name,
-        LogsRequest request,
-        Action<string, LogLine> take,
-        CancellationToken cancel
-    )
-    {
-        ServiceLogsParameters parameters = new()
-        {
-            ShowStdout = true,
-            ShowStderr = true,
-            Follow = request.Follow,
-            Timestamps = true,
-            Details = true,
-            Tail = request.Tail?.ToString(System.Globalization.CultureInfo.InvariantCulture) ?? "all",
-            Since = request.Since is { } since
-                ? new DateTimeOffset(DateTime.UtcNow - since)
-                    .ToUnixTimeSeconds()
-                    .ToString(System.Globalization.CultureInfo.InvariantCulture)
-                : null,
-        };
-        using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        if (!request.Follow)
-            limit.CancelAfter(context.Options.Timeout);
-        string service = prefix + name;
-        using MultiplexedStream stream = await context.Swarm.Api.Swarm.GetServiceLogsAsync(service, false, parameters, limit.Token);
-        byte[] buffer = new byte[1 << 15];
-        Dictionary<MultiplexedStream.TargetStream, LogLines> outputs = [];
-        Dictionary<string, LogLevels> tasks = [];
-        Task<MultiplexedStream.ReadResult> ReadAsync() => stream.ReadOutputAsync(buffer, 0, buffer.Length, limit.Token);
-        while (await ServiceLog.ReadAsync(service, ReadAsync) is { EOF: false } read)
-        {
-            if (!outputs.TryGetValue(read.Target, out LogLines? lines))
-                outputs[read.Target] = lines = new LogLines();
-            Take(lines.Take(buffer.AsSpan(0, read.Count)));
-        }
-        Take(outputs.Values.Select(static o => o.Rest).Where(static t => t.Length > 0));
-
-        void Take(IEnumerable<string> lines)
-        {
-            foreach (string line in lines)
-            {
-                // The time, which node, service and task, and the text.
-                if (line.TrimEnd('\r').Split(' ', 3) is not [var time, var task, .. var rest])
-                    continue;
-                string text = string.Concat(rest);
-                if (!tasks.TryGetValue(task, out LogLevels? levels))
-                    tasks[task] = levels = new LogLevels(name);
-                LogLine read = new(time, name, levels.Of(text), text);
-                if (LogLevels.Shows(request.Level, read.Level) && request.Grep?.IsMatch(text) != false)
-                    take(task, read);
-            }
-        }
-    }
-
     /// <param name="width">Of the longest name; 0 where all lines are of one service.</param>
     private static void Write(LogLine line, int width)
     {
         lock (s_console)
             Console.Out.WriteLine($"{(width > 0 ? line.Service.PadRight(width) + " | " : "")}{line.Time} {line.Text}");
     }
-}
-
-internal sealed record LogsRequest
-{
-    /// <summary>Its name inside the stack; null for all.</summary>
-    public string? Service { get; init; }
-
-    public bool Follow { get; init; }
-
-    /// <summary>Only lines that are not older; null for all.</summary>
-    public TimeSpan? Since { get; init; }
-
-    /// <summary>Only the last lines of each task; null for all.</summary>
-    public int? Tail { get; init; }
-
-    /// <summary>Only lines that are as serious, one of <see cref="LogLevels.All"/>; null for all.</summary>
-    public string? Level { get; init; }
-
-    /// <summary>Only lines whose text has it; null for all.</summary>
-    public Regex? Grep { get; init; }
 }

@@ -1,12 +1,7 @@
 using System.CommandLine;
-using Docker.DotNet;
-using Docker.DotNet.Models;
 using HAPostgres.Runtime.Cli;
 using HAPostgres.Runtime.Cluster;
-using HAPostgres.Runtime.Commands.Setup;
-using HAPostgres.Runtime.Hosts;
-using HAPostgres.Runtime.Output;
-using HAPostgres.Runtime.Swarm;
+using HAPostgres.Runtime.Workflows.Removal;
 using Spectre.Console;
 
 namespace HAPostgres.Runtime.Commands;
@@ -25,11 +20,12 @@ internal static class RemoveCommand
     private static readonly Option<bool> s_allData = new("--all-data")
     {
         Description =
-            $"Also delete all data on every host, the Swarm secrets and the application network. Prompts for the text {Confirmation}.",
+            "Also delete all data on every host, the Swarm secrets and the application network. "
+            + $"Prompts for the text {ClusterRemoval.Confirmation}.",
     };
     private static readonly Option<string?> s_confirm = new("--confirm")
     {
-        Description = $"Confirm --all-data with \"{Confirmation}\" instead of a prompt.",
+        Description = $"Confirm --all-data with \"{ClusterRemoval.Confirmation}\" instead of a prompt.",
         HelpName = "text",
     };
     private static readonly Option<bool> s_labels = new("--labels") { Description = "Also remove the cluster's labels from the nodes." };
@@ -38,11 +34,7 @@ internal static class RemoveCommand
         new(
             "remove",
             "Remove the stack. Data is kept by default.",
-            static async (context, parsed, cancel) =>
-            {
-                await RunAsync(context, Read(parsed), cancel);
-                return ExitCode.Success;
-            }
+            static (context, parsed, cancel) => RunAsync(context, Read(parsed), cancel)
         )
         {
             Guard = new(true, InMaintenance.Allowed, false, "it removes the stack in any state") { WorksStopped = true },
@@ -62,64 +54,14 @@ internal static class RemoveCommand
         bool etcd = parsed.GetValue(s_etcdVolumes),
             all = parsed.GetValue(s_allData),
             keep = parsed.GetValue(s_keepData);
-        if (keep && (etcd || all))
-            throw new DeployException(
-                ExitCode.BadUsage,
-                "--keep-data cannot be combined with --etcd-volumes or --all-data.",
-                "Specify only one of these options."
-            );
-        return new RemoveOptions
-        {
-            EtcdVolumes = etcd || all,
-            AllData = all,
-            Confirm = parsed.GetValue(s_confirm),
-            Labels = parsed.GetValue(s_labels),
-        };
+        Usage.RejectConflict(keep && (etcd || all), "--keep-data cannot be combined with --etcd-volumes or --all-data.");
+        return new RemoveOptions(etcd || all, all, parsed.GetValue(s_confirm), parsed.GetValue(s_labels));
     }
 
-    /// <summary>What a person has to type before data is deleted.</summary>
-    public const string Confirmation = "DELETE ALL DATA";
-
-    public static async Task RunAsync(CommandContext context, RemoveOptions options, CancellationToken cancel)
+    public static async Task<ExitCode> RunAsync(CommandContext context, RemoveOptions options, CancellationToken cancel)
     {
         ClusterTopology topology = context.Topology;
-        IReadOnlyList<SwarmNode> nodes = await context.Swarm.NodesAsync(cancel);
-        IReadOnlyDictionary<string, SwarmNode> hosts = NodeLabels.HostsOf(topology, nodes);
-        if (options.AllData)
-            ConfirmDeletion(context, options);
-        else
-            context.Report.Confirm(
-                $"Remove the stack {topology.Name}{(options.EtcdVolumes ? " and the etcd volumes" : "")}? PostgreSQL data is kept.",
-                context.Options.Yes
-            );
-        if (options.EtcdVolumes)
-            CheckReachable(topology, hosts);
-        if (options.AllData)
-            CheckMarks(
-                topology,
-                await context.Report.StepAsync("inspect hosts", "Inspecting hosts", () => HostProbe.AllAsync(context, hosts, cancel))
-            );
-
-        await context.Report.StepAsync("remove services", "Removing services", () => RemoveServicesAsync(context, cancel));
-        await context.Report.StepAsync(
-            "remove networks and configs",
-            "Removing networks and configs",
-            () => RemoveObjectsAsync(context, cancel)
-        );
-        if (options.EtcdVolumes)
-            await context.Report.StepAsync(
-                "delete data",
-                $"Deleting {(options.AllData ? "all data" : "the etcd volumes")}",
-                () => DataRemover.RunAsync(context, hosts, options.AllData, cancel)
-            );
-        if (options.AllData)
-            await context.Report.StepAsync(
-                "remove secrets and network",
-                "Removing secrets and the application network",
-                () => RemoveSharedAsync(context, cancel)
-            );
-        if (options.Labels)
-            await context.Report.StepAsync("remove labels", "Removing node labels", () => RemoveLabelsAsync(context, nodes, cancel));
+        await new ClusterRemoval(context).RunAsync(options, cancel);
         if (options.AllData && topology.Backup is { } backup)
             context.Report.Line(
                 "backups",
@@ -134,192 +76,7 @@ internal static class RemoveCommand
                 : $"{topology.Name}. The {(options.EtcdVolumes ? "" : "etcd volumes, ")}PostgreSQL data directories, secrets and "
                     + "application network are kept. Run 'deploy' to recreate the stack."
         );
+        context.Report.Json(new { Removed = topology.Name });
+        return ExitCode.Success;
     }
-
-    private static void ConfirmDeletion(CommandContext context, RemoveOptions options)
-    {
-        string? typed = options.Confirm;
-        if (typed is null && context.Report.Interactive)
-        {
-            context.Report.Bad("warning", $"This permanently deletes every database of {context.Topology.Name} on every host.");
-            typed = context.Report.Console.Ask<string>($"Type {Confirmation} to continue:");
-        }
-        if (typed?.Trim() != Confirmation)
-            throw new DeployException(
-                ExitCode.NotConfirmed,
-                $"Nothing was removed: the deletion of all data was not confirmed{(typed is null ? "" : $" (you entered '{typed}')")}.",
-                $"Type {Confirmation} at the prompt, or pass --confirm \"{Confirmation}\". --yes is not sufficient."
-            );
-    }
-
-    // "Everything is deleted" must not be said while a host that is away keeps its copy.
-    private static void CheckReachable(ClusterTopology topology, IReadOnlyDictionary<string, SwarmNode> hosts)
-    {
-        foreach (string host in topology.Hosts.Select(static h => h.Name))
-        {
-            if (!hosts.TryGetValue(host, out SwarmNode? node))
-                throw new DeployException(
-                    ExitCode.PreconditionMissing,
-                    $"No node is labeled as host '{host}', so its data cannot be found. Nothing was removed.",
-                    "Run 'setup' to label the node, or run 'remove --keep-data'."
-                );
-            if (!node.Ready)
-                throw new DeployException(
-                    ExitCode.PreconditionMissing,
-                    $"Node {node.Hostname} (host '{host}') is down, so its data cannot be removed. Nothing was removed.",
-                    "Start the node, or run 'remove --keep-data'."
-                );
-        }
-    }
-
-    // Before anything is removed: what is not known to be the cluster's is not deleted, and nothing is removed by half.
-    private static void CheckMarks(ClusterTopology topology, IReadOnlyDictionary<string, HostState> states)
-    {
-        List<string> unmarked = [.. DirectoryOwnership.Unmarked(topology, states)];
-        if (unmarked.Count > 0)
-        {
-            throw new DeployException(
-                ExitCode.PreconditionMissing,
-                $"The member's ownership marker is missing in {string.Join(", ", unmarked)}, so the data may not belong to this "
-                    + "cluster. Nothing was removed.",
-                "If the data belongs to this cluster, run 'setup' first to mark it. Otherwise, omit --all-data."
-            );
-        }
-    }
-
-    private static async Task RemoveServicesAsync(CommandContext context, CancellationToken cancel)
-    {
-        string stack = context.Topology.Name;
-        IReadOnlyList<SwarmService> services = await context.Swarm.ServicesAsync(stack, cancel);
-        // Proxies and poolers first: clients are turned away before the databases stop.
-        foreach (SwarmService service in services.OrderBy(static s => s.Spec!.Mode?.Global is null ? 1 : 0))
-        {
-            await IgnoreMissing(context.Swarm.Api.Swarm.RemoveServiceAsync(service.ID!, cancel));
-            context.Report.Detail("service", $"{service.Spec!.Name} removed");
-        }
-        TimeSpan limit = context.Topology.Patroni.StopGracePeriod.TimeSpan + TimeSpan.FromMinutes(1);
-        IReadOnlyList<TaskResponse> left = [];
-        bool gone = await Wait.UntilAsync(
-            context.Clock,
-            limit,
-            async () =>
-            {
-                HashSet<string> down = [.. (await context.Swarm.NodesAsync(cancel)).Where(static n => !n.Ready).Select(static n => n.Id)];
-                left = [.. (await context.Swarm.StackTasksAsync(stack, cancel)).Where(t => ServiceScale.MayRun(t, down))];
-                return left.Count == 0;
-            },
-            cancel
-        );
-        if (!gone)
-            throw new DeployException(
-                ExitCode.TimedOut,
-                $"{stack} still has {Plural.Of(left.Count, "running container")} {limit.TotalSeconds:0} s after its services were removed.",
-                "Run 'remove' again to continue."
-            );
-    }
-
-    private static async Task RemoveObjectsAsync(CommandContext context, CancellationToken cancel)
-    {
-        IDockerClient api = context.Swarm.Api;
-        string stack = context.Topology.Name;
-        foreach (
-            SwarmConfig config in (await api.Configs.ListConfigsAsync(cancel)).Where(c =>
-                Belongs(c.Spec?.Labels, StackLabels.Namespace, stack)
-            )
-        )
-            await IgnoreMissing(api.Configs.RemoveConfigAsync(config.ID!, cancel));
-        foreach (
-            NetworkResponse network in (
-                await api.Networks.ListNetworksAsync(new NetworksListParameters { Filters = Filters.Stack(stack) }, cancel)
-            ).Where(static n => n.Scope == "swarm")
-        )
-            await RemoveNetworkAsync(context, network.ID!, network.Name!, cancel);
-    }
-
-    // The last container's address is given back a moment after it is gone.
-    private static async Task RemoveNetworkAsync(CommandContext context, string id, string name, CancellationToken cancel)
-    {
-        string reason = "";
-        bool gone = await Wait.UntilAsync(
-            context.Clock,
-            TimeSpan.FromSeconds(30),
-            async () =>
-            {
-                try
-                {
-                    await context.Swarm.Api.Networks.DeleteNetworkAsync(id, cancel);
-                    return true;
-                }
-                catch (DockerApiException e) when (e.StatusCode != System.Net.HttpStatusCode.NotFound)
-                {
-                    reason = EngineRefusal.Explain(e);
-                    return false;
-                }
-                catch (DockerApiException)
-                {
-                    return true;
-                }
-            },
-            cancel
-        );
-        if (gone)
-            context.Report.Detail("network", $"{name} removed");
-        else
-            context.Report.Warn("network", $"{name} could not be removed: {reason}");
-    }
-
-    private static async Task RemoveSharedAsync(CommandContext context, CancellationToken cancel)
-    {
-        IDockerClient api = context.Swarm.Api;
-        HashSet<string> names = [.. context.Topology.Secrets.Select(static s => s.Name)];
-        foreach (
-            Secret secret in (await api.Secrets.ListAsync(cancel)).Where(s =>
-                names.Contains(s.Spec?.Name ?? "") || Belongs(s.Spec?.Labels, SecretStore.ClusterLabel, context.Topology.Name)
-            )
-        )
-            await IgnoreMissing(api.Secrets.DeleteAsync(secret.ID!, cancel));
-        if (await context.Swarm.FindNetworkAsync(context.Topology.Networks.Application, cancel) is { } network)
-            await RemoveNetworkAsync(context, network.ID!, network.Name!, cancel);
-    }
-
-    private static async Task RemoveLabelsAsync(CommandContext context, IReadOnlyList<SwarmNode> nodes, CancellationToken cancel)
-    {
-        ClusterTopology topology = context.Topology;
-        HashSet<string> hosts = [.. topology.Hosts.Select(static h => h.Name), "true"];
-        foreach (SwarmNode node in nodes)
-        {
-            // With an empty prefix another cluster may use the same names; only values of this one are taken away.
-            List<string> own = [.. NodeLabels.Names(topology).Where(n => node.Label(n) is { } value && hosts.Contains(value))];
-            if (own.Count == 0)
-                continue;
-            await NodeLabels.RemoveAsync(context.Swarm, node, own, cancel);
-            context.Report.Detail("label", $"{node.Hostname}: {string.Join(", ", own)} removed");
-        }
-    }
-
-    private static bool Belongs(IDictionary<string, string>? labels, string label, string value) =>
-        labels?.TryGetValue(label, out string? actual) == true && actual == value;
-
-    private static async Task IgnoreMissing(Task work)
-    {
-        try
-        {
-            await work;
-        }
-        catch (DockerApiException e) when (e.StatusCode == System.Net.HttpStatusCode.NotFound)
-        {
-            // Another client was faster.
-        }
-    }
-}
-
-internal sealed record RemoveOptions
-{
-    public bool EtcdVolumes { get; init; }
-
-    public bool AllData { get; init; }
-
-    public string? Confirm { get; init; }
-
-    public bool Labels { get; init; }
 }

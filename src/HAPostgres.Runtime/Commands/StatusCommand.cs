@@ -36,11 +36,7 @@ internal static class StatusCommand
         });
 
     public static CommandDefinition Definition { get; } =
-        new(
-            "status",
-            "Show services, etcd, members, pools, connections, resources and recent failures.",
-            static (context, parsed, cancel) => RunAsync(context, parsed, cancel)
-        )
+        new("status", "Show services, etcd, members, pools, connections, resources and recent failures.", RunAsync)
         {
             Guard = CommandGuard.Reads,
             Options = [s_watch, s_serve, s_port],
@@ -58,18 +54,11 @@ internal static class StatusCommand
         (bool watch, bool serve, int? port) = (parsed.GetValue(s_watch), parsed.GetValue(s_serve), parsed.GetValue(s_port));
         if (port is not null && !serve)
             throw new DeployException(ExitCode.BadUsage, "--port requires --serve.", "Add --serve, or omit --port.");
-        if (watch && serve)
-            throw new DeployException(
-                ExitCode.BadUsage,
-                "--watch and --serve are mutually exclusive.",
-                "Specify only one of these options."
-            );
-        if ((watch || serve) && context.Options.Json)
-            throw new DeployException(
-                ExitCode.BadUsage,
-                $"{(watch ? "--watch" : "--serve")} cannot be combined with --json.",
-                "Specify only one of these options."
-            );
+        Usage.RejectConflict(watch && serve, "--watch and --serve are mutually exclusive.");
+        Usage.RejectConflict(
+            (watch || serve) && context.Options.Json,
+            $"{(watch ? "--watch" : "--serve")} cannot be combined with --json."
+        );
         return serve ? ServeCommand.RunAsync(context, port ?? DefaultPort, cancel)
             : watch ? WatchAsync(context, s_pause, cancel)
             : RunAsync(context, cancel);
@@ -99,7 +88,7 @@ internal static class StatusCommand
                     Show(context.Report, status);
                     context.Report.Line(
                         "status",
-                        $"updated {Time(DateTime.UtcNow)}, refreshing every {pause.TotalSeconds:0} s. Press Ctrl-C to stop."
+                        $"updated {DateTime.UtcNow:u}, refreshing every {pause.TotalSeconds:0} s. Press Ctrl-C to stop."
                     );
                     await Task.Delay(pause, cancel);
                 }
@@ -115,142 +104,122 @@ internal static class StatusCommand
             report.Bad(operation.Operation, $"{operation.Description}. {operation.Remedy}");
         report.Table(
             "Nodes",
-            ["node", "address", "state", "role", "engine", "cpus", "memory", "labels"],
-            status.Nodes.Select(static n =>
-                new[]
-                {
-                    n.Node,
-                    n.Address,
-                    n.State,
-                    n.Role,
-                    n.Engine,
-                    n.Cpus.ToString("0.#", CultureInfo.InvariantCulture),
-                    n.Memory,
-                    n.Labels,
-                }
-            )
+            status.Nodes,
+            ("node", n => n.Node),
+            ("address", n => n.Address),
+            ("state", n => n.State),
+            ("role", n => n.Role),
+            ("engine", n => n.Engine),
+            ("cpus", n => n.Cpus.ToString("0.#", CultureInfo.InvariantCulture)),
+            ("memory", n => n.Memory),
+            ("labels", n => n.Labels)
         );
         report.Table(
             "Services",
-            ["service", "node", "state", "since", "image"],
-            status.Tasks.Select(static t => new[] { t.Service, t.Node, t.State, Time(t.Since), t.Image })
+            status.Tasks,
+            ("service", t => t.Service),
+            ("node", t => t.Node),
+            ("state", t => t.State),
+            ("since", t => t.Since),
+            ("image", t => t.Image)
         );
-        Table(
-            report,
-            "etcd",
-            ["member", "host", "healthy", "leader", "database size", "version"],
-            status.Etcd,
-            static e =>
-                new[]
-                {
-                    e.Name,
-                    e.Host,
-                    e.Alarms.Count > 0 ? string.Join("; ", e.Alarms) : YesNo(e.Healthy),
-                    YesNo(e.Leader),
-                    e.DatabaseSize?.ToString() ?? "",
-                    e.Version,
-                }
-        );
-        Table(
-            report,
-            "Patroni",
-            ["member", "host", "role", "state", "timeline", "lag", "pending restart"],
-            status.Members,
-            static m =>
-                new[]
-                {
-                    m.Name,
-                    m.Host,
-                    m.Role,
-                    m.State,
-                    Text(m.Timeline),
-                    m.LagBytes is null ? "" : $"{m.LagBytes} B",
-                    YesNo(m.PendingRestart),
-                }
-        );
-        if (status.Standby.IsSeen(out IReadOnlyList<StandbyStatus>? standby, out _) && standby.Count > 0)
+        // A part that could not be read has no table: an empty table would claim that there is nothing.
+        if (status.Etcd.IsSeen(out var etcd, out _))
+            report.Table(
+                "etcd",
+                etcd,
+                ("member", e => e.Name),
+                ("host", e => e.Host),
+                ("healthy", e => e.Alarms.Count > 0 ? string.Join("; ", e.Alarms) : e.Healthy),
+                ("leader", e => e.Leader),
+                ("database size", e => e.DatabaseSize),
+                ("version", e => e.Version)
+            );
+        if (status.Members.IsSeen(out var members, out _))
+            report.Table(
+                "Patroni",
+                members,
+                ("member", m => m.Name),
+                ("host", m => m.Host),
+                ("role", m => m.Role),
+                ("state", m => m.State),
+                ("timeline", m => m.Timeline),
+                ("lag", m => m.LagBytes is null ? "" : $"{m.LagBytes} B"),
+                ("pending restart", m => m.PendingRestart)
+            );
+        if (status.Standby.IsSeen(out var standby, out _) && standby.Count > 0)
             report.Table(
                 "Standby",
-                ["primary cluster", "same history", "details"],
-                standby.Select(static s => new[] { s.Follows, s.OnItsHistory ? "yes" : "NO (run 'doctor')", s.Detail })
+                standby,
+                ("primary cluster", s => s.Follows),
+                ("same history", s => s.OnItsHistory ? "yes" : "NO (run 'doctor')"),
+                ("details", s => s.Detail)
             );
-        Table(
-            report,
-            "Pools",
-            ["host", "database", "user", "clients", "waiting", "active servers", "idle servers", "longest wait", "mode"],
-            status.Pools,
-            static p => new[] { p.Host, p.Database, p.User, p.Active, p.Waiting, p.ServersActive, p.ServersIdle, p.MaxWait + " s", p.Mode }
-        );
-        Table(
-            report,
-            "Connections",
-            ["endpoint", "ok", "latency", "details"],
-            status.Connections,
-            static c =>
-                new[]
-                {
-                    c.Endpoint,
-                    YesNo(c.Works),
-                    c.Milliseconds is { } ms ? ms.ToString("0", CultureInfo.InvariantCulture) + " ms" : "",
-                    c.Detail,
-                }
-        );
-        Table(
-            report,
-            "Backups",
-            ["repository", "restorable since", "latest backup", "finished", "latest WAL", "WAL gaps", "verified", "error"],
-            status.Backups,
-            static b =>
-                new[]
-                {
-                    b.Repository,
-                    Time(b.RestorableSince?.UtcDateTime),
-                    b.NewestBackup ?? "none",
-                    Time(b.NewestEnded?.UtcDateTime),
-                    b.NewestWal ?? "none",
-                    Text(b.MissingWal),
-                    b.Verified is { } last ? $"{last.Outcome}, {Time(last.Ended.UtcDateTime)}" : "",
-                    b.Fault ?? "",
-                }
-        );
-        if (status.Drills.IsSeen(out IReadOnlyList<DrillStatus>? drills, out _) && drills.Count > 0)
-        {
+        if (status.Pools.IsSeen(out var pools, out _))
+            report.Table(
+                "Pools",
+                pools,
+                ("host", p => p.Host),
+                ("database", p => p.Database),
+                ("user", p => p.User),
+                ("clients", p => p.Active),
+                ("waiting", p => p.Waiting),
+                ("active servers", p => p.ServersActive),
+                ("idle servers", p => p.ServersIdle),
+                ("longest wait", p => p.MaxWait + " s"),
+                ("mode", p => p.Mode)
+            );
+        if (status.Connections.IsSeen(out var connections, out _))
+            report.Table(
+                "Connections",
+                connections,
+                ("endpoint", c => c.Endpoint),
+                ("ok", c => c.Works),
+                ("latency", c => c.Milliseconds?.ToString("0' ms'", CultureInfo.InvariantCulture)),
+                ("details", c => c.Detail)
+            );
+        if (status.Backups.IsSeen(out var backups, out _))
+            report.Table(
+                "Backups",
+                backups,
+                ("repository", b => b.Repository),
+                ("restorable since", b => b.RestorableSince),
+                ("latest backup", b => b.NewestBackup ?? "none"),
+                ("finished", b => b.NewestEnded),
+                ("latest WAL", b => b.NewestWal ?? "none"),
+                ("WAL gaps", b => b.MissingWal),
+                ("verified", b => b.Verified is { } last ? $"{last.Outcome}, {last.Ended:u}" : ""),
+                ("error", b => b.Fault)
+            );
+        if (status.Drills.IsSeen(out var drills, out _) && drills.Count > 0)
             report.Table(
                 "Drills",
-                ["scenario", "last run", "runs", "downtime", "objective", "lost rows", "result"],
-                drills.Select(static d =>
-                    new[]
-                    {
-                        d.Fault,
-                        Time(d.When),
-                        Text(d.Runs),
-                        Reporter.Seconds(TimeSpan.FromSeconds(d.GapSeconds)),
-                        d.ObjectiveSeconds is { } objective ? Reporter.Seconds(TimeSpan.FromSeconds(objective)) : "",
-                        Text(d.LostRows),
-                        d.Passed ? "pass" : "MISSED",
-                    }
-                )
+                drills,
+                ("scenario", d => d.Fault),
+                ("last run", d => d.When),
+                ("runs", d => d.Runs),
+                ("downtime", d => Reporter.Seconds(TimeSpan.FromSeconds(d.GapSeconds))),
+                ("objective", d => d.ObjectiveSeconds is { } objective ? Reporter.Seconds(TimeSpan.FromSeconds(objective)) : ""),
+                ("lost rows", d => d.LostRows),
+                ("result", d => d.Passed ? "pass" : "MISSED")
             );
-        }
-        Table(
-            report,
-            "Resource usage",
-            ["node", "service", "cpu", "memory", "limit"],
-            status.Use,
-            static u =>
-                new[]
-                {
-                    u.Node,
-                    u.Service,
-                    u.CpuPercent is { } cpu ? cpu.ToString("0.0", CultureInfo.InvariantCulture) + " %" : "",
-                    u.Memory,
-                    u.MemoryLimit,
-                }
-        );
+        if (status.Use.IsSeen(out var use, out _))
+            report.Table(
+                "Resource usage",
+                use,
+                ("node", u => u.Node),
+                ("service", u => u.Service),
+                ("cpu", u => u.CpuPercent?.ToString("0.0' %'", CultureInfo.InvariantCulture)),
+                ("memory", u => u.Memory),
+                ("limit", u => u.MemoryLimit)
+            );
         report.Table(
             "Recent task failures",
-            ["time", "service", "node", "error"],
-            status.Failures.Select(static f => new[] { Time(f.When), f.Service, f.Node, f.Error })
+            status.Failures,
+            ("time", f => f.When),
+            ("service", f => f.Service),
+            ("node", f => f.Node),
+            ("error", f => f.Error)
         );
         if (status.Certificates.IsSeen(out IReadOnlyList<CertificateStatus>? certificates, out _))
         {
@@ -260,23 +229,4 @@ internal static class StatusCommand
         foreach (string unseen in status.Gaps)
             report.Warn("could not read", unseen);
     }
-
-    // A part that was not seen has no table: an empty one would say that there is nothing.
-    private static void Table<T>(
-        Reporter report,
-        string title,
-        IReadOnlyList<string> columns,
-        Observation<IReadOnlyList<T>> part,
-        Func<T, string[]> row
-    )
-    {
-        if (part.IsSeen(out IReadOnlyList<T>? rows, out _))
-            report.Table(title, columns, rows.Select(row));
-    }
-
-    private static string Time(DateTime? time) => time?.ToString("yyyy-MM-dd HH:mm:ss'Z'", CultureInfo.InvariantCulture) ?? "";
-
-    private static string Text(long? value) => value?.ToString(CultureInfo.InvariantCulture) ?? "";
-
-    private static string YesNo(bool value) => value ? "yes" : "no";
 }

@@ -1,7 +1,6 @@
 using System.CommandLine;
 using HAPostgres.Runtime.Cli;
 using HAPostgres.Runtime.Cluster;
-using HAPostgres.Runtime.Output;
 using HAPostgres.Runtime.Patroni;
 using HAPostgres.Runtime.Switchovers;
 
@@ -42,7 +41,7 @@ internal static class SwitchoverCommand
 
     public static async Task<ExitCode> RunAsync(CommandContext context, SwitchoverRequest request, CancellationToken cancel)
     {
-        SwitchoverResult result = await MoveAsync(context, request, cancel);
+        SwitchoverResult result = await Switchover.ConfirmAndRunAsync(context, request, cancel);
         context.Report.Json(
             new
             {
@@ -55,32 +54,5 @@ internal static class SwitchoverCommand
             }
         );
         return ExitCode.Success;
-    }
-
-    public static async Task<SwitchoverResult> MoveAsync(CommandContext context, SwitchoverRequest request, CancellationToken cancel)
-    {
-        ClusterView view = await ClusterObserver.SeeAsync(context, cancel);
-        MemberView candidate = CandidateChoice.ForSwitchover(context.Topology, view, request.To);
-        context.Report.Confirm($"Switch over from {view.Leader!.Name} to {candidate.Name}?", context.Options.Yes);
-        SwitchoverResult result = await context.Report.StepAsync(
-            "switchover",
-            "Starting the switchover",
-            () => Switchover.RunAsync(context, request with { To = candidate.Name }, cancel)
-        );
-        foreach (string warning in result.Warnings)
-            context.Report.Warn("switchover", warning);
-        foreach (var phase in result.Phases)
-            context.Report.Detail("switchover", $"{phase.Reached} after {Reporter.Seconds(phase.Time)}");
-        await context.Report.StepAsync(
-            "replicas",
-            $"Waiting for the replicas to stream from the new leader {result.To}",
-            () => ClusterHealth.WaitAsync(context, cancel)
-        );
-        context.Report.Good(
-            "leader",
-            $"{result.To} is the leader. It served clients {Reporter.Seconds(result.Gap)} after "
-                + $"{(result.Paused ? "the poolers started to pause" : "the request")}."
-        );
-        return result;
     }
 }

@@ -44,29 +44,18 @@ internal sealed class EtcdAdministration(CommandContext context)
             stored: false,
             cancel
         );
-        return result.Succeeded
-            ? Read(result.Lines)
-            : throw new DeployException(
-                ExitCode.Failed,
-                $"'etcdctl {change}' failed: {result.Error}.",
-                "No further changes were made. Check etcd with 'status', fix the cause, then run 'deploy' again to resume."
-            );
+        result.ThrowIfFailed(
+            $"'etcdctl {change}' failed",
+            "No further changes were made. Check etcd with 'status', fix the cause, then run 'deploy' again to resume."
+        );
+        return Read(result.Lines);
     }
 
     /// <summary>Makes room in databases that are full, so that etcd takes writes again.</summary>
     /// <exception cref="DeployException">It did not succeed, or what is stored fills them by itself.</exception>
     public async Task<EtcdCluster> FreeRoomAsync(IReadOnlyCollection<string> names, CancellationToken cancel)
     {
-        SwarmJobResult result = await InternalJob.RunAsync(
-            context,
-            ServiceKind.Etcd,
-            Job("free-room", "etcd-free-room.sh", new() { ["HAPG_ENDPOINTS"] = string.Join(' ', names.Select(Endpoint)) }) with
-            {
-                Limit = s_defragmentation,
-            },
-            InternalJob.ClientCertificate,
-            cancel
-        );
+        SwarmJobResult result = await RunAsync(Job("free-room", "etcd-free-room.sh", names, []) with { Limit = s_defragmentation }, cancel);
         string? reason = result.Succeeded ? null : result.Error;
         EtcdCluster? live = null;
         if (reason is null && (await LookAsync(names, s_changePatience, stored: false, cancel)).IsSeen(out live, out reason) && live.Full)
@@ -167,40 +156,32 @@ internal sealed class EtcdAdministration(CommandContext context)
         bool stored,
         CancellationToken cancel,
         string value = ""
-    ) =>
-        InternalJob.RunAsync(
-            context,
-            ServiceKind.Etcd,
-            Job(
-                "members",
-                "etcd-members.sh",
-                new()
-                {
-                    ["HAPG_ENDPOINTS"] = string.Join(' ', names.Select(Endpoint)),
-                    ["HAPG_AT"] = at is null ? "" : Endpoint(at),
-                    ["HAPG_CHANGE"] = change,
-                    ["HAPG_VALUE"] = value,
-                    ["HAPG_STORED"] = stored ? "yes" : "",
-                    ["HAPG_PATIENCE"] = ((int)patience.TotalSeconds).ToString(CultureInfo.InvariantCulture),
-                }
-            ) with
-            {
-                Mounts = stored ? [s_room] : [],
-            },
-            InternalJob.ClientCertificate,
-            cancel
-        );
+    )
+    {
+        Dictionary<string, string> environment = new()
+        {
+            ["HAPG_AT"] = at is null ? "" : Endpoint(at),
+            ["HAPG_CHANGE"] = change,
+            ["HAPG_VALUE"] = value,
+            ["HAPG_STORED"] = stored ? "yes" : "",
+            ["HAPG_PATIENCE"] = ((int)patience.TotalSeconds).ToString(CultureInfo.InvariantCulture),
+        };
+        return RunAsync(Job("members", "etcd-members.sh", names, environment) with { Mounts = stored ? [s_room] : [] }, cancel);
+    }
+
+    private Task<SwarmJobResult> RunAsync(SwarmJob job, CancellationToken cancel) =>
+        InternalJob.RunAsync(context, ServiceKind.Etcd, job, InternalJob.ClientCertificate, cancel);
 
     /// <summary>A volume without a name, which goes with the container: there a copy of each member's database has room.</summary>
     private static readonly Mount s_room = new() { Type = "volume", Target = "/var/lib/etcd" };
 
-    private SwarmJob Job(string purpose, string script, Dictionary<string, string> environment) =>
+    private SwarmJob Job(string purpose, string script, IEnumerable<string> names, Dictionary<string, string> environment) =>
         new()
         {
             Purpose = purpose,
             Image = Topology.Etcd.Image,
             Script = SwarmJobScripts.Read(script),
-            Environment = environment,
+            Environment = new Dictionary<string, string>(environment) { ["HAPG_ENDPOINTS"] = string.Join(' ', names.Select(Endpoint)) },
             Networks = [$"{Topology.Name}_{Topology.Networks.Internal}"],
         };
 
@@ -220,8 +201,7 @@ internal sealed record EtcdMemberState(string Id, bool Healthy, bool Leads, bool
 
     public static EtcdMemberState Read(bool healthy, string json)
     {
-        using JsonDocument document = JsonDocument.Parse(json);
-        JsonElement status = document.RootElement[0].GetProperty("Status");
+        JsonElement status = JsonElement.Parse(json)[0].GetProperty("Status");
         ulong id = status.GetProperty("header").GetProperty("member_id").GetUInt64();
         return new EtcdMemberState(
             id.ToString("x", CultureInfo.InvariantCulture),

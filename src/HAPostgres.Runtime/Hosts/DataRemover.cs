@@ -45,25 +45,23 @@ internal static class DataRemover
         CancellationToken cancel
     )
     {
-        SwarmJobResult result = await context.Jobs.RunAsync(
-            new SwarmJob
+        SwarmJob job = HostJob.Create(
+            "remove",
+            context.Topology.Patroni.Image,
+            node,
+            SwarmJobScripts.ReadForHost("delete-data.sh"),
+            readOnly: false
+        ) with
+        {
+            Environment = new Dictionary<string, string>
             {
-                Purpose = "remove",
-                Image = context.Topology.Patroni.Image,
-                Script = SwarmJobScripts.ReadForHost("delete-data.sh"),
-                NodeId = node.Id,
-                User = "0:0",
-                Mounts = [HostProbe.Root(readOnly: false)],
-                Environment = new Dictionary<string, string>
-                {
-                    ["HAPG_STACK"] = context.Topology.Name,
-                    ["HAPG_VOLUMES"] = string.Join(' ', volumes),
-                    ["HAPG_DIRECTORIES"] = string.Join(' ', directories),
-                },
-                Limit = TimeSpan.FromMinutes(10),
+                ["HAPG_STACK"] = context.Topology.Name,
+                ["HAPG_VOLUMES"] = string.Join(' ', volumes),
+                ["HAPG_DIRECTORIES"] = string.Join(' ', directories),
             },
-            cancel
-        );
+            Limit = TimeSpan.FromMinutes(10),
+        };
+        SwarmJobResult result = await context.Jobs.RunAsync(job, cancel);
         foreach (string[] row in result.Lines.Select(static l => l.Split('|')).Where(static r => r is ["removed", _, _]))
             context.Report.Good(row[1], $"{row[2]} on {host} deleted");
         return result.Succeeded ? "" : $"{host} (node {node.Hostname}): {result.Error}";

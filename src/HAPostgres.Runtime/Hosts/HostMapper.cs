@@ -107,10 +107,7 @@ internal sealed class HostMapper(ClusterTopology topology, IReadOnlyList<SwarmNo
 
     private static void CheckDistinct(Dictionary<string, SwarmNode> map)
     {
-        foreach (
-            IGrouping<string, KeyValuePair<string, SwarmNode>> shared in map.GroupBy(static m => m.Value.Id)
-                .Where(static g => g.Count() > 1)
-        )
+        if (map.GroupBy(static m => m.Value.Id).FirstOrDefault(static g => g.Count() > 1) is { } shared)
         {
             throw new DeployException(
                 ExitCode.PreconditionMissing,

@@ -15,29 +15,16 @@ internal static class HostPreparation
         CancellationToken cancel
     )
     {
-        SwarmJobResult result = await runner.RunAsync(
-            new SwarmJob
+        SwarmJob job = HostJob.Create("prepare", image, node, SwarmJobScripts.Read("prepare-host.sh"), readOnly: false) with
+        {
+            Environment = new Dictionary<string, string>
             {
-                Purpose = "prepare",
-                Image = image,
-                Script = SwarmJobScripts.Read("prepare-host.sh"),
-                NodeId = node.Id,
-                User = "0:0",
-                Mounts = [HostProbe.Root(readOnly: false)],
-                Environment = new Dictionary<string, string>
-                {
-                    ["HAPG_CLUSTER"] = cluster,
-                    ["HAPG_DIRECTORIES"] = string.Join(' ', directories),
-                    ["HAPG_RECOGNIZED"] = string.Join(' ', recognized),
-                },
+                ["HAPG_CLUSTER"] = cluster,
+                ["HAPG_DIRECTORIES"] = string.Join(' ', directories),
+                ["HAPG_RECOGNIZED"] = string.Join(' ', recognized),
             },
-            cancel
-        );
-        if (!result.Succeeded)
-            throw new DeployException(
-                ExitCode.Failed,
-                $"Could not prepare node {node.Hostname}: {result.Error}.",
-                "Run 'setup' again to resume."
-            );
+        };
+        SwarmJobResult result = await runner.RunAsync(job, cancel);
+        result.ThrowIfFailed($"Could not prepare node {node.Hostname}", "Run 'setup' again to resume.");
     }
 }

@@ -41,12 +41,8 @@ internal sealed record ImageContents(IReadOnlyList<string> Lacks, IReadOnlyList<
 
         async Task<string?> FaultAsync(ServiceKind kind, string image)
         {
-            if (
-                (await ReadAsync(context, kind, image, NodeFor(context.Topology, image, hosts), cancel)).IsSeen(
-                    out var seen,
-                    out string? why
-                )
-            )
+            Observation<ImageContents> contents = await ReadAsync(context, kind, image, NodeFor(context.Topology, image, hosts), cancel);
+            if (contents.IsSeen(out var seen, out string? why))
             {
                 if (seen.LacksCommitModule && CommitModule.IsNeeded(context.Topology))
                     context.Report.Warn(

@@ -8,7 +8,7 @@ namespace HAPostgres.Runtime.Hosts;
 /// Brings images to hosts, by a one-shot service in each: the swarm pulls it there, with the operator's login at its registry, which no
 /// host has and no script learns. An unpublished image is never pulled.
 /// </summary>
-internal static class ImagePull
+internal sealed class ImagePull(CommandContext context)
 {
     /// <summary>For an image of some hundred megabytes over a slow line.</summary>
     private static readonly TimeSpan s_limit = TimeSpan.FromMinutes(12);
@@ -21,19 +21,14 @@ internal static class ImagePull
         CancellationToken cancel
     )
     {
-        (string, string)[][] missing = await Task.WhenAll(wanted.Select(w => PullAsync(context, w.Node, w.Images, cancel)));
+        (string, string)[][] missing = await Task.WhenAll(wanted.Select(w => new ImagePull(context).PullAsync(w.Node, w.Images, cancel)));
         if (missing.SelectMany(static m => m).ToList() is { Count: > 0 } all)
             throw ImageCheck.Missing(all);
     }
 
-    private static async Task<(string Image, string Node)[]> PullAsync(
-        CommandContext context,
-        SwarmNode node,
-        IReadOnlyList<string> images,
-        CancellationToken cancel
-    )
+    private async Task<(string Image, string Node)[]> PullAsync(SwarmNode node, IReadOnlyList<string> images, CancellationToken cancel)
     {
-        IReadOnlyList<string> tagged = await TagAsync(context, node, [.. images.Where(OwnImages.IsLocal)], cancel);
+        IReadOnlyList<string> tagged = await TagAsync(node, [.. images.Where(OwnImages.IsLocal)], cancel);
         List<(string, string)> missing = [.. images.Where(OwnImages.IsUnpublished).Except(tagged).Select(i => (i, node.Hostname))];
         foreach (string image in images.Where(static i => !OwnImages.IsUnpublished(i)))
         {
@@ -60,32 +55,19 @@ internal static class ImagePull
 
     /// <summary>Adds the local name to images that the node has only under their unqualified name.</summary>
     /// <returns>The local names that were added.</returns>
-    private static async Task<IReadOnlyList<string>> TagAsync(
-        CommandContext context,
-        SwarmNode node,
-        IReadOnlyList<string> images,
-        CancellationToken cancel
-    )
+    private async Task<IReadOnlyList<string>> TagAsync(SwarmNode node, IReadOnlyList<string> images, CancellationToken cancel)
     {
         if (images.Count == 0)
             return [];
-        SwarmJobResult result = await context.Jobs.RunAsync(
-            new SwarmJob
+        SwarmJob job = HostJob.Create("tag", context.Topology.Patroni.Image, node, SwarmJobScripts.ReadForHost("tag-images.sh")) with
+        {
+            Environment = new Dictionary<string, string>
             {
-                Purpose = "tag",
-                Image = context.Topology.Patroni.Image,
-                Script = SwarmJobScripts.ReadForHost("tag-images.sh"),
-                NodeId = node.Id,
-                User = "0:0",
-                Mounts = [HostProbe.Root(readOnly: true)],
-                Environment = new Dictionary<string, string>
-                {
-                    ["HAPG_IMAGES"] = string.Join(' ', images.Select(OwnImages.Unqualified)),
-                    ["HAPG_REGISTRY"] = OwnImages.NoRegistry,
-                },
+                ["HAPG_IMAGES"] = string.Join(' ', images.Select(OwnImages.Unqualified)),
+                ["HAPG_REGISTRY"] = OwnImages.NoRegistry,
             },
-            cancel
-        );
+        };
+        SwarmJobResult result = await context.Jobs.RunAsync(job, cancel);
         return result.Succeeded
             ? [.. images.Where(i => result.Lines.Contains($"tagged|{OwnImages.Unqualified(i)}"))]
             : throw Failure(node, string.Join(", ", images), result);

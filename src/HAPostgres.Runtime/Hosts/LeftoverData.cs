@@ -11,15 +11,9 @@ internal static class LeftoverData
     /// <param name="deployed">Whether services of the stack exist: then etcd's volumes are theirs, and the data may be on its way.</param>
     public static void Check(ClusterTopology topology, IReadOnlyDictionary<string, HostState> hosts, bool deployed)
     {
-        List<(string Host, DirectoryState Directory)> found =
-        [
-            .. hosts.SelectMany(static h => h.Value.Directories.Where(static d => d.HoldsDatabase).Select(d => (h.Key, d))),
-        ];
-        foreach (
-            (string host, DirectoryState file) in hosts.SelectMany(static h =>
-                h.Value.Directories.Where(static d => d.Content == "file").Select(d => (h.Key, d))
-            )
-        )
+        List<(string Host, DirectoryState Directory)> all = [.. hosts.SelectMany(static h => h.Value.Directories.Select(d => (h.Key, d)))];
+        List<(string Host, DirectoryState Directory)> found = all.FindAll(static d => d.Directory.HoldsDatabase);
+        foreach ((string host, DirectoryState file) in all.Where(static d => d.Directory.Content == "file"))
             throw new DeployException(
                 ExitCode.PreconditionMissing,
                 $"{file.Path} on host '{host}' is not a directory.",
@@ -41,10 +35,7 @@ internal static class LeftoverData
             if (directory.System.Length == 0)
                 throw Refuse($"{directory.Path} on host '{host}' contains a database cluster whose control file cannot be read.");
         }
-        List<IGrouping<string, (string Host, DirectoryState Directory)>> systems =
-        [
-            .. found.Where(static f => f.Directory.System.Length > 0).GroupBy(static f => f.Directory.System),
-        ];
+        var systems = found.ToLookup(static f => f.Directory.System);
         IEnumerable<string> places = systems.Select(static s => $"{s.Key} on {string.Join(", ", s.Select(static f => f.Host))}");
         if (systems.Count > 1)
             throw Refuse($"The hosts contain data from {systems.Count} different database clusters: {string.Join("; ", places)}.");

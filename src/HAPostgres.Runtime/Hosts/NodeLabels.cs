@@ -81,39 +81,24 @@ internal static class NodeLabels
     }
 
     public static Task SetAsync(SwarmClient swarm, SwarmNode node, IReadOnlyDictionary<string, string> labels, CancellationToken cancel) =>
-        ChangeAsync(
-            swarm,
-            node.Id,
-            current =>
-            {
-                foreach ((string name, string value) in labels)
-                    current[name] = value;
-            },
-            cancel
-        );
+        ChangeAsync(swarm, node.Id, current => labels.UnionBy(current, static l => l.Key), cancel);
 
     public static Task RemoveAsync(SwarmClient swarm, SwarmNode node, IEnumerable<string> names, CancellationToken cancel) =>
-        ChangeAsync(
-            swarm,
-            node.Id,
-            current =>
-            {
-                foreach (string name in names)
-                    current.Remove(name);
-            },
-            cancel
-        );
+        ChangeAsync(swarm, node.Id, current => current.ExceptBy(names, static l => l.Key), cancel);
 
     // An update replaces all labels and needs the version that it is based on; somebody else may change the node in between.
-    private static Task ChangeAsync(SwarmClient swarm, string id, Action<IDictionary<string, string>> change, CancellationToken cancel) =>
+    private static Task ChangeAsync(
+        SwarmClient swarm,
+        string id,
+        Func<IDictionary<string, string>, IEnumerable<KeyValuePair<string, string>>> change,
+        CancellationToken cancel
+    ) =>
         StaleVersion.RetryAsync(
             swarm.Clock,
             async () =>
             {
                 SwarmNode node = SwarmNode.From(await swarm.Api.Swarm.InspectNodeAsync(id, cancel));
-                Dictionary<string, string> labels = new(node.Labels);
-                change(labels);
-                node.Spec.Labels = labels;
+                node.Spec.Labels = change(node.Labels).ToDictionary();
                 await swarm.Api.Swarm.UpdateNodeAsync(id, node.Version, node.Spec, cancel);
             },
             cancel

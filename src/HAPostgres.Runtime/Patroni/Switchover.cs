@@ -1,5 +1,6 @@
 using System.Globalization;
 using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Output;
 using HAPostgres.Runtime.Swarm;
 using HAPostgres.Runtime.Switchovers;
 
@@ -46,6 +47,38 @@ internal static class Switchover
             cancel
         );
         return SwitchoverOutcome.Read(result, leader.Name, candidate.Name, pause);
+    }
+
+    /// <summary>Asks for confirmation, switches over, and waits until all replicas stream again.</summary>
+    public static async Task<SwitchoverResult> ConfirmAndRunAsync(
+        CommandContext context,
+        SwitchoverRequest request,
+        CancellationToken cancel
+    )
+    {
+        ClusterView view = await ClusterObserver.SeeAsync(context, cancel);
+        MemberView candidate = CandidateChoice.ForSwitchover(context.Topology, view, request.To);
+        context.Report.Confirm($"Switch over from {view.Leader!.Name} to {candidate.Name}?", context.Options.Yes);
+        SwitchoverResult result = await context.Report.StepAsync(
+            "switchover",
+            "Starting the switchover",
+            () => RunAsync(context, request with { To = candidate.Name }, cancel)
+        );
+        foreach (string warning in result.Warnings)
+            context.Report.Warn("switchover", warning);
+        foreach (var phase in result.Phases)
+            context.Report.Detail("switchover", $"{phase.Reached} after {Reporter.Seconds(phase.Time)}");
+        await context.Report.StepAsync(
+            "replicas",
+            $"Waiting for the replicas to stream from the new leader {result.To}",
+            () => ClusterHealth.WaitAsync(context, cancel)
+        );
+        context.Report.Good(
+            "leader",
+            $"{result.To} is the leader. It served clients {Reporter.Seconds(result.Gap)} after "
+                + $"{(result.Paused ? "the poolers started to pause" : "the request")}."
+        );
+        return result;
     }
 
     private static SwarmJob Job(CommandContext context, ClusterView view, MemberView candidate, bool hold)

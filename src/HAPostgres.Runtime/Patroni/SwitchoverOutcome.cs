@@ -10,6 +10,7 @@ internal static class SwitchoverOutcome
     private const int Refused = 10;
     private const int RefusedByPatroni = 11;
     private const int Late = 12;
+    private const string Resumed = "The poolers were resumed. Run 'status' to see the current leader, and 'doctor' to find the cause.";
 
     public static SwitchoverResult Read(SwarmJobResult result, string from, string to, bool paused)
     {
@@ -32,15 +33,11 @@ internal static class SwitchoverOutcome
             {
                 IsTransient = true,
             },
-            Late => new DeployException(
-                ExitCode.TimedOut,
-                $"The switchover from {from} to {to} timed out: {why}.",
-                "The poolers were resumed. Run 'status' to see the current leader, and 'doctor' to find the cause."
-            ),
+            Late => new DeployException(ExitCode.TimedOut, $"The switchover from {from} to {to} timed out: {why}.", Resumed),
             RefusedByPatroni => new DeployException(
                 ExitCode.Failed,
                 $"Patroni rejected the switchover from {from} to {to}: {why}.",
-                "The poolers were resumed. Run 'status' to see the current leader, and 'doctor' to find the cause."
+                Resumed
             )
             {
                 IsTransient = true,
@@ -54,7 +51,7 @@ internal static class SwitchoverOutcome
             _ => new DeployException(
                 ExitCode.Failed,
                 $"The switchover from {from} to {to} failed: {(why.Length > 0 ? why : result.Error)}.",
-                "The poolers were resumed. Run 'status' to see the current leader, and 'doctor' to find the cause."
+                Resumed
             ),
         };
     }

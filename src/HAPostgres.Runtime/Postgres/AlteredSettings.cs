@@ -10,28 +10,15 @@ internal static class AlteredSettings
 {
     public static async Task ResetAsync(CommandContext context, string member, IReadOnlyList<string> names, CancellationToken cancel)
     {
-        ClusterTopology topology = context.Topology;
-        SwarmJobResult result = await InternalJob.RunAsync(
-            context,
-            "alter-system",
-            ServiceKind.Patroni,
-            $"{topology.Name}_{topology.Networks.Internal}",
-            SwarmJobScripts.ReadForSuperuser("reset-altered.sh"),
-            new Dictionary<string, string>
-            {
-                ["HAPG_HOST"] = $"{member}.{topology.Domain}",
-                ["HAPG_PORT"] = $"{topology.Postgres.Port}",
-                ["HAPG_SUPERUSER"] = topology.Postgres.Superuser,
-                ["HAPG_NAMES"] = string.Join(' ', names),
-            },
-            InternalJob.Superuser,
-            cancel
+        Dictionary<string, string> environment = new()
+        {
+            ["HAPG_HOST"] = $"{member}.{context.Topology.Domain}",
+            ["HAPG_NAMES"] = string.Join(' ', names),
+        };
+        SwarmJobResult result = await InternalJob.AsSuperuserAsync(context, "alter-system", "reset-altered.sh", environment, [], cancel);
+        result.ThrowIfFailed(
+            $"Could not reset the ALTER SYSTEM settings on {member}",
+            $"Reset them manually on that member: ALTER SYSTEM RESET {names[0]}; SELECT pg_reload_conf();"
         );
-        if (!result.Succeeded)
-            throw new DeployException(
-                ExitCode.Failed,
-                $"Could not reset the ALTER SYSTEM settings on {member}: {result.Error}.",
-                $"Reset them manually on that member: ALTER SYSTEM RESET {names[0]}; SELECT pg_reload_conf();"
-            );
     }
 }

@@ -117,6 +117,12 @@ internal sealed class Database
         }
     }
 
+    public static async Task<int> ExecuteAsync(NpgsqlConnection connection, string sql, CancellationToken cancel)
+    {
+        await using NpgsqlCommand command = new(sql, connection);
+        return await command.ExecuteNonQueryAsync(cancel);
+    }
+
     public static async Task<T> ScalarAsync<T>(NpgsqlConnection connection, string sql, CancellationToken cancel)
     {
         await using NpgsqlCommand command = new(sql, connection);

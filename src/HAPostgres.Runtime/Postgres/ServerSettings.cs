@@ -39,13 +39,8 @@ internal sealed record ServerSettings(
             ["ca.crt", "monitor_password"],
             cancel
         );
-        return result.Succeeded
-            ? Read(result.Lines)
-            : throw new DeployException(
-                ExitCode.Failed,
-                $"Could not read the member settings: {result.Error}.",
-                "Run 'status' to check the services."
-            );
+        result.ThrowIfFailed("Could not read the member settings", "Run 'status' to check the services.");
+        return Read(result.Lines);
     }
 
     internal static ServerSettings Read(IReadOnlyList<string> lines)
@@ -64,8 +59,7 @@ internal sealed record ServerSettings(
         Dictionary<string, ServerSetting> settings = new(StringComparer.OrdinalIgnoreCase);
         foreach (string row in rows)
         {
-            using JsonDocument document = JsonDocument.Parse(row);
-            JsonElement fields = document.RootElement;
+            JsonElement fields = JsonElement.Parse(row);
             settings[fields[0].GetString()!] = new ServerSetting(
                 fields[1].GetString()!,
                 fields[2].GetString(),

@@ -20,15 +20,17 @@ internal sealed class PublishedPorts(CommandContext context)
         foreach (SwarmNode node in nodes)
         {
             if (node.Label($"{topology.LabelPrefix}pgbouncer") == "true")
-                checks.Add(PostgresAsync(node, topology.PgBouncer.Port, "pool", cancel));
+                checks.Add(CheckAsync(node, topology.PgBouncer.Port, "pool", cancel));
             if (node.Label($"{topology.LabelPrefix}haproxy") != "true")
                 continue;
-            checks.Add(PostgresAsync(node, topology.HAProxy.PrimaryPort, "primary", cancel));
-            checks.Add(PostgresAsync(node, topology.HAProxy.ReplicasPort, "replicas", cancel));
-            checks.Add(StatusAsync(node, cancel));
+            checks.Add(CheckAsync(node, topology.HAProxy.PrimaryPort, "primary", cancel));
+            checks.Add(CheckAsync(node, topology.HAProxy.ReplicasPort, "replicas", cancel));
+            checks.Add(CheckAsync(node, topology.HAProxy.StatsPort, "status", cancel));
         }
         PortResult[] results = await Task.WhenAll(checks);
-        return results.Any(static r => r.State == PortState.Silent) ? await WithInsideAsync(results, cancel) : results;
+        return results.Any(static r => r.State == PortState.Silent)
+            ? Merge(results, await Observation.OfAsync(() => CheckInsideAsync(results, cancel), cancel))
+            : results;
     }
 
     /// <summary>Waits until all of them answer.</summary>
@@ -71,7 +73,7 @@ internal sealed class PublishedPorts(CommandContext context)
             ),
         ];
 
-    private async Task<IReadOnlyList<PortResult>> WithInsideAsync(IReadOnlyList<PortResult> results, CancellationToken cancel)
+    private async Task<IReadOnlySet<(string, int)>> CheckInsideAsync(IReadOnlyList<PortResult> results, CancellationToken cancel)
     {
         List<string> silent =
         [
@@ -79,25 +81,16 @@ internal sealed class PublishedPorts(CommandContext context)
                 .Where(static r => r.State == PortState.Silent)
                 .Select(r => $"{(r.Port == context.Topology.HAProxy.StatsPort ? "https" : "postgres")}|{r.Address}|{r.Port}"),
         ];
-        return Merge(
-            results,
-            await Observation.OfAsync(
-                async () =>
-                {
-                    SwarmJob job = new()
-                    {
-                        Purpose = "ports",
-                        Image = context.Topology.Patroni.Image,
-                        Script = SwarmJobScripts.Read("published-ports.sh"),
-                        Networks = ["host"],
-                        Environment = new Dictionary<string, string> { ["HAPG_ENDPOINTS"] = string.Join(' ', silent) },
-                    };
-                    SwarmJobResult result = await InternalJob.RunAsync(context, job, [], cancel);
-                    return result.Succeeded ? Read(result.Lines) : throw new DeployException(ExitCode.Failed, result.Error);
-                },
-                cancel
-            )
-        );
+        SwarmJob job = new()
+        {
+            Purpose = "ports",
+            Image = context.Topology.Patroni.Image,
+            Script = SwarmJobScripts.Read("published-ports.sh"),
+            Networks = ["host"],
+            Environment = new Dictionary<string, string> { ["HAPG_ENDPOINTS"] = string.Join(' ', silent) },
+        };
+        SwarmJobResult result = await InternalJob.RunAsync(context, job, [], cancel);
+        return result.Succeeded ? Read(result.Lines) : throw new DeployException(ExitCode.Failed, result.Error);
     }
 
     internal static IReadOnlySet<(string, int)> Read(IEnumerable<string> lines) =>
@@ -107,40 +100,12 @@ internal sealed class PublishedPorts(CommandContext context)
             .Select(static r => (r[1], int.Parse(r[2], System.Globalization.CultureInfo.InvariantCulture)))
             .ToHashSet();
 
-    private Task<PortResult> PostgresAsync(SwarmNode node, int port, string purpose, CancellationToken cancel) =>
-        PatientAsync(
-            node,
-            port,
-            purpose,
-            async () =>
-            {
-                (string address, int reached) = await context.Ports.ToAsync(node.Address, port, cancel);
-                return await PostgresPort.SilenceAsync(address, reached, cancel);
-            },
-            cancel
-        );
-
-    private Task<PortResult> StatusAsync(SwarmNode node, CancellationToken cancel) =>
-        PatientAsync(
-            node,
-            context.Topology.HAProxy.StatsPort,
-            "status",
-            async () => (await context.Observer.LookAtAsync(node.Address, cancel)).IsSeen(out _, out string? reason) ? null : reason,
-            cancel
-        );
-
     // A busy host may need a second try; a port that is closed stays closed.
-    private async Task<PortResult> PatientAsync(
-        SwarmNode node,
-        int port,
-        string purpose,
-        Func<Task<string?>> failure,
-        CancellationToken cancel
-    )
+    private async Task<PortResult> CheckAsync(SwarmNode node, int port, string purpose, CancellationToken cancel)
     {
         for (int attempt = 1; ; attempt++)
         {
-            string? reason = await failure();
+            string? reason = await FailureAsync(node.Address, port, purpose, cancel);
             if (reason is null || attempt == Attempts)
                 return new PortResult(
                     node.Hostname,
@@ -152,6 +117,15 @@ internal sealed class PublishedPorts(CommandContext context)
                 );
             await Task.Delay(TimeSpan.FromSeconds(1), context.Clock, cancel);
         }
+    }
+
+    /// <returns>Why the port does not respond, or null if it does.</returns>
+    private async Task<string?> FailureAsync(string address, int port, string purpose, CancellationToken cancel)
+    {
+        if (purpose == "status")
+            return (await context.Observer.LookAtAsync(address, cancel)).IsSeen(out _, out string? reason) ? null : reason;
+        (address, port) = await context.Ports.ToAsync(address, port, cancel);
+        return await PostgresPort.SilenceAsync(address, port, cancel);
     }
 }
 

@@ -6,28 +6,20 @@ namespace HAPostgres.Runtime.Secrets;
 /// The operator's <c>.env</c>: passwords as KEY=value lines. What stands there is kept, comments included; only missing values are
 /// appended. What a pipeline gives in its environment counts before what stands there, and is not written to the file.
 /// </summary>
-internal sealed class EnvFile
+internal sealed class EnvFile(string path, GivenSecrets given)
 {
     private const int PasswordLength = 32;
 
     /// <summary>Letters and digits only: they need no quoting in a URL, a connection string, SQL or a shell.</summary>
     private const string Alphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789";
 
-    private readonly Dictionary<string, string> _values;
-    private readonly GivenSecrets _given;
+    private readonly Dictionary<string, string> _values = File.Exists(path) ? Parse(Lines(path)) : [];
 
-    private EnvFile(string path, Dictionary<string, string> values, GivenSecrets given)
-    {
-        Path = path;
-        _values = values;
-        _given = given;
-    }
-
-    public string Path { get; }
+    public string Path { get; } = path;
 
     /// <summary>A value that is present and not empty.</summary>
     public string? this[string name] =>
-        _given.Password(name) ?? (_values.TryGetValue(name, out string? value) && value.Length > 0 ? value : null);
+        given.Password(name) ?? (_values.TryGetValue(name, out string? value) && value.Length > 0 ? value : null);
 
     /// <summary>
     /// What a server may take while a password changes, the present value first; empty where there is none. The next one is in a line of
@@ -40,7 +32,7 @@ internal sealed class EnvFile
 
     /// <summary>Reads the file; an absent one is empty.</summary>
     /// <exception cref="DeployException">It cannot be read.</exception>
-    public static EnvFile Read(string path, GivenSecrets given) => new(path, File.Exists(path) ? Parse(Lines(path)) : [], given);
+    public static EnvFile Read(string path, GivenSecrets given) => new(path, given);
 
     /// <exception cref="DeployException">The file cannot be read.</exception>
     public static string[] Lines(string path)

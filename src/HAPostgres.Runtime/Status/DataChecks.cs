@@ -38,12 +38,12 @@ internal sealed class DataChecks(CommandContext context, Database database, IRea
                 Stopwatch clock = Stopwatch.StartNew();
                 (NpgsqlConnection write, bool oldFailure) = await database.OpenAtPoolerAsync(pooler.Address, cancel);
                 await using NpgsqlConnection _ = write;
-                await ExecuteAsync(
+                await Database.ExecuteAsync(
                     write,
                     "CREATE TABLE IF NOT EXISTS hapostgres_verify (id text PRIMARY KEY, written timestamptz NOT NULL DEFAULT now())",
                     cancel
                 );
-                await ExecuteAsync(write, $"INSERT INTO hapostgres_verify (id) VALUES ('{id}')", cancel);
+                await Database.ExecuteAsync(write, $"INSERT INTO hapostgres_verify (id) VALUES ('{id}')", cancel);
                 TimeSpan written = clock.Elapsed;
                 await using NpgsqlConnection read = await database.OpenAsync(proxy.Address, Topology.HAProxy.ReplicasPort, cancel);
                 clock.Restart();
@@ -55,7 +55,11 @@ internal sealed class DataChecks(CommandContext context, Database database, IRea
                         && await Database.ScalarAsync<long>(read, $"SELECT count(*) FROM hapostgres_verify WHERE id = '{id}'", cancel) == 1,
                     cancel
                 );
-                await ExecuteAsync(write, $"DELETE FROM hapostgres_verify WHERE id = '{id}' OR written < now() - interval '1 day'", cancel);
+                await Database.ExecuteAsync(
+                    write,
+                    $"DELETE FROM hapostgres_verify WHERE id = '{id}' OR written < now() - interval '1 day'",
+                    cancel
+                );
                 return (
                     arrived,
                     arrived
@@ -91,13 +95,4 @@ internal sealed class DataChecks(CommandContext context, Database database, IRea
             return new Check(name, false, database.Explain(e));
         }
     }
-
-    // Only literals of our own make reach the text.
-#pragma warning disable CA2100
-    private static async Task ExecuteAsync(NpgsqlConnection connection, string sql, CancellationToken cancel)
-    {
-        await using NpgsqlCommand command = new(sql, connection);
-        await command.ExecuteNonQueryAsync(cancel);
-    }
-#pragma warning restore CA2100
 }

@@ -66,47 +66,27 @@ internal sealed class SettingsChecks(CommandContext context, Database database, 
         try
         {
             await using NpgsqlConnection leader = await database.OpenAsync(proxy.Address, Topology.HAProxy.PrimaryPort, cancel);
-            return
-            [
-                await ValueAsync("data checksums", leader, "SELECT current_setting('data_checksums')", "on", cancel),
-                await ValueAsync(
-                    "TLS to PostgreSQL",
-                    leader,
-                    "SELECT version FROM pg_stat_ssl WHERE pid = pg_backend_pid() AND ssl",
-                    "TLS",
-                    cancel
-                ),
-                .. Topology.Patroni.Members.Count > 1
-                    ?
-                    [
-                        await ValueAsync(
-                            "TLS of replication",
-                            leader,
-                            "SELECT CASE WHEN bool_and(s.ssl) THEN 'TLS for all ' || count(*) ELSE 'plain' END FROM pg_stat_replication r "
-                                + "JOIN pg_stat_ssl s USING (pid)",
-                            "TLS",
-                            cancel
-                        ),
-                    ]
-                    : Array.Empty<Check>(),
-            ];
+            const string ClientTls = "SELECT version FROM pg_stat_ssl WHERE pid = pg_backend_pid() AND ssl";
+            const string ReplicationTls =
+                "SELECT CASE WHEN bool_and(s.ssl) THEN 'TLS for all ' || count(*) ELSE 'plain' END FROM pg_stat_replication r "
+                + "JOIN pg_stat_ssl s USING (pid)";
+            List<Check> checks = [];
+            await CheckAsync("data checksums", "SELECT current_setting('data_checksums')", "on");
+            await CheckAsync("TLS to PostgreSQL", ClientTls, "TLS");
+            if (Topology.Patroni.Members.Count > 1)
+                await CheckAsync("TLS of replication", ReplicationTls, "TLS");
+            return checks;
+
+            async Task CheckAsync(string name, string sql, string prefix)
+            {
+                await using NpgsqlCommand command = new(sql, leader);
+                string value = await command.ExecuteScalarAsync(cancel) as string ?? "none";
+                checks.Add(new Check(name, value.StartsWith(prefix, StringComparison.Ordinal), value));
+            }
         }
         catch (Exception e) when (Database.IsFailure(e, cancel))
         {
             return [new Check("settings", false, database.Explain(e))];
         }
-    }
-
-    private static async Task<Check> ValueAsync(
-        string name,
-        NpgsqlConnection connection,
-        string sql,
-        string start,
-        CancellationToken cancel
-    )
-    {
-        await using NpgsqlCommand command = new(sql, connection);
-        string value = await command.ExecuteScalarAsync(cancel) as string ?? "none";
-        return new Check(name, value.StartsWith(start, StringComparison.Ordinal), value);
     }
 }

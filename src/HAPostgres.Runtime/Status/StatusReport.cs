@@ -1,5 +1,4 @@
 using Docker.DotNet.Models;
-using HAPostgres.Runtime.Backups;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Hosts;
 using HAPostgres.Runtime.Planning;
@@ -99,23 +98,12 @@ public sealed record StatusReport
         Observation<IReadOnlyList<MemberStatus>> members = cluster.Members.IsSeen(out ClusterView? view, out string? reason)
             ? Observation.Seen<IReadOnlyList<MemberStatus>>([.. view.Members.Select(m => Member(topology, m))])
             : Observation.NotSeen<IReadOnlyList<MemberStatus>>($"The cluster state could not be read: {reason}");
-        Observation<IReadOnlyList<RepositoryStatus>> backups =
-            topology.Backup is not { } backup || !cluster.Backups.IsAsked ? Observation.Seen<IReadOnlyList<RepositoryStatus>>([])
-            : cluster.Backups.IsSeen(out BackupReport? report, out string? unseenBackups)
-                ? Observation.Seen<IReadOnlyList<RepositoryStatus>>([
-                    .. backup.Repositories.Select(r => RepositoryStatus.Of(r.Name, report)),
-                ])
-            : Observation.NotSeen<IReadOnlyList<RepositoryStatus>>(unseenBackups);
-        Observation<IReadOnlyList<StandbyStatus>> standby =
-            !cluster.History.IsAsked ? Observation.Seen<IReadOnlyList<StandbyStatus>>([])
-            : cluster.History.IsSeen(out FollowedHistory? history, out string? unseenHistory)
-                ? Observation.Seen<IReadOnlyList<StandbyStatus>>([new StandbyStatus(history.Cluster, history.Follows, $"{history}")])
-            : Observation.NotSeen<IReadOnlyList<StandbyStatus>>(unseenHistory);
-        Observation<IReadOnlyList<CertificateStatus>> certificates =
-            !cluster.Certificates.IsAsked ? Observation.Seen<IReadOnlyList<CertificateStatus>>([])
-            : cluster.Certificates.IsSeen(out IReadOnlyList<ClusterCertificate>? all, out string? unseenCertificates)
-                ? Observation.Seen(CertificateStatus.Of(topology, all, DateTimeOffset.UtcNow))
-            : Observation.NotSeen<IReadOnlyList<CertificateStatus>>(unseenCertificates);
+        var backups = Rows(
+            cluster.Backups,
+            report => (topology.Backup?.Repositories ?? []).Select(r => RepositoryStatus.Of(r.Name, report))
+        );
+        var standby = Rows(cluster.History, static h => new[] { new StandbyStatus(h.Cluster, h.Follows, $"{h}") });
+        var certificates = Rows(cluster.Certificates, all => CertificateStatus.Of(topology, all, DateTimeOffset.UtcNow));
         return new StatusReport
         {
             Cluster = topology.Name,
@@ -188,6 +176,10 @@ public sealed record StatusReport
 
     private static IReadOnlyList<T>? OrNull<T>(Observation<IReadOnlyList<T>> part) =>
         part.IsSeen(out IReadOnlyList<T>? rows, out _) ? rows : null;
+
+    /// <summary>A part that does not apply to the cluster is not read, and has no rows.</summary>
+    private static Observation<IReadOnlyList<TRow>> Rows<T, TRow>(Observation<T> part, Func<T, IEnumerable<TRow>> rows) =>
+        part.IsAsked ? part.Select<IReadOnlyList<TRow>>(value => [.. rows(value)]) : Observation.Seen<IReadOnlyList<TRow>>([]);
 }
 
 public sealed record NodeStatus(

@@ -44,16 +44,11 @@ internal sealed partial class ArtifactsDirectory(string path)
         string start = Directory.GetCurrentDirectory();
         for (DirectoryInfo? at = new(start); at is not null; at = at.Parent)
         {
-            if (Existing(new ArtifactsDirectory(at.FullName)) is { } here)
+            if (Existing(at.FullName) is { } here)
                 return here;
             DirectoryInfo all = new(Path.Combine(at.FullName, "artifacts"));
             ArtifactsDirectory[] below = all.Exists
-                ?
-                [
-                    .. all.EnumerateDirectories()
-                        .Select(static d => Existing(new ArtifactsDirectory(d.FullName)))
-                        .OfType<ArtifactsDirectory>(),
-                ]
+                ? [.. all.EnumerateDirectories().Select(static d => Existing(d.FullName)).OfType<ArtifactsDirectory>()]
                 : [];
             if (below is [var only])
                 return only;
@@ -75,7 +70,7 @@ internal sealed partial class ArtifactsDirectory(string path)
         {
             for (DirectoryInfo? at = new(start); at is not null; at = at.Parent)
             {
-                if (Existing(new ArtifactsDirectory(Path.Combine(at.FullName, "artifacts", cluster))) is { } found)
+                if (Existing(Path.Combine(at.FullName, "artifacts", cluster)) is { } found)
                     return found;
             }
         }
@@ -93,11 +88,7 @@ internal sealed partial class ArtifactsDirectory(string path)
         }
         catch (FileNotFoundException)
         {
-            throw new DeployException(
-                ExitCode.ArtifactsDoNotFit,
-                $"{path} is missing.",
-                "Run 'dotnet build' or 'hapg build' to regenerate the artifacts."
-            );
+            throw Incomplete($"{path} is missing.");
         }
         catch (FormatException e)
         {
@@ -124,11 +115,7 @@ internal sealed partial class ArtifactsDirectory(string path)
         string sums = File(ArtifactSums.FileName);
         // The databases' SQL files are taken from here.
         if (!System.IO.File.Exists(sums))
-            throw new DeployException(
-                ExitCode.ArtifactsDoNotFit,
-                $"{sums} is missing, so the artifacts cannot be checked for manual edits.",
-                "Run 'dotnet build' or 'hapg build' to regenerate the artifacts."
-            );
+            throw Incomplete($"{sums} is missing, so the artifacts cannot be checked for manual edits.");
         string[] edited = [.. ArtifactSums.Edited(FullPath).Select(File)];
         if (edited.Length > 0)
             throw new DeployException(
@@ -138,11 +125,7 @@ internal sealed partial class ArtifactsDirectory(string path)
                 "Make the change in the manifest, then run 'dotnet build' or 'hapg build' to regenerate these files."
             );
         if (Origin is not (var rendered, var version))
-            throw new DeployException(
-                ExitCode.ArtifactsDoNotFit,
-                $"{StackPath} does not record which topology it was generated from.",
-                "Run 'dotnet build' or 'hapg build' to regenerate the artifacts."
-            );
+            throw Incomplete($"{StackPath} does not record which topology it was generated from.");
         string expected = TopologyDigest.Of(topology);
         if (rendered != expected)
             throw new DeployException(
@@ -184,10 +167,10 @@ internal sealed partial class ArtifactsDirectory(string path)
     }
 
     private static ArtifactsDirectory Named(string option) =>
-        Existing(new ArtifactsDirectory(option)) ?? throw Missing($"{Path.GetFullPath(option)} does not contain {StackFileName}.");
+        Existing(option) ?? throw Missing($"{Path.GetFullPath(option)} does not contain {StackFileName}.");
 
-    private static ArtifactsDirectory? Existing(ArtifactsDirectory directory) =>
-        System.IO.File.Exists(directory.StackPath) ? directory : null;
+    private static ArtifactsDirectory? Existing(string directory) =>
+        System.IO.File.Exists(Path.Combine(directory, StackFileName)) ? new(directory) : null;
 
     private static DeployException Missing(string message) =>
         new(
@@ -195,6 +178,9 @@ internal sealed partial class ArtifactsDirectory(string path)
             message,
             "Run 'dotnet build' or 'hapg build' to generate the artifacts, or specify their directory with --artifacts."
         );
+
+    private static DeployException Incomplete(string message) =>
+        new(ExitCode.ArtifactsDoNotFit, message, "Run 'dotnet build' or 'hapg build' to regenerate the artifacts.");
 
     private static string Short(string digest) => digest.Length > 12 ? digest[..12] : digest;
 

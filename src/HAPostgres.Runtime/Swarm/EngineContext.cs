@@ -46,8 +46,7 @@ internal sealed record EngineContext(string Host, string Certificates)
             return null;
         try
         {
-            using JsonDocument document = JsonDocument.Parse(File.ReadAllText(file));
-            JsonElement element = document.RootElement;
+            JsonElement element = JsonElement.Parse(File.ReadAllText(file));
             foreach (string name in path)
             {
                 if (element.ValueKind != JsonValueKind.Object || !element.TryGetProperty(name, out element))

@@ -85,20 +85,13 @@ internal static class EngineEndpoint
         {
             if (handler is not SocketsHttpHandler sockets)
                 throw new DeployException(ExitCode.BadUsage, "TLS connections to Docker Engine require a tcp:// address.");
-            (X509Certificate2 certificate, X509Certificate2Collection roots) = Read();
             X509ChainPolicy policy = new() { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck };
-            policy.CustomTrustStore.AddRange(roots);
-            sockets.SslOptions = new SslClientAuthenticationOptions { ClientCertificates = [certificate], CertificateChainPolicy = policy };
-            return sockets;
-        }
-
-        private (X509Certificate2 Client, X509Certificate2Collection Roots) Read()
-        {
             try
             {
-                X509Certificate2Collection roots = [];
-                roots.ImportFromPemFile(Path.Combine(directory, "ca.pem"));
-                return (X509Certificate2.CreateFromPemFile(Path.Combine(directory, "cert.pem"), Path.Combine(directory, "key.pem")), roots);
+                policy.CustomTrustStore.ImportFromPemFile(Path.Combine(directory, "ca.pem"));
+                var client = X509Certificate2.CreateFromPemFile(Path.Combine(directory, "cert.pem"), Path.Combine(directory, "key.pem"));
+                sockets.SslOptions = new SslClientAuthenticationOptions { ClientCertificates = [client], CertificateChainPolicy = policy };
+                return sockets;
             }
             catch (Exception e) when (e is System.Security.Cryptography.CryptographicException or UnauthorizedAccessException)
             {

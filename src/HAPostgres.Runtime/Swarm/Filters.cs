@@ -22,6 +22,9 @@ internal static class StackLabels
     /// <summary>On the service that stands for a command that changes the cluster: the cluster.</summary>
     public const string Lock = "hapostgres.lock";
 
+    /// <summary>On secrets: the cluster.</summary>
+    public const string Cluster = "hapostgres.cluster";
+
     /// <summary>On configs that keep what was deployed: the cluster.</summary>
     public const string Record = "hapostgres.record";
 

@@ -6,7 +6,7 @@ using Docker.DotNet.Models;
 namespace HAPostgres.Runtime.Swarm;
 
 /// <summary>A manager of the swarm, reached over its engine's API.</summary>
-internal sealed class SwarmClient : IDisposable
+internal sealed class SwarmClient(IDockerClient api, string endpoint, TimeProvider clock) : IDisposable
 {
     /// <summary>A manager that has just come back answers only when it has found the others: more than 10 s were seen.</summary>
     private static readonly TimeSpan s_connectTimeout = TimeSpan.FromSeconds(30);
@@ -17,23 +17,16 @@ internal sealed class SwarmClient : IDisposable
     /// <summary>A manager that is busy, or whose majority is about to be found, takes its time.</summary>
     private static readonly TimeSpan s_creationTimeout = TimeSpan.FromMinutes(1);
 
-    internal SwarmClient(IDockerClient api, string endpoint, TimeProvider clock)
-    {
-        Clock = clock;
-        Api = api;
-        Endpoint = endpoint;
-    }
-
-    public IDockerClient Api { get; }
+    public IDockerClient Api { get; } = api;
 
     /// <summary>As it was asked for: null for the engine that the docker command would take.</summary>
     private string? Host { get; init; }
 
     /// <summary>The engine's address, for messages.</summary>
-    public string Endpoint { get; }
+    public string Endpoint { get; } = endpoint;
 
     /// <summary>What waits for the swarm go by.</summary>
-    public TimeProvider Clock { get; }
+    public TimeProvider Clock { get; } = clock;
 
     /// <summary>Two swarms with a cluster of one name differ in it.</summary>
     public string SwarmId { get; private set; } = "";

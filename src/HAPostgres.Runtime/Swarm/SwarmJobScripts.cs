@@ -16,12 +16,5 @@ internal static class SwarmJobScripts
     public static string ReadWith(string name, params IEnumerable<string> files) =>
         string.Concat(files.Select(static f => $"cat >/tmp/{f} <<'END OF {f}'\n{Read(f)}\nEND OF {f}\n")) + Read(name);
 
-    public static string Read(string name)
-    {
-        using Stream stream =
-            typeof(SwarmJobScripts).Assembly.GetManifestResourceStream(name)
-            ?? throw new InvalidOperationException($"the script {name} is not part of the assembly");
-        using StreamReader reader = new(stream);
-        return reader.ReadToEnd().ReplaceLineEndings("\n");
-    }
+    public static string Read(string name) => EmbeddedFile.Read(name).ReplaceLineEndings("\n");
 }

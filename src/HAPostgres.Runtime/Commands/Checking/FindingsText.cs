@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Text;
 
 namespace HAPostgres.Runtime.Commands.Checking;
@@ -15,10 +14,6 @@ internal static class FindingsText
             foreach (SourceLocation related in finding.Related)
                 text.Append(related).Append(": related to ").Append(finding.Rule.Id).Append('\n');
         }
-        return text.Append(
-                CultureInfo.InvariantCulture,
-                $"manifests {check.Results.Count}, errors {check.Errors}, warnings {check.Warnings}\n"
-            )
-            .ToString();
+        return $"{text}manifests {check.Results.Count}, errors {check.Errors}, warnings {check.Warnings}\n";
     }
 }

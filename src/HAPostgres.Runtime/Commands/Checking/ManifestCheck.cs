@@ -29,27 +29,21 @@ internal sealed record ManifestCheck(IReadOnlyList<ManifestDiagnostic> Findings,
                         : new SqlFiles(new Dictionary<string, string>(), [])
             ),
         ];
-        EquatableArray<ProjectConflict> conflicts = ProjectRules.Check(
-            sources
+        ProjectManifest[] valid =
+        [
+            .. sources
                 .Zip(results)
                 .Where(static pair => pair.Second is { HasErrors: false, Topology: not null })
-                .Select(static pair => new ProjectManifest(pair.First.Manifest.Path, pair.Second.Topology!, pair.Second.Suppressed))
-        );
+                .Select(static pair => new ProjectManifest(pair.First.Manifest.Path, pair.Second.Topology!, pair.Second.Suppressed)),
+        ];
         return new ManifestCheck(
             [
                 .. results.SelectMany(static r => r.Diagnostics),
                 .. files.SelectMany(static f => f.Errors.Concat(f.Warnings)),
-                .. sources
-                    .Zip(results)
-                    .Where(static pair => pair.Second is { HasErrors: false, Topology: not null })
-                    .SelectMany(static pair => Artifacts.ConfigSizes.Check(pair.Second.Topology!, pair.First.Manifest.Path)),
+                .. valid.SelectMany(static m => Artifacts.ConfigSizes.Check(m.Topology, m.Path)),
                 .. ProjectRules.Locate(
-                    conflicts,
-                    path =>
-                    {
-                        ManifestSource source = sources.First(s => s.Manifest.Path == path);
-                        return (source.Manifest, source.Overlay);
-                    }
+                    ProjectRules.Check(valid),
+                    path => sources.Select(static s => (s.Manifest, s.Overlay)).First(s => s.Manifest.Path == path)
                 ),
             ],
             results

@@ -42,18 +42,9 @@ internal static class SarifLog
         {
             ["id"] = rule.Id,
             ["shortDescription"] = new JsonObject { ["text"] = rule.Title },
-            ["help"] = new JsonObject { ["text"] = Page(rule), ["markdown"] = Page(rule) },
+            ["help"] = new JsonObject { ["text"] = EmbeddedFile.Read(rule.Page), ["markdown"] = EmbeddedFile.Read(rule.Page) },
             ["defaultConfiguration"] = new JsonObject { ["level"] = Level(rule) },
         };
-
-    private static string Page(RuleDescriptor rule)
-    {
-        using Stream page =
-            typeof(SarifLog).Assembly.GetManifestResourceStream(rule.Page)
-            ?? throw new InvalidOperationException($"The embedded resource {rule.Page} is missing.");
-        using StreamReader reader = new(page);
-        return reader.ReadToEnd();
-    }
 
     private static JsonObject Result(ManifestDiagnostic finding, RuleDescriptor[] rules) =>
         new()

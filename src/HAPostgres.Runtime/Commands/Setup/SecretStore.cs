@@ -10,7 +10,7 @@ namespace HAPostgres.Runtime.Commands.Setup;
 internal sealed class SecretStore(SwarmClient swarm, ClusterTopology topology, SecretsDirectory secrets)
 {
     /// <summary>Finds a cluster's secrets among those of the swarm. Holds nothing that depends on the value.</summary>
-    public const string ClusterLabel = "hapostgres.cluster";
+    public const string ClusterLabel = StackLabels.Cluster;
 
     public async Task<IReadOnlySet<string>> InSwarmAsync(CancellationToken cancel) => (await SwarmSecrets.ReadAsync(swarm, cancel)).Names;
 

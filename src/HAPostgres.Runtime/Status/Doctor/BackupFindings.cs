@@ -19,25 +19,17 @@ internal static class BackupFindings
     /// <summary>An archive that works takes a file within seconds; one that is tried again after a failure within a minute.</summary>
     private static readonly TimeSpan s_archiveLate = TimeSpan.FromMinutes(2);
 
-    public static IEnumerable<Finding> Of(ClusterTopology topology, Snapshot snapshot) =>
-        topology.Backup is { } backup
-            ? [.. Repositories(topology, backup, snapshot.State, snapshot.At), .. Archive(topology, snapshot.State)]
-            : [];
+    public static IEnumerable<Finding> Of(ClusterTopology topology, ClusterState cluster, DateTimeOffset now) =>
+        topology.Backup is not null ? [.. Repositories(topology, cluster, now), .. Archive(topology, cluster)] : [];
 
-    private static IEnumerable<Finding> Repositories(
-        ClusterTopology topology,
-        BackupTopology backup,
-        ClusterState cluster,
-        DateTimeOffset now
-    )
+    private static IEnumerable<Finding> Repositories(ClusterTopology topology, ClusterState cluster, DateTimeOffset now)
     {
         if (!cluster.Backups.IsSeen(out BackupReport? report, out _))
             yield break;
         if (cluster.Database.IsSeen(out DatabaseFacts? database, out _))
         {
             foreach (RepositoryState other in report.Set.Repositories.Where(r => r.SystemId is { } id && id != database.SystemId))
-                yield return new(
-                    Severity.Problem,
+                yield return Finding.Problem(
                     other.Name,
                     $"the repository belongs to another cluster (system identifier {other.SystemId}, expected {database.SystemId}), so "
                         + "this cluster is not backed up to it",
@@ -52,7 +44,7 @@ internal static class BackupFindings
                 $"repository error: {faulty.Fault}",
                 "Run 'logs <repository>' for details."
             );
-        foreach (BackupRepository empty in backup.Repositories.Where(r => !Holds(r.Name) && !Faulty(r.Name)))
+        foreach (BackupRepository empty in topology.Backup!.Repositories.Where(r => !Holds(r.Name) && !Faulty(r.Name)))
             yield return Finding.For(
                 "<repository>",
                 Severity.Warning,
@@ -61,8 +53,7 @@ internal static class BackupFindings
                 "The first backup starts automatically and copies the entire cluster. Run 'logs <repository>' to see its progress."
             );
         foreach (StoredBackup bad in report.Set.Damaged)
-            yield return new(
-                Severity.Problem,
+            yield return Finding.Problem(
                 bad.Repository,
                 $"the newest backup {bad.Label} contains corrupt pages and is not used for restores: {report.PagesOf(bad)}",
                 "Read the entire table on each member to find the member with the corrupt pages, and rebuild it with 'reinit'. If it is "
@@ -75,14 +66,8 @@ internal static class BackupFindings
             if (bad.Count() > 1)
                 what += $". In total, {bad.Count()} backups are bad (see 'backups')";
             yield return bad.All(report.Set.IsReplaced)
-                ? new(
-                    Severity.Warning,
-                    bad.Key,
-                    what,
-                    "A newer backup exists, and restores skip bad backups. Check the repository's storage."
-                )
-                : new(
-                    Severity.Problem,
+                ? Finding.Warning(bad.Key, what, "A newer backup exists, and restores skip bad backups. Check the repository's storage.")
+                : Finding.Problem(
                     bad.Key,
                     what,
                     $"If a file or WAL is corrupt, a replacement is taken automatically ('logs {bad.Key}'). If the data failed a check, "
@@ -111,29 +96,25 @@ internal static class BackupFindings
                 );
             foreach (ArchiveGap gap in facts.Gaps)
                 yield return report.Set.RestorableOf(name).Any(gap.IsBefore)
-                    ? new(
-                        Severity.Warning,
+                    ? Finding.Warning(
                         name,
                         $"the archive is missing WAL {gap.First} to {gap.Last}, so PITR is not possible between this gap and the next "
                             + "backup",
                         "No action is needed. Later backups are complete."
                     )
-                    : new(
-                        Severity.Problem,
+                    : Finding.Problem(
                         name,
                         $"the archive is missing WAL {gap.First} to {gap.Last}, so later writes cannot be restored",
                         "Run 'backup --full' now. Members discard WAL if the unarchived amount exceeds backup.archiveQueue."
                     );
             if (facts.Verified is { Inconclusive: true } unknown)
-                yield return new(
-                    Severity.Warning,
+                yield return Finding.Warning(
                     name,
                     $"the verification at {StoredBackup.Utc(unknown.Ended)} could not run: {unknown.Message}",
                     "It is unknown whether the backups can be restored. Fix the cause, then run 'restore --verify'."
                 );
             else if (facts.Verified is { Passed: false } failed)
-                yield return new(
-                    Severity.Problem,
+                yield return Finding.Problem(
                     name,
                     $"the verification at {StoredBackup.Utc(failed.Ended)} failed: {failed.Message}",
                     "Run 'backup --full', then 'restore --verify'."
@@ -147,8 +128,7 @@ internal static class BackupFindings
                     "Run 'logs <repository>' to find the cause, or 'restore --verify' to verify now."
                 );
             if (facts.Verified is { Passed: true, Heartbeats: 0 } unproven)
-                yield return new(
-                    Severity.Warning,
+                yield return Finding.Warning(
                     name,
                     $"the data verified at {StoredBackup.Utc(unproven.Ended)} contained no heartbeat, so it is unknown whether the "
                         + "restore was complete",
@@ -159,8 +139,7 @@ internal static class BackupFindings
                 && facts.Verified is { Passed: true, RestoreTime: { } restored } verified
                 && restored > promised.TimeSpan
             )
-                yield return new(
-                    Severity.Problem,
+                yield return Finding.Problem(
                     name,
                     $"the test restore at {StoredBackup.Utc(verified.Ended)} took {restored}, which exceeds the restore time objective "
                         + $"of {promised}",
@@ -181,8 +160,7 @@ internal static class BackupFindings
             && database.Archive is { Files: > 0 } queue
             && queue.Oldest > (point > s_archiveLate ? point : s_archiveLate)
         )
-            yield return new(
-                Severity.Problem,
+            yield return Finding.Problem(
                 "archive",
                 $"{queue.Files} WAL files are waiting to be archived, the oldest for {queue.Oldest.TotalMinutes:0} min, which exceeds "
                     + $"the recovery point objective (RPO) of {topology.Objectives.RecoveryPoint}",

@@ -23,7 +23,7 @@ internal static class ClusterFindings
             .. Pools(cluster),
             .. Databases(topology, cluster),
             .. cluster.Objects.IsSeen(out DeclaredObjects? objects, out _)
-                ? objects.Drift(topology).Select(static d => new Finding(Severity.Warning, DeclaredObjects.Name, d.What, $"{d.Remedy}."))
+                ? objects.Drift(topology).Select(static d => Finding.Warning(DeclaredObjects.Name, d.What, $"{d.Remedy}."))
                 : [],
         ];
 
@@ -32,16 +32,14 @@ internal static class ClusterFindings
         if (!cluster.Members.IsSeen(out ClusterView? view, out _))
             yield break;
         if (view.Paused)
-            yield return new(
-                Severity.Warning,
+            yield return Finding.Warning(
                 "patroni",
                 "maintenance mode is on, so Patroni does not fail over or restart a stopped PostgreSQL server",
                 "Run 'resume' to leave maintenance mode."
             );
         if (view.Leader is not { } leader)
         {
-            yield return new(
-                Severity.Problem,
+            yield return Finding.Problem(
                 "patroni",
                 "the cluster has no leader and cannot accept writes",
                 view.Paused
@@ -57,8 +55,7 @@ internal static class ClusterFindings
             yield break;
         }
         if (view.ServingLeader is null)
-            yield return new(
-                Severity.Problem,
+            yield return Finding.Problem(
                 leader.Name,
                 $"PostgreSQL is not running on the leader (state {leader.State}), so the cluster cannot accept writes",
                 $"Run 'logs {leader.Name}' to find the cause. If the leader does not recover and a replica is eligible, run 'failover "
@@ -91,24 +88,21 @@ internal static class ClusterFindings
                     "Run 'reinit <member>' to rebuild the replica."
                 );
             else if (replica.Lag > LagLimit)
-                yield return new(
-                    Severity.Warning,
+                yield return Finding.Warning(
                     replica.Name,
                     $"replication lag is {replica.Lag} bytes",
                     "Watch the lag with 'status'. If the replica does not catch up, check its disk and network."
                 );
         }
         foreach (MemberView waiting in view.Members.Where(static m => m.PendingRestart))
-            yield return new(
-                Severity.Advice,
+            yield return Finding.Advice(
                 waiting.Name,
                 "changed settings require a restart",
                 "Run 'restart --pending' for a rolling restart."
             );
         int synchronous = view.Members.Count(static m => m.IsSynchronous);
         if (synchronous < topology.Patroni.SynchronousReplicas)
-            yield return new(
-                Severity.Warning,
+            yield return Finding.Warning(
                 "patroni",
                 $"{synchronous} of {topology.Patroni.SynchronousReplicas} replicas are synchronous, so a failover could lose commits",
                 "No action is needed once the replicas stream again."
@@ -118,7 +112,7 @@ internal static class ClusterFindings
     private static IEnumerable<Finding> History(ClusterTopology topology, ClusterState cluster)
     {
         if (cluster.History.IsSeen(out FollowedHistory? history, out _) && !history.Follows)
-            yield return new(Severity.Problem, topology.Name, $"{history}", FollowedHistory.Remedy(topology));
+            yield return Finding.Problem(topology.Name, $"{history}", FollowedHistory.Remedy(topology));
     }
 
     private static IEnumerable<Finding> Etcd(ClusterTopology topology, ClusterState cluster)
@@ -134,16 +128,14 @@ internal static class ClusterFindings
                 "Run 'logs <member>' to find the cause."
             );
         if (EtcdHealth.Alarm(members) is { } alarm)
-            yield return new(
-                Severity.Problem,
+            yield return Finding.Problem(
                 "etcd",
                 alarm,
                 "For NOSPACE, run 'deploy' to compact and defragment etcd and clear the alarm. If the alarm returns, raise "
                     + "etcd.quotaBackend. For CORRUPT, check the member's 'logs' and the etcd documentation."
             );
         foreach (string member in cluster.StoredAsLearners.IsSeen(out IReadOnlyList<string>? learners, out _) ? learners : [])
-            yield return new(
-                Severity.Warning,
+            yield return Finding.Warning(
                 member,
                 "the voting member is recorded as a learner and would lose its vote with etcd 3.6, because etcd 3.5.1 to 3.5.19 does "
                     + "not persist a promotion",
@@ -168,15 +160,13 @@ internal static class ClusterFindings
         foreach (PoolerState pooler in cluster.Poolers.IsSeen(out IReadOnlyList<PoolerState>? poolers, out _) ? poolers : [])
         {
             if (pooler.State == "resumed")
-                yield return new(
-                    Severity.Warning,
+                yield return Finding.Warning(
                     $"pooler at {pooler.Address}",
                     "the pooler was left paused by an interrupted switchover and has been resumed",
                     "No action is needed."
                 );
             else if (pooler.State != "active")
-                yield return new(
-                    Severity.Problem,
+                yield return Finding.Problem(
                     $"pooler at {pooler.Address}",
                     pooler.State is "paused" or "suspended"
                         ? $"the pooler is {pooler.State}, so queries are waiting"
@@ -197,8 +187,7 @@ internal static class ClusterFindings
         {
             bool member = topology.Patroni.Members.Any(m => m.SlotName == slot.Name);
             bool listed = topology.Patroni.Slots.Any(s => s.Name == slot.Name);
-            yield return new(
-                Severity.Warning,
+            yield return Finding.Warning(
                 $"slot {slot.Name}",
                 $"the slot is inactive and retains {new ByteSize(slot.RetainedBytes)} of WAL on the leader",
                 member ? "The slot's member is not streaming. Bring it back, or rebuild it with 'reinit'."
@@ -209,8 +198,7 @@ internal static class ClusterFindings
             );
         }
         foreach (string name in database.CollationMismatches)
-            yield return new(
-                Severity.Problem,
+            yield return Finding.Problem(
                 $"database {name}",
                 "collation version mismatch, so text indexes may be corrupt",
                 $"REINDEX the text indexes, then run ALTER DATABASE {name} REFRESH COLLATION VERSION."

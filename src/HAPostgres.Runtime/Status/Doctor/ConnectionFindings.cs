@@ -25,8 +25,7 @@ internal static class ConnectionFindings
         );
 
     private static Finding OfObject(ConnectionUse use) =>
-        new(
-            Severity.Warning,
+        Finding.Warning(
             $"{use.Scope} {use.Name}",
             $"uses {use.Used} of {use.Limit} connections (its connection limit)",
             $"At the limit, PostgreSQL rejects direct connections. Close unused sessions, or raise the {use.Scope}'s connectionLimit."

@@ -9,8 +9,7 @@ internal static class DurabilityFindings
     public static IEnumerable<Finding> Of(ClusterTopology topology, ClusterState cluster)
     {
         if (CommitModule.IsNeeded(topology) && cluster.Database.IsSeen(out DatabaseFacts? database, out _) && database.LacksCommitModule)
-            yield return new(
-                Severity.Warning,
+            yield return Finding.Warning(
                 "the leader",
                 $"does not load the module {CommitModule.Library}: {CommitModule.Risk}",
                 topology.Postgres.FindParameter(CommitModule.Parameter) is null

@@ -1,5 +1,4 @@
 using System.Globalization;
-using HAPostgres.Runtime.Backups;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Hosts;
 using HAPostgres.Runtime.Planning;
@@ -10,7 +9,7 @@ using HAPostgres.Runtime.Swarm;
 namespace HAPostgres.Runtime.Status.Doctor;
 
 /// <summary>
-/// Takes the snapshot, all parts at once, and resumes poolers that were left paused. A part that cannot be read is a finding of its own.
+/// Reads all parts at once, and resumes poolers that were left paused. A part that cannot be read is a finding of its own.
 /// </summary>
 /// <param name="resumes">Whether it may resume them; otherwise it changes nothing.</param>
 /// <param name="inSwarm">Whether this runs in a container of the swarm, which reaches the swarm's own ports as a host does.</param>
@@ -29,7 +28,7 @@ internal sealed class Examination(CommandContext context, bool resumes = true, b
 
     private ClusterTopology Topology => context.Topology;
 
-    public async Task<Snapshot> TakeAsync(CancellationToken cancel)
+    public async Task<(ClusterState State, DoctorFacts Facts)> TakeAsync(CancellationToken cancel)
     {
         ClusterState swarm = await new StateReader(context).SwarmAsync(cancel);
         Task<ClusterState> state = !swarm.Services.All(StoppedService.Is) ? WithClusterAsync(swarm, cancel) : Task.FromResult(swarm);
@@ -37,21 +36,23 @@ internal sealed class Examination(CommandContext context, bool resumes = true, b
         Observation<HostFacts>[] facts = await Task.WhenAll(
             hosts.Select(n => Observation.OfAsync(() => HostAsync(n, swarm.Nodes, cancel), cancel))
         );
-        Snapshot snapshot = new()
-        {
-            At = DateTimeOffset.UtcNow,
-            State = await state,
-            Heartbeat = await context.Swarm.HeartbeatAsync(cancel),
-            TaskHistory = await context.Swarm.TaskHistoryAsync(cancel),
-            SecretNames = [.. (await SwarmSecrets.ReadAsync(context.Swarm, cancel)).Names],
-            Hosts = [.. hosts.Zip(facts, static (host, look) => (host.Hostname, look))],
-            ExposedSecrets = SecretsUpkeep.Exposed(context.Secrets.FullPath),
-            Updates = await SecurityUpdates.KnownAsync(context, cancel),
-            Unfinished = await UnfinishedOperation.LookAsync(context, cancel),
-            OpenPorts = inSwarm ? [] : await SwarmPorts.LookAsync(swarm.Nodes, Topology.Etcd.HostPort, cancel),
-        };
-        // Last: its own one-shot services have shown by then what time the swarm has.
-        return snapshot with { Leftovers = await context.Jobs.LeftoversAsync(deadOwner: null, cancel) };
+        return (
+            await state,
+            new DoctorFacts
+            {
+                At = DateTimeOffset.UtcNow,
+                Heartbeat = await context.Swarm.HeartbeatAsync(cancel),
+                TaskHistory = await context.Swarm.TaskHistoryAsync(cancel),
+                SecretNames = [.. (await SwarmSecrets.ReadAsync(context.Swarm, cancel)).Names],
+                Hosts = [.. hosts.Zip(facts, static (host, look) => (host.Hostname, look))],
+                ExposedSecrets = SecretsUpkeep.Exposed(context.Secrets.FullPath),
+                Updates = await SecurityUpdates.KnownAsync(context, cancel),
+                Unfinished = await UnfinishedOperation.LookAsync(context, cancel),
+                OpenPorts = inSwarm ? [] : await SwarmPorts.LookAsync(swarm.Nodes, Topology.Etcd.HostPort, cancel),
+                // Last: its own one-shot services have shown by then what time the swarm has.
+                Leftovers = await context.Jobs.LeftoversAsync(deadOwner: null, cancel),
+            }
+        );
     }
 
     private async Task<ClusterState> WithClusterAsync(ClusterState swarm, CancellationToken cancel)
@@ -85,29 +86,21 @@ internal sealed class Examination(CommandContext context, bool resumes = true, b
     private async Task<HostFacts> HostAsync(SwarmNode node, IReadOnlyList<SwarmNode> nodes, CancellationToken cancel)
     {
         DateTimeOffset began = DateTimeOffset.UtcNow;
-        SwarmJobResult result = await context.Jobs.RunAsync(
-            new SwarmJob
+        SwarmJob job = HostJob.Create("facts", Topology.Patroni.Image, node, SwarmJobScripts.Read("host-facts.sh")) with
+        {
+            Networks = ["host"],
+            Environment = new Dictionary<string, string>
             {
-                Purpose = "facts",
-                Image = Topology.Patroni.Image,
-                Script = SwarmJobScripts.Read("host-facts.sh"),
-                NodeId = node.Id,
-                User = "0:0",
-                Networks = ["host"],
-                Mounts = [HostProbe.Root(readOnly: true)],
-                Environment = new Dictionary<string, string>
-                {
-                    ["HAPG_DIRECTORIES"] = string.Join(
-                        ' ',
-                        Topology
-                            .Patroni.Members.Where(m => node.Label($"{Topology.LabelPrefix}patroni") == m.Host)
-                            .Select(static m => m.DataDirectory)
-                    ),
-                    ["HAPG_PEERS"] = string.Join(' ', PeersOf(node, nodes)),
-                },
+                ["HAPG_DIRECTORIES"] = string.Join(
+                    ' ',
+                    Topology
+                        .Patroni.Members.Where(m => node.Label($"{Topology.LabelPrefix}patroni") == m.Host)
+                        .Select(static m => m.DataDirectory)
+                ),
+                ["HAPG_PEERS"] = string.Join(' ', PeersOf(node, nodes)),
             },
-            cancel
-        );
+        };
+        SwarmJobResult result = await context.Jobs.RunAsync(job, cancel);
         return result.Succeeded
             ? HostFindings.Read(node.Hostname, result, began, DateTimeOffset.UtcNow)
             : throw new DeployException(ExitCode.Failed, result.Error);

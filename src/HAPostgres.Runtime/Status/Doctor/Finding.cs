@@ -7,6 +7,14 @@ internal sealed record Finding(Severity Severity, string Where, string What, str
     /// <summary>Replaces a remedy that names a single member or host if several of them share the finding.</summary>
     public string? SharedRemedy { get; init; }
 
+    public string SeverityName => Severity.ToString().ToLowerInvariant();
+
+    public static Finding Problem(string where, string what, string remedy) => new(Severity.Problem, where, what, remedy);
+
+    public static Finding Warning(string where, string what, string remedy) => new(Severity.Warning, where, what, remedy);
+
+    public static Finding Advice(string where, string what, string remedy) => new(Severity.Advice, where, what, remedy);
+
     /// <summary>Creates a finding whose remedy contains <paramref name="placeholder"/> in place of a name.</summary>
     /// <param name="name">The name to insert, if it differs from <paramref name="where"/>.</param>
     public static Finding For(string placeholder, Severity severity, string where, string what, string remedy, string? name = null) =>

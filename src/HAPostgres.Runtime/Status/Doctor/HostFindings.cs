@@ -12,14 +12,13 @@ internal static class HostFindings
     /// <summary>Patroni's leases are judged by each host's own clock only in length; logs and certificates by its time.</summary>
     private const double ClockTolerance = 2;
 
-    public static IEnumerable<Finding> Of(Snapshot snapshot) =>
-        snapshot.Hosts.SelectMany(static h => h.Look.IsSeen(out HostFacts? facts, out _) ? Host(facts) : []);
+    public static IEnumerable<Finding> Of(DoctorFacts all) =>
+        all.Hosts.SelectMany(static h => h.Look.IsSeen(out HostFacts? facts, out _) ? Host(facts) : []);
 
     private static IEnumerable<Finding> Host(HostFacts host)
     {
         if (Math.Abs(host.ClockSkew) > ClockTolerance)
-            yield return new(
-                Severity.Warning,
+            yield return Finding.Warning(
                 host.Node,
                 string.Create(
                     CultureInfo.InvariantCulture,
@@ -29,8 +28,7 @@ internal static class HostFindings
                 "Run chrony or systemd-timesyncd on every host."
             );
         foreach ((string other, string port) in host.SilentPeers)
-            yield return new(
-                Severity.Warning,
+            yield return Finding.Warning(
                 host.Node,
                 $"cannot reach {port}/tcp on {other}, so etcd members may take up to a minute to reconnect after a network partition",
                 "Allow this port between the hosts (docs/networking.md), or remove etcd.hostPort from the manifest."
@@ -54,22 +52,19 @@ internal static class HostFindings
                 );
         }
         if (Value(host, "vm.overcommit_memory") is 0 or 1)
-            yield return new(
-                Severity.Advice,
+            yield return Finding.Advice(
                 host.Node,
                 $"vm.overcommit_memory is {host.Kernel["vm.overcommit_memory"]}, so the kernel may kill PostgreSQL if memory runs out",
                 "If the host is dedicated to the cluster, run 'sysctl -w vm.overcommit_memory=2' and adjust vm.overcommit_ratio."
             );
         if (Value(host, "vm.swappiness") is > 10)
-            yield return new(
-                Severity.Advice,
+            yield return Finding.Advice(
                 host.Node,
                 $"vm.swappiness is {host.Kernel["vm.swappiness"]}, so the kernel may swap out database memory",
                 "Run 'sysctl -w vm.swappiness=1', and persist the setting in /etc/sysctl.d."
             );
         if (host.Kernel.GetValueOrDefault("transparent_hugepage") == "always")
-            yield return new(
-                Severity.Advice,
+            yield return Finding.Advice(
                 host.Node,
                 "transparent huge pages are always enabled, so memory compaction can stall processes",
                 "Run 'echo madvise > /sys/kernel/mm/transparent_hugepage/enabled' now and at every boot."

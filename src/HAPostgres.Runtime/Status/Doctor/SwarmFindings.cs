@@ -1,30 +1,25 @@
 using Docker.DotNet.Models;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Hosts;
+using HAPostgres.Runtime.Planning;
 using HAPostgres.Runtime.Swarm;
 
 namespace HAPostgres.Runtime.Status.Doctor;
 
 /// <summary>What is wrong with nodes, services, secrets and certificates.</summary>
-internal static class SwarmFindings
+internal sealed class SwarmFindings(ClusterTopology topology, ClusterState cluster, DoctorFacts facts)
 {
-    public static IEnumerable<Finding> Of(ClusterTopology topology, Snapshot snapshot) =>
-        Nodes(topology, snapshot)
-            .Concat(Services(topology, snapshot))
-            .Concat(Images(topology, snapshot))
-            .Concat(Secrets(topology, snapshot))
-            .Concat(Ports(topology, snapshot));
+    public IEnumerable<Finding> All() => [.. Nodes(), .. Services(), .. Images(), .. Secrets(), .. Ports()];
 
-    private static IEnumerable<Finding> Nodes(ClusterTopology topology, Snapshot snapshot)
+    private IEnumerable<Finding> Nodes()
     {
-        foreach (SwarmNode node in snapshot.State.Nodes.Where(static n => !n.Ready))
-            yield return new(
-                Severity.Problem,
+        foreach (SwarmNode node in cluster.Nodes.Where(static n => !n.Ready))
+            yield return Finding.Problem(
                 node.Hostname,
                 "Swarm reports that the node is down",
                 "Start Docker Engine on the node, or check its network."
             );
-        foreach (SwarmNode node in snapshot.State.Nodes.Where(static n => n.Ready && n.Availability != "active"))
+        foreach (SwarmNode node in cluster.Nodes.Where(static n => n.Ready && n.Availability != "active"))
             yield return Finding.For(
                 "<node>",
                 Severity.Warning,
@@ -32,51 +27,48 @@ internal static class SwarmFindings
                 $"the node does not accept tasks (availability {node.Availability})",
                 "Run 'docker node update --availability active <node>'."
             );
-        int managers = snapshot.State.Nodes.Count(static n => n.Manager);
-        if (managers is > 0 and < 3 && snapshot.State.Nodes.Count >= 3)
-            yield return new(
-                Severity.Warning,
+        int managers = cluster.Nodes.Count(static n => n.Manager);
+        if (managers is > 0 and < 3 && cluster.Nodes.Count >= 3)
+            yield return Finding.Warning(
                 "swarm",
                 $"the swarm has {managers} manager{(managers == 1 ? "" : "s")}. If a manager fails, the swarm loses quorum and cannot be "
                     + "changed",
                 "Promote workers with 'docker node promote <node>'. Three managers tolerate one failure."
             );
         else if (managers is 2)
-            yield return new(
-                Severity.Warning,
+            yield return Finding.Warning(
                 "swarm",
                 "the swarm has 2 managers and loses quorum if either fails",
                 "Use one or three managers."
             );
         List<string> versions =
         [
-            .. snapshot.State.Nodes.Where(static n => n.Ready).Select(static n => n.EngineVersion).Distinct().Order(StringComparer.Ordinal),
+            .. cluster.Nodes.Where(static n => n.Ready).Select(static n => n.EngineVersion).Distinct().Order(StringComparer.Ordinal),
         ];
         if (versions.Count > 1)
-            yield return new(
-                Severity.Advice,
+            yield return Finding.Advice(
                 "swarm",
                 "Docker Engine versions differ: "
-                    + $"{string.Join(", ", snapshot.State.Nodes.Select(static n => $"{n.Hostname} {n.EngineVersion}"))}",
+                    + $"{string.Join(", ", cluster.Nodes.Select(static n => $"{n.Hostname} {n.EngineVersion}"))}",
                 "Update the hosts to the same version, one at a time."
             );
-        if (snapshot.Heartbeat is { } heartbeat && SwarmHeartbeat.Advice(heartbeat) is { } advice)
-            yield return new(Severity.Advice, "swarm", advice.What, advice.Remedy);
-        if (TaskHistory.Advice(snapshot.TaskHistory) is { } history)
-            yield return new(Severity.Warning, "swarm", history.What, history.Remedy);
+        if (facts.Heartbeat is { } heartbeat && SwarmHeartbeat.Advice(heartbeat) is { } advice)
+            yield return Finding.Advice("swarm", advice.What, advice.Remedy);
+        if (TaskHistory.Advice(facts.TaskHistory) is { } history)
+            yield return Finding.Warning("swarm", history.What, history.Remedy);
         foreach (
             string label in NodeLabels
                 .Needed(topology)
-                .Where(l => snapshot.State.Nodes.Count > 0 && !snapshot.State.Nodes.Any(n => n.Label(l) is not null))
+                .Where(l => cluster.Nodes.Count > 0 && !cluster.Nodes.Any(n => n.Label(l) is not null))
         )
-            yield return new(Severity.Problem, "swarm", $"no node has the label {label}", "Run 'setup' to label the nodes.");
+            yield return Finding.Problem("swarm", $"no node has the label {label}", "Run 'setup' to label the nodes.");
     }
 
-    private static IEnumerable<Finding> Services(ClusterTopology topology, Snapshot snapshot)
+    private IEnumerable<Finding> Services()
     {
-        if (snapshot.State.IsStopped)
-            yield return new(Severity.Problem, topology.Name, "the cluster is stopped and does not accept connections", "Run 'start'.");
-        foreach (string name in snapshot.Leftovers)
+        if (cluster.IsStopped)
+            yield return Finding.Problem(topology.Name, "the cluster is stopped and does not accept connections", "Run 'start'.");
+        foreach (string name in facts.Leftovers)
             yield return Finding.For(
                 "<job>",
                 Severity.Advice,
@@ -84,28 +76,27 @@ internal static class SwarmFindings
                 "leftover job from an interrupted command",
                 "Run 'docker service rm <job>', or let the next command that changes the cluster remove it."
             );
-        Dictionary<string, string> names = snapshot.State.Services.ToDictionary(static s => s.ID ?? "", s => s.Spec?.Name ?? "");
+        Dictionary<string, string> names = cluster.Services.ToDictionary(static s => s.ID ?? "", s => s.Spec?.Name ?? "");
         foreach (
-            IGrouping<string, TaskResponse> killed in snapshot
-                .State.Tasks.Where(t => WasKilled(t) && names.ContainsKey(t.ServiceID ?? ""))
+            IGrouping<string, TaskResponse> killed in cluster
+                .Tasks.Where(t => WasKilled(t) && names.ContainsKey(t.ServiceID ?? ""))
                 .GroupBy(static t => t.ServiceID!)
         )
-            yield return new(
-                Severity.Problem,
+            yield return Finding.Problem(
                 names[killed.Key],
                 $"the container was killed with SIGKILL (exit code 137) {(killed.Count() == 1 ? "once" : $"{killed.Count()} times")}",
                 "Swarm does not record the cause. If the kill was not intentional, check 'logs', and check State.OOMKilled with 'docker "
                     + "inspect' on the container's host."
             );
         foreach (
-            SwarmService service in snapshot.State.Services.Where(static s =>
+            SwarmService service in cluster.Services.Where(static s =>
                 s.ServiceStatus is { } status && status.RunningTasks < status.DesiredTasks
             )
         )
         {
             // A drained host's task, for one: it has never run, and has no log.
-            string? waits = snapshot
-                .State.Tasks.FirstOrDefault(t => t.ServiceID == service.ID && t.Status is { State: TaskState.Pending, Err.Length: > 0 })
+            string? waits = cluster
+                .Tasks.FirstOrDefault(t => t.ServiceID == service.ID && t.Status is { State: TaskState.Pending, Err.Length: > 0 })
                 ?.Status?.Err;
             yield return Finding.For(
                 "<service>",
@@ -121,33 +112,32 @@ internal static class SwarmFindings
         }
     }
 
-    private static IEnumerable<Finding> Images(ClusterTopology topology, Snapshot snapshot)
+    private IEnumerable<Finding> Images()
     {
-        Dictionary<string, string> nodes = snapshot.State.Nodes.ToDictionary(static n => n.Id, static n => n.Hostname);
-        Dictionary<string, string> wanted = snapshot
-            .State.Services.Select(s => (s.ID, Image: ImageOf(topology, s.Spec!.Name!)))
+        Dictionary<string, string> nodes = cluster.Nodes.ToDictionary(static n => n.Id, static n => n.Hostname);
+        Dictionary<string, string> wanted = cluster
+            .Services.Select(s => (s.ID, Image: ImageOf(s.Spec!.Name!)))
             .Where(static s => s.Image is not null)
             .ToDictionary(static s => s.ID!, static s => s.Image!);
         foreach (
-            var other in snapshot
-                .State.Tasks.Where(static t => t.Status?.State == TaskState.Running)
+            var other in cluster
+                .Tasks.Where(static t => t.Status?.State == TaskState.Running)
                 .Select(t =>
                     (Wanted: wanted.GetValueOrDefault(t.ServiceID ?? ""), Image: t.Spec?.ContainerSpec?.Image?.Split('@')[0], t.NodeID)
                 )
                 .Where(static t => t is { Wanted: not null, Image: not null } && t.Image != t.Wanted)
                 .GroupBy(static t => (t.Image, t.Wanted), t => nodes.GetValueOrDefault(t.NodeID ?? "", t.NodeID ?? "a removed node"))
         )
-            yield return new(
-                Severity.Advice,
+            yield return Finding.Advice(
                 string.Join(", ", other.Distinct().Order(StringComparer.Ordinal)),
                 $"the running image is {other.Key.Image}, but the manifest specifies {other.Key.Wanted}",
                 "Run 'plan' to review the update, and 'deploy' to apply it."
             );
-        foreach (ImageUpdates due in snapshot.Updates.IsSeen(out IReadOnlyList<ImageUpdates>? known, out _) ? known : [])
-            yield return new(Severity.Warning, due.Image, due.Describe(), SecurityUpdates.Remedy);
+        foreach (ImageUpdates due in facts.Updates.IsSeen(out IReadOnlyList<ImageUpdates>? known, out _) ? known : [])
+            yield return Finding.Warning(due.Image, due.Describe(), SecurityUpdates.Remedy);
     }
 
-    private static string? ImageOf(ClusterTopology topology, string service) =>
+    private string? ImageOf(string service) =>
         ServiceKinds.Of(topology, service) switch
         {
             ServiceKind.Etcd => topology.Etcd.Image,
@@ -161,12 +151,12 @@ internal static class SwarmFindings
             _ => null,
         };
 
-    private static IEnumerable<Finding> Secrets(ClusterTopology topology, Snapshot snapshot)
+    private IEnumerable<Finding> Secrets()
     {
-        foreach (SecretFile secret in topology.Secrets.Where(s => !snapshot.SecretNames.Contains(s.Name)))
-            yield return new(Severity.Problem, secret.Name, "the Swarm secret is missing", "Run 'setup' to create it.");
+        foreach (SecretFile secret in topology.Secrets.Where(s => !facts.SecretNames.Contains(s.Name)))
+            yield return Finding.Problem(secret.Name, "the Swarm secret is missing", "Run 'setup' to create it.");
         foreach (
-            string unused in snapshot.SecretNames.Where(n =>
+            string unused in facts.SecretNames.Where(n =>
                 n.StartsWith($"{topology.Name}_", StringComparison.Ordinal) && topology.Secrets.All(s => s.Name != n)
             )
         )
@@ -177,36 +167,34 @@ internal static class SwarmFindings
                 "the manifest does not use this Swarm secret",
                 "If no service needs it, run 'docker secret rm <secret>'."
             );
-        foreach ((string path, string mode) in snapshot.ExposedSecrets)
-            yield return new(
-                Severity.Problem,
+        foreach ((string path, string mode) in facts.ExposedSecrets)
+            yield return Finding.Problem(
                 path,
                 $"accessible to other users of this machine (mode {mode})",
                 "Run 'setup' to restrict the permissions. If other users may have read the passwords and keys, treat them as "
                     + "compromised."
             );
         foreach (
-            ClusterCertificate due in snapshot.State.Certificates.IsSeen(out IReadOnlyList<ClusterCertificate>? all, out _)
-                ? all.Where(c => c.IsDue(snapshot.At))
+            ClusterCertificate due in cluster.Certificates.IsSeen(out IReadOnlyList<ClusterCertificate>? all, out _)
+                ? all.Where(c => c.IsDue(facts.At))
                 : []
         )
             yield return new(
-                due.HasEnded(snapshot.At) ? Severity.Problem : Severity.Warning,
+                due.HasEnded(facts.At) ? Severity.Problem : Severity.Warning,
                 due.File,
-                due.End(snapshot.At),
+                due.End(facts.At),
                 due.Remedy(topology)
             );
     }
 
-    private static IEnumerable<Finding> Ports(ClusterTopology topology, Snapshot snapshot)
+    private IEnumerable<Finding> Ports()
     {
         string overlay = topology.Networks.Encrypted
             ? ""
             : ". If 4789/udp is also reachable, this machine can inject packets into the cluster's networks";
-        foreach (IGrouping<int, OpenPort> open in snapshot.OpenPorts.GroupBy(static p => p.Port).OrderBy(static g => g.Key))
+        foreach (IGrouping<int, OpenPort> open in facts.OpenPorts.GroupBy(static p => p.Port).OrderBy(static g => g.Key))
         {
-            yield return new(
-                Severity.Warning,
+            yield return Finding.Warning(
                 string.Join(", ", open.Select(static p => p.Node)),
                 $"{open.Key}/tcp is reachable from this machine, which is outside the swarm{overlay}",
                 "Configure the firewall on each host to allow this port and all Swarm ports (2377, 7946, 4789) only from swarm "

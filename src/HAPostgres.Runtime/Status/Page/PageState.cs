@@ -1,4 +1,5 @@
 using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Output;
 
 namespace HAPostgres.Runtime.Status.Page;
 
@@ -55,12 +56,10 @@ internal sealed record PageState
         : !Findings.IsCurrent(out IReadOnlyList<PageFinding>? findings)
             ? new("unseen", $"{leader.Name} is the leader, cluster health unknown")
         : findings.Count(static f => f.Severity == "problem") is > 0 and var problems
-            ? new("problem", $"{leader.Name} is the leader, {Count(problems, "problem")}")
+            ? new("problem", $"{leader.Name} is the leader, {Plural.Of(problems, "problem")}")
         : findings.Count(static f => f.Severity == "warning") is > 0 and var warnings
-            ? new("warning", $"{leader.Name} is the leader, {Count(warnings, "warning")}")
+            ? new("warning", $"{leader.Name} is the leader, {Plural.Of(warnings, "warning")}")
         : new("good", $"{leader.Name} is the leader, no problems found");
-
-    private static string Count(int count, string what) => $"{count} {what}{(count == 1 ? "" : "s")}";
 }
 
 /// <param name="Kind">"good", "warning", "problem" or "unseen".</param>

@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Planning;
 using HAPostgres.Runtime.Status.Doctor;
+using Examined = (HAPostgres.Runtime.Planning.ClusterState State, HAPostgres.Runtime.Status.Doctor.DoctorFacts Facts);
 
 namespace HAPostgres.Runtime.Status.Page;
 
@@ -37,7 +38,7 @@ internal sealed class StatusFeed(CommandContext context, bool inSwarm = false)
     private readonly Lock _lock = new();
     private readonly StateReader _reader = new(context);
     private TaskCompletionSource _changed = NewChange();
-    private Observation<Snapshot> _examined = Observation.NotYet<Snapshot>();
+    private Observation<Examined> _examined = Observation.NotYet<Examined>();
     private int _browsers;
 
     public ClusterTopology Topology => context.Topology;
@@ -77,7 +78,7 @@ internal sealed class StatusFeed(CommandContext context, bool inSwarm = false)
             await Wait.UntilAsync(context.Clock, TimeSpan.MaxValue, () => Task.FromResult(HasBrowsers), cancel);
             await Wait.FirstAsync(cancel, WatchAsync, ExamineAsync, UntilNobodyLooksAsync);
             lock (_lock)
-                (State, _examined) = (Empty(context), Observation.NotYet<Snapshot>());
+                (State, _examined) = (Empty(context), Observation.NotYet<Examined>());
         }
     }
 
@@ -102,9 +103,7 @@ internal sealed class StatusFeed(CommandContext context, bool inSwarm = false)
         while (true)
         {
             Observation<ClusterState> look = await Observation.OfAsync(() => WithMembersAsync(cancel), cancel);
-            Publish(
-                look.IsSeen(out ClusterState? state, out string? reason) ? (s, at) => Seen(s, state, at) : (s, at) => Unseen(s, reason, at)
-            );
+            Publish(look.IsSeen(out ClusterState? state, out string? reason) ? (s, at) => Seen(s, state, at) : (s, _) => Unseen(s, reason));
             await Task.Delay(context.Observer.PortsFailed ? s_pauseInside : s_pause, context.Clock, cancel);
         }
     }
@@ -138,7 +137,7 @@ internal sealed class StatusFeed(CommandContext context, bool inSwarm = false)
             Failures = last.Failures.Next(Observation.Seen(report.Failures), at),
             Members = last.Members.Next(report.Members, at),
             Findings = last.Findings.Next(
-                _examined.IsSeen(out Snapshot? examined, out string? reason)
+                _examined.IsSeen(out Examined examined, out string? reason)
                     ? Observation.Seen<IReadOnlyList<PageFinding>>([.. Findings(examined, state)])
                     : Observation.NotSeen<IReadOnlyList<PageFinding>>(_examined.IsAsked ? reason : PagePart<PageFinding>.NotYet.Unseen!),
                 at
@@ -146,29 +145,24 @@ internal sealed class StatusFeed(CommandContext context, bool inSwarm = false)
         };
     }
 
-    private static PageState Unseen(PageState last, string reason, DateTimeOffset at) =>
+    private static PageState Unseen(PageState last, string reason) =>
         last with
         {
-            Nodes = last.Nodes.Next(Observation.NotSeen<IReadOnlyList<NodeStatus>>(reason), at),
-            Tasks = last.Tasks.Next(Observation.NotSeen<IReadOnlyList<TaskStatusRow>>(reason), at),
-            Failures = last.Failures.Next(Observation.NotSeen<IReadOnlyList<FailureRow>>(reason), at),
-            Members = last.Members.Next(Observation.NotSeen<IReadOnlyList<MemberStatus>>(reason), at),
-            Findings = last.Findings.Next(Observation.NotSeen<IReadOnlyList<PageFinding>>(reason), at),
+            Nodes = last.Nodes with { Unseen = reason },
+            Tasks = last.Tasks with { Unseen = reason },
+            Failures = last.Failures with { Unseen = reason },
+            Members = last.Members with { Unseen = reason },
+            Findings = last.Findings with { Unseen = reason },
         };
 
     /// <param name="state">Newer than the examination, without what only that read.</param>
-    private IEnumerable<PageFinding> Findings(Snapshot examined, ClusterState state) =>
-        Diagnosis
-            .Grouped(
-                Diagnosis.Of(
-                    Topology,
-                    examined with
-                    {
-                        State = state.IsAsked ? examined.State.WithSwarmOf(state) with { Members = state.Members } : state,
-                    }
-                )
-            )
-            .Select(static f => new PageFinding($"{f.Severity}".ToLowerInvariant(), f.Where, f.What, f.Remedy));
+    private IEnumerable<PageFinding> Findings(Examined examined, ClusterState state)
+    {
+        ClusterState merged = state.IsAsked ? examined.State.WithSwarmOf(state) with { Members = state.Members } : state;
+        return Diagnosis
+            .Grouped(Diagnosis.Of(Topology, merged, examined.Facts))
+            .Select(static f => new PageFinding(f.SeverityName, f.Where, f.What, f.Remedy));
+    }
 
     /// <summary>Looks at all else, until it is cancelled.</summary>
     public async Task ExamineAsync(CancellationToken cancel)
@@ -177,21 +171,18 @@ internal sealed class StatusFeed(CommandContext context, bool inSwarm = false)
         {
             DateTimeOffset began = context.Clock.GetUtcNow();
             StatusCollector collector = new(context);
-            Observation<Snapshot> examined = await Observation.OfAsync(
+            Observation<Examined> examined = await Observation.OfAsync(
                 () => new Examination(context, resumes: false, inSwarm).TakeAsync(cancel),
                 cancel
             );
-            Observation<StatusReport> measured = examined.IsSeen(out Snapshot? snapshot, out string? reason)
-                ? await Observation.OfAsync(
-                    () => collector.CollectAsync(snapshot.State, () => Task.FromResult(snapshot.State), cancel),
-                    cancel
-                )
+            Observation<StatusReport> measured = examined.IsSeen(out Examined result, out string? reason)
+                ? await Observation.OfAsync(() => collector.CollectAsync(result.State, () => Task.FromResult(result.State), cancel), cancel)
                 : Observation.NotSeen<StatusReport>(reason);
             Publish(
                 (last, at) =>
                 {
                     _examined = examined;
-                    return Measured(last, measured, collector.Unseen, snapshot, at);
+                    return Measured(last, measured, collector.Unseen, result.State, at);
                 }
             );
             await Task.Delay(s_pauseOfExamination, context.Clock, cancel);
@@ -204,7 +195,7 @@ internal sealed class StatusFeed(CommandContext context, bool inSwarm = false)
         PageState last,
         Observation<StatusReport> look,
         IReadOnlyList<string> gaps,
-        Snapshot? snapshot,
+        ClusterState? state,
         DateTimeOffset at
     )
     {
@@ -218,7 +209,7 @@ internal sealed class StatusFeed(CommandContext context, bool inSwarm = false)
             Backups = last.Backups.Next(Part(static r => r.Backups), at),
             Gaps = last.Gaps.Next(Part(_ => Observation.Seen(gaps)), at),
             Objectives = last.Objectives.Next(
-                Part(r => Observation.Seen<IReadOnlyList<ObjectiveStatus>>([.. ObjectiveStatus.Of(Topology, r, snapshot!.State.Database)])),
+                Part(r => Observation.Seen<IReadOnlyList<ObjectiveStatus>>([.. ObjectiveStatus.Of(Topology, r, state!.Database)])),
                 at
             ),
             Certificates = last.Certificates.Next(Part(static r => r.Certificates), at),

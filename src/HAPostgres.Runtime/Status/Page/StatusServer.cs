@@ -18,7 +18,7 @@ internal sealed class StatusServer : IDisposable
     /// <summary>In the page, where the value of this one answer stands.</summary>
     private const string NonceMark = "@NONCE@";
 
-    private static readonly string s_page = ReadPage();
+    private static readonly string s_page = EmbeddedFile.Read("page.html");
 
     private readonly HttpListener _listener = new();
     private readonly IPageSource _source;
@@ -144,11 +144,5 @@ internal sealed class StatusServer : IDisposable
         response.ContentType = type;
         response.Headers["Content-Security-Policy"] = policy;
         await response.OutputStream.WriteAsync(Encoding.UTF8.GetBytes(text), cancel);
-    }
-
-    private static string ReadPage()
-    {
-        using StreamReader reader = new(typeof(StatusServer).Assembly.GetManifestResourceStream("page.html")!);
-        return reader.ReadToEnd();
     }
 }

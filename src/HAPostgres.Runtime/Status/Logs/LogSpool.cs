@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Collections.Concurrent;
 using System.Text.Json;
 
-namespace HAPostgres.Runtime.Commands.Logs;
+namespace HAPostgres.Runtime.Status.Logs;
 
 /// <summary>
 /// Puts the lines of all tasks into the order of time, however many there are. A manager hands on those of a service's tasks as they come

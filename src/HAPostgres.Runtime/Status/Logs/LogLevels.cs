@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
 
-namespace HAPostgres.Runtime.Commands.Logs;
+namespace HAPostgres.Runtime.Status.Logs;
 
 /// <summary>
 /// How serious the lines of one task are, by the words of whatever wrote them. A line without such a word goes on from the one before it,

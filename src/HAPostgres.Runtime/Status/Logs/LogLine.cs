@@ -1,4 +1,4 @@
-namespace HAPostgres.Runtime.Commands.Logs;
+namespace HAPostgres.Runtime.Status.Logs;
 
 /// <summary>A line of a service's log.</summary>
 /// <param name="Time">When the engine got it, as it writes times: in UTC, with nine digits of a second, so that they sort as text.</param>

@@ -1,17 +1,12 @@
-using HAPostgres.Runtime.Backups;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Hosts;
-using HAPostgres.Runtime.Planning;
-using HAPostgres.Runtime.Postgres;
 
 namespace HAPostgres.Runtime.Status.Doctor;
 
-/// <summary>The state, and what the doctor alone looks at, taken at one moment; the findings are worked out from it alone.</summary>
-internal sealed record Snapshot
+/// <summary>What only <c>doctor</c> reads: the hosts, this machine and the swarm's settings. The rest is in ClusterState.</summary>
+internal sealed record DoctorFacts
 {
     public required DateTimeOffset At { get; init; }
-
-    public ClusterState State { get; init; } = new();
 
     /// <summary>How often nodes report to the managers; null where that is not known.</summary>
     public TimeSpan? Heartbeat { get; init; }
@@ -44,21 +39,6 @@ internal sealed record Snapshot
     /// <summary>What could not be read, and why.</summary>
     public IEnumerable<string> Unseen =>
         [
-            .. State is { IsAsked: true } cluster
-                ?
-                [
-                    .. cluster.Members.Unseen("Patroni members"),
-                    .. cluster.Etcd.Unseen("etcd"),
-                    .. cluster.StoredAsLearners.Unseen("etcd databases"),
-                    .. cluster.Poolers.Unseen("poolers"),
-                    .. cluster.Database.Unseen("the database"),
-                    .. cluster.Objects.IsAsked ? cluster.Objects.Unseen(DeclaredObjects.Name) : [],
-                    .. cluster.Certificates.IsAsked ? cluster.Certificates.Unseen("certificates") : [],
-                    .. cluster.History.IsAsked ? cluster.History.Unseen("the primary cluster's timeline history") : [],
-                    .. cluster.Backups.IsAsked ? cluster.Backups.Unseen("backups") : [],
-                    .. cluster.Backups.IsSeen(out BackupReport? backups, out _) ? backups.Unseen : [],
-                ]
-                : Array.Empty<string>(),
             .. Hosts.SelectMany(static h => h.Look.Unseen(h.Node)),
             .. Updates.IsAsked ? Updates.Unseen("security updates") : [],
             .. UnseenUpdates,

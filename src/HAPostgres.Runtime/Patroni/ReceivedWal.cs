@@ -1,8 +1,8 @@
 using System.Text.Json;
 using HAPostgres.Runtime.Cluster;
-using HAPostgres.Runtime.Patroni;
+using HAPostgres.Runtime.Postgres;
 
-namespace HAPostgres.Runtime.Commands;
+namespace HAPostgres.Runtime.Patroni;
 
 /// <summary>
 /// How far replicas have received WAL. With quorum commit a row is acknowledged once any of them has it, so a replica's role does not say
@@ -44,7 +44,9 @@ internal sealed record ReceivedWal(IReadOnlyDictionary<string, (long Timeline, l
             ? "no replica reported its position"
             : string.Join(
                 ", ",
-                Positions.OrderBy(static p => p.Key, StringComparer.Ordinal).Select(static p => $"{p.Key}: {Shown(p.Value)}")
+                Positions
+                    .OrderBy(static p => p.Key, StringComparer.Ordinal)
+                    .Select(static p => $"{p.Key}: timeline {p.Value.Timeline}, {TimelineHistory.Position(p.Value.Bytes)}")
             );
 
     internal static ReceivedWal Read(IEnumerable<PatroniAnswer> answers)
@@ -52,24 +54,16 @@ internal sealed record ReceivedWal(IReadOnlyDictionary<string, (long Timeline, l
         Dictionary<string, (long, long)> positions = [];
         foreach (PatroniAnswer answer in answers)
         {
-            using JsonDocument document = JsonDocument.Parse(answer.Text);
-            JsonElement root = document.RootElement;
+            JsonElement root = JsonElement.Parse(answer.Text);
             // A member whose PostgreSQL does not run names no position.
             if (
-                Number(root, "timeline") is { } timeline
+                root.Number("timeline") is { } timeline
                 && root.TryGetProperty("xlog", out JsonElement wal)
-                && Number(wal, "received_location") is { } received
-                && Number(wal, "replayed_location") is { } replayed
+                && wal.Number("received_location") is { } received
+                && wal.Number("replayed_location") is { } replayed
             )
                 positions[answer.Member] = (timeline, Math.Max(received, replayed));
         }
         return new ReceivedWal(positions);
     }
-
-    // As PostgreSQL writes a position.
-    private static string Shown((long Timeline, long Bytes) position) =>
-        $"timeline {position.Timeline}, {position.Bytes >> 32:X}/{position.Bytes & 0xFFFFFFFF:X}";
-
-    private static long? Number(JsonElement element, string name) =>
-        element.TryGetProperty(name, out JsonElement value) && value.ValueKind == JsonValueKind.Number ? value.GetInt64() : null;
 }

@@ -1,6 +1,6 @@
 using HAPostgres.Runtime.Planning;
 
-namespace HAPostgres.Runtime.Commands.Drill;
+namespace HAPostgres.Runtime.Workflows.Drill;
 
 /// <param name="Run">What was measured: the gap is the longest time between two acknowledged rows.</param>
 /// <param name="From">The leader before.</param>
@@ -21,8 +21,8 @@ internal sealed record DrillResult(DrillRun Run, string From, string To, TimeSpa
             topology.Objectives.RecoveryTime?.TimeSpan,
             run.Fault switch
             {
-                DrillCommand.PostgresFault => estimate.PostgresLost?.TimeSpan,
-                DrillCommand.ContainerFault => estimate.ContainerLost?.TimeSpan,
+                FaultDrill.PostgresFault => estimate.PostgresLost?.TimeSpan,
+                FaultDrill.ContainerFault => estimate.ContainerLost?.TimeSpan,
                 _ => null,
             }
         );

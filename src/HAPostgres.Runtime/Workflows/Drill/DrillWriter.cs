@@ -1,9 +1,8 @@
 using System.Diagnostics;
-using System.Globalization;
 using HAPostgres.Runtime.Postgres;
 using Npgsql;
 
-namespace HAPostgres.Runtime.Commands.Drill;
+namespace HAPostgres.Runtime.Workflows.Drill;
 
 /// <summary>
 /// An application that writes one row after the other through the pool and remembers which were acknowledged. When its connection breaks it
@@ -54,19 +53,8 @@ internal sealed class DrillWriter : IAsyncDisposable
 
     public static async Task<DrillWriter> StartAsync(Database database, IReadOnlyList<string> hosts, CancellationToken cancel)
     {
-        await AtAnyHostAsync(
-            database,
-            hosts,
-            async connection =>
-            {
-                await using NpgsqlCommand command = new(
-                    $"DROP TABLE IF EXISTS {Table}; CREATE TABLE {Table} (id bigint PRIMARY KEY)",
-                    connection
-                );
-                return await command.ExecuteNonQueryAsync(cancel);
-            },
-            cancel
-        );
+        const string Create = $"DROP TABLE IF EXISTS {Table}; CREATE TABLE {Table} (id bigint PRIMARY KEY)";
+        await AtAnyHostAsync(database, hosts, c => Database.ExecuteAsync(c, Create, cancel), cancel);
         return new DrillWriter(database, hosts);
     }
 
@@ -92,20 +80,8 @@ internal sealed class DrillWriter : IAsyncDisposable
     {
         // Before the look: what is acknowledged after it cannot be in it.
         (long Id, TimeSpan At)[] acknowledged = Acknowledged;
-        HashSet<long> found = await AtAnyHostAsync(
-            _database,
-            _hosts,
-            async connection =>
-            {
-                HashSet<long> ids = [];
-                await using NpgsqlCommand select = new($"SELECT id FROM {Table}", connection);
-                await using NpgsqlDataReader rows = await select.ExecuteReaderAsync(cancel);
-                while (await rows.ReadAsync(cancel))
-                    ids.Add(rows.GetInt64(0));
-                return ids;
-            },
-            cancel
-        );
+        const string Select = $"SELECT ARRAY(SELECT id FROM {Table})";
+        HashSet<long> found = [.. await AtAnyHostAsync(_database, _hosts, c => Database.ScalarAsync<long[]>(c, Select, cancel), cancel)];
         return acknowledged.Count(a => !found.Contains(a.Id));
     }
 
@@ -115,17 +91,8 @@ internal sealed class DrillWriter : IAsyncDisposable
         await StopAsync();
         try
         {
-            return await AtAnyHostAsync(
-                _database,
-                _hosts,
-                async connection =>
-                {
-                    await using NpgsqlCommand drop = new($"DROP TABLE IF EXISTS {Table}", connection);
-                    await drop.ExecuteNonQueryAsync(cancel);
-                    return true;
-                },
-                cancel
-            );
+            await AtAnyHostAsync(_database, _hosts, c => Database.ExecuteAsync(c, $"DROP TABLE IF EXISTS {Table}", cancel), cancel);
+            return true;
         }
         catch (Exception e) when (IsBroken(e))
         {
@@ -180,11 +147,7 @@ internal sealed class DrillWriter : IAsyncDisposable
             try
             {
                 connection ??= await _database.OpenAsync(Host, _database.PoolerPort, attempt.Token);
-                await using NpgsqlCommand insert = new(
-                    string.Create(CultureInfo.InvariantCulture, $"INSERT INTO {Table} VALUES ({id})"),
-                    connection
-                );
-                await insert.ExecuteNonQueryAsync(CancellationToken.None);
+                await Database.ExecuteAsync(connection, $"INSERT INTO {Table} VALUES ({id})", CancellationToken.None);
                 lock (_lock)
                     _acknowledged.Add((id, _clock.Elapsed));
             }

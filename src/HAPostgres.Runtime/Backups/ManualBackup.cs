@@ -1,0 +1,52 @@
+using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Repositories;
+using HAPostgres.Runtime.Swarm;
+
+namespace HAPostgres.Runtime.Backups;
+
+/// <summary>Takes a backup in every repository.</summary>
+internal static class ManualBackup
+{
+    /// <summary>A cluster that is copied for longer than a day needs more than a command in a terminal.</summary>
+    private static readonly TimeSpan s_limit = TimeSpan.FromDays(1);
+
+    /// <returns>The newest backup of each repository.</returns>
+    public static async Task<IReadOnlyList<StoredBackup>> RunAsync(CommandContext context, string kind, CancellationToken cancel)
+    {
+        BackupTopology backup = BackupProbe.Stated(context.Topology);
+        foreach (BackupRepository repository in backup.Repositories)
+            await context.Report.StepAsync(
+                $"{kind} backup to {repository.Name}",
+                $"Backing up to {repository.Name} ({kind})",
+                () => RunAsync(context, repository, kind, cancel)
+            );
+        BackupSet set = await BackupProbe.LookAsync(context, cancel);
+        return [.. backup.Repositories.Select(r => set.Backups.LastOrDefault(b => b.Repository == r.Name)).OfType<StoredBackup>()];
+    }
+
+    private static async Task RunAsync(CommandContext context, BackupRepository repository, string kind, CancellationToken cancel)
+    {
+        SwarmJobResult result = await BackupProbe.BesideAsync(
+            context,
+            repository,
+            "backup",
+            SwarmJobScripts.Read("backup.sh"),
+            new Dictionary<string, string> { ["HAPG_TYPE"] = kind },
+            s_limit,
+            cancel
+        );
+        if (result.Succeeded)
+            return;
+        throw result.ExitCode == BackupProbe.Locked
+            ? new DeployException(
+                ExitCode.Failed,
+                "Another backup is in progress.",
+                "Wait for it to finish. 'backups' lists completed backups."
+            )
+            : new DeployException(
+                ExitCode.Failed,
+                $"The backup failed: {BackupProbe.Shortened(result.Error.Length > 0 ? result.Error : result.Output)}.",
+                $"Run 'logs {repository.Name}' for details."
+            );
+    }
+}

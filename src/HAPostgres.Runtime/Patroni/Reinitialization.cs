@@ -1,0 +1,46 @@
+using HAPostgres.Runtime.Cluster;
+
+namespace HAPostgres.Runtime.Patroni;
+
+/// <summary>Deletes a replica's data and waits until Patroni has rebuilt it.</summary>
+internal static class Reinitialization
+{
+    /// <param name="confirm">The member's name, typed once more; null to ask for it.</param>
+    public static async Task RunAsync(CommandContext context, string name, string? confirm, CancellationToken cancel)
+    {
+        ClusterView view = await ClusterObserver.SeeAsync(context, cancel);
+        MemberView member = CandidateChoice.Find(context.Topology, view, name);
+        if (member.IsLeader)
+            throw new DeployException(
+                ExitCode.BadUsage,
+                $"{name} is the leader. Only a replica can be reinitialized.",
+                "Run 'switchover' first."
+            );
+        if (view.ServingLeader is not { } leader)
+            throw new DeployException(
+                ExitCode.Failed,
+                $"There is no leader to copy from. The data of {name} was not changed.",
+                "Check 'status', and run 'failover' if no member is promoted automatically."
+            );
+        string source = context.Topology.Backup is null ? leader.Name : $"{leader.Name} or the latest backup";
+        context.Report.ConfirmTyped($"All data of {name} will be deleted and copied again from {source}.", name, confirm);
+        context.Report.Step($"Reinitializing {name}");
+        (
+            await PatroniApi.AskAsync(context, "POST", "/reinitialize", """{"force":true}""", [name], TimeSpan.FromSeconds(60), cancel)
+        ).Succeeded($"The reinitialization of {name}");
+        // Until Patroni has begun, the replica still streams as before.
+        await Wait.UntilAsync(
+            context.Clock,
+            TimeSpan.FromSeconds(20),
+            async () =>
+                (await context.Observer.LookAsync(cancel)).IsSeen(out ClusterView? now, out _)
+                && now.Members.FirstOrDefault(m => m.Name == name) is not { State: "streaming" or "running" },
+            cancel
+        );
+        await context.Report.StepAsync(
+            $"reinit {name}",
+            $"Waiting for {name} to copy the data and catch up",
+            () => ClusterHealth.WaitAsync(context, cancel)
+        );
+    }
+}
