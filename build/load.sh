@@ -9,6 +9,7 @@
 #   build/load.sh backups    how long 1 and 10 GB take to back up and to restore; needs 50 GB of disk
 #   build/load.sh crowd      10,000 clients on one pooler while the leader's host is lost
 #   build/load.sh logins     how long 10,000 clients take to log in at one pooler
+#   build/load.sh reads      how long status, plan, verify and doctor take on an idle cluster
 #   build/load.sh lost-host  how long requests wait while one of three hosts drops all packets, on two servers without a lab
 #   build/load.sh units      what RunAsync of HAPostgres.Client costs beside a plain transaction, on two servers without a lab
 #
@@ -17,10 +18,10 @@ set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
 case $#,${1-} in
-  1,hops | 1,ways | 1,commits | 1,archiving | 1,monitoring | 1,backups | 1,crowd | 1,logins) ;;
+  1,hops | 1,ways | 1,commits | 1,archiving | 1,monitoring | 1,backups | 1,crowd | 1,logins | 1,reads) ;;
   1,units | 1,lost-host) exec dotnet run --configuration Release --project tests/HAPostgres.Load -- "$1" ;;
   *)
-    echo "load.sh: specify a benchmark: hops, ways, commits, archiving, monitoring, backups, crowd, logins, lost-host or units" >&2
+    echo "load.sh: specify a benchmark: hops, ways, commits, archiving, monitoring, backups, crowd, logins, reads, lost-host or units" >&2
     exit 1
     ;;
 esac

@@ -3,17 +3,23 @@ namespace HAPostgres.Runtime;
 /// <summary>Waits with an end, by a clock that tests advance.</summary>
 internal static class Wait
 {
-    private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(500);
-
+    /// <param name="eager">Polls more often during the first seconds.</param>
     /// <returns>Whether the condition came true before the limit.</returns>
-    public static async Task<bool> UntilAsync(TimeProvider clock, TimeSpan limit, Func<Task<bool>> condition, CancellationToken cancel)
+    public static async Task<bool> UntilAsync(
+        TimeProvider clock,
+        TimeSpan limit,
+        Func<Task<bool>> condition,
+        CancellationToken cancel,
+        bool eager = false
+    )
     {
         long begin = clock.GetTimestamp();
         while (!await condition())
         {
-            if (clock.GetElapsedTime(begin) > limit)
+            TimeSpan elapsed = clock.GetElapsedTime(begin);
+            if (elapsed > limit)
                 return false;
-            await Task.Delay(s_pause, clock, cancel);
+            await Task.Delay(TimeSpan.FromMilliseconds(eager && elapsed.TotalSeconds < 3 ? 125 : 500), clock, cancel);
         }
         return true;
     }

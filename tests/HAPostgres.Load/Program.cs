@@ -13,12 +13,12 @@ if (args is ["units" or "lost-host"])
 {
     ["hops"] => [("session pooling", []), ("transaction pooling", [transactions])],
     ["commits"] => [("quorum", []), ("on", [certain])],
-    ["archiving"] or ["ways"] => [("session pooling", [])],
+    ["archiving" or "ways" or "reads"] => [("session pooling", [])],
     ["monitoring"] => [("session pooling", [("\"haproxy\": {", "\"monitoring\": { \"prometheus\": \"node3\" }, \"haproxy\": {")])],
     ["backups"] => [("1 GB", []), ("10 GB", [])],
     // A crowd that shares some server connections needs a pool that gives them back after each transaction.
     ["crowd" or "logins"] => [("transaction pooling", [transactions])],
-    _ => throw new ArgumentException("hops, ways, commits, archiving, monitoring, backups, crowd, logins, lost-host or units"),
+    _ => throw new ArgumentException("hops, ways, commits, archiving, monitoring, backups, crowd, logins, reads, lost-host or units"),
 };
 
 ExampleSwarm swarm = new();
@@ -40,6 +40,11 @@ foreach ((string name, (string Text, string Instead)[] edits) in clusters)
     if (variant.Topology.Monitoring is { Prometheus: { } prometheus } monitoring)
         await swarm.Lab.Load(monitoring.Image, prometheus.Image);
     (await swarm.Run(variant, "up", "--yes")).Succeeded();
+    if (args is ["reads"])
+    {
+        await Reads.RunAsync(swarm, variant);
+        continue;
+    }
     LabCluster cluster = new(swarm.Lab, variant.Topology);
     string leader = await cluster.LeaderHost();
     // The crowd outlives the leader's host.

@@ -182,14 +182,19 @@ public class ObservationTests
     [Fact]
     public void A_garbled_line_costs_the_status_of_one_container_and_is_named()
     {
-        const string Stats = """{"name": "/orders_patroni-a.1.x", "memory_stats": {"usage": 1048576, "limit": 2097152}}""";
+        const string Stats = """{"cpu_stats": {}, "memory_stats": {"usage": 1048576, "limit": 2097152}}""";
         List<string> gaps = [];
 
         ContainerUse use = Assert.Single(
             ResourceProbe.Read(
                 "n",
                 "orders",
-                [$"stats|{Stats}", "stats|{\"name\": \"/ord{\"name\"", "stats|{}", "silent|0123456789ab"],
+                [
+                    $"stats|[\"orders_patroni-a.1.x\",{Stats},{Stats}]",
+                    "stats|{\"name\": \"/ord{\"name\"",
+                    "stats|{}",
+                    "silent|0123456789ab",
+                ],
                 gaps.Add
             )
         );

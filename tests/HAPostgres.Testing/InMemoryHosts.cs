@@ -75,7 +75,7 @@ internal sealed class InMemoryHosts(InMemorySwarm swarm, Func<ClusterTopology> t
             swarm
                 .ListTasks(new TasksListParameters { Filters = Filters.Stack(job["HAPG_STACK"]) })
                 .Where(t => t.NodeID == job.NodeId && t.Status!.State == TaskState.Running)
-                .Select(t => $"stats|{Use($"/{names[t.ServiceID!]}.1.{t.ID}")}")
+                .Select(t => $"stats|{Use($"{names[t.ServiceID!]}.1.{t.ID}")}")
         );
     }
 
@@ -94,20 +94,16 @@ internal sealed class InMemoryHosts(InMemorySwarm swarm, Func<ClusterTopology> t
     }
 
     // A tenth of one of two processors over a second, and 100 MB that the kernel could not drop.
-    private static string Use(string container) =>
+    private static string Use(string container) => $"[\"{container}\",{Sample(0)},{Sample(1)}]";
+
+    private static string Sample(long second) =>
         new JsonObject
         {
-            ["name"] = container,
             ["cpu_stats"] = new JsonObject
             {
-                ["cpu_usage"] = new JsonObject { ["total_usage"] = 5_100_000_000 },
-                ["system_cpu_usage"] = 102_000_000_000,
+                ["cpu_usage"] = new JsonObject { ["total_usage"] = 5_000_000_000 + second * 100_000_000 },
+                ["system_cpu_usage"] = 100_000_000_000 + second * 2_000_000_000,
                 ["online_cpus"] = 2,
-            },
-            ["precpu_stats"] = new JsonObject
-            {
-                ["cpu_usage"] = new JsonObject { ["total_usage"] = 5_000_000_000 },
-                ["system_cpu_usage"] = 100_000_000_000,
             },
             ["memory_stats"] = new JsonObject
             {

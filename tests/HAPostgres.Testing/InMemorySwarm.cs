@@ -45,6 +45,9 @@ internal sealed class InMemorySwarm
     /// <summary>Runs the script of a one-shot service.</summary>
     public Func<JobRequest, JobAnswer> RunJob { get; set; } = static job => throw new NotSupportedException(job.Purpose);
 
+    /// <summary>If set, clients connect to the first node and can run scripts in its containers.</summary>
+    public InMemoryExec? Exec { get; set; }
+
     /// <summary>Why a container of a service does not start on a node; null where it does.</summary>
     public Func<ServiceSpec, NodeListResponse, string?> FailureOf { get; set; } = static (_, _) => null;
 
@@ -85,7 +88,8 @@ internal sealed class InMemorySwarm
     }
 
     /// <summary>A client of a manager.</summary>
-    public SwarmClient Connect() => new(InMemoryEngine.Of<IDockerClient>(this), "memory", _clock);
+    public SwarmClient Connect() =>
+        new(InMemoryEngine.Of<IDockerClient>(this), "memory", _clock) { NodeId = Exec is null ? null : _nodes[0].ID };
 
     /// <summary>A node whose published ports answer nobody on this machine.</summary>
     public void Join(string host) =>

@@ -191,7 +191,7 @@ internal sealed class InMemoryTasks(InMemorySwarm swarm)
         task.Status.ContainerStatus!.ExitCode = answer.ExitCode;
     }
 
-    private static byte[] Frame(byte stream, string text)
+    public static byte[] Frame(byte stream, string text)
     {
         byte[] bytes = Encoding.UTF8.GetBytes(text);
         byte[] header = [stream, 0, 0, 0, 0, 0, 0, 0];

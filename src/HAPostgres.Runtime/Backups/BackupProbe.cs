@@ -41,6 +41,7 @@ internal static class BackupProbe
                 Image = topology.Patroni.Image,
                 Script = SwarmJobScripts.Read("backups.sh"),
                 Environment = Environment(topology, stanza, repositories),
+                AcceptLocal = r => !BackupSet.Parse(r.Lines, repositories).Repositories.Any(static s => s.Unread),
                 Networks = [$"{topology.Name}_{topology.Networks.Internal}"],
             },
             ["ca.crt", "backup-client.crt", "backup-client.key"],

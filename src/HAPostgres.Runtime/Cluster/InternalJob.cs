@@ -24,7 +24,8 @@ internal static class InternalJob
         string script,
         IReadOnlyDictionary<string, string> environment,
         IReadOnlyList<string> secrets,
-        CancellationToken cancel
+        CancellationToken cancel,
+        Predicate<SwarmJobResult>? acceptLocal = null
     ) =>
         RunAsync(
             context,
@@ -36,6 +37,7 @@ internal static class InternalJob
                 Script = script,
                 Environment = environment,
                 Networks = [network],
+                AcceptLocal = acceptLocal,
             },
             secrets,
             cancel
@@ -59,6 +61,8 @@ internal static class InternalJob
         CancellationToken cancel
     )
     {
+        if (await LocalRead.TryAsync(context, kind, job, cancel) is { } result)
+            return result;
         SwarmSecrets there = await SwarmSecrets.ReadAsync(context.Swarm, cancel);
         return await context.Jobs.RunAsync(
             job with
@@ -78,7 +82,8 @@ internal static class InternalJob
         string script,
         IEnumerable<KeyValuePair<string, string>> environment,
         IEnumerable<string> secrets,
-        CancellationToken cancel
+        CancellationToken cancel,
+        Predicate<SwarmJobResult>? acceptLocal = null
     )
     {
         ClusterTopology topology = context.Topology;
@@ -96,7 +101,8 @@ internal static class InternalJob
                 ["HAPG_SUPERUSER"] = topology.Postgres.Superuser,
             },
             [.. Superuser, .. secrets],
-            cancel
+            cancel,
+            acceptLocal
         );
     }
 

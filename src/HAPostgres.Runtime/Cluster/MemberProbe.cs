@@ -87,13 +87,14 @@ internal static class MemberProbe
         );
     }
 
-    private static SwarmJob Job(ClusterTopology topology, IReadOnlyList<string> members) =>
+    private static SwarmJob Job(ClusterTopology topology, List<string> members) =>
         new()
         {
             Purpose = "member-probe",
             Image = topology.Patroni.Image,
             Script = SwarmJobScripts.Read("member-probe.sh"),
             Networks = [$"{topology.Name}_{topology.Networks.Internal}"],
+            AcceptLocal = r => r.Lines.Count(static l => l.StartsWith("cluster|", StringComparison.Ordinal)) == members.Count,
             Environment = new Dictionary<string, string>
             {
                 ["HAPG_MEMBERS"] = string.Join(' ', members),

@@ -10,7 +10,10 @@ namespace HAPostgres.Runtime.Cluster;
 internal static class RunningImage
 {
     /// <returns>Null where none runs.</returns>
-    public static async Task<string?> OfAsync(CommandContext context, ServiceKind kind, CancellationToken cancel)
+    public static async Task<string?> OfAsync(CommandContext context, ServiceKind kind, CancellationToken cancel) =>
+        MostOf(await TasksAsync(context, kind, cancel));
+
+    public static async Task<IEnumerable<TaskResponse>> TasksAsync(CommandContext context, ServiceKind kind, CancellationToken cancel)
     {
         HashSet<string> services =
         [
@@ -18,9 +21,7 @@ internal static class RunningImage
                 .Where(s => ServiceKinds.Of(context.Topology, s.Spec!.Name!) == kind)
                 .Select(static s => s.ID!),
         ];
-        return MostOf(
-            (await context.Swarm.StackTasksAsync(context.Topology.Name, cancel)).Where(t => services.Contains(t.ServiceID ?? ""))
-        );
+        return (await context.Swarm.StackTasksAsync(context.Topology.Name, cancel)).Where(t => services.Contains(t.ServiceID ?? ""));
     }
 
     /// <returns>Null where none runs.</returns>

@@ -34,7 +34,8 @@ internal static class EtcdProbe
                 ["HAPG_PATIENCE"] = ((int)patience.TotalSeconds).ToString(CultureInfo.InvariantCulture),
             },
             InternalJob.ClientCertificate,
-            cancel
+            cancel,
+            acceptLocal: static r => r.Lines.All(static l => l.Split('|') is [_, _, "yes", not "", ..])
         );
         if (!result.Succeeded)
             throw new DeployException(

@@ -3,7 +3,10 @@
 # each of HAPG_ENDPOINTS.
 
 export ETCDCTL_API=3 ETCDCTL_CACERT=/run/secrets/ca.crt
-export ETCDCTL_CERT=/run/secrets/internal-client.crt ETCDCTL_KEY=/run/secrets/internal-client.key
+identity=/run/secrets/internal-client
+# A member's container has only its own certificate.
+[[ -r $identity.key ]] || identity=/run/secrets/etcd
+export ETCDCTL_CERT=$identity.crt ETCDCTL_KEY=$identity.key
 # A read that needs the quorum. ("endpoint health" also fails while an alarm is on, which the status tells.)
 healthy() {
   timeout 4 etcdctl --endpoints="$1" --command-timeout=3s get health >/dev/null 2>&1

@@ -77,6 +77,7 @@ internal static class PatroniApi
             Image = topology.Patroni.Image,
             Script = SwarmJobScripts.ReadForPatroni("patroni-api.sh"),
             Networks = [$"{topology.Name}_{topology.Networks.Internal}"],
+            AcceptLocal = method == "GET" && !each ? static r => Read(r.Lines) is [{ Status: 200 }] : null,
             Limit = (each ? members.Count * limit : limit) + TimeSpan.FromMinutes(1),
             Environment = new Dictionary<string, string>
             {

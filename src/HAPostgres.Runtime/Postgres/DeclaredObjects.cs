@@ -63,7 +63,8 @@ internal sealed record DeclaredObjects(IReadOnlyDictionary<ItemKey, string> Foun
                 ["HAPG_SQL"] = sql,
             },
             secrets,
-            cancel
+            cancel,
+            acceptLocal: sql.Length == 0 ? static _ => true : null
         );
         return result.Succeeded
             ? Read(result.Lines)

@@ -37,7 +37,8 @@ internal sealed record ServerSettings(
                 ["HAPG_MONITOR"] = topology.Postgres.MonitorUser,
             },
             ["ca.crt", "monitor_password"],
-            cancel
+            cancel,
+            acceptLocal: static r => !r.Lines.Any(static l => l.StartsWith("silent|", StringComparison.Ordinal))
         );
         result.ThrowIfFailed("Could not read the member settings", "Run 'status' to check the services.");
         return Read(result.Lines);

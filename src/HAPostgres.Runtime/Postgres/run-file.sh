@@ -37,7 +37,7 @@ else
     echo "cannot log in as $HAPG_OWNER, because its secret is a SCRAM verifier instead of a password" >&2
     exit 4
   fi
-  printf '*:*:*:%s:%s\n' "$HAPG_OWNER" "$(sed 's/[\\:]/\\&/g' "/run/secrets/role_${HAPG_OWNER}_password")" >/tmp/pgpass
+  printf '*:*:*:%s:%s\n' "$HAPG_OWNER" "$(sed 's/[\\:]/\\&/g' "/run/secrets/role_${HAPG_OWNER}_password")" >"$PGPASSFILE"
 fi
 ask "$HAPG_OWNER" <<'SQL'
 \encoding UTF8

@@ -7,7 +7,7 @@ namespace HAPostgres.Runtime.Status;
 
 /// <summary>
 /// SHOW POOLS of every pooler. PgBouncer's console speaks only the simple protocol, which .NET's driver does not: psql asks, from
-/// inside the application network.
+/// inside the swarm.
 /// </summary>
 internal static class PoolProbe
 {
@@ -20,6 +20,7 @@ internal static class PoolProbe
     )
     {
         ClusterTopology topology = context.Topology;
+        IReadOnlyDictionary<string, string> hosts = Hosts(topology, state);
         SwarmJobResult result = await InternalJob.RunAsync(
             context,
             "pools",
@@ -34,11 +35,11 @@ internal static class PoolProbe
                 ["HAPG_USER"] = topology.Postgres.MonitorUser,
             },
             ["ca.crt", "monitor_password"],
-            cancel
+            cancel,
+            acceptLocal: r => !Unseen(r.Lines, hosts).Any()
         );
         if (!result.Succeeded)
             throw new DeployException(ExitCode.Failed, result.Error);
-        IReadOnlyDictionary<string, string> hosts = Hosts(topology, state);
         foreach (string pooler in Unseen(result.Lines, hosts))
             unseen(pooler);
         return [.. Read(result.Lines, hosts)];
@@ -88,7 +89,7 @@ internal static class PoolProbe
         }
     }
 
-    // The poolers' addresses in the application network, as the swarm gave them out.
+    // The poolers' addresses in all of their networks.
     private static Dictionary<string, string> Hosts(ClusterTopology topology, ClusterState state)
     {
         SwarmService? pooler = state.Services.FirstOrDefault(s => ServiceKinds.Of(topology, s.Spec!.Name!) == ServiceKind.Pooler);

@@ -78,13 +78,13 @@ internal static class ResourceProbe
     {
         using JsonDocument document = JsonDocument.Parse(json);
         JsonElement root = document.RootElement;
-        // "/stack_service.slot.task"
-        string service = root.GetProperty("name").GetString()!.TrimStart('/').Split('.')[0];
-        JsonElement memory = root.GetProperty("memory_stats");
+        // "stack_service.slot.task"
+        string service = root[0].GetString()!.Split('.')[0];
+        JsonElement memory = root[2].GetProperty("memory_stats");
         return new ContainerUse(
             node,
             service.StartsWith(stack + "_", StringComparison.Ordinal) ? service[(stack.Length + 1)..] : service,
-            Cpu(root),
+            Cpu(root[1].GetProperty("cpu_stats"), root[2].GetProperty("cpu_stats")),
             Size(Used(memory)),
             Size(Number(memory, "limit"))
         );
@@ -96,19 +96,12 @@ internal static class ResourceProbe
             ? usage - (memory.TryGetProperty("stats", out JsonElement stats) ? Number(stats, "inactive_file") ?? 0 : 0)
             : null;
 
-    private static double? Cpu(JsonElement root)
-    {
-        double? Total(string part) =>
-            root.TryGetProperty(part, out JsonElement cpu) && cpu.TryGetProperty("cpu_usage", out JsonElement usage)
-                ? Number(usage, "total_usage")
-                : null;
-        double? System(string part) => root.TryGetProperty(part, out JsonElement cpu) ? Number(cpu, "system_cpu_usage") : null;
-        double processors = root.TryGetProperty("cpu_stats", out JsonElement now) ? Number(now, "online_cpus") ?? 1 : 1;
-        return
-            Total("cpu_stats") - Total("precpu_stats") is { } used && System("cpu_stats") - System("precpu_stats") is > 0 and double passed
-            ? used / passed * processors * 100
+    private static double? Cpu(JsonElement before, JsonElement now) =>
+        Number(now, "system_cpu_usage") - Number(before, "system_cpu_usage") is > 0 and double elapsed
+            ? (CpuTime(now) - CpuTime(before)) / elapsed * (Number(now, "online_cpus") ?? 1) * 100
             : null;
-    }
+
+    private static double? CpuTime(JsonElement cpu) => Number(cpu.GetProperty("cpu_usage"), "total_usage");
 
     private static double? Number(JsonElement element, string name) =>
         element.TryGetProperty(name, out JsonElement value) && value.ValueKind == JsonValueKind.Number ? value.GetDouble() : null;

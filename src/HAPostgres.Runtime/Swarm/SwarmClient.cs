@@ -31,6 +31,9 @@ internal sealed class SwarmClient(IDockerClient api, string endpoint, TimeProvid
     /// <summary>Two swarms with a cluster of one name differ in it.</summary>
     public string SwarmId { get; private set; } = "";
 
+    /// <summary>The manager's own node.</summary>
+    public string? NodeId { get; internal set; }
+
     /// <param name="host">"unix://…" or "tcp://…"; null for DOCKER_HOST, the docker context or the default socket.</param>
     /// <exception cref="DeployException">The engine does not answer, has no swarm, or is a worker.</exception>
     public static async Task<SwarmClient> ConnectAsync(string? host, CancellationToken cancel)
@@ -238,5 +241,6 @@ internal sealed class SwarmClient(IDockerClient api, string endpoint, TimeProvid
             );
         }
         SwarmId = info.Swarm.Cluster?.ID ?? "";
+        NodeId = info.Swarm.NodeID;
     }
 }

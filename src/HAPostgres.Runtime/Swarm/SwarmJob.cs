@@ -49,6 +49,12 @@ internal sealed record SwarmJob
 
     /// <summary>What the script has, after SIGTERM, to put back what it changed: when it is removed before its end.</summary>
     public TimeSpan StopGracePeriod { get; init; } = TimeSpan.FromSeconds(1);
+
+    /// <summary>
+    /// Marks a read-only script that can run in a member's container. Must reject output that reports an unreachable server, because the
+    /// fault may be in that container.
+    /// </summary>
+    public Predicate<SwarmJobResult>? AcceptLocal { get; init; }
 }
 
 /// <param name="Error">Standard error of the script, or why it never ran.</param>
@@ -86,6 +92,9 @@ internal sealed class SwarmJobRunner(SwarmClient swarm, string cluster)
 
     /// <summary>Unique to this runner, and on all of its services.</summary>
     public string Owner { get; } = Guid.NewGuid().ToString("N");
+
+    /// <summary>False once the command has locked the cluster, because it may then stop or replace the members' containers.</summary>
+    public bool AllowsLocalReads { get; set; } = true;
 
     public async Task<SwarmJobResult> RunAsync(SwarmJob job, CancellationToken cancel)
     {
@@ -229,7 +238,8 @@ internal sealed class SwarmJobRunner(SwarmClient swarm, string cluster)
                     there = looked;
                 return lost = swarm.Clock.GetElapsedTime(there) >= s_hostLimit;
             },
-            cancel
+            cancel,
+            eager: true
         );
         if (gone)
             return new SwarmJobResult(false, -1, "", $"job {service} was removed by another process before it finished");

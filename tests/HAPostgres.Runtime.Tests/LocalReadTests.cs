@@ -1,0 +1,106 @@
+using System.Net;
+using Docker.DotNet;
+using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Etcd;
+using HAPostgres.Runtime.Patroni;
+using HAPostgres.Runtime.Postgres;
+using HAPostgres.Testing;
+using Xunit;
+
+namespace HAPostgres.Runtime.Tests;
+
+public class LocalReadTests
+{
+    [Fact]
+    public void A_read_uses_the_member_on_the_manager_instead_of_a_job() =>
+        Run(
+            static async (cluster, context, exec) =>
+            {
+                cluster.Refuse("etcd");
+                Assert.Equal([true, true, true], await HealthAsync(context));
+                Assert.Equal([$"container-{cluster.Swarm.RunningTasks("orders_etcd-a").Single()}"], exec.Containers);
+            }
+        );
+
+    [Theory]
+    [InlineData("paused")]
+    [InlineData("frozen")]
+    [InlineData("killed")]
+    [InlineData("partitioned")]
+    public void A_job_decides_if_the_local_container_is_faulty(string fault) =>
+        Run(
+            async (cluster, context, _) =>
+            {
+                cluster.Swarm.Exec = new(job =>
+                    fault switch
+                    {
+                        "paused" => throw new DockerApiException(HttpStatusCode.Conflict, "Container is paused"),
+                        "frozen" => null,
+                        "killed" => new JobAnswer("", ExitCode: 137),
+                        _ => new JobAnswer(string.Join('\n', job.Words("HAPG_ENDPOINTS").Select(static e => $"etcd|{e}|no|"))),
+                    }
+                );
+                Assert.Equal([true, true, true], await HealthAsync(context));
+                Assert.Single(cluster.Swarm.Exec.Containers);
+
+                cluster.Refuse("etcd");
+                await Assert.ThrowsAsync<DeployException>(() => HealthAsync(context));
+            }
+        );
+
+    [Fact]
+    public void A_manager_without_a_member_uses_a_job() =>
+        Run(
+            static async (_, context, exec) =>
+            {
+                context.Swarm.NodeId = "other";
+                Assert.Equal([true, true, true], await HealthAsync(context));
+                Assert.Empty(exec.Containers);
+            }
+        );
+
+    [Fact]
+    public void A_cluster_with_a_lost_host_is_read_by_a_job() =>
+        Run(
+            static async (cluster, context, exec) =>
+            {
+                cluster.Swarm.SetState("c", "down");
+                Assert.Equal([true, true, false], await HealthAsync(context));
+                Assert.Empty(exec.Containers);
+            }
+        );
+
+    [Fact]
+    public void A_command_that_holds_the_lock_uses_a_job() =>
+        Run(
+            static async (_, context, exec) =>
+            {
+                await using ClusterLock held = await ClusterLock.TakeAsync(context, "deploy", breakLock: false, CancellationToken.None);
+                Assert.Equal([true, true, true], await HealthAsync(context));
+                Assert.Empty(exec.Containers);
+            }
+        );
+
+    [Fact]
+    public void Changes_never_run_in_a_member() =>
+        Run(
+            static async (_, context, exec) =>
+            {
+                await PatroniApi.AskAnyAsync(context, "PATCH", "/config", "{}", CancellationToken.None);
+                await DeclaredObjects.ChangeAsync(context, "SELECT 1;", [], CancellationToken.None);
+                Assert.Empty(exec.Containers);
+            }
+        );
+
+    private static async Task<IEnumerable<bool>> HealthAsync(CommandContext context) =>
+        (await EtcdProbe.LookAsync(context, CancellationToken.None)).Select(static m => m.Healthy);
+
+    private static void Run(Func<InMemoryCluster, CommandContext, InMemoryExec, Task> test) =>
+        VirtualTime.Run(async clock =>
+        {
+            using InMemoryCluster cluster = await CommandRun.UpAsync(clock);
+            InMemoryExec exec = cluster.Swarm.Exec = new(job => cluster.Swarm.RunJob(job with { Purpose = "etcd" }));
+            using CommandContext context = cluster.Open(cluster.Manifest);
+            await test(cluster, context, exec);
+        });
+}
