@@ -65,7 +65,8 @@ internal sealed class SharedSteps(CommandContext context)
             {
                 string[] names = [.. context.Topology.Etcd.Members.Select(static m => m.Name)];
                 string prefix = $"{context.Topology.Patroni.Namespace}/{context.Topology.Patroni.Scope}";
-                foreach (string key in new[] { "leader", "status", "sync", "failover", "initialize" })
+                string[] keys = ["leader", "status", "sync", "failover", "initialize"];
+                foreach (string key in keys)
                     await new EtcdAdministration(context).ChangeAsync(names, $"del {prefix}/{key}", at: null, cancel);
             }
         );
