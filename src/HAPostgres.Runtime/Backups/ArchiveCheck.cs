@@ -19,15 +19,7 @@ internal static class ArchiveCheck
 
     private static async Task<Check> RunAsync(CommandContext context, BackupRepository repository, CancellationToken cancel)
     {
-        SwarmJobResult result = await BackupProbe.BesideAsync(
-            context,
-            repository,
-            "archive-check",
-            SwarmJobScripts.Read("archive-check.sh"),
-            new Dictionary<string, string>(),
-            s_limit,
-            cancel
-        );
+        SwarmJobResult result = await BackupProbe.RunScriptAsync(context, repository, "archive-check", s_limit, cancel);
         return new Check(
             $"archive {repository.Name}",
             result.Succeeded,

@@ -92,20 +92,22 @@ internal static class BackupProbe
 
     private static async Task<RepositoryFacts> FactsAsync(CommandContext context, BackupRepository repository, CancellationToken cancel)
     {
-        SwarmJobResult result = await BesideAsync(
-            context,
-            repository,
-            "archive-facts",
-            SwarmJobScripts.Read("archive-facts.sh"),
-            new Dictionary<string, string>(),
-            s_factsLimit,
-            cancel
-        );
+        SwarmJobResult result = await RunScriptAsync(context, repository, "archive-facts", s_factsLimit, cancel);
         if (result is not { Succeeded: true, Lines: [var json, ..] })
             throw new DeployException(ExitCode.Failed, Shortened(result.Error));
         RepositoryFacts facts = RepositoryFacts.Parse(repository.Name, json) with { Refusal = result.Lines.ElementAtOrDefault(1) };
         return facts.Damaged.Count > 0 ? facts with { Damaged = await DamagedRelations.NameAsync(context, facts.Damaged, cancel) } : facts;
     }
+
+    /// <summary>Runs the script <paramref name="name"/>.sh with the settings and the storage of a repository's service.</summary>
+    public static Task<SwarmJobResult> RunScriptAsync(
+        CommandContext context,
+        BackupRepository repository,
+        string name,
+        TimeSpan limit,
+        CancellationToken cancel,
+        params (string Name, string Value)[] environment
+    ) => BesideAsync(context, repository, name, SwarmJobScripts.Read($"{name}.sh"), environment.ToDictionary(), limit, cancel);
 
     /// <summary>Runs a script beside a repository, with what its service has.</summary>
     public static async Task<SwarmJobResult> BesideAsync(

@@ -26,15 +26,7 @@ internal static class ManualBackup
 
     private static async Task RunAsync(CommandContext context, BackupRepository repository, string kind, CancellationToken cancel)
     {
-        SwarmJobResult result = await BackupProbe.BesideAsync(
-            context,
-            repository,
-            "backup",
-            SwarmJobScripts.Read("backup.sh"),
-            new Dictionary<string, string> { ["HAPG_TYPE"] = kind },
-            s_limit,
-            cancel
-        );
+        SwarmJobResult result = await BackupProbe.RunScriptAsync(context, repository, "backup", s_limit, cancel, ("HAPG_TYPE", kind));
         if (result.Succeeded)
             return;
         throw result.ExitCode == BackupProbe.Locked

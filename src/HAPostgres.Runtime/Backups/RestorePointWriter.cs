@@ -47,17 +47,9 @@ internal sealed class RestorePointWriter(CommandContext context)
     /// </summary>
     private async Task NoteAsync(BackupRepository repository, string name, string position, string time, CancellationToken cancel)
     {
+        string note = RestorePoint.Note(name, position, time);
         Observation<SwarmJobResult> noted = await Observation.OfAsync(
-            () =>
-                BackupProbe.BesideAsync(
-                    context,
-                    repository,
-                    "restore-point-note",
-                    SwarmJobScripts.Read("restore-point-note.sh"),
-                    new Dictionary<string, string> { ["HAPG_NOTE"] = RestorePoint.Note(name, position, time) },
-                    s_noteLimit,
-                    cancel
-                ),
+            () => BackupProbe.RunScriptAsync(context, repository, "restore-point-note", s_noteLimit, cancel, ("HAPG_NOTE", note)),
             cancel
         );
         string? fault =

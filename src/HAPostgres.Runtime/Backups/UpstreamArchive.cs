@@ -14,14 +14,13 @@ internal static class UpstreamArchive
     /// <exception cref="DeployException">The repository does not answer, or holds no WAL.</exception>
     public static async Task<WalPosition> ReadAsync(CommandContext context, UpstreamRepository upstream, CancellationToken cancel)
     {
-        SwarmJobResult result = await BackupProbe.BesideAsync(
+        SwarmJobResult result = await BackupProbe.RunScriptAsync(
             context,
             upstream.Source,
             "upstream-archive",
-            SwarmJobScripts.Read("upstream-archive.sh"),
-            new Dictionary<string, string> { ["PGBACKREST_STANZA"] = upstream.Stanza },
             s_limit,
-            cancel
+            cancel,
+            ("PGBACKREST_STANZA", upstream.Stanza)
         );
         return (result is { Succeeded: true, Lines: [.., var line] } ? Parse(line) : null)
             ?? throw new DeployException(

@@ -74,11 +74,10 @@ internal sealed class SwarmClient(IDockerClient api, string endpoint, TimeProvid
         [.. await Api.Swarm.ListServicesAsync(new ServiceListParameters(), cancel)];
 
     public async Task<IReadOnlyList<TaskResponse>> TasksAsync(string serviceId, CancellationToken cancel) =>
-        [
-            .. (
-                await Api.Tasks.ListAsync(new TasksListParameters { Filters = Filters.Of("service", serviceId) }, cancel)
-            ).OrderByDescending(static t => t.CreatedAt),
-        ];
+        await TasksAsync(new TasksListParameters { Filters = Filters.Of("service", serviceId) }, cancel);
+
+    private async Task<IReadOnlyList<TaskResponse>> TasksAsync(TasksListParameters query, CancellationToken cancel) =>
+        [.. (await Api.Tasks.ListAsync(query, cancel)).OrderByDescending(static t => t.CreatedAt)];
 
     /// <returns>Null where there is no such service: it may have gone since it was listed.</returns>
     public async Task<IReadOnlyList<TaskResponse>?> FindTasksAsync(string serviceId, CancellationToken cancel)
@@ -94,11 +93,7 @@ internal sealed class SwarmClient(IDockerClient api, string endpoint, TimeProvid
     }
 
     public async Task<IReadOnlyList<TaskResponse>> StackTasksAsync(string stack, CancellationToken cancel) =>
-        [
-            .. (await Api.Tasks.ListAsync(new TasksListParameters { Filters = Filters.Stack(stack) }, cancel)).OrderByDescending(static t =>
-                t.CreatedAt
-            ),
-        ];
+        await TasksAsync(new TasksListParameters { Filters = Filters.Stack(stack) }, cancel);
 
     /// <summary>
     /// Creates a service, with the credentials of its image's registry: the nodes that pull the image have none of their own. The engine's
