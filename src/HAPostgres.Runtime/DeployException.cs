@@ -14,4 +14,12 @@ public sealed class DeployException(ExitCode exitCode, string message, string re
 
     /// <summary>Whether nothing has changed and the cause often passes by itself, so that another try is worth it.</summary>
     internal bool IsTransient { get; init; }
+
+    internal static DeployException Failed(string message, string remedy = "", Exception? cause = null) =>
+        new(ExitCode.Failed, message, remedy, cause);
+
+    internal static DeployException BadUsage(string message, string remedy = "") => new(ExitCode.BadUsage, message, remedy);
+
+    internal static DeployException PreconditionMissing(string message, string remedy = "", Exception? cause = null) =>
+        new(ExitCode.PreconditionMissing, message, remedy, cause);
 }

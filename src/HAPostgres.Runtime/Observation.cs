@@ -40,9 +40,7 @@ public abstract record Observation<T>
     /// <param name="what">What was looked for, as the subject of a sentence, such as "The cluster".</param>
     /// <param name="remedy">What to do next.</param>
     public T Need(string what, string remedy) =>
-        IsSeen(out T? value, out string? reason)
-            ? value
-            : throw new DeployException(ExitCode.Failed, $"{what} could not be read: {reason}.", remedy);
+        IsSeen(out T? value, out string? reason) ? value : throw DeployException.Failed($"{what} could not be read: {reason}.", remedy);
 
     /// <summary>The read succeeded.</summary>
     internal sealed record Seen(T Value) : Observation<T>;

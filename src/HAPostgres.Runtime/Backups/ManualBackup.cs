@@ -30,13 +30,8 @@ internal static class ManualBackup
         if (result.Succeeded)
             return;
         throw result.ExitCode == BackupProbe.Locked
-            ? new DeployException(
-                ExitCode.Failed,
-                "Another backup is in progress.",
-                "Wait for it to finish. 'backups' lists completed backups."
-            )
-            : new DeployException(
-                ExitCode.Failed,
+            ? DeployException.Failed("Another backup is in progress.", "Wait for it to finish. 'backups' lists completed backups.")
+            : DeployException.Failed(
                 $"The backup failed: {BackupProbe.Shortened(result.Error.Length > 0 ? result.Error : result.Output)}.",
                 $"Run 'logs {repository.Name}' for details."
             );

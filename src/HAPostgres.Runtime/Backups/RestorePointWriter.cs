@@ -17,8 +17,7 @@ internal sealed class RestorePointWriter(CommandContext context)
     {
         BackupTopology backup = BackupProbe.Stated(context.Topology);
         if (name.Length == 0 || System.Text.Encoding.UTF8.GetByteCount(name) > LongestName)
-            throw new DeployException(
-                ExitCode.BadUsage,
+            throw DeployException.BadUsage(
                 $"'{name}' is not a valid restore point name. It must be 1 to {LongestName} bytes long.",
                 "Choose a different name."
             );
@@ -32,8 +31,7 @@ internal sealed class RestorePointWriter(CommandContext context)
             cancel
         );
         if (!result.Succeeded || result.Lines.Select(static l => l.Split('|')).FirstOrDefault() is not [var position, var time])
-            throw new DeployException(
-                ExitCode.Failed,
+            throw DeployException.Failed(
                 $"Could not create the restore point: {BackupProbe.Shortened(result.Error)}.",
                 "Run 'status' to check that the cluster has a leader."
             );

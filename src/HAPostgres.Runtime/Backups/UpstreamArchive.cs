@@ -23,8 +23,7 @@ internal static class UpstreamArchive
             ("PGBACKREST_STANZA", upstream.Stanza)
         );
         return (result is { Succeeded: true, Lines: [.., var line] } ? Parse(line) : null)
-            ?? throw new DeployException(
-                ExitCode.Failed,
+            ?? throw DeployException.Failed(
                 $"Could not read WAL from the repository of {upstream.Stanza}: {BackupProbe.Shortened(result.Error)}.",
                 $"Run 'logs {upstream.Source.Name}' for details."
             );

@@ -44,8 +44,7 @@ internal static class Verification
         );
         return result.Lines is [.., { } json] && json.StartsWith('{')
             ? VerificationResult.Parse(repository.Name, json)
-            : throw new DeployException(
-                ExitCode.Failed,
+            : throw DeployException.Failed(
                 result.ExitCode == BackupProbe.Locked
                     ? $"Another verification of {repository.Name} is in progress."
                     : $"Could not verify {repository.Name}: {BackupProbe.Shortened(result.Error)}.",

@@ -38,14 +38,12 @@ internal static class Failure
         failure switch
         {
             DeployException known => known,
-            DockerApiException refused => new DeployException(
-                ExitCode.Failed,
+            DockerApiException refused => DeployException.Failed(
                 $"Docker rejected the request: {EngineRefusal.Explain(refused)}",
                 $"Completed steps are kept. Rerun the {words.Work} to continue. {words.Details} which request failed.",
                 failure
             ),
-            _ when EngineFailure.IsFile(failure) => new DeployException(
-                ExitCode.PreconditionMissing,
+            _ when EngineFailure.IsFile(failure) => DeployException.PreconditionMissing(
                 $"Could not access a local file: {failure.Message}",
                 $"Check the file's permissions and the free disk space, then rerun the {words.Work}. Completed steps are kept.",
                 failure
@@ -57,8 +55,7 @@ internal static class Failure
                     + "steps are kept.",
                 failure
             ),
-            _ => new DeployException(
-                ExitCode.Failed,
+            _ => DeployException.Failed(
                 $"{failure.GetType().Name}: {failure.Message}",
                 $"This is a bug in HAPostgres. {words.Bug}",
                 failure

@@ -7,6 +7,6 @@ internal static class Usage
     public static void RejectConflict(bool conflicts, string message)
     {
         if (conflicts)
-            throw new DeployException(ExitCode.BadUsage, message, "Specify only one of these options.");
+            throw DeployException.BadUsage(message, "Specify only one of these options.");
     }
 }

@@ -29,15 +29,13 @@ internal sealed class ClusterObserver : IDisposable
             context.Topology.Secrets.FirstOrDefault(static s => s.Target == "haproxy_stats_password")?.Variable ?? "HAPROXY_STATS_PASSWORD";
         IReadOnlyList<string> passwords = env.Accepted(variable);
         if (passwords.Count == 0)
-            throw new DeployException(
-                ExitCode.PreconditionMissing,
+            throw DeployException.PreconditionMissing(
                 $"{env.Path} does not contain {variable}, which is required to read the cluster state.",
                 "For a new cluster, run 'setup'. If the cluster was set up from another machine, run 'secrets fetch'."
             );
         if (!File.Exists(context.Secrets.CaPath))
         {
-            throw new DeployException(
-                ExitCode.PreconditionMissing,
+            throw DeployException.PreconditionMissing(
                 $"{context.Secrets.CaPath} is missing. The CA certificate is required to verify the cluster's servers.",
                 "For a new cluster, run 'setup'. If the cluster was set up from another machine, run 'secrets fetch'."
             );

@@ -16,8 +16,7 @@ internal static class OtherCluster
         var artifacts = ArtifactsDirectory.Find(Directory.Exists(beside) ? beside : named, named);
         ClusterTopology topology = artifacts.ReadTopology();
         if (topology.Name == context.Topology.Name)
-            throw new DeployException(
-                ExitCode.BadUsage,
+            throw DeployException.BadUsage(
                 $"{artifacts.FullPath} contains the artifacts of {topology.Name} itself.",
                 "Specify a different cluster or its artifacts directory."
             );

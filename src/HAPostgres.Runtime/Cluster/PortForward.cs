@@ -158,8 +158,7 @@ internal sealed class PortForward(CommandContext context) : IDisposable
             ];
             string image =
                 await ImageAsync(engine, [.. images.OfType<string>()], cancel)
-                ?? throw new DeployException(
-                    ExitCode.PreconditionMissing,
+                ?? throw DeployException.PreconditionMissing(
                     $"No host publishes this port of {topology.Name}. The port cannot be forwarded, because manager "
                         + $"{context.Swarm.Endpoint} has none of the cluster's images.",
                     "Use --host to connect to a manager that runs a service of the cluster."

@@ -55,8 +55,7 @@ internal sealed class StoredList<T>(CommandContext context, string kind)
         }
         catch (JsonException e)
         {
-            throw new DeployException(
-                ExitCode.Failed,
+            throw DeployException.Failed(
                 $"Could not parse Swarm config {config.Name}: {e.Message}",
                 $"To discard the records in it, run 'docker config rm {config.Name}'. The cluster runs without this config."
             );

@@ -47,8 +47,7 @@ internal static class BackupCommand
                     [] when parsed.GetValue(s_action) is not null => BackupCheckCommand.RunAsync(context, cancel),
                     [] => RunAsync(context, "incr", cancel),
                     [var kind] when parsed.GetValue(s_action) is null => RunAsync(context, kind, cancel),
-                    _ => throw new DeployException(
-                        ExitCode.BadUsage,
+                    _ => throw DeployException.BadUsage(
                         "check, take-over, --full, --diff and --incr are mutually exclusive.",
                         "Specify only one of them, or none for an incremental backup."
                     ),

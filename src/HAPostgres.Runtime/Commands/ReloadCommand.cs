@@ -40,8 +40,7 @@ internal static class ReloadCommand
             context.Report.Detail(answer.Member, answer.Succeeded($"The reload of {answer.Member}").Text);
         context.Report.Json(new { Reloaded = answers.Select(static a => a.Member) });
         if (members.Except(answers.Select(static a => a.Member)).ToList() is { Count: > 0 } silent)
-            throw new DeployException(
-                ExitCode.Failed,
+            throw DeployException.Failed(
                 $"Patroni did not respond on {string.Join(", ", silent)}.",
                 "Check 'logs <member>', then run 'reload' again."
             );

@@ -62,8 +62,7 @@ internal static class RestartCommand
             parsed.GetValue(s_poolers)
         );
         if (request.Poolers && request is not { Members: [], Role: null, Pending: false, InPlace: false })
-            throw new DeployException(
-                ExitCode.BadUsage,
+            throw DeployException.BadUsage(
                 "--poolers cannot be combined with a member name, --role, --pending or --in-place.",
                 "Restart PgBouncer and PostgreSQL with separate commands."
             );

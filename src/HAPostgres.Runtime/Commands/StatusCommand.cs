@@ -53,7 +53,7 @@ internal static class StatusCommand
     {
         (bool watch, bool serve, int? port) = (parsed.GetValue(s_watch), parsed.GetValue(s_serve), parsed.GetValue(s_port));
         if (port is not null && !serve)
-            throw new DeployException(ExitCode.BadUsage, "--port requires --serve.", "Add --serve, or omit --port.");
+            throw DeployException.BadUsage("--port requires --serve.", "Add --serve, or omit --port.");
         Usage.RejectConflict(watch && serve, "--watch and --serve are mutually exclusive.");
         Usage.RejectConflict(
             (watch || serve) && context.Options.Json,

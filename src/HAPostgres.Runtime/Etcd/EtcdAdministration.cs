@@ -62,8 +62,7 @@ internal sealed class EtcdAdministration(CommandContext context)
             reason = $"the stored data exceeds etcd.quotaBackend ({Topology.Etcd.QuotaBackend})";
         return live is { Full: false }
             ? live
-            : throw new DeployException(
-                ExitCode.Failed,
+            : throw DeployException.Failed(
                 $"The etcd database is full and rejects writes. Could not free any space: {reason}.",
                 "If an etcd member is down, bring it back. If the data exceeds the quota, another application is writing to etcd: "
                     + "delete its keys or raise etcd.quotaBackend. Then run 'deploy' again."
@@ -79,8 +78,7 @@ internal sealed class EtcdAdministration(CommandContext context)
         if (value is not null)
             result = await RunAsync(names, $"put {key}", null, s_changePatience, stored: false, cancel, change(value));
         if (value is null || !result.Succeeded)
-            throw new DeployException(
-                ExitCode.Failed,
+            throw DeployException.Failed(
                 $"Could not update etcd key {key}: {(result.Succeeded ? "it does not exist" : result.Error)}.",
                 "Run 'status' to check the etcd members."
             );

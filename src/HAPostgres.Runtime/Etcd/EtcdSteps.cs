@@ -109,8 +109,7 @@ internal static class EtcdSteps
             if (registered is null)
                 return live.Voters.FirstOrDefault(static v => !v.Healthy) is not { } silent
                     ? new EtcdStep(live.Voters.Count() % 2 == 0 ? EtcdStepKind.AddVoter : EtcdStepKind.Add, member.Name)
-                    : throw new DeployException(
-                        ExitCode.PreconditionMissing,
+                    : throw DeployException.PreconditionMissing(
                         $"{member.Name} cannot join etcd, because {NameOf(silent, wanted)} does not respond. etcd does not add members "
                             + "while a voting member is down.",
                         $"Bring {NameOf(silent, wanted)} back. If it is permanently lost, remove it from the manifest and run 'deploy "
@@ -184,8 +183,7 @@ internal static class EtcdSteps
             .OrderBy(v => wanted.Any(w => w.PeerUrl == v.PeerUrl) ? 0 : 1)
             .FirstOrDefault();
         return next is null
-            ? throw new DeployException(
-                ExitCode.PreconditionMissing,
+            ? throw DeployException.PreconditionMissing(
                 $"Cannot remove {name}, because it is the last healthy etcd member.",
                 "Add the new etcd members first, then remove this member."
             )
@@ -195,8 +193,7 @@ internal static class EtcdSteps
     private static RegisteredMember Guarded(EtcdCluster live, RegisteredMember leaving) =>
         leaving.Learner || live.KeepsQuorumWithout(leaving)
             ? leaving
-            : throw new DeployException(
-                ExitCode.PreconditionMissing,
+            : throw DeployException.PreconditionMissing(
                 $"Removing {leaving.Name} would leave etcd with no quorum: only {live.Voters.Count(v => v != leaving && v.Healthy)} of "
                     + $"{live.Voters.Count(v => v != leaving)} other voting members respond (not responding: "
                     + $"{string.Join(", ", live.Voters.Where(static v => !v.Healthy).Select(static v => v.Name))}). Nothing was changed.",

@@ -28,8 +28,7 @@ internal static class DataRemover
         );
         List<string> failed = [.. problems.Where(static p => p.Length > 0)];
         if (failed.Count > 0)
-            throw new DeployException(
-                ExitCode.Failed,
+            throw DeployException.Failed(
                 $"Some data could not be deleted: {string.Join("; ", failed)}.",
                 "Fix the cause, then run the command again to resume."
             );

@@ -37,8 +37,7 @@ internal static class DirectoryOwnership
         CheckMarks(topology, states);
         if (taken.FirstOrDefault(t => topology.Patroni.Members.All(m => m.Name != t)) is { } unknown)
         {
-            throw new DeployException(
-                ExitCode.BadUsage,
+            throw DeployException.BadUsage(
                 $"--take-data {unknown}: the manifest has no Patroni member with this name.",
                 $"Members: {string.Join(", ", topology.Patroni.Members.Select(static m => m.Name))}."
             );

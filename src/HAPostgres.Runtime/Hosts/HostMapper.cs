@@ -20,8 +20,7 @@ internal sealed class HostMapper(ClusterTopology topology, IReadOnlyList<SwarmNo
     )
     {
         foreach (string unknown in explicitly.Keys.Where(h => topology.Hosts.All(t => t.Name != h)))
-            throw new DeployException(
-                ExitCode.BadUsage,
+            throw DeployException.BadUsage(
                 $"--map refers to host '{unknown}', which is not in the manifest.",
                 $"Hosts in the manifest: {string.Join(", ", topology.Hosts.Select(static h => h.Name))}."
             );
@@ -33,8 +32,7 @@ internal sealed class HostMapper(ClusterTopology topology, IReadOnlyList<SwarmNo
                 node = ask(host.Name, [.. nodes.Where(n => !map.ContainsValue(n))]);
             map[host.Name] =
                 node
-                ?? throw new DeployException(
-                    ExitCode.PreconditionMissing,
+                ?? throw DeployException.PreconditionMissing(
                     $"The swarm has no node named or labeled '{host.Name}'. Available nodes: "
                         + $"{string.Join(", ", nodes.Select(static n => n.Hostname))}.",
                     $"Select a node with --map {host.Name}=<node>, or join the host to the swarm under that name."
@@ -49,8 +47,7 @@ internal sealed class HostMapper(ClusterTopology topology, IReadOnlyList<SwarmNo
         SwarmNode? labelled = Labelled(host);
         SwarmNode? named = explicitly is not null ? Named(explicitly) : Named(host);
         if (explicitly is not null && named is null)
-            throw new DeployException(
-                ExitCode.BadUsage,
+            throw DeployException.BadUsage(
                 $"--map {host}={explicitly}: the swarm has no node '{explicitly}'.",
                 $"Available nodes: {string.Join(", ", nodes.Select(static n => n.Hostname))}."
             );
@@ -62,8 +59,7 @@ internal sealed class HostMapper(ClusterTopology topology, IReadOnlyList<SwarmNo
         string labels = string.Join(" and ", LabelsOf(labelled, host).Select(l => $"{l}={host}"));
         string removal =
             $"docker node update {string.Join(' ', LabelsOf(labelled, host).Select(static l => $"--label-rm {l}"))} {labelled.Hostname}";
-        throw new DeployException(
-            ExitCode.PreconditionMissing,
+        throw DeployException.PreconditionMissing(
             $"Host '{host}' maps to node {named.Hostname}{(explicitly is null ? " by name" : " by --map")}, but node {labelled.Hostname} "
                 + $"is labeled {labels} and may hold the member's data. Nothing was changed.",
             explicitly is null
@@ -79,8 +75,7 @@ internal sealed class HostMapper(ClusterTopology topology, IReadOnlyList<SwarmNo
         List<SwarmNode> found = [.. nodes.Where(n => LabelsOf(n, host).Any())];
         IEnumerable<string> labels = found.Select(n => $"{n.Hostname} ({string.Join(", ", LabelsOf(n, host).Select(l => $"{l}={host}"))})");
         return found.Count > 1
-            ? throw new DeployException(
-                ExitCode.PreconditionMissing,
+            ? throw DeployException.PreconditionMissing(
                 $"More than one node is labeled as host '{host}': {string.Join(", ", labels)}.",
                 $"Remove the label from the wrong node, for example: docker node update --label-rm {LabelsOf(found[^1], host).First()} "
                     + $"{found[^1].Hostname}"
@@ -97,8 +92,7 @@ internal sealed class HostMapper(ClusterTopology topology, IReadOnlyList<SwarmNo
         // A host that left the swarm and joined again is listed twice under its name, once as down.
         List<SwarmNode> ready = [.. found.Where(static n => n.Ready)];
         return ready.Count > 1
-            ? throw new DeployException(
-                ExitCode.PreconditionMissing,
+            ? throw DeployException.PreconditionMissing(
                 $"The swarm has {ready.Count} ready nodes named '{name}'.",
                 $"Select a node by its ID: --map {name}=<id> ({string.Join(", ", ready.Select(static n => n.Id))})."
             )
@@ -109,8 +103,7 @@ internal sealed class HostMapper(ClusterTopology topology, IReadOnlyList<SwarmNo
     {
         if (map.GroupBy(static m => m.Value.Id).FirstOrDefault(static g => g.Count() > 1) is { } shared)
         {
-            throw new DeployException(
-                ExitCode.PreconditionMissing,
+            throw DeployException.PreconditionMissing(
                 $"Hosts {string.Join(" and ", shared.Select(static m => $"'{m.Key}'"))} map to the same node, "
                     + $"{shared.First().Value.Hostname}. Nothing was changed.",
                 $"Check its labels with 'docker node inspect {shared.First().Value.Hostname} --format {{{{.Spec.Labels}}}}' and remove "

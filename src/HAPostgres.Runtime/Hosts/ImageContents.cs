@@ -32,8 +32,7 @@ internal sealed record ImageContents(IReadOnlyList<string> Lacks, IReadOnlyList<
     {
         string?[] faults = await Task.WhenAll(images.Select(i => FaultAsync(i.Kind, i.Image)));
         if (faults.OfType<string>().ToArray() is { Length: > 0 } found)
-            throw new DeployException(
-                ExitCode.PreconditionMissing,
+            throw DeployException.PreconditionMissing(
                 $"{string.Join("; ", found)}. No service was changed.",
                 "Build the custom image FROM the cluster's default image, or remove the setting. The generated images/README.md lists "
                     + "the requirements."

@@ -14,11 +14,7 @@ internal static class LeftoverData
         List<(string Host, DirectoryState Directory)> all = [.. hosts.SelectMany(static h => h.Value.Directories.Select(d => (h.Key, d)))];
         List<(string Host, DirectoryState Directory)> found = all.FindAll(static d => d.Directory.HoldsDatabase);
         foreach ((string host, DirectoryState file) in all.Where(static d => d.Directory.Content == "file"))
-            throw new DeployException(
-                ExitCode.PreconditionMissing,
-                $"{file.Path} on host '{host}' is not a directory.",
-                "Move or rename the file."
-            );
+            throw DeployException.PreconditionMissing($"{file.Path} on host '{host}' is not a directory.", "Move or rename the file.");
         foreach ((string host, DirectoryState directory) in found)
         {
             if (directory.Version != topology.Postgres.Version.ToString(System.Globalization.CultureInfo.InvariantCulture))
@@ -45,8 +41,7 @@ internal static class LeftoverData
         ];
         if (!deployed && found.Count == 0 && volumes.Count > 0)
         {
-            throw new DeployException(
-                ExitCode.PreconditionMissing,
+            throw DeployException.PreconditionMissing(
                 $"Found etcd volumes from a previous cluster ({string.Join("; ", volumes)}), but no host has its PostgreSQL data. "
                     + "Patroni would wait indefinitely for the previous leader.",
                 "If the PostgreSQL data is permanently gone, run 'remove --etcd-volumes', then run this command again."

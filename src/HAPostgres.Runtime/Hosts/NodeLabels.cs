@@ -68,8 +68,7 @@ internal static class NodeLabels
         {
             if (node.Label(name) is { } other && other != value && value != "true")
             {
-                throw new DeployException(
-                    ExitCode.PreconditionMissing,
+                throw DeployException.PreconditionMissing(
                     $"Cannot use node {node.Hostname} as host '{host}': it is already labeled {name}={other} and may hold another "
                         + "member's data. Nothing was changed.",
                     $"If the label is wrong, run 'docker node update --label-rm {name} {node.Hostname}'. Otherwise, choose another node "

@@ -12,39 +12,31 @@ internal static class CandidateChoice
     public static MemberView ForSwitchover(ClusterTopology topology, ClusterView view, string? to)
     {
         if (view.Leader is not { } leader)
-            throw new DeployException(
-                ExitCode.Failed,
+            throw DeployException.Failed(
                 "There is no leader to switch over from.",
                 "If Patroni does not elect a leader automatically, run 'failover --to <member>'."
             );
         if (view.Paused)
-            throw new DeployException(
-                ExitCode.Failed,
-                "Cannot switch over while the cluster is in maintenance mode.",
-                "Run 'resume' first."
-            );
+            throw DeployException.Failed("Cannot switch over while the cluster is in maintenance mode.", "Run 'resume' first.");
         if (to is null)
         {
             return view.Replicas.Where(r => IneligibleBecause(topology, leader, r) is null)
                     .OrderBy(static r => r.Lag ?? long.MaxValue)
                     .ThenBy(static r => r.Name, StringComparer.Ordinal)
                     .FirstOrDefault()
-                ?? throw new DeployException(
-                    ExitCode.Failed,
+                ?? throw DeployException.Failed(
                     $"No replica can take over from {leader.Name}: {Reasons(topology, view, leader)}.",
                     "Check 'status' and 'doctor'. Wait for a lagging replica to catch up, or rebuild a broken replica with 'reinit'."
                 );
         }
         MemberView candidate = Find(topology, view, to);
         if (candidate.Name == leader.Name)
-            throw new DeployException(
-                ExitCode.BadUsage,
+            throw DeployException.BadUsage(
                 $"{to} is already the leader.",
                 $"Omit --to, or specify another member: {Names(view.Replicas)}."
             );
         return IneligibleBecause(topology, leader, candidate) is { } reason
-            ? throw new DeployException(
-                ExitCode.Failed,
+            ? throw DeployException.Failed(
                 $"{to} cannot take over from {leader.Name}: it {reason}.",
                 $"Members: {Reasons(topology, view, leader)}."
             )
@@ -56,12 +48,11 @@ internal static class CandidateChoice
         view.Members.FirstOrDefault(m => m.Name == name)
         ?? (
             topology.Patroni.Members.Any(m => m.Name == name)
-                ? throw new DeployException(
-                    ExitCode.Failed,
+                ? throw DeployException.Failed(
                     $"{name} is down. Patroni lists only {Names(view.Members)}.",
                     $"Run 'logs {name}' to find the cause."
                 )
-                : throw new DeployException(ExitCode.BadUsage, $"There is no member '{name}'.", $"Members: {Names(view.Members)}.")
+                : throw DeployException.BadUsage($"There is no member '{name}'.", $"Members: {Names(view.Members)}.")
         );
 
     /// <returns>Why the member may not become leader now; null where it may.</returns>

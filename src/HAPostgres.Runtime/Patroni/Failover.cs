@@ -65,8 +65,7 @@ internal static class Failover
     {
         ClusterTopology topology = context.Topology;
         if (view.ServingLeader is { } leader)
-            throw new DeployException(
-                ExitCode.Failed,
+            throw DeployException.Failed(
                 $"{leader.Name} is the leader and is running. 'failover' is only for a cluster without a leader.",
                 "Run 'switchover' to change the leader without data loss."
             );
@@ -92,8 +91,7 @@ internal static class Failover
             .ThenBy(static r => r.Lag ?? long.MaxValue)
             .ThenBy(static r => r.Name, StringComparer.Ordinal)
             .FirstOrDefault()
-        ?? throw new DeployException(
-            ExitCode.Failed,
+        ?? throw DeployException.Failed(
             "No member is eligible for promotion.",
             "Run 'status' to see which services are running, and 'logs <member>' to see why a member is not."
         );

@@ -11,14 +11,9 @@ internal static class Reinitialization
         ClusterView view = await ClusterObserver.SeeAsync(context, cancel);
         MemberView member = CandidateChoice.Find(context.Topology, view, name);
         if (member.IsLeader)
-            throw new DeployException(
-                ExitCode.BadUsage,
-                $"{name} is the leader. Only a replica can be reinitialized.",
-                "Run 'switchover' first."
-            );
+            throw DeployException.BadUsage($"{name} is the leader. Only a replica can be reinitialized.", "Run 'switchover' first.");
         if (view.ServingLeader is not { } leader)
-            throw new DeployException(
-                ExitCode.Failed,
+            throw DeployException.Failed(
                 $"There is no leader to copy from. The data of {name} was not changed.",
                 "Check 'status', and run 'failover' if no member is promoted automatically."
             );

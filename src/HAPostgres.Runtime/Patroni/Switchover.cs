@@ -137,8 +137,7 @@ internal static class Switchover
     private static async Task RefuseSecondAsync(CommandContext context, CancellationToken cancel)
     {
         if (await context.Jobs.RunningAsync(Purpose, cancel) is { } other)
-            throw new DeployException(
-                ExitCode.Failed,
+            throw DeployException.Failed(
                 $"Another switchover is in progress (job {other}).",
                 "Try again in a few minutes. The job finishes automatically and resumes the poolers that it paused."
             );

@@ -25,8 +25,7 @@ internal sealed class Database
             context.Topology.Secrets.FirstOrDefault(static s => s.Target == "monitor_password")?.Variable ?? "HAPOSTGRES_MONITOR_PASSWORD";
         _passwords = env.Accepted(_variable);
         if (_passwords.Count == 0)
-            throw new DeployException(
-                ExitCode.PreconditionMissing,
+            throw DeployException.PreconditionMissing(
                 $"{env.Path} does not contain {_variable}, the password of role {context.Topology.Postgres.MonitorUser}.",
                 "For a new cluster, run 'setup'. If the cluster was set up from another machine, run 'secrets fetch'."
             );

@@ -20,9 +20,7 @@ internal sealed record PackageUse(string Database, string Kind, string Name)
             [],
             cancel
         );
-        return result.Succeeded
-            ? Read(result.Lines)
-            : throw new DeployException(ExitCode.Failed, result.Error, "Run 'status' to check the members.");
+        return result.Succeeded ? Read(result.Lines) : throw DeployException.Failed(result.Error, "Run 'status' to check the members.");
     }
 
     public static IReadOnlyList<PackageUse> Read(IEnumerable<string> lines) =>

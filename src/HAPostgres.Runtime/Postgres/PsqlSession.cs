@@ -17,11 +17,7 @@ internal static class PsqlSession
         EnvFile env = context.ReadEnv();
         IReadOnlyList<SwarmNode> hosts = await context.ReadyNodesAsync(ServiceNames.HAProxy, cancel);
         if (hosts.Count == 0)
-            throw new DeployException(
-                ExitCode.PreconditionMissing,
-                "No ready node has the HAProxy label.",
-                "Run 'setup' to label the nodes."
-            );
+            throw DeployException.PreconditionMissing("No ready node has the HAProxy label.", "Run 'setup' to label the nodes.");
         int port = request.Replica ? topology.HAProxy.ReplicasPort : topology.HAProxy.PrimaryPort;
         List<(string, int)> ways = [];
         foreach (SwarmNode host in hosts)
@@ -44,8 +40,7 @@ internal static class PsqlSession
         }
         catch (Win32Exception)
         {
-            throw new DeployException(
-                ExitCode.PreconditionMissing,
+            throw DeployException.PreconditionMissing(
                 "psql was not found on this machine.",
                 "Install it (on Debian: apt-get install postgresql-client), or run psql inside a member's container."
             );
@@ -94,8 +89,7 @@ internal static class PsqlSession
             key = secrets.TlsFile($"{ServiceNames.InternalClient}.key");
         string[] missing = [.. new[] { certificate, key }.Where(static f => !File.Exists(f))];
         if (missing.Length > 0)
-            throw new DeployException(
-                ExitCode.PreconditionMissing,
+            throw DeployException.PreconditionMissing(
                 $"{user} requires the cluster's client certificate in addition to its password. Missing on this machine: "
                     + $"{string.Join(" and ", missing)}.",
                 "Restore the files, set TLS_INTERNAL_CLIENT_CRT_FILE and TLS_INTERNAL_CLIENT_KEY_FILE to their paths, or run psql "

@@ -20,8 +20,7 @@ internal static class Poolers
         IReadOnlyList<PoolerState> poolers = await RunAsync(context, resume: false, cancel);
         return poolers.Count > 0 || context.Topology.PgBouncer.Hosts.Count == 0
             ? poolers
-            : throw new DeployException(
-                ExitCode.Failed,
+            : throw DeployException.Failed(
                 $"tasks.{context.Topology.Name}_{ServiceNames.PgBouncer} does not resolve to any pooler on the application network",
                 "Run 'logs pgbouncer' to find the cause."
             );
@@ -50,11 +49,7 @@ internal static class Poolers
         SwarmJobResult result = await InternalJob.RunAsync(context, job, ["ca.crt", "pgbouncer_password"], cancel);
         if (result.Started && result.ExitCode >= 0)
             return [.. Read(result.Lines)];
-        throw new DeployException(
-            ExitCode.Failed,
-            $"Could not read the pooler status: {result.Error}.",
-            "Run 'status' to check the services."
-        );
+        throw DeployException.Failed($"Could not read the pooler status: {result.Error}.", "Run 'status' to check the services.");
     }
 
     internal static IEnumerable<PoolerState> Read(IEnumerable<string> lines) =>

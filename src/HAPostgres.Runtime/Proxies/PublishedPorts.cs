@@ -90,7 +90,7 @@ internal sealed class PublishedPorts(CommandContext context)
             Environment = new Dictionary<string, string> { ["HAPG_ENDPOINTS"] = string.Join(' ', silent) },
         };
         SwarmJobResult result = await InternalJob.RunAsync(context, job, [], cancel);
-        return result.Succeeded ? Read(result.Lines) : throw new DeployException(ExitCode.Failed, result.Error);
+        return result.Succeeded ? Read(result.Lines) : throw DeployException.Failed(result.Error);
     }
 
     internal static IReadOnlySet<(string, int)> Read(IEnumerable<string> lines) =>

@@ -43,8 +43,7 @@ internal sealed class EnvFile(string path, GivenSecrets given)
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw new DeployException(
-                ExitCode.PreconditionMissing,
+            throw DeployException.PreconditionMissing(
                 $"{path} cannot be read: {e.Message}",
                 "The file must be owned by the current user and have mode 0600."
             );

@@ -62,8 +62,7 @@ internal static class PrivateFile
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw new DeployException(
-                ExitCode.PreconditionMissing,
+            throw DeployException.PreconditionMissing(
                 $"Could not create or write {path}: {e.Message}",
                 "The path must be owned by the current user. To use read-only files, pass them individually in environment variables "
                     + "such as NAME_FILE and TLS_CA_CRT_FILE."

@@ -156,8 +156,7 @@ internal sealed class SecretsDirectory
             return configured;
         return Path.Combine(
             Named(variable, "HOME")
-                ?? throw new DeployException(
-                    ExitCode.PreconditionMissing,
+                ?? throw DeployException.PreconditionMissing(
                     "HOME is not set, so there is no default secrets directory.",
                     "Set HOME, or specify the directory with --secrets or HAPOSTGRES_SECRETS."
                 ),

@@ -32,15 +32,13 @@ internal sealed record SecretsOwner(string Cluster, string Swarm)
             return;
         if (recorded.Cluster != Cluster)
         {
-            throw new DeployException(
-                ExitCode.PreconditionMissing,
+            throw DeployException.PreconditionMissing(
                 $"{directory} contains the secrets of cluster '{recorded.Cluster}', not '{Cluster}'.",
                 "Each cluster requires a separate secrets directory. Specify another directory, or omit --secrets and unset "
                     + "HAPOSTGRES_SECRETS to use the default."
             );
         }
-        throw new DeployException(
-            ExitCode.PreconditionMissing,
+        throw DeployException.PreconditionMissing(
             $"{directory} contains the secrets of '{Cluster}' in another swarm ({recorded.Swarm}). The Docker Engine is in swarm {Swarm}.",
             "Check that --host or DOCKER_HOST selects the intended swarm. For a second environment, specify a separate directory with "
                 + "--secrets DIR or HAPOSTGRES_SECRETS. If this swarm permanently replaces the other swarm, run 'setup --new-swarm', "

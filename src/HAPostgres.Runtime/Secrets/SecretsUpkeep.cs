@@ -106,8 +106,7 @@ internal sealed class SecretsUpkeep(SecretsDirectory secrets, SecretsOwner owner
                 PrivateFile.Write(to, File.ReadAllBytes(from));
             if (!File.ReadAllBytes(to).AsSpan().SequenceEqual(File.ReadAllBytes(from)))
             {
-                throw new DeployException(
-                    ExitCode.PreconditionMissing,
+                throw DeployException.PreconditionMissing(
                     $"{from} and {to} contain different secrets. Neither file was changed.",
                     "Compare both files with the secrets that the cluster uses, delete the wrong file, and run 'setup' again."
                 );

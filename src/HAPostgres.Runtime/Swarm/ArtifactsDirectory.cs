@@ -54,8 +54,7 @@ internal sealed partial class ArtifactsDirectory(string path)
                 return only;
             string names = string.Join(", ", below.Select(static b => Path.GetFileName(b.FullPath)).Order(StringComparer.Ordinal));
             if (below.Length > 1)
-                throw new DeployException(
-                    ExitCode.BadUsage,
+                throw DeployException.BadUsage(
                     $"{all.FullName} contains {below.Length} clusters: {names}.",
                     "Select a cluster's directory with --artifacts, or run the command from that directory."
                 );

@@ -56,8 +56,7 @@ internal sealed record EngineContext(string Host, string Certificates)
         }
         catch (JsonException e)
         {
-            throw new DeployException(
-                ExitCode.BadUsage,
+            throw DeployException.BadUsage(
                 $"{file} is not valid JSON: {e.Message}",
                 "Fix the file, or specify the Docker Engine with --host."
             );

@@ -31,8 +31,7 @@ internal static class EngineEndpoint
             }
             catch (DockerConfigurationException e)
             {
-                throw new DeployException(
-                    ExitCode.BadUsage,
+                throw DeployException.BadUsage(
                     e.Message,
                     "List the contexts with 'docker context ls', and select a context with DOCKER_CONTEXT or 'docker context use'. "
                         + "Alternatively, use --host."
@@ -40,16 +39,14 @@ internal static class EngineEndpoint
             }
         }
         if (!Uri.TryCreate(host, UriKind.Absolute, out Uri? uri) || !s_schemes.Contains(uri.Scheme))
-            throw new DeployException(
-                ExitCode.BadUsage,
+            throw DeployException.BadUsage(
                 $"'{host}' is not a valid Docker Engine address.",
                 "Use --host unix:///var/run/docker.sock or --host tcp://manager:2376. ssh:// is not supported: forward the socket with "
                     + "ssh -L and use unix://."
             );
         if (uri.Scheme == "npipe" && !OperatingSystem.IsWindows())
         {
-            throw new DeployException(
-                ExitCode.BadUsage,
+            throw DeployException.BadUsage(
                 $"'{host}' is a named pipe, which is only supported on Windows.",
                 "Use --host unix:///var/run/docker.sock or --host tcp://manager:2376."
             );
@@ -69,8 +66,7 @@ internal static class EngineEndpoint
 
     private static string Complete(string directory) =>
         s_files.FirstOrDefault(f => !File.Exists(Path.Combine(directory, f))) is { } missing
-            ? throw new DeployException(
-                ExitCode.BadUsage,
+            ? throw DeployException.BadUsage(
                 $"{Path.Combine(directory, missing)} is missing. It is required for TLS connections to Docker Engine.",
                 "Set DOCKER_CERT_PATH to a directory that contains ca.pem, cert.pem and key.pem, or unset DOCKER_TLS_VERIFY."
             )
@@ -84,7 +80,7 @@ internal static class EngineEndpoint
         public HttpMessageHandler ConfigureHandler(HttpMessageHandler handler)
         {
             if (handler is not SocketsHttpHandler sockets)
-                throw new DeployException(ExitCode.BadUsage, "TLS connections to Docker Engine require a tcp:// address.");
+                throw DeployException.BadUsage("TLS connections to Docker Engine require a tcp:// address.");
             X509ChainPolicy policy = new() { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck };
             try
             {
@@ -95,8 +91,7 @@ internal static class EngineEndpoint
             }
             catch (Exception e) when (e is System.Security.Cryptography.CryptographicException or UnauthorizedAccessException)
             {
-                throw new DeployException(
-                    ExitCode.BadUsage,
+                throw DeployException.BadUsage(
                     $"The Docker TLS certificates in {directory} cannot be read: {e.Message}",
                     "Check that ca.pem, cert.pem and key.pem are readable PEM files, and that the key matches the certificate."
                 );

@@ -7,6 +7,6 @@ internal static class JobFailure
     public static void ThrowIfFailed(this SwarmJobResult result, string failure, string remedy)
     {
         if (!result.Succeeded)
-            throw new DeployException(ExitCode.Failed, $"{failure}: {result.Error}.", remedy);
+            throw DeployException.Failed($"{failure}: {result.Error}.", remedy);
     }
 }

@@ -68,8 +68,7 @@ internal static class RegistryCredentials
             !Convert.TryFromBase64String(encoded, bytes, out int length)
             || Encoding.UTF8.GetString(bytes, 0, length).Split(':', 2) is not [var user, var password]
         )
-            throw new DeployException(
-                ExitCode.PreconditionMissing,
+            throw DeployException.PreconditionMissing(
                 $"The credentials for {registry} in {file} cannot be read.",
                 $"Run 'docker login {registry}' again."
             );
@@ -90,8 +89,7 @@ internal static class RegistryCredentials
         }
         catch (JsonException e)
         {
-            throw new DeployException(
-                ExitCode.BadUsage,
+            throw DeployException.BadUsage(
                 $"{file} is not valid JSON: {e.Message}",
                 "Fix the file, or set DOCKER_CONFIG to another directory."
             );

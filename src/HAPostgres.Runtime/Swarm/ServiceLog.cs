@@ -21,8 +21,7 @@ internal static class ServiceLog
         }
         catch (IOException e) when (e.GetBaseException().Message.Contains(Refusal, StringComparison.Ordinal))
         {
-            throw new DeployException(
-                ExitCode.Failed,
+            throw DeployException.Failed(
                 $"The Swarm manager could not get the logs of {service} from a host. The host is down, or the manager considers it down "
                     + "(moby/moby#35011).",
                 "Check the hosts with 'docker node ls'. If the host is 'Ready', use 'docker service logs --follow' as a workaround, or "

@@ -205,5 +205,5 @@ internal sealed class ServiceTranslator(StackNames names, SwarmIds ids)
     private static string Id(IReadOnlyDictionary<string, string> ids, string name, string kind) =>
         ids.TryGetValue(name, out string? id)
             ? id
-            : throw new DeployException(ExitCode.PreconditionMissing, $"The swarm has no {kind} '{name}'.", "Run 'setup' first.");
+            : throw DeployException.PreconditionMissing($"The swarm has no {kind} '{name}'.", "Run 'setup' first.");
 }

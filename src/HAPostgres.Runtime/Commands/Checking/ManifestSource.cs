@@ -69,8 +69,7 @@ internal sealed record ManifestSource(ManifestFile Manifest, ManifestFile? Overl
         string own = cluster is null ? "" : $" ({named.Length} for cluster {cluster})";
         return named is [var one]
             ? one
-            : throw new DeployException(
-                ExitCode.BadUsage,
+            : throw DeployException.BadUsage(
                 $"{Path.GetDirectoryName(manifests[0])} has {manifests.Length} manifests{own}: "
                     + $"{string.Join(", ", manifests.Select(Path.GetFileName))}.",
                 "Specify the manifest with --manifest FILE."
@@ -94,8 +93,7 @@ internal sealed record ManifestSource(ManifestFile Manifest, ManifestFile? Overl
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException)
         {
-            throw new DeployException(
-                ExitCode.BadUsage,
+            throw DeployException.BadUsage(
                 $"The manifest '{path}' cannot be read: {e.Message}",
                 "Check the path and the file's permissions."
             );

@@ -85,9 +85,9 @@ internal static class HostFindings
             rows.FirstOrDefault(static r => r is ["clock", _]) is not [_, var time]
             || !double.TryParse(time, CultureInfo.InvariantCulture, out double clock)
         )
-            throw new DeployException(ExitCode.Failed, $"{node} did not report its time");
+            throw DeployException.Failed($"{node} did not report its time");
         if (rows.FirstOrDefault(static r => r[0] == "disk" && !(r is [_, _, _, _] && int.TryParse(r[2], out _))) is [_, var directory, ..])
-            throw new DeployException(ExitCode.Failed, $"{node} did not report the disk usage of {directory}");
+            throw DeployException.Failed($"{node} did not report the disk usage of {directory}");
         return new HostFacts(
             node,
             [

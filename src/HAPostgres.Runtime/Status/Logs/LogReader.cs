@@ -19,9 +19,9 @@ internal sealed class LogReader(CommandContext context, LogFilter filter, bool f
             .. (await context.Swarm.ServicesAsync(context.Topology.Name, cancel)).Select(s => s.Spec!.Name![prefix.Length..]),
         ];
         if (names.Count == 0)
-            throw new DeployException(ExitCode.Failed, $"{context.Topology.Name} is not deployed in this swarm.", "Run 'deploy' first.");
+            throw DeployException.Failed($"{context.Topology.Name} is not deployed in this swarm.", "Run 'deploy' first.");
         if (service is { } asked && !names.Contains(asked))
-            throw new DeployException(ExitCode.BadUsage, $"There is no service '{asked}'.", $"Services: {string.Join(", ", names)}.");
+            throw DeployException.BadUsage($"There is no service '{asked}'.", $"Services: {string.Join(", ", names)}.");
         return service is null ? names : [service];
     }
 

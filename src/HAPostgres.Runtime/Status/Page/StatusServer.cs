@@ -40,8 +40,7 @@ internal sealed class StatusServer : IDisposable
         }
         catch (HttpListenerException e)
         {
-            throw new DeployException(
-                ExitCode.PreconditionMissing,
+            throw DeployException.PreconditionMissing(
                 $"Could not serve the status page on port {port}: {e.Message.TrimEnd('.')}.",
                 "Choose another port with --port, or stop the process that uses this port."
             );

@@ -45,8 +45,7 @@ internal sealed class FaultDrill(CommandContext context)
         );
         IReadOnlyList<SwarmNode> nodes = await context.ReadyNodesAsync(ServiceNames.PgBouncer, cancel);
         if (nodes.Count == 0)
-            throw new DeployException(
-                ExitCode.PreconditionMissing,
+            throw DeployException.PreconditionMissing(
                 $"A drill writes through PgBouncer, but no ready node has the label {topology.LabelPrefix}pgbouncer.",
                 "Run 'setup' to label the nodes."
             );
@@ -121,8 +120,7 @@ internal sealed class FaultDrill(CommandContext context)
             ProxyFault => KillAsync(pooler, ServiceNames.HAProxy, fault, cancel),
             // Prefer a replica that commits wait for.
             ReplicaFault when view.Replicas.MaxBy(static m => m.IsSynchronous) is { } replica => KillMemberAsync(replica, fault, cancel),
-            ReplicaFault => throw new DeployException(
-                ExitCode.Failed,
+            ReplicaFault => throw DeployException.Failed(
                 "The replica scenario cannot run because there is no replica.",
                 "Select other scenarios with --only."
             ),
@@ -135,11 +133,7 @@ internal sealed class FaultDrill(CommandContext context)
         string host = topology.Patroni.Members.First(m => m.Name == member.Name).Host;
         SwarmNode node =
             (await context.Swarm.NodesAsync(cancel)).FirstOrDefault(n => n.Label($"{topology.LabelPrefix}patroni") == host)
-            ?? throw new DeployException(
-                ExitCode.PreconditionMissing,
-                $"No node is labeled as host {host}.",
-                "Run 'setup' to label the nodes."
-            );
+            ?? throw DeployException.PreconditionMissing($"No node is labeled as host {host}.", "Run 'setup' to label the nodes.");
         await KillAsync(node, member.Name, fault, cancel);
     }
 

@@ -46,8 +46,7 @@ internal sealed class MemberData(CommandContext context)
     {
         DeployedMember member =
             (await MemberFence.MembersAsync(context, cancel)).FirstOrDefault(m => m.Name == name)
-            ?? throw new DeployException(
-                ExitCode.PreconditionMissing,
+            ?? throw DeployException.PreconditionMissing(
                 $"The swarm has no service {context.Topology.Name}_{name}.",
                 "Run 'deploy' first."
             );
@@ -67,8 +66,7 @@ internal sealed class MemberData(CommandContext context)
     public static SwarmJobResult Succeeded(string member, SwarmJobResult result) =>
         result.Succeeded
             ? result
-            : throw new DeployException(
-                ExitCode.Failed,
+            : throw DeployException.Failed(
                 $"{member}: {BackupProbe.Shortened(result.Error.Length > 0 ? result.Error : result.Output)}.",
                 result.Started
                     ? "The member's data was not changed."

@@ -74,14 +74,12 @@ internal sealed class ClusterRemoval(CommandContext context)
         foreach (string host in topology.Hosts.Select(static h => h.Name))
         {
             if (!hosts.TryGetValue(host, out SwarmNode? node))
-                throw new DeployException(
-                    ExitCode.PreconditionMissing,
+                throw DeployException.PreconditionMissing(
                     $"No node is labeled as host '{host}', so its data cannot be found. Nothing was removed.",
                     "Run 'setup' to label the node, or run 'remove --keep-data'."
                 );
             if (!node.Ready)
-                throw new DeployException(
-                    ExitCode.PreconditionMissing,
+                throw DeployException.PreconditionMissing(
                     $"Node {node.Hostname} (host '{host}') is down, so its data cannot be removed. Nothing was removed.",
                     "Start the node, or run 'remove --keep-data'."
                 );
@@ -94,8 +92,7 @@ internal sealed class ClusterRemoval(CommandContext context)
         List<string> unmarked = [.. DirectoryOwnership.Unmarked(topology, states)];
         if (unmarked.Count > 0)
         {
-            throw new DeployException(
-                ExitCode.PreconditionMissing,
+            throw DeployException.PreconditionMissing(
                 $"The member's ownership marker is missing in {string.Join(", ", unmarked)}, so the data may not belong to this "
                     + "cluster. Nothing was removed.",
                 "If the data belongs to this cluster, run 'setup' first to mark it. Otherwise, omit --all-data."
