@@ -125,7 +125,7 @@ public sealed class RotationTests(DeployedCluster cluster)
     {
         using Process process = cluster.Swarm.Start(variant, [.. command, "--yes", "--break-lock", "--verbose"]);
         string said = "";
-        while (await process.StandardOutput.ReadLineAsync() is { } line && !line.Contains("] members: ", StringComparison.Ordinal))
+        while (await process.StandardOutput.ReadLineAsync() is { } line && !line.Contains("] step 1 of ", StringComparison.Ordinal))
             said += line + "\n";
         Task<string> rest = process.StandardOutput.ReadToEndAsync();
         if (await Task.WhenAny(rest, Task.Delay(after)) != rest)

@@ -51,7 +51,6 @@ public class LayerTests
                 "Proxies",
                 "Backups",
                 "Planning",
-                "Rollout",
                 "Workflows",
                 "Status",
                 "Cli",

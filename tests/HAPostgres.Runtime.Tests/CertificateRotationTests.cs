@@ -47,7 +47,7 @@ public class CertificateRotationTests
             watch.AssertNobodyDistrusted();
             Assert.Equal(s_pairs.Length * 2, answer.Strings("changed").Count());
             Assert.Equal(2, cluster.Patroni.Timeline);
-            Assert.Equal(Enumerable.Range(1, 9).Select(static n => $"step {n} of 9"), answer.StepNumbers);
+            Assert.Equal(Enumerable.Range(1, 13).Select(static n => $"step {n} of 13"), answer.StepNumbers);
             AssertSettled(cluster);
             Dictionary<string, string> after = Files(cluster);
             Assert.Equal(before.Keys, after.Keys);

@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using HAPostgres.Runtime.Commands.Setup;
 using HAPostgres.Runtime.Secrets;
+using HAPostgres.Runtime.Workflows.Setup;
 using Xunit;
 
 namespace HAPostgres.Runtime.Tests;

@@ -1,8 +1,8 @@
 using System.Text.RegularExpressions;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Commands;
-using HAPostgres.Runtime.Commands.Setup;
 using HAPostgres.Runtime.Planning;
+using HAPostgres.Runtime.Workflows.Setup;
 using HAPostgres.Testing;
 using Xunit;
 
@@ -12,7 +12,7 @@ namespace HAPostgres.Runtime.Tests;
 public class DueCertificateTests
 {
     [Theory, InlineData("pgbouncer", Effect.Restart, 1), InlineData("patroni", Effect.Switchover, 2)]
-    public void It_is_renewed_by_the_last_step_as_the_plan_says(string pair, Effect effect, int timeline) =>
+    public void It_is_renewed_before_the_rolling_update_as_the_plan_says(string pair, Effect effect, int timeline) =>
         VirtualTime.Run(async clock =>
         {
             using InMemoryCluster cluster = new(clock, "a", "b", "c");
@@ -25,7 +25,7 @@ public class DueCertificateTests
             (string planned, string done) = await cluster.PlanAndDeployAsync(InMemoryRun.Reloads, new());
 
             Assert.Equal(planned, done);
-            Assert.StartsWith($"renew certificates: {pair}.crt expires on ", done.Split('\n')[^1], StringComparison.Ordinal);
+            Assert.StartsWith($"renew certificates: {pair}.crt expires on ", done.Split('\n')[0], StringComparison.Ordinal);
             watch.AssertNobodyDistrusted();
             Assert.Equal(timeline, cluster.Patroni.Timeline);
             Assert.Equal(other, await File.ReadAllTextAsync($"{tls}/etcd.crt"));
@@ -36,7 +36,7 @@ public class DueCertificateTests
         });
 
     [Fact]
-    public void Progress_counts_it_as_the_plan_does_and_its_restarts_below_it() =>
+    public void The_renewal_and_its_restarts_are_steps_of_the_deployment() =>
         VirtualTime.Run(static async clock =>
         {
             using InMemoryCluster cluster = new(clock, "a", "b", "c");
@@ -46,7 +46,7 @@ public class DueCertificateTests
             CommandAnswer answer = await cluster.RunAsync(DeployCommand.Definition, "--yes");
 
             Assert.Equal(
-                ["step 1 of 2: apply settings", "step 2 of 2: renew certificates", "step 2.1 of 2.1: restart pgbouncer"],
+                ["step 1 of 3: renew certificates", "step 2 of 3: apply settings", "step 3 of 3: restart pgbouncer"],
                 Regex.Matches(answer.Said, @"step [\d.]+ of [\d.]+: \w+ \w+").Select(static m => m.Value)
             );
         });
@@ -83,7 +83,7 @@ public class DueCertificateTests
             string earlier = await File.ReadAllTextAsync(file);
             await cluster.RunAsync(CertsCommand.Definition, "renew", "pgbouncer", "--yes");
             await File.WriteAllTextAsync(file, earlier);
-            Assert.Empty((await PlanAsync(cluster)).Steps);
+            Assert.Empty((await PlanAsync(cluster)).Changes);
             cluster.Refuse("certificates");
             Assert.StartsWith("certificate expiration", Assert.Single((await PlanAsync(cluster)).Unseen), StringComparison.Ordinal);
         });
@@ -117,7 +117,7 @@ public class DueCertificateTests
                 await File.ReadAllTextAsync($"{tls}/pgbouncer.crt"),
                 TrustWatch.Mounted(cluster).First(static m => m.Service == "orders_pgbouncer").Files["pgbouncer.crt"]
             );
-            Assert.Empty((await PlanAsync(cluster)).Steps);
+            Assert.Empty((await PlanAsync(cluster)).Changes);
         });
 
     private static async Task<Plan> PlanAsync(InMemoryCluster cluster)

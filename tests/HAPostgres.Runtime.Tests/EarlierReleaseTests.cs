@@ -81,7 +81,7 @@ public class EarlierReleaseTests
     [Fact]
     public void Changes_that_nothing_compares_are_refused()
     {
-        PlanBasis basis = PlanExample.Snapshot(PlanExample.All);
+        ClusterState basis = PlanExample.Snapshot(PlanExample.All);
         ServiceSpec[] edited = PlanExample.All;
         PlanExample.Edit(edited[0], "image");
 

@@ -1,6 +1,7 @@
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Commands;
 using HAPostgres.Runtime.Output;
+using HAPostgres.Runtime.Workflows.Setup;
 using HAPostgres.Testing;
 using Xunit;
 
@@ -79,7 +80,7 @@ public class ImageContentsTests
                 Report = new Reporter(true, said, said, redirected: true),
             };
 
-            await SetupCommand.RunAsync(context, [], CancellationToken.None);
+            await ClusterSetup.RunAsync(context, [], CancellationToken.None);
 
             Assert.Contains(warning, $"{said}", StringComparison.Ordinal);
         });

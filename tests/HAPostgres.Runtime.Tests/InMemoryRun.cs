@@ -1,11 +1,13 @@
 using HAPostgres.Runtime.Cli;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Commands;
-using HAPostgres.Runtime.Planning;
 using HAPostgres.Runtime.Rollout;
 using HAPostgres.Runtime.Workflows;
+using HAPostgres.Runtime.Workflows.Deploy;
 using HAPostgres.Runtime.Workflows.Lifecycle;
 using HAPostgres.Runtime.Workflows.Removal;
+using HAPostgres.Runtime.Workflows.Rotation;
+using HAPostgres.Runtime.Workflows.Setup;
 using HAPostgres.Testing;
 using Xunit;
 
@@ -55,25 +57,31 @@ internal static class InMemoryRun
 
     /// <param name="map">Hosts of the manifest and the nodes that they are, where the names differ.</param>
     public static Task SetupAsync(this InMemoryCluster cluster, string manifest, params (string Host, string Node)[] map) =>
-        GuardedAsync(cluster, manifest, "setup", (context, cancel) => SetupCommand.RunAsync(Mapped(context, map), [], cancel), Never);
+        GuardedAsync(cluster, manifest, "setup", (context, cancel) => ClusterSetup.RunAsync(Mapped(context, map), [], cancel), Never);
 
     public static Task SetupUntilAsync(this InMemoryCluster cluster, string manifest, CancellationToken cancel) =>
-        GuardedAsync(cluster, manifest, "setup", static (context, token) => SetupCommand.RunAsync(context, [], token), cancel);
+        GuardedAsync(cluster, manifest, "setup", static (context, token) => ClusterSetup.RunAsync(context, [], token), cancel);
 
     public static Task RotateUntilAsync(this InMemoryCluster cluster, string[] names, CancellationToken cancel) =>
-        GuardedAsync(cluster, cluster.Manifest, "secrets", (context, token) => SecretsCommand.RunAsync(context, names, token), cancel);
+        GuardedAsync(
+            cluster,
+            cluster.Manifest,
+            "secrets",
+            (context, token) => SecretsCommand.RotateAsync(context, new PasswordRotation(context, names), token),
+            cancel
+        );
 
     public static Task RenewUntilAsync(this InMemoryCluster cluster, CancellationToken cancel) =>
-        GuardedAsync(cluster, cluster.Manifest, "certs", static (context, token) => RenewCommand.RunAsync(context, [], token), cancel);
-
-    public static Task RotateAuthorityUntilAsync(this InMemoryCluster cluster, CancellationToken cancel) =>
         GuardedAsync(
             cluster,
             cluster.Manifest,
             "certs",
-            static (context, token) => RotateAuthorityCommand.RunAsync(context, token),
+            static (context, token) => SecretsCommand.RotateAsync(context, new CertificateRenewal(context, []), token),
             cancel
         );
+
+    public static Task RotateAuthorityUntilAsync(this InMemoryCluster cluster, CancellationToken cancel) =>
+        GuardedAsync(cluster, cluster.Manifest, "certs", static (context, token) => CertsCommand.RotateCaAsync(context, token), cancel);
 
     public static Task StopUntilAsync(this InMemoryCluster cluster, CancellationToken cancel) =>
         GuardedAsync(
@@ -110,14 +118,14 @@ internal static class InMemoryRun
     )
     {
         string planned = "";
-        IReadOnlyList<RolloutStep> done = [];
+        IReadOnlyList<Step> done = [];
         await GuardedAsync(
             cluster,
             manifest,
             "deploy",
             async (context, cancel) =>
             {
-                planned = string.Join('\n', (await PlanCommand.MakeAsync(context, cancel)).Steps);
+                planned = string.Join('\n', (await Deployment.PreviewAsync(context, cancel)).Steps);
                 done = await DeployCommand.RunAsync(context, options, cancel);
             },
             Never

@@ -1,6 +1,6 @@
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Commands;
-using HAPostgres.Runtime.Commands.Setup;
+using HAPostgres.Runtime.Workflows.Setup;
 using HAPostgres.Testing;
 using Xunit;
 

@@ -48,7 +48,7 @@ public class ObjectChangesTests
     [Fact]
     public void Roles_and_databases_that_could_not_be_read_are_no_unchanged_ones()
     {
-        PlanBasis basis = With(Observation.NotSeen<DeclaredObjects>("no leader"));
+        ClusterState basis = With(Observation.NotSeen<DeclaredObjects>("no leader"));
 
         Assert.Empty(ObjectChanges.Of(Example.Topology, basis));
         Assert.Contains("roles and databases: no leader", basis.Unseen);
@@ -73,10 +73,10 @@ public class ObjectChangesTests
         );
     }
 
-    private static PlanBasis With(Observation<DeclaredObjects> objects)
+    private static ClusterState With(Observation<DeclaredObjects> objects)
     {
-        PlanBasis basis = Snapshot();
-        return basis with { State = basis.State with { Objects = objects } };
+        ClusterState basis = Snapshot();
+        return basis with { Objects = objects };
     }
 
     private static ClusterTopology Topology(string postgres) =>

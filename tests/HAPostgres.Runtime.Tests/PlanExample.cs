@@ -76,10 +76,12 @@ internal static class PlanExample
                 .AsObject(),
         };
 
-    public static PlanBasis Snapshot(params ServiceSpec[] services) =>
-        new()
+    public static ClusterState Snapshot(params ServiceSpec[] services) => Snapshot(services, Running());
+
+    public static ClusterState Snapshot(ServiceSpec[] services, ClusterState cluster) =>
+        cluster with
         {
-            Services = services,
+            Specs = services,
             Networks = new[]
             {
                 new NetworkResponse
@@ -93,12 +95,6 @@ internal static class PlanExample
             StackConfigs = new HashSet<string> { "orders_boot_1" },
             Configs = new HashSet<string> { "orders_boot_1" },
             Secrets = new HashSet<string> { "orders_ca" },
-            State = Seeing(Running()),
-        };
-
-    public static ClusterState Seeing(ClusterState cluster) =>
-        cluster with
-        {
             Nodes = [.. Example.Topology.Hosts.Select(static h => Node(h.Name))],
         };
 
@@ -148,7 +144,7 @@ internal static class PlanExample
 
     public static ServiceSpec[] All => [Service("etcd-a"), Service("patroni-a"), Service("patroni-b"), Service("haproxy")];
 
-    public static Plan Make(DesiredState desired, PlanBasis snapshot) => Planner.Make(Example.Topology, desired, snapshot);
+    public static Plan Make(DesiredState desired, ClusterState snapshot) => Planner.Make(Example.Topology, desired, snapshot);
 
     public static void Edit(ServiceSpec spec, string what)
     {

@@ -18,12 +18,11 @@ public class PlannerTests
     {
         Plan plan = Make(
             Desired(All),
-            Snapshot() with
+            Snapshot([], new()) with
             {
                 Networks = new Dictionary<string, NetworkResponse>(),
                 StackConfigs = new HashSet<string>(),
                 Configs = new HashSet<string>(),
-                State = Seeing(new()),
             }
         );
         Assert.All(plan.Changes, static c => Assert.True(c.Creates));
@@ -105,7 +104,7 @@ public class PlannerTests
     [InlineData("patroni ttl", "60", "reload")]
     public void A_setting_is_named_with_its_effect(string name, string value, string effect)
     {
-        PlanBasis snapshot = Snapshot(All);
+        ClusterState snapshot = Snapshot(All);
         DesiredState desired = Desired(All);
         if (name == "patroni ttl")
             desired.Dynamic["ttl"] = JsonNode.Parse(value);
@@ -159,25 +158,22 @@ public class PlannerTests
     [Fact]
     public void A_missing_secret_a_missing_label_and_an_extra_network_are_each_named()
     {
-        PlanBasis whole = Snapshot(All);
+        ClusterState whole = Snapshot(All);
         Assert.Equal((Subject.Secret, "orders_ca"), Named(whole with { Secrets = new HashSet<string>() }));
         Assert.Equal(
             (Subject.NodeLabel, $"{Example.Topology.LabelPrefix}patroni=a"),
             Named(
                 whole with
                 {
-                    State = whole.State with
-                    {
-                        Nodes =
-                        [
-                            .. whole.State.Nodes.Select(static n =>
-                            {
-                                if (n.Id == "a")
-                                    n.Labels.Remove(Example.Topology.LabelPrefix + "patroni");
-                                return n;
-                            }),
-                        ],
-                    },
+                    Nodes =
+                    [
+                        .. whole.Nodes.Select(static n =>
+                        {
+                            if (n.Id == "a")
+                                n.Labels.Remove(Example.Topology.LabelPrefix + "patroni");
+                            return n;
+                        }),
+                    ],
                 }
             )
         );
@@ -192,7 +188,7 @@ public class PlannerTests
             Named(Snapshot(All) with { Networks = whole.Networks.Values.Append(extra).ToDictionary(static n => n.Name!) })
         );
 
-        static (Subject, string) Named(PlanBasis snapshot)
+        static (Subject, string) Named(ClusterState snapshot)
         {
             Change change = Assert.Single(Make(Desired(All), snapshot).Changes);
             return (change.Subject, change.Name);
@@ -206,7 +202,7 @@ public class PlannerTests
     {
         DesiredState desired = Desired(All);
         NetworksCreateParameters wanted = new() { Name = "orders_new", IPAM = Addresses(subnet) };
-        PlanBasis snapshot = Snapshot(All);
+        ClusterState snapshot = Snapshot(All);
         NetworkResponse[] others =
         [
             new() { Name = "six", IPAM = Addresses("fd00::/64") },

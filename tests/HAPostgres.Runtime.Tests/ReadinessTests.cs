@@ -3,7 +3,7 @@ using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Etcd;
 using HAPostgres.Runtime.Planning;
 using HAPostgres.Runtime.Proxies;
-using HAPostgres.Runtime.Rollout;
+using HAPostgres.Runtime.Workflows.Deploy;
 using Xunit;
 
 namespace HAPostgres.Runtime.Tests;

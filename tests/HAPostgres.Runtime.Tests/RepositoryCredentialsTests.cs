@@ -1,6 +1,6 @@
-using HAPostgres.Runtime.Commands.Setup;
 using HAPostgres.Runtime.Hosts;
 using HAPostgres.Runtime.Secrets;
+using HAPostgres.Runtime.Workflows.Setup;
 using Xunit;
 
 namespace HAPostgres.Runtime.Tests;

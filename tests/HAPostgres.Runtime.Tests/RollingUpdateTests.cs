@@ -4,8 +4,8 @@ using Docker.DotNet.Models;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Planning;
 using HAPostgres.Runtime.Postgres;
-using HAPostgres.Runtime.Rollout;
 using HAPostgres.Runtime.Swarm;
+using HAPostgres.Runtime.Workflows.Deploy;
 using Xunit;
 
 namespace HAPostgres.Runtime.Tests;

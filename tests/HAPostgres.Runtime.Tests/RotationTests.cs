@@ -55,7 +55,7 @@ public class RotationTests
             Assert.All(RolePassword.Own(Topology(cluster)), r => Assert.NotEqual(before[r.Role], cluster.Roles.Passwords[r.Role]));
             Assert.Equal(before["shop"], cluster.Roles.Passwords["shop"]);
             Assert.Equal(2, cluster.Patroni.Timeline);
-            Assert.Equal(Enumerable.Range(1, 5).Select(static n => $"step {n} of 5"), answer.StepNumbers);
+            Assert.Equal(Enumerable.Range(1, 14).Select(static n => $"step {n} of 14"), answer.StepNumbers);
             AssertSettled(cluster, s_own.Length);
             // The next deployment finds nothing to do.
             List<string> changes = cluster.Record();
@@ -265,7 +265,7 @@ public class RotationTests
                 """{ "name": "orders", "hosts": ["a", "b", "c"], "backup": { "repositories": [{ "s3": { "bucket": "orders", "endpoint": "s3.example" } }] } }"""
             )
             .Topology;
-        DeployException refused = Assert.Throws<DeployException>(() => Commands.Rotation.PasswordChoice.Of(topology, [name]));
+        DeployException refused = Assert.Throws<DeployException>(() => Workflows.Rotation.PasswordChoice.Of(topology, [name]));
         Assert.Equal(ExitCode.BadUsage, refused.ExitCode);
         Assert.Contains(words, refused.Message, StringComparison.Ordinal);
         Assert.NotEmpty(refused.Remedy);
@@ -287,7 +287,11 @@ public class RotationTests
             using InMemoryCluster cluster = await CommandRun.UpAsync(clock, Manifest);
             await new Interruption(60, Killed: true).RunAsync(cluster, cancel => cluster.RotateUntilAsync([], cancel));
             DeployException refused = await Assert.ThrowsAsync<DeployException>(() => cluster.DeployAsync(Manifest));
-            Assert.Contains("'secrets rotate'", refused.Message, StringComparison.Ordinal);
+            Assert.Contains("'secrets rotate'", refused.Remedy, StringComparison.Ordinal);
+            // Earlier releases kept no journal.
+            using CommandContext context = cluster.Open(Manifest);
+            await UnfinishedOperation.Journal(context).ChangeAsync(static _ => [], CancellationToken.None);
+            await cluster.RefusesAsync(ExitCode.Failed, "'secrets rotate'", DeployCommand.Definition, "--yes");
             string unfinished = File.ReadAllText(Env(cluster).Path);
             File.WriteAllLines(Env(cluster).Path, unfinished.Split('\n').Where(static l => !l.Contains("_NEXT", StringComparison.Ordinal)));
             await cluster.RefusesAsync(ExitCode.PreconditionMissing, "another machine", SecretsCommand.Definition, "rotate", "--yes");

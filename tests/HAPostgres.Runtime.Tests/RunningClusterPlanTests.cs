@@ -64,14 +64,12 @@ public class RunningClusterPlanTests
     [Fact]
     public void A_member_that_waits_for_its_restart_is_a_change()
     {
-        PlanBasis snapshot = Snapshot(All) with
-        {
-            State = Seeing(
-                Running(
-                    Members.Replace("\"state\": \"running\"", "\"state\": \"running\", \"pending_restart\": true", StringComparison.Ordinal)
-                )
-            ),
-        };
+        ClusterState snapshot = Snapshot(
+            All,
+            Running(
+                Members.Replace("\"state\": \"running\"", "\"state\": \"running\", \"pending_restart\": true", StringComparison.Ordinal)
+            )
+        );
         Assert.Equal(Effect.Switchover, Assert.Single(Make(Desired(All), snapshot).Changes).Effect);
     }
 
@@ -84,10 +82,9 @@ public class RunningClusterPlanTests
         Edit(there[3], "environment A");
         JsonObject configuration = Desired().Dynamic;
         configuration["ttl"] = 60;
-        PlanBasis snapshot = Snapshot(there) with
+        ClusterState snapshot = Snapshot(there, Running(configuration: configuration)) with
         {
             LastRecord = new(1, Desired(All), Done: true, Rollback: false),
-            State = Seeing(Running(configuration: configuration)),
         };
         Assert.Equal(
             [("orders_haproxy", true), ("orders_patroni-b", false), ("patroni ttl", true)],
@@ -103,9 +100,7 @@ public class RunningClusterPlanTests
             ["work_mem"] = new("integer", "kB", "65536", false, false, true),
             ["ttl"] = new("integer", null, "1", false, false, false),
         };
-        Change change = Assert.Single(
-            Make(Desired(All), Snapshot(All) with { State = Seeing(Running(settings: ("patroni-b", settings))) }).Changes
-        );
+        Change change = Assert.Single(Make(Desired(All), Snapshot(All, Running(settings: ("patroni-b", settings)))).Changes);
         Assert.Equal(
             ("work_mem", "by ALTER SYSTEM on patroni-b", Effect.Reload, true),
             (change.Name, change.What, change.Effect, change.ByHand)
@@ -156,7 +151,7 @@ public class RunningClusterPlanTests
         };
         ServiceSpec[] wanted = All;
         Edit(wanted[2], "image");
-        Plan plan = Make(Desired(wanted), Snapshot(All) with { State = Seeing(hidden) });
+        Plan plan = Make(Desired(wanted), Snapshot(All, hidden));
 
         Assert.Equal(
             ["Patroni's dynamic configuration: x", "Patroni members: y", "member settings: z", "etcd members: q", "roles and databases: r"],

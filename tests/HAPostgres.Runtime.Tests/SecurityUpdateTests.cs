@@ -1,6 +1,7 @@
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Commands;
 using HAPostgres.Runtime.Output;
+using HAPostgres.Runtime.Workflows.Setup;
 using HAPostgres.Testing;
 using Xunit;
 
@@ -60,7 +61,7 @@ public class SecurityUpdateTests
         {
             Report = new Reporter(json: true, setup, setup, redirected: true),
         };
-        await SetupCommand.RunAsync(context, [], CancellationToken.None);
+        await ClusterSetup.RunAsync(context, [], CancellationToken.None);
         return
         [
             $"{setup}",

@@ -1,8 +1,8 @@
 using Docker.DotNet.Models;
 using HAPostgres.Runtime.Hosts;
-using HAPostgres.Runtime.Rollout;
 using HAPostgres.Runtime.Secrets;
 using HAPostgres.Runtime.Swarm;
+using HAPostgres.Runtime.Workflows.Deploy;
 using Xunit;
 
 namespace HAPostgres.Runtime.Tests;

@@ -1,9 +1,9 @@
 using System.Text.Json.Nodes;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Commands;
-using HAPostgres.Runtime.Commands.Setup;
 using HAPostgres.Runtime.Postgres;
 using HAPostgres.Runtime.Secrets;
+using HAPostgres.Runtime.Workflows.Setup;
 using HAPostgres.Testing;
 using Xunit;
 
@@ -38,12 +38,17 @@ public class StandbyCommandTests
     /// <summary>
     /// The other cluster changed the passwords of its roles: with the data they are this cluster's, whose members have the earlier ones.
     /// </summary>
-    [Fact]
-    public void It_takes_over_the_passwords_that_the_other_cluster_has_changed() =>
-        VirtualTime.Run(static async clock =>
+    [Theory, InlineData(false), InlineData(true)]
+    public void It_takes_over_the_passwords_that_the_other_cluster_has_changed(bool deploying) =>
+        VirtualTime.Run(async clock =>
         {
             using InMemoryCluster cluster = await UpAsync(clock);
-            using CommandContext context = cluster.Open(Manifest);
+            if (deploying)
+                await cluster.InterruptAsync(
+                    Manifest[..^1] + """, "patroni": { "resources": { "limits": { "cpus": 3 } } } }""",
+                    "update orders-dr_patroni-b"
+                );
+            using CommandContext context = cluster.Open(cluster.Manifest);
             Dictionary<string, string> changed = RolePassword
                 .Own(context.Topology)
                 .ToDictionary(
@@ -69,7 +74,7 @@ public class StandbyCommandTests
             Assert.All(changed.Keys, k => Assert.Null(context.ReadEnv()[EnvFile.NextOf(k)]));
             Assert.True(cluster.Patroni.IsStandby);
             changes.Clear();
-            await cluster.DeployAsync(Manifest);
+            await cluster.DeployAsync(cluster.Manifest);
             Assert.DoesNotContain(changes, static c => c.StartsWith("update orders-dr_", StringComparison.Ordinal));
         });
 

@@ -11,6 +11,7 @@ internal sealed class InMemoryMember(string task)
     /// <summary>Settings of the example that PostgreSQL takes only when it starts (pg_settings, context postmaster).</summary>
     private static readonly HashSet<string> s_restarts =
     [
+        "custom.memory",
         "archive_mode",
         "hot_standby",
         "max_connections",

@@ -8,6 +8,7 @@ using HAPostgres.Runtime.Planning;
 using HAPostgres.Runtime.Rollout;
 using HAPostgres.Runtime.Status;
 using HAPostgres.Runtime.Switchovers;
+using HAPostgres.Runtime.Workflows.Setup;
 
 namespace HAPostgres.Runtime.Client;
 
@@ -70,7 +71,7 @@ public sealed class ClusterClient : IDisposable
             SetupCommand.Definition,
             async token =>
             {
-                await SetupCommand.RunAsync(Context, [], token);
+                await ClusterSetup.RunAsync(Context, [], token);
                 return ExitCode.Success;
             },
             cancel

@@ -50,6 +50,13 @@ internal sealed record CommandContext(
     public CommandContext With(ClusterTopology topology) =>
         new(topology, Artifacts, Secrets, Swarm, Report, Options) { Jobs = Jobs, Credentials = [.. Credentials, .. topology.Secrets] };
 
+    /// <summary>Makes the observer use the passwords and the CA that the secrets directory has now.</summary>
+    public void ReloadSecrets()
+    {
+        _observer?.Dispose();
+        _observer = null;
+    }
+
     public void Dispose()
     {
         _observer?.Dispose();

@@ -15,7 +15,4 @@ internal sealed record RunOptions : ClusterOptions
     public bool Json { get; init; }
 
     public bool Verbose { get; init; }
-
-    /// <summary>The number of the deployment's step that this work is, whose own steps are then 5.1, 5.2 and so on.</summary>
-    public int? WithinStep { get; init; }
 }

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Globalization;
 using HAPostgres.Runtime.Cli;
 using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Workflows.Rotation;
 
 namespace HAPostgres.Runtime.Commands;
 
@@ -34,8 +35,8 @@ internal static class CertsCommand
             static (context, parsed, cancel) =>
                 (parsed.GetValue(s_action), parsed.GetValue(s_names) ?? []) switch
                 {
-                    (Renew, var names) => RenewCommand.RunAsync(context, names, cancel),
-                    (RotateAuthority, []) => RotateAuthorityCommand.RunAsync(context, cancel),
+                    (Renew, var names) => SecretsCommand.RotateAsync(context, new CertificateRenewal(context, names), cancel),
+                    (RotateAuthority, []) => RotateCaAsync(context, cancel),
                     (RotateAuthority, _) => throw new DeployException(
                         ExitCode.BadUsage,
                         "'certs rotate-ca' reissues all certificates and does not accept names.",
@@ -45,8 +46,12 @@ internal static class CertsCommand
                 }
         )
         {
-            Guard = new(true, InMaintenance.Refused, false, "Patroni would not start PostgreSQL on a restarted member"),
+            Guard = new(true, InMaintenance.Refused, false, "Patroni would not start PostgreSQL on a restarted member")
+            {
+                Operation = OperationKind.Rotation,
+            },
             Arguments = [s_action, s_names],
+            Options = [GuardOptions.DryRun],
             LesserGuard = static parsed => parsed.GetValue(s_action) is null ? CommandGuard.Reads : null,
             Examples =
             [
@@ -56,6 +61,43 @@ internal static class CertsCommand
                 "certs rotate-ca                      rotate the CA",
             ],
         };
+
+    public static Task<ExitCode> RotateCaAsync(CommandContext context, CancellationToken cancel)
+    {
+        CaRotation rotation = new(context);
+        return OperationOutput.RunAsync(context, rotation, _ => CaResult(context, rotation), cancel);
+    }
+
+    private static (string, string, object) CaResult(CommandContext context, CaRotation rotation)
+    {
+        Authorities trusted = Authorities.ReadLocal(context);
+        bool ended = trusted.Count == 1;
+        var json = new
+        {
+            Ended = ended,
+            Authority = trusted.Path,
+            Services = ended ? [] : rotation.Clients.Select(static c => c.Service),
+        };
+        if (ended)
+            return (
+                "CA",
+                "the rotation is complete, and only the new CA is trusted. Clients that trust both CAs need no change. Give "
+                    + $"{trusted.Path} to new clients, and store ca.key securely.",
+                json
+            );
+        context.Report.Good("CA", "the cluster now trusts both the old and the new CA, and still uses certificates from the old CA");
+        string[] holders =
+        [
+            "every application, as its root certificate",
+            .. context.Topology.Monitoring is { Prometheus: null } ? ["Prometheus, next to prometheus.yml"] : Array.Empty<string>(),
+            "other operators and pipelines, with the rest of the secrets directory",
+        ];
+        foreach (string holder in holders)
+            context.Report.Line("copy", $"{trusted.Path} to {holder}");
+        foreach ((_, string command) in rotation.Clients)
+            context.Report.Line("run", command);
+        return ("then", "run 'certs rotate-ca' again to reissue all certificates and stop trusting the old CA", json);
+    }
 
     public static async Task<ExitCode> RunAsync(CommandContext context, CancellationToken cancel)
     {

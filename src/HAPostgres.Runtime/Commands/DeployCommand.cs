@@ -1,16 +1,12 @@
 using System.CommandLine;
-using Docker.DotNet.Models;
 using HAPostgres.Runtime.Cli;
 using HAPostgres.Runtime.Cluster;
-using HAPostgres.Runtime.Commands.Rotation;
-using HAPostgres.Runtime.Commands.Setup;
-using HAPostgres.Runtime.Hosts;
 using HAPostgres.Runtime.Membership;
 using HAPostgres.Runtime.Output;
-using HAPostgres.Runtime.Patroni;
 using HAPostgres.Runtime.Planning;
 using HAPostgres.Runtime.Rollout;
-using HAPostgres.Runtime.Swarm;
+using HAPostgres.Runtime.Workflows;
+using HAPostgres.Runtime.Workflows.Deploy;
 
 namespace HAPostgres.Runtime.Commands;
 
@@ -66,15 +62,18 @@ internal static class DeployCommand
                 + "poolers. Stops if a service does not become healthy.",
             static async (context, parsed, cancel) =>
             {
-                IReadOnlyList<RolloutStep> steps = await RunAsync(context, Read(parsed, s_confirm), cancel);
-                context.Report.Json(new { Cluster = context.Topology.Name, Steps = PlanJson.Steps(steps) });
-                return ExitCode.Success;
+                DeployOptions options = Read(parsed, s_confirm);
+                using DeployWorkflow workflow = new(context, options);
+                return await OperationOutput.RunAsync(context, workflow, done => Result(context, options, done.State.Plan), cancel);
             }
         )
         {
-            Guard = new(true, InMaintenance.RefusedWhenSeen, false, "Patroni would not start PostgreSQL on a restarted member"),
+            Guard = new(true, InMaintenance.RefusedWhenSeen, false, "Patroni would not start PostgreSQL on a restarted member")
+            {
+                Operation = OperationKind.Deploy,
+            },
             NeedsStack = true,
-            Options = [RemoveMembers, DeleteData, s_drop, s_confirm, s_rollback, s_unchecked],
+            Options = [RemoveMembers, DeleteData, s_drop, s_confirm, s_rollback, s_unchecked, GuardOptions.DryRun],
             Examples =
             [
                 "deploy                               deploy and wait until the cluster is ready",
@@ -106,234 +105,21 @@ internal static class DeployCommand
             Unchecked = parsed.GetValue(s_unchecked),
         };
 
-    private const int LogLines = 20;
-
-    /// <returns>The steps that were taken.</returns>
-    public static async Task<IReadOnlyList<RolloutStep>> RunAsync(CommandContext context, DeployOptions options, CancellationToken cancel)
+    /// <summary>Deploys as part of another command, without a JSON document.</summary>
+    /// <returns>The steps that were executed.</returns>
+    public static async Task<IReadOnlyList<Step>> RunAsync(CommandContext context, DeployOptions options, CancellationToken cancel)
     {
-        // Without what it logs in with it could see nothing, and begins with nothing.
-        _ = context.Observer;
-        // A rollback is checked against what it returns to.
-        if (!options.Rollback)
-            await CheckAsync(context, cancel);
-        try
-        {
-            if (options.Rollback)
-            {
-                DesiredState previous = await PreviousAsync(context, new DeploymentHistory(context), cancel);
-                // With the topology of that deployment: its ports, timings, members and rules, not those that the program was compiled
-                // with.
-                IList<SwarmConfig> configs = await context.Swarm.Api.Configs.ListConfigsAsync(cancel);
-                using CommandContext back = context.With(DeployedTopologies.Of(previous, context.Topology, configs));
-                await CheckAsync(back, cancel);
-                return await DeployAsync(back, previous, options, cancel);
-            }
-            return await DeployAsync(context, DesiredState.Of(context.Topology, context.Swarm.SwarmId), options, cancel);
-        }
-        catch (OperationCanceledException) when (cancel.IsCancellationRequested)
-        {
-            context.Report.Warn(
-                "interrupted",
-                "completed steps are kept, and Swarm continues to start the services that were created. Run 'deploy' to finish or "
-                    + "'deploy --rollback' to revert."
-            );
-            throw;
-        }
+        using DeployWorkflow workflow = new(context, options);
+        Outcome<Deployment> outcome = await new WorkflowRunner(context).RunAsync(workflow, cancel);
+        (string subject, string text, _) = Result(context, options, outcome.State.Plan);
+        context.Report.Good(subject, text);
+        return outcome.Steps;
     }
 
-    private static Task CheckAsync(CommandContext context, CancellationToken cancel) =>
-        context.Report.StepAsync("check", "Checking prerequisites", () => Preconditions.CheckAsync(context, cancel));
-
-    private static async Task<IReadOnlyList<RolloutStep>> DeployAsync(
-        CommandContext context,
-        DesiredState desired,
-        DeployOptions options,
-        CancellationToken cancel
-    )
-    {
-        DeploymentHistory records = new(context);
-        PlanBasisReader reader = new(context);
-        Leadership? leadership = await LeadershipAsync(context, cancel);
-        PlanBasis before = await context.Report.StepAsync(
-            "plan",
-            "Comparing the cluster with the desired state",
-            () => reader.ReadAsync(cancel)
-        );
-        before = options.Rollback ? before with { KeepsObjects = true } : await DueCertificates.AddToAsync(context, before, cancel);
-        desired = desired.WithHostNames(context.Topology, before.State.Nodes);
-        Plan plan = Planner.Make(context.Topology, desired, before);
-        PlanText.Write(context.Report, plan);
-        Refuse(plan, options);
-        if (plan.Blockers.Any(static b => b.Flag == Blocker.Unchecked))
-            context.Report.ConfirmTyped(
-                "The deployed cluster could not be fully compared with the manifest. Unchecked changes to members, data "
-                    + "directories, versions or extensions can cause data loss.",
-                context.Topology.Name,
-                options.Data.Typed.FirstOrDefault(t => t.Trim() == context.Topology.Name)
-            );
-        if (leadership is Leadership.Led && before.State is { IsAsked: true, UnseenForOrder: { Count: > 0 } unseen })
-            throw new DeployException(
-                ExitCode.Failed,
-                $"Part of the cluster state could not be read: {string.Join("; ", unseen)}. Nothing was changed.",
-                "Run 'status' and 'doctor' to find the cause. Then run 'deploy' again."
-            );
-        MemberRemoval removal = new(context, options.Data);
-        if (options.RemoveMembers)
-            await removal.ConfirmAsync(cancel);
-        ObjectRemoval? dropped = options.Drop ? await ObjectRemoval.ConfirmAsync(context, options.Data.Typed, cancel) : null;
-        if (!plan.IsEmpty && before.Services.Count > 0)
-            context.Report.Confirm(
-                options.Rollback ? "Roll back to the previous deployment?" : "Apply these changes?",
-                context.Options.Yes
-            );
-        if (NewImages.IsNeeded(plan))
-            await context.Report.StepAsync("images", "Pulling missing images", () => NewImages.BringAsync(context, cancel));
-        // What a rollback returns to has run.
-        if (NewImages.IsNeeded(plan) && !options.Rollback)
-            await context.Report.StepAsync("check images", "Checking images", () => NewImages.CheckAsync(context, plan, cancel));
-        await MonitoringPasswords.CreateMissingAsync(context, cancel);
-        DeploymentRecord record = await records.BeginAsync(desired, options.Rollback, cancel);
-        TaskWatch watch = await TaskWatch.BeginAsync(context, desired, cancel);
-        ReadinessWatch readiness = new(context, desired, watch);
-        StackApplier applier = new(context);
-        RollingUpdate update = new(context, desired, applier, readiness, removal, options);
-        try
-        {
-            if (!plan.IsEmpty)
-                await context.Report.StepAsync("apply", () => update.RunAsync(before, cancel));
-            await context.Report.StepAsync("wait", "Waiting for the cluster to be ready", () => readiness.WaitAsync(cancel));
-            await update.FinishAsync(before, cancel);
-        }
-        catch (ServiceFailure failure)
-        {
-            if (failure.Service is { } service)
-                await ShowLogAsync(context, watch, service, cancel);
-            throw failure.ToDeployException(
-                before.Services.Count > 0
-                    ? " The remaining steps were not applied. Run 'deploy --rollback' to return to the previous deployment."
-                    : ""
-            );
-        }
-        if (dropped is not null)
-            await context.Report.StepAsync("drop", "Dropping roles and databases", () => dropped.RunAsync(cancel));
-        await records.CompleteAsync(record, cancel);
-        await applier.RemoveUnusedAsync(Planner.Unused(context.Topology, desired, await reader.ReadSwarmAsync(cancel)), cancel);
-        await EarlierSecrets.RemoveAsync(context, cancel);
-        if (update.Next is { Kind: RolloutStepKind.Renew } renewal)
-        {
-            update.Begin(renewal);
-            await DueCertificates.RenewAsync(context, renewal, update.Taken.Count, cancel);
-        }
-        await WarnOfCertificatesAsync(context, cancel);
-        context.Report.Good(
+    private static (string, string, object) Result(CommandContext context, DeployOptions options, Plan plan) =>
+        (
             options.Rollback ? "rolled back" : "deployed",
-            $"{context.Topology.Name} is ready ({(plan.IsEmpty ? "no changes" : Plural.Of(plan.Changes.Count, "change"))})"
+            $"{context.Topology.Name} is ready ({(plan.IsEmpty ? "no changes" : Plural.Of(plan.Changes.Count, "change"))})",
+            new object()
         );
-        return update.Taken;
-    }
-
-    private static async Task WarnOfCertificatesAsync(CommandContext context, CancellationToken cancel)
-    {
-        if (
-            (await Observation.OfAsync(() => CertificateProbe.ReadAsync(context, cancel), cancel)).IsSeen(
-                out IReadOnlyList<ClusterCertificate>? certificates,
-                out string? unseen
-            )
-        )
-            CertificateProbe.Warn(context.Report, context.Topology, certificates);
-        else
-            context.Report.Warn("certificates", $"could not check certificate expiration: {unseen}");
-    }
-
-    private static async Task<DesiredState> PreviousAsync(CommandContext context, DeploymentHistory records, CancellationToken cancel)
-    {
-        IReadOnlyList<DeploymentRecord> all = await records.ListAsync(cancel);
-        DesiredState previous =
-            RollbackTarget.Of(all)
-            ?? throw new DeployException(
-                ExitCode.Failed,
-                "There is no previous deployment to roll back to. Either this is the first deployment, or services such as members "
-                    + "or exporters have been added or removed.",
-                "Build the previous manifest and run 'deploy'."
-            );
-        // Members come and go by a protocol of their own, and the way back needs the earlier manifest.
-        HashSet<string> now = [.. all[^1].State.Services.Select(static s => s.Name!)];
-        if (previous.Services.Select(static s => s.Name!).FirstOrDefault(s => !now.Contains(s)) is { } gone)
-            throw new DeployException(
-                ExitCode.Failed,
-                $"{gone} was removed from {context.Topology.Name} after the previous deployment, and a rollback cannot add members.",
-                "Build the previous manifest and run 'deploy'."
-            );
-        if (now.FirstOrDefault(s => previous.Services.All(p => p.Name != s)) is { } added)
-            throw new DeployException(
-                ExitCode.Failed,
-                $"{added} was added to {context.Topology.Name} after the previous deployment, and a rollback cannot remove members.",
-                "Build the previous manifest and run 'deploy --remove-members'."
-            );
-        return previous;
-    }
-
-    /// <summary>Members that nobody sees may serve: what could take them down together does not even begin.</summary>
-    /// <returns>Null where no member was deployed yet.</returns>
-    private static async Task<Leadership?> LeadershipAsync(CommandContext context, CancellationToken cancel)
-    {
-        if (
-            (await context.Swarm.ServicesAsync(context.Topology.Name, cancel)).All(s =>
-                ServiceKinds.Of(context.Topology, s.Spec!.Name!) != ServiceKind.Patroni
-            )
-        )
-            return null;
-        Leadership leadership = await context.Report.StepAsync("leader", "Finding the leader", () => Leadership.WaitAsync(context, cancel));
-        return leadership is Leadership.NotSeen notSeen
-            ? throw await Leadership.NotSeenAsync(context, notSeen, "Nothing was changed", cancel)
-            : leadership;
-    }
-
-    private static void Refuse(Plan plan, DeployOptions options)
-    {
-        List<Blocker> blockers = [.. plan.Blockers.Where(b => !options.Permits(b))];
-        if (blockers.Count > 0)
-            throw new DeployException(
-                ExitCode.Failed,
-                string.Join(Environment.NewLine, blockers.Select(static b => b.Text)),
-                "Nothing was changed."
-            );
-    }
-
-    // Of the task that failed: its service's log begins with tasks of earlier deployments.
-    private static async Task ShowLogAsync(CommandContext context, TaskWatch watch, string service, CancellationToken cancel)
-    {
-        if (
-            !(await Observation.OfAsync(() => watch.SuspectAsync(service, cancel), cancel)).IsSeen(
-                out TaskResponse? suspect,
-                out string? unseen
-            )
-        )
-        {
-            context.Report.Bad(service, $"its tasks could not be read: {unseen}");
-            return;
-        }
-        if (suspect is not { ID: { } task })
-        {
-            context.Report.Bad(service, "no log is available because no task has a container");
-            return;
-        }
-        string which = $"task {task} ({TaskFailure.Describe(suspect)})";
-        if (
-            !(await TaskLog.LastLinesAsync(context.Swarm, service, task, LogLines, cancel)).IsSeen(
-                out IReadOnlyList<string>? lines,
-                out string? reason
-            )
-        )
-        {
-            context.Report.Bad(service, $"the log of {which} could not be read: {reason}");
-            return;
-        }
-        context.Report.Bad(
-            service,
-            lines.Count == 0 ? $"{which} wrote no log" : $"the last {Plural.Of(lines.Count, "log line")} of {which}:"
-        );
-        foreach (string line in lines)
-            context.Report.Line("log", line);
-    }
 }

@@ -1,8 +1,8 @@
 using HAPostgres.Runtime.Cli;
 using HAPostgres.Runtime.Cluster;
-using HAPostgres.Runtime.Commands.Rotation;
-using HAPostgres.Runtime.Hosts;
 using HAPostgres.Runtime.Planning;
+using HAPostgres.Runtime.Workflows;
+using HAPostgres.Runtime.Workflows.Deploy;
 
 namespace HAPostgres.Runtime.Commands;
 
@@ -29,38 +29,18 @@ internal static class PlanCommand
 
     public static async Task<ExitCode> RunAsync(CommandContext context, CancellationToken cancel)
     {
-        Plan plan = await MakeAsync(context, cancel);
+        (Plan plan, IReadOnlyList<Step> steps) = await Deployment.PreviewAsync(context, cancel);
         PlanText.Write(context.Report, plan);
+        new WorkflowRunner(context).Preview(steps, first: 1);
+        context.Report.Line("plan", PlanText.Summary(plan));
         if (context.Options.Json)
-            await Console.Out.WriteLineAsync(PlanJson.Of(context.Topology, plan));
+            await Console.Out.WriteLineAsync(PlanJson.Of(context.Topology, plan, steps));
         // Without having seen all of it, "no change" would be a guess that a pipeline takes for a fact.
         return !plan.IsEmpty ? ExitCode.ChangesPending
             : plan.Unseen.Count > 0 ? ExitCode.Failed
             : ExitCode.Success;
     }
 
-    public static async Task<Plan> MakeAsync(CommandContext context, CancellationToken cancel)
-    {
-        PlanBasis basis = await DueCertificates.AddToAsync(context, await new PlanBasisReader(context).ReadAsync(cancel), cancel);
-        DesiredState desired = DesiredState.Of(context.Topology, context.Swarm.SwarmId);
-        Plan plan = Planner.Make(context.Topology, desired.WithHostNames(context.Topology, basis.State.Nodes), basis);
-        plan = plan with { Notes = [.. plan.Notes, .. await SecurityUpdates.NotesAsync(context, cancel)] };
-        if (!NewImages.IsNeeded(plan))
-            return plan;
-        var missing = await Observation.OfAsync(() => NewImages.MissingAsync(context, cancel), cancel);
-        return missing.IsSeen(out var hosts, out string? reason)
-            ? plan with
-            {
-                Notes =
-                [
-                    .. plan.Notes,
-                    .. hosts.SelectMany(static h => h.Images.Select(image => ImagePull.Describe(image, h.Node.Hostname))),
-                    .. await NewImages.UpdatesAsync(context, plan, hosts, cancel),
-                ],
-            }
-            : plan with
-            {
-                Unseen = [.. plan.Unseen, $"the images on the hosts: {reason}"],
-            };
-    }
+    public static async Task<Plan> MakeAsync(CommandContext context, CancellationToken cancel) =>
+        (await Deployment.PreviewAsync(context, cancel)).Plan;
 }

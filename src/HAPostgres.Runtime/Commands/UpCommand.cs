@@ -3,6 +3,7 @@ using HAPostgres.Runtime.Cli;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Workflows;
 using HAPostgres.Runtime.Workflows.Restore;
+using HAPostgres.Runtime.Workflows.Setup;
 
 namespace HAPostgres.Runtime.Commands;
 
@@ -39,7 +40,7 @@ internal static class UpCommand
                 // If the restore of a previous 'up --restore' is unfinished, the cluster is already deployed.
                 if (await UnfinishedOperation.FindAsync(context, OperationKind.Restore, cancel) is null)
                 {
-                    await SetupCommand.RunAsync(context, parsed.GetValue(SetupCommand.TakeData) ?? [], cancel);
+                    await ClusterSetup.RunAsync(context, parsed.GetValue(SetupCommand.TakeData) ?? [], cancel);
                     await DeployCommand.RunAsync(context, DeployCommand.Read(parsed, s_confirm), cancel);
                 }
                 if (restore is not null)
@@ -49,7 +50,10 @@ internal static class UpCommand
             }
         )
         {
-            Guard = new(true, InMaintenance.RefusedWhenSeen, false, "Patroni would not start PostgreSQL on a restarted member"),
+            Guard = new(true, InMaintenance.RefusedWhenSeen, false, "Patroni would not start PostgreSQL on a restarted member")
+            {
+                Operation = OperationKind.Deploy,
+            },
             LesserGuard = static parsed =>
                 parsed.GetValue(s_restore) is null ? null : Definition!.Guard with { Operation = OperationKind.Restore },
             NeedsStack = true,

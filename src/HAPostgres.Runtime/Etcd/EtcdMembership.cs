@@ -17,10 +17,10 @@ internal sealed class EtcdMembership(CommandContext context)
 
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(15);
 
-    /// <summary>Is told of every step before it is taken.</summary>
-    public Action<EtcdStep> Taking { private get; init; } = static _ => { };
-
     private readonly EtcdAdministration _etcd = new(context);
+
+    /// <summary>The member list as last read, or as the last step left it.</summary>
+    private EtcdCluster? _live;
 
     private ClusterTopology Topology => context.Topology;
 
@@ -44,78 +44,61 @@ internal sealed class EtcdMembership(CommandContext context)
             "The etcd member list",
             "Run 'status' to check the etcd members."
         );
-        return EtcdSteps.Of(Wanted, live, await ServicesAsync(deployed, live, cancel), remove ? MayLeave.All : MayLeave.Nobody);
+        return await StepsAsync(live, deployed, remove, cancel);
     }
 
-    /// <summary>
-    /// Before the rolling update: lost members go, new ones join one by one, each with its vote before the next, and members move.
-    /// </summary>
-    /// <param name="place">Gives the service of a member what the stack says; the second argument says whether it is there already.</param>
-    /// <param name="remove">Whether lost members that the manifest does not have may be taken off the list.</param>
-    public Task GrowAsync(Func<string, bool, Task> place, bool remove, CancellationToken cancel) =>
-        TakeStepsAsync(place, remove ? MayLeave.Lost : MayLeave.Nobody, cancel);
-
-    /// <summary>After the rolling update: members that left the manifest hand over what they lead and go.</summary>
-    public Task ShrinkAsync(Func<string, bool, Task> place, CancellationToken cancel) => TakeStepsAsync(place, MayLeave.All, cancel);
-
-    /// <summary>After the rolling update: hosts publish the port by now, and members know each other's hosts.</summary>
-    public async Task AddHostUrlsAsync(CancellationToken cancel)
+    /// <summary>The steps that are left during a deployment. If the member list cannot be read, there are none.</summary>
+    /// <param name="last">The step that has just ended; null to read the member list again.</param>
+    public async Task<IReadOnlyList<EtcdStep>> ReplanAsync(EtcdStep? last, bool remove, CancellationToken cancel)
     {
         IReadOnlyList<DeployedMember> deployed = await DeployedAsync(cancel);
-        EtcdCluster live = (await LookAsync(deployed, stored: false, cancel)).Need(
-            "The etcd member list",
-            "Run 'status' to check the etcd members."
-        );
-        IReadOnlyList<EtcdStep> steps = EtcdSteps.Of(Wanted, live, await ServicesAsync(deployed, live, cancel), MayLeave.Nobody);
-        foreach (EtcdStep step in steps.Where(static s => s.Kind == EtcdStepKind.AddHostUrl))
+        if (last is not null && _live is { } after)
         {
-            Taking(step);
-            await TakeAsync(static (_, _) => Task.CompletedTask, step, live, deployed, cancel);
-        }
-    }
-
-    private async Task TakeStepsAsync(Func<string, bool, Task> place, MayLeave leave, CancellationToken cancel)
-    {
-        IReadOnlyList<DeployedMember> deployed = await DeployedAsync(cancel);
-        // A new cluster is bootstrapped by the stack's own settings.
-        if (deployed.Count == 0)
-            return;
-        if (!(await LookAsync(deployed, stored: true, cancel)).IsSeen(out EtcdCluster? live, out string? reason))
-        {
-            context.Report.Warn("etcd", $"could not read the member list, so membership is left unchanged: {reason}");
-            return;
-        }
-        while (true)
-        {
+            IReadOnlyList<EtcdStep> left = await StepsAsync(after, deployed, remove, cancel);
+            // A running container joins by itself. The step stays, so that the numbers match the plan.
+            if (last.Kind is EtcdStepKind.Add or EtcdStepKind.AddVoter && HasJoined(after, last.Member))
+                return [new(EtcdStepKind.Start, last.Member), .. left];
+            // A step does not copy the databases, so they are read after the last step of a series.
             if (
-                EtcdSteps.Of(Wanted, live, await ServicesAsync(deployed, live, cancel), leave)
-                is [{ Kind: not EtcdStepKind.AddHostUrl } step, ..]
+                after.DatabaseRead
+                || last.Kind == EtcdStepKind.AddHostUrl
+                || (left is [{ Kind: not EtcdStepKind.AddHostUrl } next, ..] && next.Leaves == last.Leaves)
             )
-            {
-                Taking(step);
-                live = await TakeAsync(place, step, live, deployed, cancel);
-                deployed = await DeployedAsync(cancel);
-                // A container that runs already joins by itself; the plan has a number for that all the same.
-                if (
-                    step.Kind is EtcdStepKind.Add or EtcdStepKind.AddVoter
-                    && live.Members.FirstOrDefault(m => m.Name == step.Member) is { Healthy: true } joined
-                )
-                    Taking(new EtcdStep(EtcdStepKind.Start, step.Member, joined.Id));
-            }
-            else if (
-                !live.DatabaseRead
-                && (await LookAsync(deployed, stored: true, cancel)).IsSeen(out EtcdCluster? read, out _)
-                && read.DatabaseRead
-            )
-            {
-                // A step's own look does not copy the databases.
-                live = read;
-            }
-            else
-            {
-                return;
-            }
+                return left;
         }
+        if ((await LookAsync(deployed, stored: true, cancel)).IsSeen(out EtcdCluster? live, out string? reason))
+            return await StepsAsync(live, deployed, remove, cancel);
+        context.Report.Warn("etcd", $"could not read the member list, so membership is left unchanged: {reason}");
+        return [];
+    }
+
+    /// <summary>Executes the next step of the latest plan.</summary>
+    /// <param name="place">Creates or updates the service of a member; the second argument says whether it exists.</param>
+    public async Task TakeAsync(EtcdStep step, Func<string, bool, Task> place, CancellationToken cancel)
+    {
+        if (step.Kind != EtcdStepKind.Start || !HasJoined(_live!, step.Member))
+            _live = await TakeAsync(place, step, _live!, await DeployedAsync(cancel), cancel);
+    }
+
+    private static bool HasJoined(EtcdCluster live, string member) => live.Members.Any(m => m.Name == member && m.Healthy);
+
+    private async Task<IReadOnlyList<EtcdStep>> StepsAsync(
+        EtcdCluster live,
+        IReadOnlyList<DeployedMember> deployed,
+        bool remove,
+        CancellationToken cancel
+    )
+    {
+        _live = live;
+        IReadOnlyList<EtcdStep> steps = EtcdSteps.Of(
+            Wanted,
+            live,
+            await ServicesAsync(deployed, live, cancel),
+            remove ? MayLeave.All : MayLeave.Nobody
+        );
+        // Members leave late in a deployment, and the steps that follow a removal must not overtake it.
+        int early = steps.TakeWhile(static s => !s.Leaves).Count();
+        return [.. steps.Select((s, i) => s with { Leaves = i >= early && s.Kind != EtcdStepKind.AddHostUrl })];
     }
 
     /// <returns>Names of members that vote and that the database has as learners.</returns>

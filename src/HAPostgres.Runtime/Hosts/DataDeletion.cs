@@ -9,17 +9,6 @@ namespace HAPostgres.Runtime.Membership;
 /// <param name="Typed">Names that were given on the command line.</param>
 public sealed record DataDeletion(bool Wanted, IReadOnlyList<string> Typed)
 {
-    /// <exception cref="DeployException">The member's name was not typed.</exception>
-    internal void Confirm(CommandContext context, DeployedMember member)
-    {
-        if (Wanted)
-            context.Report.ConfirmTyped(
-                $"The data of {member.Name} on {member.Host} ({member.Data}) will be deleted permanently. To keep it, omit --delete-data.",
-                member.Name,
-                Typed.FirstOrDefault(t => t.Trim() == member.Name)
-            );
-    }
-
     internal async Task RunAsync(CommandContext context, DeployedMember member, SwarmNode? node, CancellationToken cancel)
     {
         if (!Wanted)

@@ -14,13 +14,6 @@ internal sealed class MemberRemoval(CommandContext context, DataDeletion deletio
 {
     private ClusterTopology Topology => context.Topology;
 
-    /// <summary>Asks for the names of members whose data is to be deleted, before anything is changed.</summary>
-    public async Task ConfirmAsync(CancellationToken cancel)
-    {
-        foreach (DeployedMember member in await LeavingAsync(cancel))
-            deletion.Confirm(context, member);
-    }
-
     /// <summary>The leader's role goes to a member that stays and is there already, where one that leaves has it.</summary>
     public async Task LeadByStayingMemberAsync(CancellationToken cancel)
     {

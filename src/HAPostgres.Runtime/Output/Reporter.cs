@@ -23,9 +23,6 @@ internal sealed class Reporter
     private readonly List<StepResult> _steps = [];
     private readonly Lock _lock = new();
 
-    /// <summary>The numbered step that is taken.</summary>
-    private Activity? _numbered;
-
     public Reporter(bool json)
         : this(json, System.Console.Out, System.Console.Error, json ? System.Console.IsErrorRedirected : System.Console.IsOutputRedirected)
     { }
@@ -125,8 +122,6 @@ internal sealed class Reporter
         }
         finally
         {
-            if (span is not null && _numbered?.Parent == span)
-                EndNumbered(passed, failure);
             span?.Result(passed, failure);
             lock (_lock)
                 _steps.Add(new StepResult(title, clock.Elapsed, passed));
@@ -142,23 +137,6 @@ internal sealed class Reporter
                 return true;
             }
         );
-
-    /// <summary>Says which of a command's numbered steps begins. It lasts until the next one does, or the step around them ends.</summary>
-    /// <param name="name">Its span's.</param>
-    /// <returns>Its span; null where nobody listens.</returns>
-    public Activity? BeginNumbered(string number, string text, string name)
-    {
-        Line(number, text);
-        EndNumbered(passed: true, failure: null);
-        return _numbered = Traces.Source.StartActivity(name);
-    }
-
-    private void EndNumbered(bool passed, string? failure)
-    {
-        _numbered?.Result(passed, failure);
-        _numbered?.Dispose();
-        _numbered = null;
-    }
 
     public void Summary()
     {

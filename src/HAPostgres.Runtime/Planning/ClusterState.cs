@@ -64,6 +64,58 @@ internal sealed record ClusterState
     public Observation<IReadOnlyList<ClusterCertificate>> Certificates { get; init; } =
         Observation.NotYet<IReadOnlyList<ClusterCertificate>>();
 
+    // The following parts are read only for a plan, starting with StackReader.
+
+    /// <summary>The specifications of <see cref="Services"/>, with networks and secrets by name.</summary>
+    public IReadOnlyList<ServiceSpec> Specs { get; init; } = [];
+
+    /// <summary>All networks of the swarm, and the bridge of its hosts, by name.</summary>
+    public IReadOnlyDictionary<string, NetworkResponse> Networks { get; init; } = new Dictionary<string, NetworkResponse>();
+
+    /// <summary>Names of the configs that carry the stack's label.</summary>
+    public IReadOnlySet<string> StackConfigs { get; init; } = new HashSet<string>();
+
+    /// <summary>Names of the configs that records of earlier deployments need: a rollback mounts them again.</summary>
+    public IReadOnlySet<string> RecordedConfigs { get; init; } = new HashSet<string>();
+
+    /// <summary>Names of all configs.</summary>
+    public IReadOnlySet<string> Configs { get; init; } = new HashSet<string>();
+
+    /// <summary>Names of all secrets.</summary>
+    public IReadOnlySet<string> Secrets { get; init; } = new HashSet<string>();
+
+    /// <summary>Whether the proxies showed nothing of the cluster, so that its members were asked from inside.</summary>
+    public bool PortsFailed { get; init; }
+
+    /// <summary>Of the last deployment, finished or not.</summary>
+    public DeploymentRecord? LastRecord { get; init; }
+
+    /// <summary>What was deployed last; null while that is unfinished: what differs from it then is not somebody's hand.</summary>
+    public DesiredState? Deployed => LastRecord is { Done: true } last ? last.State : null;
+
+    /// <summary>
+    /// The topologies that the running services come from: one, or two where a deployment was interrupted; none where nothing tells.
+    /// </summary>
+    public IReadOnlyList<ClusterTopology> DeployedTopologies { get; init; } = [];
+
+    /// <summary>Which of the topologies could not be read, with the reason.</summary>
+    public IReadOnlyList<string> UnseenTopologies { get; init; } = [];
+
+    /// <summary>What the databases use; asked only where <see cref="LostPackages"/> has some.</summary>
+    public Observation<IReadOnlyList<PackageUse>> PackageUse { get; init; } =
+        Observation.NotSeen<IReadOnlyList<PackageUse>>("no member is running");
+
+    /// <summary>Certificates that end soon and that this machine can replace.</summary>
+    public Observation<IReadOnlyList<Change>> Renewals { get; init; } = Observation.Seen<IReadOnlyList<Change>>([]);
+
+    /// <summary>The command that creates the missing secrets and labels.</summary>
+    public string SetupCommand { get; init; } = "setup";
+
+    /// <summary>Whether roles and databases stay as they are: what a rollback returns to had those that it needs.</summary>
+    public bool KeepsObjects { get; init; }
+
+    public ServiceSpec? Spec(string name) => Specs.FirstOrDefault(s => s.Name == name);
+
     /// <summary>Whether the cluster itself was asked: it is not where nobody is there, as the managers know.</summary>
     public bool IsAsked => Members.IsAsked;
 

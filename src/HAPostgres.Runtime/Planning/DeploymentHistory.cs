@@ -121,6 +121,34 @@ internal sealed record DeploymentRecord(int Number, DesiredState State, bool Don
 
 internal static class RollbackTarget
 {
+    /// <exception cref="DeployException">There is no target, or it has other services.</exception>
+    public static DesiredState Require(string cluster, IReadOnlyList<DeploymentRecord> all)
+    {
+        DesiredState previous =
+            Of(all)
+            ?? throw new DeployException(
+                ExitCode.Failed,
+                "There is no previous deployment to roll back to. Either this is the first deployment, or services such as members "
+                    + "or exporters have been added or removed.",
+                "Build the previous manifest and run 'deploy'."
+            );
+        // Members come and go by a protocol of their own, and the way back needs the earlier manifest.
+        HashSet<string> now = [.. all[^1].State.Services.Select(static s => s.Name!)];
+        if (previous.Services.Select(static s => s.Name!).FirstOrDefault(s => !now.Contains(s)) is { } gone)
+            throw new DeployException(
+                ExitCode.Failed,
+                $"{gone} was removed from {cluster} after the previous deployment, and a rollback cannot add members.",
+                "Build the previous manifest and run 'deploy'."
+            );
+        if (now.FirstOrDefault(s => previous.Services.All(p => p.Name != s)) is { } added)
+            throw new DeployException(
+                ExitCode.Failed,
+                $"{added} was added to {cluster} after the previous deployment, and a rollback cannot remove members.",
+                "Build the previous manifest and run 'deploy --remove-members'."
+            );
+        return previous;
+    }
+
     /// <summary>
     /// The last stack that was deployed completely, if the newest deployment never ended; otherwise the one before it. A rollback that was
     /// interrupted is the one that goes on.

@@ -5,15 +5,16 @@ namespace HAPostgres.Runtime.Planning;
 /// </summary>
 internal static class DriftDetection
 {
-    public static IReadOnlyList<Change> Mark(IReadOnlyList<Change> changes, ClusterTopology topology, DesiredState desired, PlanBasis basis)
+    public static IReadOnlyList<Change> Mark(
+        IReadOnlyList<Change> changes,
+        ClusterTopology topology,
+        DesiredState desired,
+        ClusterState basis
+    )
     {
         if (basis.Deployed is not { } deployed)
             return changes;
-        PlanBasis then = basis with
-        {
-            Services = deployed.Services,
-            State = basis.State with { Dynamic = Observation.Seen(deployed.Dynamic) },
-        };
+        ClusterState then = basis with { Specs = deployed.Services, Dynamic = Observation.Seen(deployed.Dynamic) };
         HashSet<(Subject, string, string)> edited =
         [
             .. Planner

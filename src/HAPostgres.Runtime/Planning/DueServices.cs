@@ -1,5 +1,5 @@
+using System.Text.Json;
 using Docker.DotNet.Models;
-using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Swarm;
 
 namespace HAPostgres.Runtime.Planning;
@@ -39,14 +39,12 @@ internal static class DueServices
     private static string Some(IReadOnlyList<string> parts) =>
         parts.Count <= Shown + 1 ? string.Join(", ", parts) : $"{string.Join(", ", parts.Take(Shown))} and {parts.Count - Shown} more";
 
-    /// <summary>Those of one kind, held against the swarm as it is now.</summary>
-    public static async Task<IReadOnlyDictionary<string, DueService>> OfAsync(
-        CommandContext context,
-        DesiredState desired,
-        ServiceKind kind,
-        CancellationToken cancel
-    ) =>
-        Of(context.Topology, desired, await PlanBasisReader.ServicesAsync(context, cancel))
-            .Where(d => ServiceKinds.Of(context.Topology, d.Value.Wanted.Name!) == kind)
-            .ToDictionary();
+    /// <summary>Predicts how the services are read after new versions of these secrets have been published.</summary>
+    public static IReadOnlyList<ServiceSpec> WithReplaced(IEnumerable<ServiceSpec> services, IReadOnlyList<SecretFile> secrets)
+    {
+        ServiceSpec[] copies = JsonSerializer.Deserialize<ServiceSpec[]>(JsonSerializer.Serialize(services))!;
+        foreach (SecretReference mount in copies.SelectMany(static s => s.TaskTemplate?.ContainerSpec?.Secrets ?? []))
+            mount.SecretName += secrets.Any(s => s.Name == mount.SecretName) ? " (replaced)" : "";
+        return copies;
+    }
 }

@@ -12,13 +12,13 @@ internal static class LostPackages
     private const int Named = 5;
 
     /// <summary>What the image has now and is to be without; nothing for an image of the user's own, whose content is not known.</summary>
-    public static IReadOnlyList<string> Of(ClusterTopology wanted, PlanBasis basis) =>
+    public static IReadOnlyList<string> Of(ClusterTopology wanted, ClusterState basis) =>
         wanted.Patroni.Image.Contains("hapostgres/patroni:", StringComparison.Ordinal)
         && ImageInventory.Of(wanted.Postgres.Version) is not null
             ? [.. basis.DeployedTopologies.SelectMany(static d => d.Patroni.Packages).Except(wanted.Patroni.Packages)]
             : [];
 
-    public static IEnumerable<Blocker> Blockers(ClusterTopology wanted, PlanBasis basis)
+    public static IEnumerable<Blocker> Blockers(ClusterTopology wanted, ClusterState basis)
     {
         if (Of(wanted, basis) is not { Count: > 0 } lost)
             return [];

@@ -7,8 +7,8 @@ namespace HAPostgres.Runtime.Planning;
 internal static class ObjectChanges
 {
     /// <summary>What it has otherwise or besides, and no deployment changes.</summary>
-    public static IEnumerable<string> Fixed(ClusterTopology topology, PlanBasis basis) =>
-        basis.State.Objects.IsSeen(out DeclaredObjects? there, out _)
+    public static IEnumerable<string> Fixed(ClusterTopology topology, ClusterState basis) =>
+        basis.Objects.IsSeen(out DeclaredObjects? there, out _)
             ? there
                 .Fixed(topology)
                 .Select(static f => $"{f.What}. {f.Remedy}.")
@@ -16,8 +16,8 @@ internal static class ObjectChanges
                 .Concat(there.Others(topology))
             : [];
 
-    public static IEnumerable<Change> Of(ClusterTopology topology, PlanBasis basis) =>
-        !basis.KeepsObjects && basis.State.Objects.IsSeen(out DeclaredObjects? there, out _) && !there.Follows
+    public static IEnumerable<Change> Of(ClusterTopology topology, ClusterState basis) =>
+        !basis.KeepsObjects && basis.Objects.IsSeen(out DeclaredObjects? there, out _) && !there.Follows
             ? ObjectStep
                 .Grouped(there.Steps(topology, basis.DeployedTopologies))
                 .Select(static s => new Change(

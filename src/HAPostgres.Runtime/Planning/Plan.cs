@@ -12,9 +12,6 @@ public sealed record Plan(
     IReadOnlyList<string> Unseen
 )
 {
-    /// <summary>What <c>deploy</c> would do, in this order.</summary>
-    internal IReadOnlyList<RolloutStep> Steps { get; init; } = [];
-
     public bool IsEmpty => Changes.Count == 0;
 
     public Effect Effect => Changes.Select(static c => c.Effect).DefaultIfEmpty(Effect.Nothing).Max();

@@ -17,15 +17,12 @@ internal static class PlanText
             foreach (Change change in group)
                 report.Plain($"{Sign(change)} {Describe(change)}", Colour(change.Effect));
         }
-        foreach ((int number, RolloutStep step) in plan.Steps.Index())
-            report.Line($"step {number + 1}", $"{step.Brief} ({EffectText.ForClients(step.Effect)})");
         foreach (string note in plan.Notes)
             report.Line("note", note);
         foreach (string unseen in plan.Unseen)
             report.Warn("could not read", unseen);
         foreach (Blocker blocker in plan.Blockers)
             report.Bad("blocked", blocker.Text);
-        report.Line("plan", Summary(plan));
     }
 
     public static string Summary(Plan plan) =>

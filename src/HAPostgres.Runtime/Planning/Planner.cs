@@ -1,7 +1,6 @@
 using System.Text.Json.Nodes;
 using Docker.DotNet.Models;
 using HAPostgres.Artifacts.Stack;
-using HAPostgres.Resolving;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Etcd;
 using HAPostgres.Runtime.Hosts;
@@ -13,7 +12,10 @@ namespace HAPostgres.Runtime.Planning;
 /// <summary>From what runs and what the stack asks for to the plan. Knows no engine and no clock.</summary>
 internal static class Planner
 {
-    public static Plan Make(ClusterTopology topology, DesiredState desired, PlanBasis basis)
+    public static Blocker UnfinishedRotation { get; } =
+        new("A password rotation is incomplete. Run 'secrets rotate' to finish it, then deploy again.", null);
+
+    public static Plan Make(ClusterTopology topology, DesiredState desired, ClusterState basis)
     {
         RolloutState state = RolloutState.Of(topology, desired, basis);
         IReadOnlyList<RolloutStep> steps = RolloutSteps.Of(topology, desired, state);
@@ -22,7 +24,7 @@ internal static class Planner
         [
             .. Networks(topology, desired, basis),
             .. Configs(desired, basis),
-            .. Secrets(topology, desired, basis),
+            .. Secrets(desired, basis),
             .. Labels(topology, basis),
             .. Services(topology, desired, basis, Restart),
             .. EtcdSteps(basis).Select(static s => new Change(Subject.Member, s.Member, s.Describe(), null, null, Effect.Nothing)),
@@ -36,12 +38,12 @@ internal static class Planner
             .. basis.DeployedTopologies.SelectMany(deployed => TopologyChanges.Check(deployed, topology)).Distinct(),
         ];
         return new Plan(
-            [.. marked, .. state.Renewals],
+            [.. marked, .. basis.Renewals.IsSeen(out IReadOnlyList<Change>? renewals, out _) ? renewals : []],
             [
                 .. findings
                     .Where(static f => f.Rule.Severity == RuleSeverity.Error)
                     .Select(static f => new Blocker($"{f.Message} ({f.Rule.Id})", f.Permission)),
-                .. basis.State.IsStopped ? [new Blocker($"{topology.Name} is stopped. Run 'start' first.", null)] : Array.Empty<Blocker>(),
+                .. basis.IsStopped ? [new Blocker($"{topology.Name} is stopped. Run 'start' first.", null)] : Array.Empty<Blocker>(),
                 .. Uncompared(basis, marked),
                 .. Rotating(topology, basis),
                 .. LostPackages.Blockers(topology, basis),
@@ -51,15 +53,12 @@ internal static class Planner
                 .. findings.Where(static f => f.Rule.Severity != RuleSeverity.Error).Select(static f => $"{f.Message} ({f.Rule.Id})"),
                 .. ObjectChanges.Fixed(topology, basis),
             ],
-            basis.Unseen
-        )
-        {
-            Steps = steps,
-        };
+            [.. basis.UnseenTopologies, .. basis.Unseen, .. basis.Renewals.Unseen("certificate expiration")]
+        );
     }
 
     // The rules that protect data compare the manifest with what was deployed; where that is not known, nothing was compared.
-    private static IEnumerable<Blocker> Uncompared(PlanBasis basis, IReadOnlyList<Change> changes)
+    private static IEnumerable<Blocker> Uncompared(ClusterState basis, IReadOnlyList<Change> changes)
     {
         if (basis.UnseenTopologies.Count > 0 && changes.Count > 0)
             yield return new Blocker(
@@ -71,21 +70,21 @@ internal static class Planner
     }
 
     // Members with the earlier passwords would be kept out.
-    private static IEnumerable<Blocker> Rotating(ClusterTopology topology, PlanBasis basis)
+    private static IEnumerable<Blocker> Rotating(ClusterTopology topology, ClusterState basis)
     {
-        if (basis.State.Dynamic.IsSeen(out JsonObject? dynamic, out _) && CertificateLogins.AreOpen(dynamic, topology))
-            yield return new Blocker("A password rotation is incomplete. Run 'secrets rotate' to finish it, then deploy again.", null);
+        if (basis.Dynamic.IsSeen(out JsonObject? dynamic, out _) && CertificateLogins.AreOpen(dynamic, topology))
+            yield return UnfinishedRotation;
     }
 
     /// <summary>The changes of networks and configs: those that remove are of what no service needs any more.</summary>
-    public static IEnumerable<Change> Unused(ClusterTopology topology, DesiredState desired, PlanBasis basis) =>
+    public static IEnumerable<Change> Unused(ClusterTopology topology, DesiredState desired, ClusterState basis) =>
         Networks(topology, desired, basis).Concat(Configs(desired, basis)).Where(static c => c.Removes);
 
     /// <summary>The services that are created or updated.</summary>
-    public static IReadOnlyList<ServiceSpec> Applied(DesiredState desired, PlanBasis basis) =>
-        [.. desired.Services.Where(w => basis.Service(w.Name!) is not { } there || ServiceChanges.Differences(there, w).Count > 0)];
+    public static IReadOnlyList<ServiceSpec> Applied(DesiredState desired, ClusterState basis) =>
+        [.. desired.Services.Where(w => basis.Spec(w.Name!) is not { } there || ServiceChanges.Differences(there, w).Count > 0)];
 
-    private static IEnumerable<Change> Networks(ClusterTopology topology, DesiredState desired, PlanBasis basis)
+    private static IEnumerable<Change> Networks(ClusterTopology topology, DesiredState desired, ClusterState basis)
     {
         string shared = topology.Networks.Application;
         if (!basis.Networks.TryGetValue(shared, out NetworkResponse? application))
@@ -149,7 +148,7 @@ internal static class Planner
     }
 
     // Only what a service that is created or updated refers to; the rest would be made for nobody.
-    private static IEnumerable<Change> Configs(DesiredState desired, PlanBasis basis)
+    private static IEnumerable<Change> Configs(DesiredState desired, ClusterState basis)
     {
         foreach (
             string name in desired
@@ -158,26 +157,23 @@ internal static class Planner
                 .Where(n => !basis.Configs.Contains(n))
         )
             yield return new Change(Subject.Config, name, "", null, $"{desired.Configs[name].Length} bytes", Effect.Nothing);
-        HashSet<string> used = [.. desired.ConfigNames, .. DesiredState.MountedBy(basis.Services), .. basis.RecordedConfigs];
+        HashSet<string> used = [.. desired.ConfigNames, .. DesiredState.MountedBy(basis.Specs), .. basis.RecordedConfigs];
         foreach (string extra in basis.StackConfigs.Where(c => !used.Contains(c)).Order(StringComparer.Ordinal))
             yield return new Change(Subject.Config, extra, "", "unused", null, Effect.Nothing);
     }
 
-    private static IEnumerable<Change> Secrets(ClusterTopology topology, DesiredState desired, PlanBasis basis) =>
+    private static IEnumerable<Change> Secrets(DesiredState desired, ClusterState basis) =>
         desired
             .Secrets.Where(s => !basis.Secrets.Contains(s))
             .Order(StringComparer.Ordinal)
-            .Select(s => new Change(Subject.Secret, s, "", null, $"created by '{CreatorOf(topology, s)}'", Effect.Nothing));
+            .Select(s => new Change(Subject.Secret, s, "", null, $"created by '{basis.SetupCommand}'", Effect.Nothing));
 
-    private static string CreatorOf(ClusterTopology topology, string secret) =>
-        topology.Secrets.Any(s => s.Name == secret && SecretFiles.IsCreatedByDeploy(s)) ? "deploy" : "setup";
-
-    private static IEnumerable<Change> Labels(ClusterTopology topology, PlanBasis basis)
+    private static IEnumerable<Change> Labels(ClusterTopology topology, ClusterState basis)
     {
         foreach ((string label, string value) in NodeLabels.Pinned(topology))
         {
-            if (!basis.State.Nodes.Any(n => n.Label(label) == value))
-                yield return new Change(Subject.NodeLabel, $"{label}={value}", "", null, "set by 'setup'", Effect.Nothing);
+            if (!basis.Nodes.Any(n => n.Label(label) == value))
+                yield return new Change(Subject.NodeLabel, $"{label}={value}", "", null, $"set by '{basis.SetupCommand}'", Effect.Nothing);
         }
         foreach (
             (string label, int count) in new[]
@@ -187,7 +183,7 @@ internal static class Planner
             }
         )
         {
-            int there = basis.State.Nodes.Count(n => n.Label(label) == "true");
+            int there = basis.Nodes.Count(n => n.Label(label) == "true");
             if (there != count)
                 yield return new Change(Subject.NodeLabel, $"{label}=true", "nodes", $"{there}", $"{count}", Effect.Nothing);
         }
@@ -197,21 +193,21 @@ internal static class Planner
     public static IEnumerable<Change> Services(
         ClusterTopology topology,
         DesiredState desired,
-        PlanBasis basis,
+        ClusterState basis,
         Func<string?, Effect> restart
     )
     {
         ServiceChanges changes = new(topology, restart);
         foreach (ServiceSpec wanted in desired.Services.OrderBy(static s => s.Name, StringComparer.Ordinal))
         {
-            if (basis.Service(wanted.Name!) is not { } there)
+            if (basis.Spec(wanted.Name!) is not { } there)
                 yield return new Change(Subject.Service, wanted.Name!, "", null, wanted.TaskTemplate?.ContainerSpec?.Image, Effect.Nothing);
             else
                 foreach (Change change in changes.Of(there, wanted))
                     yield return change;
         }
         HashSet<string> names = [.. desired.Services.Select(static s => s.Name!)];
-        foreach (ServiceSpec extra in basis.Services.Where(s => !names.Contains(s.Name!)))
+        foreach (ServiceSpec extra in basis.Specs.Where(s => !names.Contains(s.Name!)))
             yield return new Change(
                 Subject.Service,
                 extra.Name!,
@@ -222,18 +218,18 @@ internal static class Planner
             );
     }
 
-    private static IEnumerable<Change> PendingRestarts(PlanBasis basis, Func<string?, Effect> restart) =>
-        basis.State.Members.IsSeen(out ClusterView? view, out _)
+    private static IEnumerable<Change> PendingRestarts(ClusterState basis, Func<string?, Effect> restart) =>
+        basis.Members.IsSeen(out ClusterView? view, out _)
             ? view
                 .Members.Where(static m => m.PendingRestart)
                 .Select(m => new Change(Subject.Setting, m.Name, "restart", "waits", "done", restart(m.Name)))
             : [];
 
-    private static IReadOnlyList<EtcdStep> EtcdSteps(PlanBasis basis) =>
-        basis.State.EtcdSteps.IsSeen(out IReadOnlyList<EtcdStep>? steps, out _) ? steps : [];
+    private static IReadOnlyList<EtcdStep> EtcdSteps(ClusterState basis) =>
+        basis.EtcdSteps.IsSeen(out IReadOnlyList<EtcdStep>? steps, out _) ? steps : [];
 
     // What an edit of the manifest would lose the rules between two manifests say; here is what they cannot see.
-    private static IEnumerable<Blocker> Blockers(DesiredState desired, PlanBasis basis, IReadOnlyList<Change> changes)
+    private static IEnumerable<Blocker> Blockers(DesiredState desired, ClusterState basis, IReadOnlyList<Change> changes)
     {
         List<Change> unsaid = [.. changes.Where(c => c.Effect == Effect.DataAtRisk && (c.ByHand || basis.DeployedTopologies.Count == 0))];
         foreach (Change change in unsaid.Where(static c => c is { Subject: Subject.Service, Removes: true }))

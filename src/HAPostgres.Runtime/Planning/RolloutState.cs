@@ -62,13 +62,12 @@ internal sealed record RolloutState
     /// <summary>What differs of roles and databases, in words; empty where nothing does.</summary>
     public string Objects { get; init; } = "";
 
-    /// <summary>Of certificates.</summary>
-    public IReadOnlyList<Change> Renewals { get; init; } = [];
+    /// <summary>How many steps have led to this state.</summary>
+    public int Taken { get; init; }
 
-    public static RolloutState Of(ClusterTopology topology, DesiredState desired, PlanBasis basis)
+    public static RolloutState Of(ClusterTopology topology, DesiredState desired, ClusterState cluster)
     {
-        ClusterState cluster = basis.State;
-        bool hasEtcd = basis.Services.Any(s => ServiceKinds.Of(topology, s.Name!) == ServiceKind.Etcd);
+        bool hasEtcd = cluster.Specs.Any(s => ServiceKinds.Of(topology, s.Name!) == ServiceKind.Etcd);
         RolloutState state = new()
         {
             // Where none of them runs, as the managers know, nobody leads.
@@ -76,7 +75,7 @@ internal sealed record RolloutState
                 !cluster.IsAsked ? new ClusterView([], false)
                 : cluster.Members.IsSeen(out ClusterView? view, out _) ? view
                 : null,
-            PortsFailed = basis.PortsFailed,
+            PortsFailed = cluster.PortsFailed,
             EtcdSteps =
                 cluster.EtcdSteps.IsSeen(out IReadOnlyList<EtcdStep>? steps, out _) ? steps
                 : hasEtcd || topology.Etcd.HostPort is null ? []
@@ -92,13 +91,18 @@ internal sealed record RolloutState
                     .ToDictionary(static m => m.Key, static m => (IReadOnlyList<string>)m.Names)
                 : new Dictionary<string, IReadOnlyList<string>>(),
             Objects =
-                !basis.KeepsObjects
+                !cluster.KeepsObjects
                 && cluster.Objects.IsSeen(out DeclaredObjects? objects, out _)
                 && !objects.Follows
-                && objects.Steps(topology, basis.DeployedTopologies) is { Count: > 0 } differing
+                && objects.Steps(topology, cluster.DeployedTopologies) is { Count: > 0 } differing
                     ? ObjectStep.Summary(differing)
-                    : "",
-            Renewals = basis.Renewals.IsSeen(out IReadOnlyList<Change>? renewals, out _) ? renewals : [],
+                // The bootstrap creates everything else.
+                : cluster.LastRecord is null or { Number: 1, Done: false }
+                && !cluster.IsAsked
+                && topology.StandbyOf is null
+                && topology.Postgres.Databases.Any(static d => d.SqlFiles.Count > 0)
+                    ? "run the SQL files"
+                : "",
         };
         if (cluster.Dynamic.IsSeen(out JsonObject? dynamic, out _))
             state = state with
@@ -107,7 +111,7 @@ internal sealed record RolloutState
                 Shrinks = HotStandbyParameters.Shrinking(desired.Dynamic, dynamic, cluster, topology.Postgres.Version).Count > 0,
                 LeaderFirst = HotStandbyParameters.LeaderFirst(desired.Dynamic, dynamic, cluster, topology.Postgres.Version),
             };
-        return state.With(topology, desired, basis.Services, new HashSet<string>());
+        return state.With(topology, desired, cluster.Specs, new HashSet<string>());
     }
 
     /// <summary>The same with the services that the swarm has now.</summary>
@@ -152,7 +156,6 @@ internal sealed record RolloutState
                 Members = Members is { } view ? view with { Members = [.. view.Members.Where(m => m.Name != step.Subject)] } : null,
             },
             RolloutStepKind.Remove => this with { Extra = Without(Extra, step.Subject) },
-            RolloutStepKind.Renew => this with { Renewals = [] },
             _ => this with { Objects = "" },
         };
 
@@ -219,8 +222,9 @@ internal sealed record RolloutState
     {
         MemberView before = Members!.Leader!;
         MemberView? next = Members
-            .Replicas.Where(r => !Extra.ContainsKey(r.Name) && CandidateChoice.IneligibleBecause(topology, before, r) is null)
-            .OrderBy(static r => r.Lag ?? long.MaxValue)
+            .Replicas.Where(r => !Extra.ContainsKey(r.Name))
+            .OrderBy(r => CandidateChoice.IneligibleBecause(topology, before, r) is not null)
+            .ThenBy(static r => r.Lag ?? long.MaxValue)
             .ThenBy(static r => r.Name, StringComparer.Ordinal)
             .FirstOrDefault();
         return next is null

@@ -34,9 +34,6 @@ internal enum RolloutStepKind
 
     /// <summary>Roles, databases and what is in them.</summary>
     Objects,
-
-    /// <summary>Certificates that end soon are replaced, and what holds them restarts.</summary>
-    Renew,
 }
 
 /// <summary>What a step needs to know, or to have.</summary>
@@ -56,16 +53,14 @@ internal enum RolloutPhase
 /// <param name="Reason">What is different, or why it has to be; empty where the step says it all.</param>
 internal sealed record RolloutStep(RolloutStepKind Kind, string Subject, string Reason, Effect Effect)
 {
-    private const int MaxBriefLength = 100;
-
     /// <summary>Of <see cref="RolloutStepKind.Etcd"/>.</summary>
     public EtcdStep? OfEtcd { get; init; }
 
     /// <summary>Of <see cref="RolloutStepKind.Configure"/>: what the members shall have.</summary>
     public JsonObject? Dynamic { get; init; }
 
-    /// <summary>Of <see cref="RolloutStepKind.Renew"/>: their files, such as "pgbouncer.crt".</summary>
-    public IReadOnlyList<string> Certificates { get; init; } = [];
+    /// <summary>The effect of restarts that Patroni may request after this step and that cannot be predicted.</summary>
+    public Effect MayRequire { get; init; }
 
     public RolloutPhase Phase { get; init; }
 
@@ -80,19 +75,15 @@ internal sealed record RolloutStep(RolloutStepKind Kind, string Subject, string 
                 Effect.RestartOfLeader => $"restart the leader {Subject}",
                 _ => $"restart {Subject}",
             },
-            RolloutStepKind.Etcd => $"{Subject}: {OfEtcd!.Title}",
+            RolloutStepKind.Etcd => $"{Subject}: {OfEtcd!.Describe()}",
             RolloutStepKind.Configure => "apply settings",
             RolloutStepKind.ResetAltered => $"reset ALTER SYSTEM settings on {Subject}",
             RolloutStepKind.RestartPostgres => $"restart PostgreSQL on {(Effect == Effect.RestartOfLeader ? "the leader " : "")}{Subject}",
             RolloutStepKind.HandOver => $"switch over from {Subject}",
             RolloutStepKind.Leave => $"remove member {Subject}",
             RolloutStepKind.Remove => $"remove {Subject}",
-            RolloutStepKind.Renew => $"renew {Subject}",
             _ => $"update {Subject}",
         };
-
-    /// <summary>The progress line. It omits a long reason, which the plan lists change by change.</summary>
-    public string Brief => ToString() is { Length: <= MaxBriefLength } full ? full : Title;
 
     /// <summary>The name in traces. Queries match it, so it does not change with the display text.</summary>
     public string SpanName => $"{Subject} {Action}";
@@ -116,12 +107,6 @@ internal sealed record RolloutStep(RolloutStepKind Kind, string Subject, string 
             RolloutStepKind.HandOver => "hands the leader's role over",
             RolloutStepKind.Leave => "leaves the cluster",
             RolloutStepKind.Remove => "is removed",
-            RolloutStepKind.Renew => "are renewed",
             _ => "are brought in line with the manifest",
         };
-
-    public override string ToString() =>
-        OfEtcd is { } etcd ? $"{Subject}: {etcd.Describe()}"
-        : Reason.Length > 0 ? $"{Title}: {Reason}"
-        : Title;
 }

@@ -31,7 +31,7 @@ internal static class RolloutSteps
     public static RolloutStep? Next(ClusterTopology topology, DesiredState desired, RolloutState state) =>
         BeforeMembersJoin(topology, state)
         ?? OfEtcd(state, static s => s is { Leaves: false, Kind: not EtcdStepKind.AddHostUrl })
-        ?? (state.Missing.Count > 0 ? new RolloutStep(RolloutStepKind.Create, state.Missing[0], "", Effect.Nothing) : null)
+        ?? (state.Missing.Count > 0 ? Create(topology, state, state.Missing[0]) : null)
         ?? UpdateOfEtcd(topology, state)
         ?? (
             state.HasMembers && OfMembers(topology, desired, state) is { } ofMembers
@@ -99,7 +99,10 @@ internal static class RolloutSteps
         if (state.Members?.Leader is null)
             return due.Select(d => Updated(d, state.Members is null ? Effect.RestartOfLeader : Effect.RestartOfReplica)).FirstOrDefault();
         if (state.Altered.Keys.Order(StringComparer.Ordinal).FirstOrDefault() is { } altered)
-            return new RolloutStep(RolloutStepKind.ResetAltered, altered, string.Join(", ", state.Altered[altered]), Effect.Reload);
+            return new RolloutStep(RolloutStepKind.ResetAltered, altered, string.Join(", ", state.Altered[altered]), Effect.Reload)
+            {
+                MayRequire = PossibleRestart(state, state.Altered[altered]),
+            };
         // A member gets the certificate that a line of pg_hba asks for with its new task.
         bool tightens = state.Dynamic is not null && MemberAccess.Tightens(desired.Dynamic, state.Dynamic);
         return Configure(tightens ? MemberAccess.Without(desired.Dynamic) : desired.Dynamic, state)
@@ -108,16 +111,32 @@ internal static class RolloutSteps
             ?? (tightens ? Configure(desired.Dynamic, state) : null);
     }
 
-    private static RolloutStep? Configure(JsonObject wanted, RolloutState state) =>
-        state.Dynamic is { } current && DynamicConfiguration.Difference(wanted, current) is { Count: > 0 } patch
-            ? Configuration(wanted, DynamicConfiguration.Leaves(patch))
-            : null;
-
-    /// <param name="changed">Paths of the dynamic configuration.</param>
-    public static RolloutStep Configuration(JsonObject wanted, IEnumerable<string> changed) =>
-        new(RolloutStepKind.Configure, "settings", string.Join(", ", changed.Select(SettingChanges.NameOf)), Effect.Reload)
+    private static RolloutStep? Configure(JsonObject wanted, RolloutState state)
+    {
+        if (state.Dynamic is null || DynamicConfiguration.Difference(wanted, state.Dynamic) is not { Count: > 0 } patch)
+            return null;
+        string[] names = [.. DynamicConfiguration.Leaves(patch).Select(SettingChanges.NameOf)];
+        return new(RolloutStepKind.Configure, "settings", string.Join(", ", names), Effect.Reload)
         {
             Dynamic = wanted,
+            MayRequire = PossibleRestart(state, names),
+        };
+    }
+
+    // Only the running server knows whether the parameter of an extension, such as cron.timezone, requires a restart.
+    private static Effect PossibleRestart(RolloutState state, IEnumerable<string> settings) =>
+        !settings.Any(static s => s.Contains('.', StringComparison.Ordinal) && !s.Contains(' ', StringComparison.Ordinal)) ? Effect.Nothing
+        : state.Members?.Members.Count > 1 ? Effect.Switchover
+        : Effect.RestartOfLeader;
+
+    // A new member starts with the configuration files that it copied from the leader.
+    private static RolloutStep Create(ClusterTopology topology, RolloutState state, string service) =>
+        new(RolloutStepKind.Create, service, "", Effect.Nothing)
+        {
+            MayRequire =
+                state.Members?.Leader is not null && topology.Patroni.Members.Any(m => m.Name == service)
+                    ? Effect.RestartOfReplica
+                    : Effect.Nothing,
         };
 
     private static RolloutStep? Restart(RolloutState state, Dictionary<string, DueService> due)
@@ -189,7 +208,6 @@ internal static class RolloutSteps
                     ? new RolloutStep(RolloutStepKind.Objects, DeclaredObjects.Name, state.Objects, Effect.Nothing)
                     : null
             )
-            ?? Renewal(state.Renewals)
         )
             is { } step
             ? step with
@@ -197,19 +215,6 @@ internal static class RolloutSteps
                 Phase = RolloutPhase.Serving,
             }
             : null;
-
-    private static RolloutStep? Renewal(IReadOnlyList<Change> due) =>
-        due.Count == 0
-            ? null
-            : new(
-                RolloutStepKind.Renew,
-                "certificates",
-                string.Join("; ", due.Select(static c => $"{c.Name} {c.From}")),
-                due.Max(static c => c.Effect)
-            )
-            {
-                Certificates = [.. due.Select(static c => c.Name)],
-            };
 
     private static RolloutStep? Update(ClusterTopology topology, RolloutState state, ServiceKind kind) =>
         DueOf(topology, state, kind).Select(static d => Updated(d, Effect.Restart)).FirstOrDefault();

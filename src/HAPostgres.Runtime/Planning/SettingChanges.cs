@@ -11,10 +11,15 @@ internal static class SettingChanges
     public const string Parameters = "postgresql.parameters.";
 
     /// <param name="restart">What the restart of a member causes, or of all of them.</param>
-    public static IReadOnlyList<Change> Of(ClusterTopology topology, PlanBasis basis, JsonObject wanted, Func<string?, Effect> restart) =>
+    public static IReadOnlyList<Change> Of(
+        ClusterTopology topology,
+        ClusterState basis,
+        JsonObject wanted,
+        Func<string?, Effect> restart
+    ) =>
         [
-            .. basis.State.Dynamic.IsSeen(out JsonObject? current, out _) ? Edited(topology, current, wanted, restart) : [],
-            .. Altered(topology, basis.State, restart),
+            .. basis.Dynamic.IsSeen(out JsonObject? current, out _) ? Edited(topology, current, wanted, restart) : [],
+            .. Altered(topology, basis, restart),
         ];
 
     private static IEnumerable<Change> Edited(

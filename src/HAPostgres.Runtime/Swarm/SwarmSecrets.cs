@@ -46,10 +46,11 @@ internal sealed class SwarmSecrets(IEnumerable<Secret> all)
         return Find(stated) is { } last && last.ID != mounted.SecretID ? $"{mounted.SecretName} (replaced)" : stated;
     }
 
+    /// <param name="pending">How many other versions will be created first.</param>
     /// <returns>What the next secret of a name is called.</returns>
-    public string NextName(string name)
+    public string NextName(string name, int pending = 0)
     {
-        string ending = string.Create(CultureInfo.InvariantCulture, $".{NextNumber(name)}");
+        string ending = string.Create(CultureInfo.InvariantCulture, $".{NextNumber(name) + pending}");
         return $"{name[..Math.Min(name.Length, LongestName - ending.Length)]}{ending}";
     }
 

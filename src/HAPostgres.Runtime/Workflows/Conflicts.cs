@@ -11,8 +11,21 @@ internal static class Conflicts
 
     public static bool Allows(OperationKind unfinished, OperationKind next) =>
         Replaces(unfinished, next)
+        // A deployment may have failed because a role has no password, or because a standby cluster has outdated passwords.
+        || (unfinished, next) is (OperationKind.Deploy, OperationKind.Rotation)
         // An emergency cannot wait for a rolling change, which can be resumed afterwards.
-        || (unfinished, next) is (Deploy or Rotation or Promote or Restart, Stop or Start or OperationKind.Restore or Promote or Demote);
+        || (unfinished, next)
+            is (
+                OperationKind.Deploy
+                    or OperationKind.Rotation
+                    or Promote
+                    or Restart,
+                Stop
+                    or Start
+                    or OperationKind.Restore
+                    or Promote
+                    or Demote
+            );
 
     /// <summary>Whether <paramref name="next"/> takes the place of the unfinished operation.</summary>
     public static bool Replaces(OperationKind unfinished, OperationKind next) =>

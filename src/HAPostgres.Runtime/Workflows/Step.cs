@@ -16,6 +16,9 @@ internal sealed record Step(string Kind, string Subject, string Title, Effect Ef
 
     public string Reason { get; init; } = "";
 
+    /// <summary>The effect of further steps that this one may turn out to need. It is previewed and approved with this step.</summary>
+    public Effect MayRequire { get; init; }
+
     /// <summary>The name in traces. Queries match it, so a released name must not change.</summary>
     public string SpanName { get; init; } = Title;
 

@@ -36,7 +36,10 @@ internal sealed class WorkflowRunner(CommandContext context)
     public void Preview(IEnumerable<Step> steps, int first)
     {
         foreach ((int index, Step step) in steps.Index())
-            Report.Line($"step {first + index}", $"{step.Brief} ({EffectText.ForClients(step.Effect)})");
+        {
+            string possible = step.MayRequire > step.Effect ? $", but may require a {EffectText.Of(step.MayRequire)}" : "";
+            Report.Line($"step {first + index}", $"{step.Brief} ({EffectText.ForClients(step.Effect)}{possible})");
+        }
     }
 
     private async Task<Outcome<TState>> ExecuteAsync<TState>(
@@ -86,6 +89,7 @@ internal sealed class WorkflowRunner(CommandContext context)
     /// <summary>A risk to data is approved step by step. Any other effect is approved up to the highest one in the plan.</summary>
     private static bool IsCovered(Step step, List<Step> approved) =>
         step.Effect <= Effect.Reload
+        || approved.Exists(a => a.MayRequire >= step.Effect)
         || approved.Exists(a => a.Effect >= step.Effect && (a.Effect != Effect.DataAtRisk || a.Key == step.Key));
 
     private List<Step> ConfirmAgain(List<Step> left, int first)

@@ -27,7 +27,7 @@ internal static class Certificates
         string directory = Directory.CreateTempSubdirectory("hapostgres-").FullName;
         try
         {
-            new HAPostgres.Runtime.Commands.Setup.Certificates(directory, topology).Complete(
+            new HAPostgres.Runtime.Workflows.Setup.Certificates(directory, topology).Complete(
                 s_pairs,
                 [.. topology.Hosts.Select(static h => h.Name)]
             );

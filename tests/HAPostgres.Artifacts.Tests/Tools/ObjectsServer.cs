@@ -1,8 +1,8 @@
 using System.Text;
 using HAPostgres.Objects;
 using HAPostgres.Runtime.Postgres;
-using HAPostgres.Runtime.Rollout;
 using HAPostgres.Runtime.Swarm;
+using HAPostgres.Runtime.Workflows.Deploy;
 
 namespace HAPostgres.Artifacts.Tests.Tools;
 

@@ -1,4 +1,4 @@
-using HAPostgres.Runtime.Rollout;
+using HAPostgres.Runtime.Workflows.Deploy;
 
 namespace HAPostgres.Artifacts.Tests.Tools;
 

@@ -24,9 +24,11 @@ internal static class HalfRotation
         "--yes",
     ];
 
-    /// <summary>Whether a fault can meet it: <c>deploy</c> is refused until it has ended, and some faults bring their own.</summary>
+    /// <summary>A rotation blocks <c>deploy</c> and <c>restart</c>, and some faults start their own rotation.</summary>
     public static bool Allows(string fault) =>
-        !fault.StartsWith("deploy", StringComparison.Ordinal) && !fault.StartsWith("rotation", StringComparison.Ordinal);
+        fault != "restart"
+        && !fault.StartsWith("deploy", StringComparison.Ordinal)
+        && !fault.StartsWith("rotation", StringComparison.Ordinal);
 
     public static async Task BeginAsync(FaultCluster cluster)
     {

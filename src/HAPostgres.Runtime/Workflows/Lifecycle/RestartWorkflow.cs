@@ -2,7 +2,7 @@ using System.Text.Json;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Patroni;
 using HAPostgres.Runtime.Planning;
-using HAPostgres.Runtime.Rollout;
+using HAPostgres.Runtime.Workflows.Deploy;
 
 namespace HAPostgres.Runtime.Workflows.Lifecycle;
 

@@ -1,0 +1,160 @@
+using System.Text.Json;
+using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Patroni;
+using HAPostgres.Runtime.Planning;
+using HAPostgres.Runtime.Rollout;
+using HAPostgres.Runtime.Swarm;
+using HAPostgres.Runtime.Workflows.Setup;
+
+namespace HAPostgres.Runtime.Workflows.Deploy;
+
+/// <summary>Applies the manifest, or returns to the previous deployment, with a rolling update.</summary>
+internal sealed class DeployWorkflow(CommandContext command, DeployOptions options) : IWorkflow<Deployment>, IDisposable
+{
+    private readonly DeploymentHistory _history = new(command);
+    private CommandContext? _rollback;
+    private DeploymentRecord? _record;
+
+    /// <summary>Whether this run, or the one that it resumes, has changed more than the images on the hosts.</summary>
+    private bool _changed;
+
+    public OperationKind Kind => OperationKind.Deploy;
+
+    /// <summary>A rollback uses the ports, timings and members of its target instead of the compiled ones.</summary>
+    private CommandContext Context => _rollback ?? command;
+
+    private string Cluster => command.Topology.Name;
+
+    public async Task<Deployment> ObserveAsync(UnfinishedOperation? unfinished, CancellationToken cancel)
+    {
+        // Fails early if this machine lacks the credentials to read the cluster.
+        _ = command.Observer;
+        _changed = unfinished is not null;
+        DesiredState desired = options.Rollback
+            ? await RollbackTargetAsync(unfinished, cancel)
+            : DesiredState.Of(command.Topology, command.Swarm.SwarmId);
+        SetupPlan? setup = options.Rollback ? null : await EditSetup.PlanAsync(Context, cancel);
+        await Context.Report.StepAsync("check", "Checking prerequisites", () => Preconditions.CheckAsync(Context, setup, cancel));
+        Leadership? leadership = await LeadershipAsync(Context, cancel);
+        Deployment state = await Context.Report.StepAsync(
+            "plan",
+            "Comparing the cluster with the desired state",
+            () => Deployment.ReadAsync(Context, desired, options, setup, cancel)
+        );
+        PlanText.Write(Context.Report, state.Plan);
+        Context.Report.Line("plan", PlanText.Summary(state.Plan));
+        if (state.Plan.Blockers.Where(b => !options.Permits(b)).Select(static b => b.Text).ToList() is { Count: > 0 } blockers)
+            throw new DeployException(ExitCode.Failed, string.Join(Environment.NewLine, blockers), "Nothing was changed.");
+        if (leadership is Leadership.Led && state.Before is { IsAsked: true, UnseenForOrder: { Count: > 0 } unseen })
+            throw new DeployException(
+                ExitCode.Failed,
+                $"Part of the cluster state could not be read: {string.Join("; ", unseen)}. Nothing was changed.",
+                "Run 'status' and 'doctor' to find the cause. Then run 'deploy' again."
+            );
+        return state with { Drop = options.Drop ? await ObjectRemoval.FindAsync(Context, cancel) : null };
+    }
+
+    public IEnumerable<Step> Plan(Deployment state) => state.Steps;
+
+    public IEnumerable<Confirmation> Confirmations(Deployment state)
+    {
+        if (state.Plan.Blockers.Any(static b => b.Flag == Blocker.Unchecked))
+            yield return Typed(
+                "The deployed cluster could not be fully compared with the manifest. Unchecked changes to members, data "
+                    + "directories, versions or extensions can cause data loss.",
+                Cluster
+            );
+        foreach (DeployedMember member in MemberServices.Of(Context.Topology, state.Before.Services))
+        {
+            if (options is { RemoveMembers: true, Data.Wanted: true } && state.Rollout.Extra.ContainsKey(member.Name))
+                yield return Typed(
+                    $"The data of {member.Name} on {member.Host} ({member.Data}) will be deleted permanently. To keep it, omit "
+                        + "--delete-data.",
+                    member.Name
+                );
+        }
+        foreach ((string warning, string name) in state.Drop?.Warnings ?? [])
+            yield return Typed(warning, name);
+        if (!state.Plan.IsEmpty && state.Before.Specs.Count > 0)
+            yield return new(options.Rollback ? "Roll back to the previous deployment?" : "Apply these changes?");
+
+        Confirmation Typed(string warning, string name) => new(warning, name, options.Data.Typed.FirstOrDefault(t => t.Trim() == name));
+    }
+
+    public Checkpoint Checkpoint(Deployment state)
+    {
+        string flags =
+            (options.RemoveMembers ? " --remove-members" : "")
+            + (options.Data.Wanted ? " --delete-data" : "")
+            + (options.Drop ? " --drop" : "");
+        string revert = _record is { Done: false, Number: > 1 } ? ", or 'deploy --rollback' to revert it" : "";
+        return options.Rollback
+            ? new($"a rollback of {Cluster}", "Run 'deploy --rollback' to finish it.", _record?.Number)
+            : new($"a deployment of {Cluster}", $"Run 'deploy{flags}' to finish it{revert}.");
+    }
+
+    public async Task<Deployment> RefreshAsync(Deployment state, Step? finished, CancellationToken cancel)
+    {
+        _changed |= finished is { Kind: not "pull" };
+        state = state with { Preparation = [.. state.Preparation.Where(s => s != finished)] };
+        if (state.Preparation.Count > 0)
+            return state;
+        if (_record is null)
+        {
+            _changed = true;
+            _record = await _history.BeginAsync(state.Desired, options.Rollback, cancel);
+            await state.Update.PrepareAsync(cancel);
+            state = state with { Rollout = await state.Update.StartAsync(state.Before, cancel) };
+        }
+        else if (finished?.Kind == "drop")
+            state = state with { Drop = null };
+        else
+            state = state with { Rollout = await state.Update.RefreshAsync(cancel) };
+        if (state.Steps.Count == 0)
+            await CompleteAsync(_record, state.Update, cancel);
+        return state;
+    }
+
+    public Task<bool> UndoAsync(Deployment state) => Task.FromResult(!_changed);
+
+    public void Dispose() => _rollback?.Dispose();
+
+    private async Task CompleteAsync(DeploymentRecord record, RollingUpdate update, CancellationToken cancel)
+    {
+        await _history.CompleteAsync(record, cancel);
+        await update.RemoveUnusedAsync(cancel);
+        await EarlierSecrets.RemoveAsync(Context, cancel);
+        if ((await Observation.OfAsync(() => CertificateProbe.ReadAsync(Context, cancel), cancel)).IsSeen(out var all, out string? reason))
+            CertificateProbe.Warn(Context.Report, Context.Topology, all);
+        else
+            Context.Report.Warn("certificates", $"could not check certificate expiration: {reason}");
+    }
+
+    private async Task<DesiredState> RollbackTargetAsync(UnfinishedOperation? unfinished, CancellationToken cancel)
+    {
+        IReadOnlyList<DeploymentRecord> all = await _history.ListAsync(cancel);
+        // A rollback that was interrupted during its cleanup must not be rolled back in turn.
+        DesiredState target =
+            all is [.., var last] && unfinished?.Data.Deserialize<int?>() == last.Number
+                ? last.State
+                : RollbackTarget.Require(Cluster, all);
+        _rollback = command.With(DeployedTopologies.Of(target, command.Topology, await command.Swarm.Api.Configs.ListConfigsAsync(cancel)));
+        return target;
+    }
+
+    /// <summary>Members that cannot be read may be serving clients, so the deployment is refused.</summary>
+    /// <returns>Null if no member has been deployed.</returns>
+    private static async Task<Leadership?> LeadershipAsync(CommandContext context, CancellationToken cancel)
+    {
+        if (
+            (await context.Swarm.ServicesAsync(context.Topology.Name, cancel)).All(s =>
+                ServiceKinds.Of(context.Topology, s.Spec!.Name!) != ServiceKind.Patroni
+            )
+        )
+            return null;
+        Leadership leadership = await context.Report.StepAsync("leader", "Finding the leader", () => Leadership.WaitAsync(context, cancel));
+        return leadership is Leadership.NotSeen notSeen
+            ? throw await Leadership.NotSeenAsync(context, notSeen, "Nothing was changed", cancel)
+            : leadership;
+    }
+}

@@ -1,0 +1,27 @@
+using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Swarm;
+
+namespace HAPostgres.Runtime.Workflows.Rotation;
+
+/// <summary>Who streams from the leader and is no member of its cluster: a standby cluster's, or somebody's own replica.</summary>
+internal static class Followers
+{
+    /// <returns>The names under which they stream.</returns>
+    /// <exception cref="DeployException">It could not be read.</exception>
+    public static async Task<IReadOnlyList<string>> NamesAsync(CommandContext context, CancellationToken cancel)
+    {
+        ClusterTopology topology = context.Topology;
+        SwarmJobResult result = await InternalJob.AsSuperuserAsync(context, "followers", "followers.sh", [], [], cancel);
+        if (!result.Succeeded)
+            throw new DeployException(
+                ExitCode.Failed,
+                $"The replication clients of {topology.Name} could not be read: {result.Error}. Nothing was changed.",
+                "Run 'status' to see which members are running."
+            );
+        // Each replica streams once, under its member's name.
+        List<string> others = [.. result.Lines];
+        foreach (PatroniMember member in topology.Patroni.Members)
+            others.Remove(member.Name);
+        return others;
+    }
+}

@@ -1,0 +1,33 @@
+using Docker.DotNet.Models;
+using HAPostgres.Runtime.Planning;
+using HAPostgres.Runtime.Swarm;
+
+namespace HAPostgres.Runtime.Workflows.Setup;
+
+/// <summary>The overlay network that applications share with pool and proxy. It outlives the stack.</summary>
+internal static class ApplicationNetwork
+{
+    public static async Task<bool> ExistsAsync(SwarmClient swarm, string name, CancellationToken cancel)
+    {
+        NetworkResponse? network = await swarm.FindNetworkAsync(name, cancel);
+        if (network is null)
+            return false;
+        return network is { Driver: "overlay", Scope: "swarm" }
+            ? true
+            : throw new DeployException(
+                ExitCode.PreconditionMissing,
+                $"The network '{name}' exists as a local {network.Driver} network, but the cluster requires a Swarm overlay network "
+                    + "with that name.",
+                $"Remove it ('docker network rm {name}') or choose another name in the manifest (networks.application)."
+            );
+    }
+
+    public static async Task CreateAsync(SwarmClient swarm, ClusterTopology topology, CancellationToken cancel)
+    {
+        NetworksCreateParameters network = DesiredState.ApplicationNetwork(topology.Networks);
+        network.Labels = new Dictionary<string, string> { [SecretStore.ClusterLabel] = topology.Name };
+        if (NetworkAddresses.Conflict(network, await StackReader.NetworksAsync(swarm, cancel)) is { } conflict)
+            throw new DeployException(ExitCode.PreconditionMissing, conflict, NetworkAddresses.Remedy);
+        await swarm.Api.Networks.CreateNetworkAsync(network, cancel);
+    }
+}

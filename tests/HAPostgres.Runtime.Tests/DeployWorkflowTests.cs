@@ -1,0 +1,86 @@
+using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Commands;
+using HAPostgres.Runtime.Hosts;
+using HAPostgres.Runtime.Workflows.Deploy;
+using HAPostgres.Testing;
+using Xunit;
+
+namespace HAPostgres.Runtime.Tests;
+
+public class DeployWorkflowTests
+{
+    [Theory]
+    [InlineData(InMemoryRun.MoreObjects, "create secrets: role_report_password")]
+    [InlineData(InMemoryRun.Five, "label nodes: d, e")]
+    [InlineData(InMemoryRun.WithPrometheus, "prometheus.crt")]
+    [InlineData(InMemoryRun.NewImage, "pull missing images")]
+    public void An_edit_needs_no_setup_and_plan_and_dry_run_list_its_steps(string manifest, string step) =>
+        VirtualTime.Run(async clock =>
+        {
+            using InMemoryCluster cluster = await InMemoryRun.UpAsync(clock, InMemoryRun.Manifest, "a", "b", "c", "d", "e");
+            using CommandContext context = cluster.Open(manifest);
+            (string, string) before = (cluster.Picture(), File.ReadAllText(context.Secrets.EnvPath));
+            string[] planned = [.. (await Deployment.PreviewAsync(context, CancellationToken.None)).Steps.Select(static s => $"{s}")];
+            Assert.Contains(planned, s => s.Contains(step, StringComparison.Ordinal));
+            Assert.Equal(planned, await StepsAsync(cluster, "--dry-run"));
+            Assert.Equal(before, (cluster.Picture(), File.ReadAllText(context.Secrets.EnvPath)));
+
+            Assert.Equal(planned, await StepsAsync(cluster, "--yes"));
+
+            Assert.Empty(await StepsAsync(cluster));
+            await cluster.SetupAsync(manifest);
+            Assert.Empty(await StepsAsync(cluster));
+        });
+
+    [Fact]
+    public void A_first_deployment_lists_its_SQL_files() =>
+        VirtualTime.Run(static async clock =>
+        {
+            using InMemoryCluster cluster = new(clock, "a", "b", "c");
+            await cluster.SetupAsync(InMemoryRun.WithSqlFiles);
+            Assert.Equal(await StepsAsync(cluster, "--dry-run"), await StepsAsync(cluster));
+        });
+
+    [Fact]
+    public void A_password_that_is_in_use_is_not_generated_under_a_new_name() =>
+        VirtualTime.Run(static async clock =>
+        {
+            using InMemoryCluster cluster = await CommandRun.UpAsync(clock);
+            using CommandContext _ = cluster.Open(
+                InMemoryRun.Manifest[..^1] + """, "secrets": { "names": { "rewind_password": "x" } } }"""
+            );
+            await cluster.RefusesAsync(ExitCode.PreconditionMissing, "secret x is missing", DeployCommand.Definition, "--yes");
+        });
+
+    [Fact]
+    public void The_lost_label_of_a_deployed_member_is_left_to_setup() =>
+        VirtualTime.Run(static async clock =>
+        {
+            using InMemoryCluster cluster = await CommandRun.UpAsync(clock);
+            using CommandContext context = cluster.Open(cluster.Manifest);
+            var nodes = await context.Swarm.NodesAsync(CancellationToken.None);
+            await NodeLabels.RemoveAsync(context.Swarm, nodes[^1], NodeLabels.Names(context.Topology), CancellationToken.None);
+            await cluster.RefusesAsync(ExitCode.PreconditionMissing, "no node is labeled", DeployCommand.Definition, "--yes");
+        });
+
+    [Fact]
+    public void Restarts_that_the_parameter_of_an_extension_may_require_are_approved_with_it() =>
+        VirtualTime.Run(static async clock =>
+        {
+            using InMemoryCluster cluster = await CommandRun.UpAsync(clock);
+            using CommandContext _ = cluster.Open(InMemoryRun.Reloads.Replace("work_mem", "custom.memory", StringComparison.Ordinal));
+
+            CommandAnswer answer = await cluster.RunAsync(DeployCommand.Definition, "--yes");
+
+            Assert.Contains("may require a switchover", answer.Said, StringComparison.Ordinal);
+            Assert.Equal(2, cluster.Patroni.Timeline);
+        });
+
+    private static async Task<string[]> StepsAsync(InMemoryCluster cluster, params string[] arguments) =>
+        [
+            .. (await cluster.RunAsync(DeployCommand.Definition, arguments))
+                .Json.GetProperty("steps")
+                .EnumerateArray()
+                .Select(static s => s.GetProperty("text").GetString()!),
+        ];
+}
