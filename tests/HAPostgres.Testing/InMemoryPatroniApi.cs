@@ -47,6 +47,8 @@ internal sealed class InMemoryPatroniApi(InMemoryPatroni patroni)
             case ("PATCH", "/config"):
                 patroni.Patch(request);
                 return (HttpStatusCode.OK, patroni.Dynamic.ToJsonString());
+            case ("POST", "/reload"):
+                return (HttpStatusCode.Accepted, "reload scheduled");
             case ("POST", "/restart"):
                 return Restart(name, pendingOnly: request.ContainsKey("restart_pending"));
             case ("POST", "/reinitialize"):

@@ -25,6 +25,7 @@ internal static class SetupCommand
             static async (context, parsed, cancel) =>
             {
                 await ClusterSetup.RunAsync(context, parsed.GetValue(TakeData) ?? [], cancel);
+                context.Report.Json(new { Cluster = context.Topology.Name });
                 return ExitCode.Success;
             }
         )
