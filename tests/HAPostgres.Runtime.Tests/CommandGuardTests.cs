@@ -1,4 +1,5 @@
 using HAPostgres.Runtime.Cli;
+using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Commands;
 using HAPostgres.Testing;
 using Xunit;
@@ -61,6 +62,9 @@ public class CommandGuardTests
             using InMemoryCluster cluster = await CommandRun.UpAsync(clock);
             cluster.Swarm.StartTime = TimeSpan.FromHours(1);
             await cluster.InterruptAsync(InMemoryRun.RestartsTasks, after: "update orders_patroni-c");
+            // An update by 'docker service update' or by an earlier release leaves no record.
+            using CommandContext context = cluster.Open(cluster.Manifest);
+            await UnfinishedOperation.Journal(context).ChangeAsync(static _ => [], CancellationToken.None);
             string before = cluster.Picture();
             await RefusedAsync(cluster, name, ExitCode.Failed, "Swarm is updating patroni-c");
             Assert.Equal(before, cluster.Picture());

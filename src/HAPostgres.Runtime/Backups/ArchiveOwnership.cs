@@ -66,8 +66,7 @@ internal sealed class ArchiveOwnership(CommandContext context)
             {
                 SwarmJobResult result = await RunAsync(r, "leave", s_limit, cancel);
                 if (!result.Succeeded)
-                    throw new DeployException(
-                        ExitCode.Failed,
+                    throw DeployException.Failed(
                         $"Could not mark the archive in {r.Name} as owned by another cluster: {BackupProbe.Shortened(result.Error)}.",
                         $"Nothing was changed. Run 'logs {r.Name}' for details."
                     );
@@ -114,7 +113,7 @@ internal sealed class ArchiveOwnership(CommandContext context)
     {
         SwarmJobResult result = await RunAsync(repository, "show", s_limit, cancel);
         if (!result.Succeeded)
-            throw new DeployException(ExitCode.Failed, BackupProbe.Shortened(result.Error));
+            throw DeployException.Failed(BackupProbe.Shortened(result.Error));
         using JsonDocument document = JsonDocument.Parse(result.Output);
         return document.RootElement.GetProperty("owner").GetString()!;
     }

@@ -48,8 +48,7 @@ internal static class BackupProbe
             cancel
         );
         if (!result.Succeeded)
-            throw new DeployException(
-                ExitCode.Failed,
+            throw DeployException.Failed(
                 $"The repositories could not be read: {Shortened(result.Error)}.",
                 "Run 'logs backup-<host>' for details."
             );
@@ -59,11 +58,7 @@ internal static class BackupProbe
         }
         catch (JsonException e)
         {
-            throw new DeployException(
-                ExitCode.Failed,
-                $"Could not parse the output of pgBackRest: {e.Message}",
-                "Run 'logs backup-<host>' for details."
-            );
+            throw DeployException.Failed($"Could not parse the output of pgBackRest: {e.Message}", "Run 'logs backup-<host>' for details.");
         }
     }
 
@@ -84,8 +79,7 @@ internal static class BackupProbe
     /// <exception cref="DeployException">The manifest has no backup.</exception>
     public static BackupTopology Stated(ClusterTopology topology) =>
         topology.Backup
-        ?? throw new DeployException(
-            ExitCode.PreconditionMissing,
+        ?? throw DeployException.PreconditionMissing(
             $"{topology.Name} has no backup repository configured.",
             "Add a repository to backup.repositories in the manifest, build, then run 'setup' and 'deploy'."
         );
@@ -94,7 +88,7 @@ internal static class BackupProbe
     {
         SwarmJobResult result = await RunScriptAsync(context, repository, "archive-facts", s_factsLimit, cancel);
         if (result is not { Succeeded: true, Lines: [var json, ..] })
-            throw new DeployException(ExitCode.Failed, Shortened(result.Error));
+            throw DeployException.Failed(Shortened(result.Error));
         RepositoryFacts facts = RepositoryFacts.Parse(repository.Name, json) with { Refusal = result.Lines.ElementAtOrDefault(1) };
         return facts.Damaged.Count > 0 ? facts with { Damaged = await DamagedRelations.NameAsync(context, facts.Damaged, cancel) } : facts;
     }
@@ -159,7 +153,7 @@ internal static class BackupProbe
         return (await context.Swarm.ServicesAsync(context.Topology.Name, cancel))
                 .FirstOrDefault(s => s.Spec!.Name == name)
                 ?.Spec?.TaskTemplate?.ContainerSpec
-            ?? throw new DeployException(ExitCode.PreconditionMissing, $"The swarm has no service {name}.", "Run 'deploy' first.");
+            ?? throw DeployException.PreconditionMissing($"The swarm has no service {name}.", "Run 'deploy' first.");
     }
 
     /// <summary>The node on which a service's task runs.</summary>
@@ -167,17 +161,12 @@ internal static class BackupProbe
         (await context.Swarm.FindTasksAsync($"{context.Topology.Name}_{key}", cancel))
             ?.FirstOrDefault(static t => t.Status?.State == TaskState.Running)
             ?.NodeID
-        ?? throw new DeployException(
-            ExitCode.Failed,
-            $"Service {key} has no running task.",
-            $"Run 'status' and 'logs {key}' to find the cause."
-        );
+        ?? throw DeployException.Failed($"Service {key} has no running task.", $"Run 'status' and 'logs {key}' to find the cause.");
 
     /// <param name="role">Of the label that the host carries: "patroni" or "backup".</param>
     public static async Task<SwarmNode> NodeAsync(CommandContext context, string role, string host, CancellationToken cancel) =>
         (await context.Swarm.NodesAsync(cancel)).FirstOrDefault(n => n.Ready && n.Label(context.Topology.LabelPrefix + role) == host)
-        ?? throw new DeployException(
-            ExitCode.Failed,
+        ?? throw DeployException.Failed(
             $"No ready node has the label {context.Topology.LabelPrefix}{role}={host}.",
             "Run 'status' to list the nodes, and start the host that is down."
         );

@@ -29,8 +29,7 @@ internal static class ClusterGuard
     )
     {
         if (context.Options.DryRun && request.Guard.Operation is null)
-            throw new DeployException(
-                ExitCode.BadUsage,
+            throw DeployException.BadUsage(
                 $"This form of '{request.Command}' has no steps to list. Nothing was changed.",
                 "Omit --dry-run."
             );
@@ -50,8 +49,7 @@ internal static class ClusterGuard
         }
         catch (OperationCanceledException) when (held.Lost)
         {
-            throw new DeployException(
-                ExitCode.Failed,
+            throw DeployException.Failed(
                 $"'{request.Command}' was interrupted because another command took the lock of {context.Topology.Name}.",
                 "Wait for the other command to finish, then check 'plan' and 'status'."
             );
@@ -84,8 +82,7 @@ internal static class ClusterGuard
         bool offline = await CheckUnfinishedAsync(context, request, cancel);
         IReadOnlyList<SwarmService> services = await context.Swarm.ServicesAsync(context.Topology.Name, cancel);
         if (!request.Guard.WorksStopped && services.Any(StoppedService.Is))
-            throw new DeployException(
-                ExitCode.Failed,
+            throw DeployException.Failed(
                 $"{context.Topology.Name} is stopped, and '{request.Command}' requires a running cluster. Nothing was changed.",
                 $"Run 'start', then '{request.Command}' again."
             );
@@ -119,11 +116,7 @@ internal static class ClusterGuard
                 _ => false,
             };
             if (!allowed)
-                throw new DeployException(
-                    ExitCode.Failed,
-                    $"'{request.Command}' cannot run: {unfinished}. Nothing was changed.",
-                    unfinished.Remedy
-                );
+                throw DeployException.Failed($"'{request.Command}' cannot run: {unfinished}. Nothing was changed.", unfinished.Remedy);
         }
         return all.Any(static o => Conflicts.IsOffline(o.Kind));
     }
@@ -165,8 +158,7 @@ internal static class ClusterGuard
         if (seen && !paused)
             return;
         if (seen)
-            throw new DeployException(
-                ExitCode.Failed,
+            throw DeployException.Failed(
                 $"'{request.Command}' cannot run while {cluster} is in maintenance mode: {request.Guard.Why}. Nothing was changed.",
                 $"When the maintenance is complete, run 'resume', then '{request.Command}' again."
             );
@@ -176,8 +168,7 @@ internal static class ClusterGuard
                 $"the maintenance mode of {cluster} could not be read ({reason}); continuing because of --maintenance-unseen"
             );
         else
-            throw new DeployException(
-                ExitCode.PreconditionMissing,
+            throw DeployException.PreconditionMissing(
                 $"'{request.Command}' cannot run because the maintenance mode of {cluster} could not be read: {reason}. Nothing was "
                     + "changed.",
                 request.Guard.Maintenance == InMaintenance.RefusedWhenSeen
@@ -205,8 +196,7 @@ internal static class ClusterGuard
             cancel
         );
         if (!quiet)
-            throw new DeployException(
-                ExitCode.Failed,
+            throw DeployException.Failed(
                 $"A rolling update is in progress: Swarm is updating {string.Join(", ", updating)}. '{request.Command}' could take "
                     + "another member offline. Nothing was changed.",
                 "Wait for the update to finish ('status' shows the tasks). If it was interrupted, run 'deploy' to complete it."

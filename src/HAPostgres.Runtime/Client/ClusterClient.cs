@@ -46,7 +46,7 @@ public sealed class ClusterClient : IDisposable
     {
         ArgumentNullException.ThrowIfNull(topology);
         if (!Reflection.IsThere)
-            throw new DeployException(ExitCode.BadUsage, Reflection.Needed);
+            throw DeployException.BadUsage(Reflection.Needed);
         RunOptions run = new(options ?? new ClusterOptions()) { Yes = true };
         return ExplainedAsync(
             async () =>

@@ -36,7 +36,7 @@ internal static class CertificateProbe
         );
         return result.Succeeded
             ? [.. held.Index().SelectMany(h => Read(h.Item, result.Lines, Number(h.Index)))]
-            : throw new DeployException(ExitCode.Failed, $"The certificates could not be read: {result.Error}", "Run the command again.");
+            : throw DeployException.Failed($"The certificates could not be read: {result.Error}", "Run the command again.");
 
         IEnumerable<Held> Of(SecretFile file)
         {
@@ -86,8 +86,7 @@ internal static class CertificateProbe
             )
         );
         if (found.Count == 0)
-            throw new DeployException(
-                ExitCode.Failed,
+            throw DeployException.Failed(
                 $"Swarm secret {held.Name} does not contain a PEM certificate.",
                 $"The secret must contain the cluster's {held.File}. See docs/certificates.md for the requirements."
             );

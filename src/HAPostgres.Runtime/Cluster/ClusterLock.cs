@@ -139,8 +139,7 @@ internal sealed class ClusterLock : IAsyncDisposable
                 cancel
             );
             if (now is not null && Beat(now) != Beat(first))
-                throw new DeployException(
-                    ExitCode.Failed,
+                throw DeployException.Failed(
                     $"Another command is running on {cluster}: {Holder(now)} holds the lock. Nothing was changed.",
                     "Wait for it to finish, then check 'status' and 'plan'. A stale lock is taken over automatically. To take the lock "
                         + "immediately and abort the other command, use --break-lock."
@@ -148,8 +147,7 @@ internal sealed class ClusterLock : IAsyncDisposable
         }
         bool mine = now is null ? await CreateAsync(cancel) : await RenewAsync(now, cancel);
         if (!mine)
-            throw new DeployException(
-                ExitCode.Failed,
+            throw DeployException.Failed(
                 $"Another command has just started on {cluster}. Nothing was changed.",
                 "Wait for it to finish, then check 'status' and 'plan'."
             );

@@ -17,7 +17,7 @@ internal enum OperationKind
     Restart,
 }
 
-/// <summary>An operation as recorded in the swarm, from before its first step until after its last. There is at most one per kind.</summary>
+/// <summary>An operation as recorded in the swarm, from before its first step until after its last.</summary>
 /// <param name="Name">A noun phrase, such as "a restart of orders".</param>
 /// <param name="Remedy">How to finish or abandon it.</param>
 /// <param name="Step">The step that started last, such as "step 2 of 3: restart patroni-b".</param>
@@ -43,8 +43,7 @@ internal sealed record UnfinishedOperation(
     public static async Task<IReadOnlyList<UnfinishedOperation>> ReadAsync(CommandContext context, CancellationToken cancel) =>
         (await LookAsync(context, cancel)).IsSeen(out IReadOnlyList<UnfinishedOperation>? all, out string? reason)
             ? all
-            : throw new DeployException(
-                ExitCode.PreconditionMissing,
+            : throw DeployException.PreconditionMissing(
                 $"An operation on {context.Topology.Name} may be unfinished: {Subject} could not be read: {reason}. Nothing was changed.",
                 "Run the command again. If the config is corrupt, delete it with 'docker config rm'. If 'history' shows an operation "
                     + "that did not succeed, repeat it before any other command."

@@ -37,8 +37,7 @@ internal static class CertsCommand
                 {
                     (Renew, var names) => SecretsCommand.RotateAsync(context, new CertificateRenewal(context, names), cancel),
                     (RotateAuthority, []) => RotateCaAsync(context, cancel),
-                    (RotateAuthority, _) => throw new DeployException(
-                        ExitCode.BadUsage,
+                    (RotateAuthority, _) => throw DeployException.BadUsage(
                         "'certs rotate-ca' reissues all certificates and does not accept names.",
                         "Omit the certificate names."
                     ),

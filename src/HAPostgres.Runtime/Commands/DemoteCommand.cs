@@ -49,7 +49,7 @@ internal static class DemoteCommand
         if (!parsed.GetValue(s_abandon))
             return OperationOutput.RunAsync(context, new DemoteWorkflow(context, discard, confirm), o => Result(o.State.Method), cancel);
         if (discard)
-            throw new DeployException(ExitCode.BadUsage, "--abandon and --discard-writes are mutually exclusive.", "Specify one of them.");
+            throw DeployException.BadUsage("--abandon and --discard-writes are mutually exclusive.", "Specify one of them.");
         string text = $"{name} is running. If 'status' shows it as a standby, 'promote' makes it accept writes.";
         AbandonDemoteWorkflow abandon = new(context, confirm);
         return OperationOutput.RunAsync(context, abandon, _ => ("abandoned", text, new { Abandoned = true }), cancel);

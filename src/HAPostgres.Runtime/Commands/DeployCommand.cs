@@ -85,17 +85,12 @@ internal static class DeployCommand
 
     public static DeployOptions Read(ParseResult parsed, Option<string[]> confirm) =>
         parsed.GetValue(s_drop) && parsed.GetValue(s_rollback)
-            ? throw new DeployException(
-                ExitCode.BadUsage,
+            ? throw DeployException.BadUsage(
                 "--drop cannot be combined with --rollback, which does not change roles or databases.",
                 "Specify only one of these options."
             )
         : parsed.GetValue(DeleteData) && !parsed.GetValue(RemoveMembers)
-            ? throw new DeployException(
-                ExitCode.BadUsage,
-                "--delete-data requires --remove-members.",
-                "Add --remove-members, or omit --delete-data."
-            )
+            ? throw DeployException.BadUsage("--delete-data requires --remove-members.", "Add --remove-members, or omit --delete-data.")
         : new()
         {
             RemoveMembers = parsed.GetValue(RemoveMembers),

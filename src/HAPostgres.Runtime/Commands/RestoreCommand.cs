@@ -204,25 +204,22 @@ internal static class RestoreCommand
         int others = (parsed.GetValue(s_verify) ? 1 : 0) + (parsed.GetValue(s_discard) ? 1 : 0);
         bool elsewhere = parsed.GetValue(s_to) is not null;
         if (others > 1 || (others == 1 && (given.Count > 0 || elsewhere || parsed.GetValue(s_member) is not null)))
-            throw new DeployException(
-                ExitCode.BadUsage,
+            throw DeployException.BadUsage(
                 "--verify and --discard cannot be combined with each other, a target, --member or --to.",
                 "Run 'restore --verify' or 'restore --discard' without these options."
             );
         if (parsed.GetValue(s_abandon) && (others > 0 || given.Count > 0 || parsed.GetValue(s_member) is not null))
-            throw new DeployException(
-                ExitCode.BadUsage,
+            throw DeployException.BadUsage(
                 "--abandon cannot be combined with a target, --member, --verify or --discard.",
                 "Run 'restore --abandon' without these options."
             );
         if (parsed.GetValue(s_toSecrets) is not null && !elsewhere)
-            throw new DeployException(ExitCode.BadUsage, "--to-secrets requires --to.", "Add --to, or use --secrets for this cluster.");
+            throw DeployException.BadUsage("--to-secrets requires --to.", "Add --to, or use --secrets for this cluster.");
         return given.Count switch
         {
             0 => null,
             1 => given[0],
-            _ => throw new DeployException(
-                ExitCode.BadUsage,
+            _ => throw DeployException.BadUsage(
                 "--time, --name, --lsn and --backup are mutually exclusive.",
                 "Specify one target, or none to restore to the end of the archive."
             ),

@@ -37,8 +37,7 @@ internal static class SecretsCommand
             static (context, parsed, cancel) =>
                 (parsed.GetValue(s_action), parsed.GetValue(s_rollback), parsed.GetValue(s_names) ?? []) switch
                 {
-                    (Fetch, true, _) => throw new DeployException(
-                        ExitCode.BadUsage,
+                    (Fetch, true, _) => throw DeployException.BadUsage(
                         $"--rollback cannot be used with 'secrets {Fetch}'.",
                         "Omit --rollback."
                     ),

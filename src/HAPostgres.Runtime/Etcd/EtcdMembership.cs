@@ -106,8 +106,7 @@ internal sealed class EtcdMembership(CommandContext context)
     public async Task<IReadOnlyList<string>> StoredAsLearnersAsync(CancellationToken cancel) =>
         (await LookAsync(await DeployedAsync(cancel), stored: true, cancel)).IsSeen(out EtcdCluster? live, out _) && live.DatabaseRead
             ? [.. live.Members.Where(static m => m.StoredAsLearner).Select(static m => m.Name)]
-            : throw new DeployException(
-                ExitCode.Failed,
+            : throw DeployException.Failed(
                 "could not read the database of any etcd member, so it is unknown whether a member would lose its vote with etcd 3.6"
             );
 
@@ -126,16 +125,14 @@ internal sealed class EtcdMembership(CommandContext context)
             return;
         }
         if (!live.DatabaseRead)
-            throw new DeployException(
-                ExitCode.PreconditionMissing,
+            throw DeployException.PreconditionMissing(
                 "Could not read the database of any etcd member, so it is unknown whether a member would lose its vote with etcd 3.6 "
                     + "(etcd issue 19557). No etcd member was updated.",
                 "Check that the running etcd image contains etcdctl and etcdutl, and that Docker has disk space for a copy of the "
                     + "database on each host. Then run 'deploy' again."
             );
         if (live.Members.Where(static m => m.StoredAsLearner).Select(static m => m.Name).ToList() is { Count: > 0 } names)
-            throw new DeployException(
-                ExitCode.PreconditionMissing,
+            throw DeployException.PreconditionMissing(
                 $"The etcd database still records {string.Join(", ", names)} as {(names.Count == 1 ? "a learner" : "learners")}, "
                     + $"although {(names.Count == 1 ? "it votes" : "they vote")}. etcd 3.5.1 to 3.5.19 does not persist a promotion, so "
                     + "the vote would be lost with etcd 3.6. No etcd member was updated.",
@@ -223,8 +220,7 @@ internal sealed class EtcdMembership(CommandContext context)
         Observation<EtcdCluster> live = await _etcd.LookAsync(Names(deployed), s_patience, stored, cancel);
         if (!live.IsSeen(out _, out string? reason) && deployed.Any(d => Wanted.All(w => w.Name != d.Name || w.Host != d.Host)))
         {
-            throw new DeployException(
-                ExitCode.PreconditionMissing,
+            throw DeployException.PreconditionMissing(
                 $"The manifest changes the etcd membership, but no quorum responded ({reason}). Nothing was changed.",
                 "Run 'status' to find the etcd members that are down and bring them back, or deploy the previous manifest first."
             );

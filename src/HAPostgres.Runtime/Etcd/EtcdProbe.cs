@@ -38,11 +38,7 @@ internal static class EtcdProbe
             acceptLocal: static r => r.Lines.All(static l => l.Split('|') is [_, _, "yes", not "", ..])
         );
         if (!result.Succeeded)
-            throw new DeployException(
-                ExitCode.Failed,
-                $"Could not read the etcd status: {result.Error}.",
-                "Run 'status' to check the services."
-            );
+            throw DeployException.Failed($"Could not read the etcd status: {result.Error}.", "Run 'status' to check the services.");
         return Read(topology, result);
     }
 
@@ -59,8 +55,7 @@ internal static class EtcdProbe
                 rows.TryGetValue(Endpoint(topology, m), out string[]? row)
                     ? Read(m, row[2] == "yes", row[3])
                     // A truncated answer must not be taken for members that are not healthy.
-                    : throw new DeployException(
-                        ExitCode.Failed,
+                    : throw DeployException.Failed(
                         $"Could not read the etcd status: {m.Name} is missing from the response.",
                         "Run the command again."
                     )

@@ -14,8 +14,7 @@ public sealed record DataDeletion(bool Wanted, IReadOnlyList<string> Typed)
         if (!Wanted)
             return;
         if (node is not { Ready: true })
-            throw new DeployException(
-                ExitCode.PreconditionMissing,
+            throw DeployException.PreconditionMissing(
                 $"Cannot delete the data of {member.Name}: "
                     + $"{(node is null ? $"no node is labeled as {member.Host}" : $"node {node.Hostname} is down")}.",
                 "Run 'deploy' without --delete-data to remove the member and keep its data."
@@ -30,8 +29,7 @@ public sealed record DataDeletion(bool Wanted, IReadOnlyList<string> Typed)
             cancel
         );
         if (problem.Length > 0)
-            throw new DeployException(
-                ExitCode.Failed,
+            throw DeployException.Failed(
                 $"The data of {member.Name} could not be deleted: {problem}.",
                 "Fix the cause, then run the command again to resume. To remove the member and keep its data, omit --delete-data."
             );

@@ -124,8 +124,7 @@ internal static class HostProbe
     private static DeployException Failure(SwarmJobResult result, string image, string host, SwarmNode node) =>
         TaskFailure.IsImageMissing(result.Error)
             ? ImageCheck.Missing([(image, node.Hostname)])
-            : new DeployException(
-                ExitCode.PreconditionMissing,
+            : DeployException.PreconditionMissing(
                 $"Could not inspect host '{host}' (node {node.Hostname}): {result.Error}.",
                 $"The inspection job runs {image} as root with the host's file system mounted. Run 'docker node ps {node.Hostname}' for "
                     + "details."

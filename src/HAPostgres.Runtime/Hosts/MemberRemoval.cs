@@ -23,8 +23,7 @@ internal sealed class MemberRemoval(CommandContext context, DataDeletion deletio
             return;
         MemberView next =
             Successor(view)
-            ?? throw new DeployException(
-                ExitCode.Failed,
+            ?? throw DeployException.Failed(
                 $"The leader {leader.Name} is no longer in the manifest, and no remaining member can be promoted "
                     + $"({string.Join("; ", view.Members)}). No member was changed.",
                 "Wait until 'status' shows a remaining member as a streaming, synchronous replica, then run 'deploy' again."

@@ -95,8 +95,7 @@ internal static class PatroniApi
         SwarmJobResult result = await InternalJob.RunAsync(context, job, Secrets, cancel);
         return Read(result.Lines) is { Count: > 0 } answers
             ? answers
-            : throw new DeployException(
-                ExitCode.Failed,
+            : throw DeployException.Failed(
                 $"Could not reach the Patroni REST API on {string.Join(", ", members)}: "
                     + $"{(result.Error.Length > 0 ? result.Error : "no response")}.",
                 "Run 'status' to check the members, and 'logs <member>' to find the cause."
@@ -110,8 +109,7 @@ internal sealed record PatroniAnswer(string Member, int Status, string Text)
     public PatroniAnswer Succeeded(string what) =>
         Status is >= 200 and < 300
             ? this
-            : throw new DeployException(
-                ExitCode.Failed,
+            : throw DeployException.Failed(
                 $"{what} was rejected by {Member} with status {Status}: {Text}.",
                 "Run 'status' and 'doctor' to check the cluster."
             );

@@ -28,7 +28,7 @@ internal sealed record DatabaseFacts(
         ClusterTopology topology = context.Topology;
         SwarmNode host =
             nodes.FirstOrDefault(n => n.Ready && n.Label($"{topology.LabelPrefix}haproxy") == "true")
-            ?? throw new DeployException(ExitCode.Failed, "no proxy host is available");
+            ?? throw DeployException.Failed("no proxy host is available");
         Database database = new(context);
         try
         {
@@ -76,7 +76,7 @@ internal sealed record DatabaseFacts(
         }
         catch (Exception e) when (!cancel.IsCancellationRequested && e is NpgsqlException or TimeoutException or IOException)
         {
-            throw new DeployException(ExitCode.Failed, database.Explain(e));
+            throw DeployException.Failed(database.Explain(e));
         }
     }
 }

@@ -62,8 +62,7 @@ internal static class DeployedTopologies
         }
         catch (FormatException e)
         {
-            throw new DeployException(
-                ExitCode.Failed,
+            throw DeployException.Failed(
                 $"Could not read the topology of the rollback target from Swarm config {name}: {e.Message}. Nothing was changed.",
                 "Build the previous manifest and run 'deploy'."
             );

@@ -126,8 +126,7 @@ internal static class RollbackTarget
     {
         DesiredState previous =
             Of(all)
-            ?? throw new DeployException(
-                ExitCode.Failed,
+            ?? throw DeployException.Failed(
                 "There is no previous deployment to roll back to. Either this is the first deployment, or services such as members "
                     + "or exporters have been added or removed.",
                 "Build the previous manifest and run 'deploy'."
@@ -135,14 +134,12 @@ internal static class RollbackTarget
         // Members come and go by a protocol of their own, and the way back needs the earlier manifest.
         HashSet<string> now = [.. all[^1].State.Services.Select(static s => s.Name!)];
         if (previous.Services.Select(static s => s.Name!).FirstOrDefault(s => !now.Contains(s)) is { } gone)
-            throw new DeployException(
-                ExitCode.Failed,
+            throw DeployException.Failed(
                 $"{gone} was removed from {cluster} after the previous deployment, and a rollback cannot add members.",
                 "Build the previous manifest and run 'deploy'."
             );
         if (now.FirstOrDefault(s => previous.Services.All(p => p.Name != s)) is { } added)
-            throw new DeployException(
-                ExitCode.Failed,
+            throw DeployException.Failed(
                 $"{added} was added to {cluster} after the previous deployment, and a rollback cannot remove members.",
                 "Build the previous manifest and run 'deploy --remove-members'."
             );

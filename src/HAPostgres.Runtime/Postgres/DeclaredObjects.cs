@@ -66,9 +66,7 @@ internal sealed record DeclaredObjects(IReadOnlyDictionary<ItemKey, string> Foun
             cancel,
             acceptLocal: sql.Length == 0 ? static _ => true : null
         );
-        return result.Succeeded
-            ? Read(result.Lines)
-            : throw new DeployException(ExitCode.Failed, result.Error, "Run 'status' to check the members.");
+        return result.Succeeded ? Read(result.Lines) : throw DeployException.Failed(result.Error, "Run 'status' to check the members.");
     }
 
     internal static IReadOnlyDictionary<ItemKey, string> Read(IEnumerable<string> lines) =>

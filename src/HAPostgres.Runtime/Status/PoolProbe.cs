@@ -39,7 +39,7 @@ internal static class PoolProbe
             acceptLocal: r => !Unseen(r.Lines, hosts).Any()
         );
         if (!result.Succeeded)
-            throw new DeployException(ExitCode.Failed, result.Error);
+            throw DeployException.Failed(result.Error);
         foreach (string pooler in Unseen(result.Lines, hosts))
             unseen(pooler);
         return [.. Read(result.Lines, hosts)];

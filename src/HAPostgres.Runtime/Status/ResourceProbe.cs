@@ -47,7 +47,7 @@ internal static class ResourceProbe
             },
             cancel
         );
-        return result.Succeeded ? result.Lines : throw new DeployException(ExitCode.Failed, result.Error);
+        return result.Succeeded ? result.Lines : throw DeployException.Failed(result.Error);
     }
 
     /// <returns>What can be read; each line that cannot goes to <paramref name="unseen"/>.</returns>

@@ -14,21 +14,13 @@ internal static class Conflicts
         // A deployment may have failed because a role has no password, or because a standby cluster has outdated passwords.
         || (unfinished, next) is (OperationKind.Deploy, OperationKind.Rotation)
         // An emergency cannot wait for a rolling change, which can be resumed afterwards.
-        || (unfinished, next)
-            is (
-                OperationKind.Deploy
-                    or OperationKind.Rotation
-                    or Promote
-                    or Restart,
-                Stop
-                    or Start
-                    or OperationKind.Restore
-                    or Promote
-                    or Demote
-            );
+        || (IsRolling(unfinished) && next is Stop or Start or OperationKind.Restore or Promote or Demote);
 
     /// <summary>Whether <paramref name="next"/> takes the place of the unfinished operation.</summary>
     public static bool Replaces(OperationKind unfinished, OperationKind next) =>
         unfinished == next
         || (unfinished, next) is (Stop, Start) or (Start, Stop) or (Promote, Demote) or (Restart, not (Start or Promote));
+
+    private static bool IsRolling(OperationKind operation) =>
+        operation is OperationKind.Deploy or OperationKind.Rotation or Promote or Restart;
 }

@@ -12,7 +12,7 @@ internal interface IWorkflow<TState>
     /// <param name="unfinished">The record that an interrupted run of this kind left; null if there is none.</param>
     Task<TState> ObserveAsync(UnfinishedOperation? unfinished, CancellationToken cancel);
 
-    /// <summary>A pure function that returns the steps from this state to the desired one. It may list steps that this run has done.</summary>
+    /// <summary>A pure function that returns the steps from this state to the desired one. It may include finished steps.</summary>
     IEnumerable<Step> Plan(TState state);
 
     /// <summary>The prompts before the first step.</summary>

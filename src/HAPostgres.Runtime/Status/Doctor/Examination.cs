@@ -103,7 +103,7 @@ internal sealed class Examination(CommandContext context, bool resumes = true, b
         SwarmJobResult result = await context.Jobs.RunAsync(job, cancel);
         return result.Succeeded
             ? HostFindings.Read(node.Hostname, result, began, DateTimeOffset.UtcNow)
-            : throw new DeployException(ExitCode.Failed, result.Error);
+            : throw DeployException.Failed(result.Error);
     }
 
     /// <summary>Where etcd's member on a host looks for those on other hosts.</summary>

@@ -44,10 +44,9 @@ internal sealed class DeployWorkflow(CommandContext command, DeployOptions optio
         PlanText.Write(Context.Report, state.Plan);
         Context.Report.Line("plan", PlanText.Summary(state.Plan));
         if (state.Plan.Blockers.Where(b => !options.Permits(b)).Select(static b => b.Text).ToList() is { Count: > 0 } blockers)
-            throw new DeployException(ExitCode.Failed, string.Join(Environment.NewLine, blockers), "Nothing was changed.");
+            throw DeployException.Failed(string.Join(Environment.NewLine, blockers), "Nothing was changed.");
         if (leadership is Leadership.Led && state.Before is { IsAsked: true, UnseenForOrder: { Count: > 0 } unseen })
-            throw new DeployException(
-                ExitCode.Failed,
+            throw DeployException.Failed(
                 $"Part of the cluster state could not be read: {string.Join("; ", unseen)}. Nothing was changed.",
                 "Run 'status' and 'doctor' to find the cause. Then run 'deploy' again."
             );

@@ -69,8 +69,7 @@ internal sealed class ObjectRemoval
         if (removal._roles.Length + removal._databases.Length == 0)
             return Nothing(context);
         if (context.Topology.StandbyOf is { } other && (await ClusterObserver.SeeAsync(context, cancel)).IsStandby)
-            throw new DeployException(
-                ExitCode.Failed,
+            throw DeployException.Failed(
                 $"{context.Topology.Name} is a standby cluster and replicates its roles and databases from {other.Cluster}. Nothing was "
                     + "changed.",
                 $"Run 'deploy --drop' for {other.Cluster} instead."
@@ -84,8 +83,7 @@ internal sealed class ObjectRemoval
     {
         string[][] left = await RunAsync(drop: true, cancel);
         if (left.Length > 0)
-            throw new DeployException(
-                ExitCode.Failed,
+            throw DeployException.Failed(
                 $"The stack is deployed, but the server still has {string.Join(", ", left.Select(Describe))}.",
                 "Another session may have recreated them. Run 'deploy --drop' again."
             );
@@ -122,8 +120,7 @@ internal sealed class ObjectRemoval
         );
         return result.Succeeded
             ? [.. result.Lines.Select(static l => l.Split('|', 3))]
-            : throw new DeployException(
-                ExitCode.Failed,
+            : throw DeployException.Failed(
                 drop
                     ? $"The stack is deployed, but some roles or databases could not be dropped: {result.Error}"
                     : $"Could not determine which roles and databases to drop: {result.Error}",

@@ -45,8 +45,7 @@ internal static class ObjectUpdate
         {
             Observation<DeclaredObjects> changed = await Observation.OfAsync(() => ChangeAsync(context, some, cancel), cancel);
             if (!changed.IsSeen(out there!, out string? reason))
-                throw new DeployException(
-                    ExitCode.Failed,
+                throw DeployException.Failed(
                     $"The stack is deployed, but some roles or databases could not be updated: {reason}.",
                     LockTimeout.Remedy(reason) ?? Again
                 );
@@ -57,8 +56,7 @@ internal static class ObjectUpdate
             there = await DeclaredObjects.ReadAsync(context, cancel);
         // Removals are checked too: PostgreSQL only warns if a REVOKE has no effect.
         if (there.Steps(topology, deployed) is { Count: > 0 } left)
-            throw new DeployException(
-                ExitCode.Failed,
+            throw DeployException.Failed(
                 $"The stack is deployed, but the server still differs from the manifest: {ObjectStep.Summary(left)}.",
                 "These changes had no effect, or another session reverted them. Run 'deploy' again. If they remain, apply them with "
                     + "psql."

@@ -32,8 +32,7 @@ internal static class Preconditions
         if (await context.Swarm.FindNetworkAsync(topology.Networks.Application, cancel) is null)
             missing.Add($"network {topology.Networks.Application} is missing");
         if (missing.Count > 0)
-            throw new DeployException(
-                ExitCode.PreconditionMissing,
+            throw DeployException.PreconditionMissing(
                 $"The swarm is not ready for {topology.Name}: {string.Join("; ", missing)}.",
                 "Run 'setup' first."
             );
@@ -41,8 +40,7 @@ internal static class Preconditions
             topology.Monitoring?.StatusPage is not null
             && !nodes.Any(n => n.Manager && n.Label($"{topology.LabelPrefix}haproxy") == "true")
         )
-            throw new DeployException(
-                ExitCode.PreconditionMissing,
+            throw DeployException.PreconditionMissing(
                 "monitoring.statusPage requires a Swarm manager that runs a proxy, but no proxy host "
                     + $"({string.Join(", ", topology.HAProxy.Hosts)}) is a manager.",
                 "Add a manager to haproxy.hosts, promote a proxy host with 'docker node promote', or remove monitoring.statusPage."
@@ -72,8 +70,7 @@ internal static class Preconditions
                 .Select(static n => $"{n.Hostname} has {n.EngineVersion}"),
         ];
         if (old.Count > 0)
-            throw new DeployException(
-                ExitCode.PreconditionMissing,
+            throw DeployException.PreconditionMissing(
                 $"Docker Engine {OldestEngine} or later is required on every host of the cluster: {string.Join(", ", old)}.",
                 "Update Docker Engine one host at a time, starting with the managers."
             );
@@ -118,8 +115,7 @@ internal static class Preconditions
                 )
             )
             {
-                throw new DeployException(
-                    ExitCode.PreconditionMissing,
+                throw DeployException.PreconditionMissing(
                     $"Port {port.PublishedPort} is already published by service {spec.Name} ({port.PublishMode} mode), so it is not "
                         + $"available on {string.Join(", ", nodes.Select(static n => n.Hostname))}.",
                     $"Choose another port in the manifest, or remove that service: docker service rm {spec.Name}"
@@ -149,8 +145,7 @@ internal static class Preconditions
             .. states.SelectMany(static s => s.Value.Directories.Where(static d => !d.Ready).Select(d => $"{d.Path} on {s.Key}")),
         ];
         if (directories.Count > 0)
-            throw new DeployException(
-                ExitCode.PreconditionMissing,
+            throw DeployException.PreconditionMissing(
                 $"Data directories are missing or not owned by uid 999 with mode 0700: {string.Join("; ", directories)}.",
                 "Run 'setup' first."
             );
@@ -164,8 +159,7 @@ internal static class Preconditions
             ),
         ];
         if (taken.Count > 0)
-            throw new DeployException(
-                ExitCode.PreconditionMissing,
+            throw DeployException.PreconditionMissing(
                 $"Published ports are already in use by a process outside the swarm: {string.Join("; ", taken)}.",
                 "Find the process with 'ss -ltnp' on that host and stop it, or choose another port in the manifest."
             );

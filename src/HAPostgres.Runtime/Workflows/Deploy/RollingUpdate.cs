@@ -222,8 +222,7 @@ internal sealed class RollingUpdate(
         ClusterState now = await new StackReader(context).ReadAsync(cancel);
         return now.UnseenForOrder.Count == 0
             ? now
-            : throw new DeployException(
-                ExitCode.Failed,
+            : throw DeployException.Failed(
                 "No member was changed, because the restart order could not be determined: " + $"{string.Join("; ", now.UnseenForOrder)}.",
                 "Fix the cause, then run 'deploy' again to resume."
             );
@@ -244,8 +243,7 @@ internal sealed class RollingUpdate(
             RolloutStepKind.Objects => ObjectUpdate.RunAsync(context, _before.DeployedTopologies, cancel),
             RolloutStepKind.Remove => context.Swarm.Api.Swarm.RemoveServiceAsync(NameOf(step.Subject), cancel),
             RolloutStepKind.Leave when options.RemoveMembers => _removal.RemoveAsync(step.Subject, cancel),
-            _ => throw new DeployException(
-                ExitCode.Failed,
+            _ => throw DeployException.Failed(
                 $"{step.Subject} is not in the manifest. It was not removed, because --remove-members was not specified.",
                 "Run 'plan' to see the remaining changes."
             ),

@@ -51,21 +51,18 @@ internal static class SqlFileRun
             cancel
         );
         if (result.ExitCode == 4)
-            throw new DeployException(
-                ExitCode.Failed,
+            throw DeployException.Failed(
                 $"The stack is deployed, but {file} did not run in database {database.Name}: {result.Error.Trim()}",
                 $"Give {database.Owner} a password with 'secrets rotate', or remove the file from the manifest and run it manually."
             );
         // psql ends with 3 after an error of a statement. Any other end may have come after the COMMIT.
         if (!result.Succeeded && result.ExitCode != 3)
-            throw new DeployException(
-                ExitCode.Failed,
+            throw DeployException.Failed(
                 $"The stack is deployed, but it is unknown whether {file} ran in database {database.Name}: {result.Error.Trim()}",
                 "Run 'deploy' again. The database records completed files, so no file runs twice."
             );
         if (!result.Succeeded)
-            throw new DeployException(
-                ExitCode.Failed,
+            throw DeployException.Failed(
                 $"The stack is deployed, but {file} failed in database {database.Name} and was rolled back: " + result.Error.Trim(),
                 LockTimeout.Remedy(result.Error) ?? "Correct the file, build, and run 'deploy' again to resume with this file."
             );

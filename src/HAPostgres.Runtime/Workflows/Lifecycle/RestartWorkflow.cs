@@ -66,8 +66,7 @@ internal sealed class RestartWorkflow(CommandContext context, RestartRequest req
             return state with { Left = [] };
         return (await QuorumReplicas.WaitAsync(context, cancel)).Leader is { } leader
             ? State(left, leader.Name)
-            : throw new DeployException(
-                ExitCode.Failed,
+            : throw DeployException.Failed(
                 $"There is no leader, and a restart could interrupt a promotion. Not restarted: {string.Join(", ", left)}.",
                 "Run 'doctor' to find the cause."
             );

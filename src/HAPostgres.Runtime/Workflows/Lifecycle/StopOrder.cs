@@ -29,7 +29,7 @@ internal static class StopOrders
     public static async Task<IReadOnlyList<SwarmService>> DeployedAsync(CommandContext context, CancellationToken cancel) =>
         await context.Swarm.ServicesAsync(context.Topology.Name, cancel) is { Count: > 0 } services
             ? services
-            : throw new DeployException(ExitCode.Failed, $"{context.Topology.Name} is not deployed.", "Run 'deploy' first.");
+            : throw DeployException.Failed($"{context.Topology.Name} is not deployed.", "Run 'deploy' first.");
 
     /// <param name="leader">Null if there is no leader, or if its service is already labeled.</param>
     public static ILookup<StopOrder, SwarmService> Group(ClusterTopology topology, IEnumerable<SwarmService> services, string? leader) =>

@@ -40,7 +40,7 @@ internal sealed class StopWorkflow(CommandContext context, string? confirm) : IW
     public IEnumerable<Confirmation> Confirmations(ILookup<StopOrder, SwarmService> state) =>
         [
             new(
-                $"All connections to {Cluster} will be closed, and the cluster will be unavailable until you run 'start'. All data is kept.",
+                $"All connections to {Cluster} will be closed, and it will be unavailable until you run 'start'. All data is kept.",
                 Cluster,
                 confirm
             ),

@@ -18,14 +18,12 @@ internal sealed class AbandonRestoreWorkflow(CommandContext context, string? con
     {
         UnfinishedRestore restore =
             UnfinishedRestore.Of(unfinished)
-            ?? throw new DeployException(
-                ExitCode.PreconditionMissing,
+            ?? throw DeployException.PreconditionMissing(
                 $"{Cluster} has no unfinished restore to abandon. Nothing was changed.",
                 "To reverse a finished restore, run 'restore --time' with a time just before it started."
             );
         if (!restore.CanAbandon)
-            throw new DeployException(
-                ExitCode.Failed,
+            throw DeployException.Failed(
                 $"The restore of {Cluster} to {restore.Target.Text} cannot be abandoned: a member may already have accepted writes on "
                     + "restored data and archived its new timeline. Nothing was changed.",
                 unfinished!.Remedy

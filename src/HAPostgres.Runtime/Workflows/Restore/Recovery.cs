@@ -83,8 +83,7 @@ internal sealed class Recovery(CommandContext context, CommandContext origin)
         RecoveryPath path = restore.Path;
         string failure = $"the backup {path.Backup} is corrupt: {error}";
         if (restore.Target.Set.Length > 0)
-            throw new DeployException(
-                ExitCode.Failed,
+            throw DeployException.Failed(
                 $"{path.Repository}: {failure}.",
                 "With --backup, there is no fallback to another backup. Specify a different backup from 'backups', or use --time."
             );

@@ -49,7 +49,7 @@ internal sealed class RestoreWorkflow(CommandContext context, RestoreRequest req
             TargetCluster.Check(Source, context.Topology, deployed: members.Count > 0);
         BackupProbe.Stated(Source);
         if (members.Count == 0)
-            throw new DeployException(ExitCode.PreconditionMissing, $"{Cluster} is not deployed.", "Run 'deploy' first.");
+            throw DeployException.PreconditionMissing($"{Cluster} is not deployed.", "Run 'deploy' first.");
         UnfinishedRestore? restore = UnfinishedRestore.Of(unfinished);
         Observation<ClusterView> look = await context.Observer.LookAsync(cancel);
         // A request without a target must not turn an interrupted restore into one to the end of the archive.
@@ -61,11 +61,7 @@ internal sealed class RestoreWorkflow(CommandContext context, RestoreRequest req
         )
         {
             if (restore is not null && (restore.CanAbandon || (restore.From != Source.Name && request.Target is null)))
-                throw new DeployException(
-                    ExitCode.Failed,
-                    $"This restore cannot start: {unfinished}. Nothing was changed.",
-                    unfinished!.Remedy
-                );
+                throw DeployException.Failed($"This restore cannot start: {unfinished}. Nothing was changed.", unfinished!.Remedy);
             // Members are fenced without a record if the record was deleted manually.
             bool replaces = restore is not null || members.Any(MemberFence.IsFenced);
             if (replaces)
@@ -183,15 +179,13 @@ internal sealed class RestoreWorkflow(CommandContext context, RestoreRequest req
         if (request.Member is { } name)
             return eligible.Contains(name)
                 ? name
-                : throw new DeployException(
-                    ExitCode.BadUsage,
+                : throw DeployException.BadUsage(
                     $"{name} is not a member that can become the leader.",
                     $"Eligible members: {string.Join(", ", eligible)}."
                 );
         return look.IsSeen(out ClusterView? view, out string? reason)
             ? eligible.FirstOrDefault(m => m == view.Leader?.Name, eligible[0])
-            : throw new DeployException(
-                ExitCode.PreconditionMissing,
+            : throw DeployException.PreconditionMissing(
                 $"The leader is restored first by default, but the cluster state could not be read: {reason}.",
                 "Specify the member to restore first with --member NAME."
             );

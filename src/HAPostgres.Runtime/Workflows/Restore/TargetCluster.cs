@@ -28,14 +28,12 @@ internal static class TargetCluster
                 .Select(s => $"{s.Setting} is {s.Origin} in {origin.Name} and {s.Target} in {target.Name}"),
         ];
         if (different.Length > 0)
-            throw new DeployException(
-                ExitCode.BadUsage,
+            throw DeployException.BadUsage(
                 $"{origin.Name} cannot be restored into {target.Name}: {string.Join("; ", different)}.",
                 $"Use the same values in the manifest of {target.Name}, build, and recreate that cluster."
             );
         if (!deployed)
-            throw new DeployException(
-                ExitCode.PreconditionMissing,
+            throw DeployException.PreconditionMissing(
                 $"{target.Name} is not deployed in this swarm.",
                 $"Run 'setup' and 'deploy' for {target.Name} first to create an empty target cluster."
             );
@@ -55,8 +53,7 @@ internal static class TargetCluster
         );
         return result.Succeeded && result.Lines is [.., { } line] && int.TryParse(line, CultureInfo.InvariantCulture, out int last)
             ? last
-            : throw new DeployException(
-                ExitCode.PreconditionMissing,
+            : throw DeployException.PreconditionMissing(
                 $"The archive of {context.Topology.Name} in {repository.Name} could not be read: {BackupProbe.Shortened(result.Error)}.",
                 $"Run 'logs {repository.Name}' for details. Nothing was changed."
             );
@@ -75,8 +72,7 @@ internal static class TargetCluster
             cancel
         );
         if (!result.Succeeded)
-            throw new DeployException(
-                ExitCode.Failed,
+            throw DeployException.Failed(
                 $"{context.Topology.Name} is restored, but {repository.Name} does not accept its WAL: "
                     + $"{BackupProbe.Shortened(result.Error)}.",
                 $"Check 'logs {repository.Name}', and run 'restore --to' again when the repository responds. Until then, WAL "

@@ -18,8 +18,7 @@ internal sealed record Authorities(string Path, IReadOnlyList<string> Keys)
             all.ImportFromPemFile(path);
         return all.Count > 0
             ? new(path, [.. all.Select(ClusterCertificate.KeyOf)])
-            : throw new DeployException(
-                ExitCode.PreconditionMissing,
+            : throw DeployException.PreconditionMissing(
                 $"{path} is missing or contains no PEM certificate.",
                 "Run 'secrets fetch' to retrieve it."
             );
@@ -30,8 +29,7 @@ internal sealed record Authorities(string Path, IReadOnlyList<string> Keys)
     public void CheckDeployed(IEnumerable<ClusterCertificate> deployed)
     {
         if (!deployed.Where(static c => c.File == ClusterCertificate.Authority).Select(static c => c.Key).ToHashSet().SetEquals(Keys))
-            throw new DeployException(
-                ExitCode.PreconditionMissing,
+            throw DeployException.PreconditionMissing(
                 $"{Path} does not match the cluster's ca.crt. The CA was rotated from another machine. Nothing was changed.",
                 "Copy the secrets directory from that machine first."
             );

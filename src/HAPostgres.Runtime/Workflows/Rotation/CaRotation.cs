@@ -86,8 +86,7 @@ internal sealed class CaRotation(CommandContext context) : RotationWorkflow(cont
     private static async Task RefuseClientsAsync(CommandContext context, SecretFile authority, CancellationToken cancel)
     {
         if (await ClientsAsync(context, authority, cancel) is { Count: > 0 } clients)
-            throw new DeployException(
-                ExitCode.PreconditionMissing,
+            throw DeployException.PreconditionMissing(
                 "These services mount only the old CA certificate and would be unable to connect: "
                     + $"{string.Join(", ", clients.Select(static c => c.Service))}. Nothing was changed.",
                 string.Join(Environment.NewLine, clients.Select(static c => c.Command))

@@ -17,8 +17,7 @@ internal static class CertificateChoice
         List<SecretFile> chosen = [.. all.Where(s => wanted.Contains(SecretStore.PairOf(s)))];
         RefuseGiven(context, chosen);
         if (all.GroupBy(static s => s.Name).FirstOrDefault(g => g.Count() > 1 && g.Any(chosen.Contains)) is { } shared)
-            throw new DeployException(
-                ExitCode.PreconditionMissing,
+            throw DeployException.PreconditionMissing(
                 $"secrets.names maps {string.Join(", ", shared.Select(static s => s.Key))} to the same Swarm secret, {shared.Key}. "
                     + "Nothing was changed.",
                 "Remove these entries from secrets.names and build. Run 'setup' to issue separate certificates, then 'deploy' "
@@ -35,8 +34,7 @@ internal static class CertificateChoice
     public static void RefuseGiven(CommandContext context, IEnumerable<SecretFile> files)
     {
         if (files.FirstOrDefault(f => context.Secrets.Given.TlsFile(f.Key) is not null) is { } given)
-            throw new DeployException(
-                ExitCode.PreconditionMissing,
+            throw DeployException.PreconditionMissing(
                 $"{given.Key} comes from the environment ({GivenSecrets.TlsVariable(given.Key)}), but new certificates are created "
                     + "in the secrets directory. Nothing was changed.",
                 "Unset the certificate variables and rerun the command with the secrets directory. Then copy the new files to the pipeline."
@@ -51,17 +49,15 @@ internal static class CertificateChoice
         string known = string.Join(", ", pairs);
         throw topology.Secrets.FirstOrDefault(s => s.Key == name || SecretStore.PairOf(s) == pair) switch
         {
-            { Key: ClusterCertificate.Authority } => new DeployException(
-                ExitCode.BadUsage,
+            { Key: ClusterCertificate.Authority } => DeployException.BadUsage(
                 "'ca' is the CA certificate, which 'certs renew' cannot renew.",
                 "Run 'certs rotate-ca' to replace the CA and all certificates."
             ),
-            { Given: true, Kind: not SecretKind.Password } => new DeployException(
-                ExitCode.BadUsage,
+            { Given: true, Kind: not SecretKind.Password } => DeployException.BadUsage(
                 $"'{name}' belongs to an external server and must be renewed by that server's operator.",
                 "Create a Swarm secret with the renewed file and specify it in secrets.names (docs/certificates.md)."
             ),
-            _ => new DeployException(ExitCode.BadUsage, $"The cluster has no certificate '{name}'.", $"Certificates: {known}."),
+            _ => DeployException.BadUsage($"The cluster has no certificate '{name}'.", $"Certificates: {known}."),
         };
     }
 }

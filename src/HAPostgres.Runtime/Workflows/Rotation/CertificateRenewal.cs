@@ -10,8 +10,7 @@ internal sealed class CertificateRenewal(CommandContext context, IReadOnlyCollec
     {
         SecretFile[] chosen = [.. CertificateChoice.Of(Context, names).Except(resumed?.Secrets(Topology) ?? [])];
         if (chosen.Length > 0 && Authorities.ReadLocal(Context).Count > 1)
-            throw new DeployException(
-                ExitCode.PreconditionMissing,
+            throw DeployException.PreconditionMissing(
                 $"A CA rotation of {Topology.Name} is incomplete, and clients may not trust the new CA yet. Nothing was changed.",
                 "Run 'certs rotate-ca' to finish the rotation, which also renews all certificates."
             );

@@ -43,14 +43,12 @@ internal sealed class FollowedPasswords
         if (_own[next] is { } given)
             return given;
         if (_theirs[next] is not null)
-            throw new DeployException(
-                ExitCode.PreconditionMissing,
+            throw DeployException.PreconditionMissing(
                 $"The rotation of {variable} is incomplete in the primary cluster: {_theirs.Path} has two values. Nothing was changed.",
                 "Run 'secrets rotate' for the primary cluster, then for this cluster."
             );
         return _theirs[variable]
-            ?? throw new DeployException(
-                ExitCode.PreconditionMissing,
+            ?? throw DeployException.PreconditionMissing(
                 $"{_theirs.Path} has no {variable}, the password of a role that is replicated from the primary cluster. Nothing was "
                     + "changed.",
                 $"Copy that directory from the machine that ran 'secrets rotate', or set {next} to the password."

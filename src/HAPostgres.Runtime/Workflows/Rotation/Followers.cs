@@ -13,8 +13,7 @@ internal static class Followers
         ClusterTopology topology = context.Topology;
         SwarmJobResult result = await InternalJob.AsSuperuserAsync(context, "followers", "followers.sh", [], [], cancel);
         if (!result.Succeeded)
-            throw new DeployException(
-                ExitCode.Failed,
+            throw DeployException.Failed(
                 $"The replication clients of {topology.Name} could not be read: {result.Error}. Nothing was changed.",
                 "Run 'status' to see which members are running."
             );

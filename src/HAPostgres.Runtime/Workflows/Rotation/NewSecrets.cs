@@ -91,8 +91,7 @@ internal sealed class NewSecrets(CommandContext context)
         else if (trusted.Count == 1)
             certificates.AddAuthority(NextDirectory);
         else if (CaRotation.SignedByOldCa(context.Topology, deployed, trusted) is { Count: > 0 } left)
-            throw new DeployException(
-                ExitCode.Failed,
+            throw DeployException.Failed(
                 "The old CA remains trusted because containers still use its certificates: "
                     + $"{string.Join(", ", left.Select(static s => s.Key))}.",
                 "Run 'certs' to see which services use them. Run 'certs rotate-ca' again to continue."
@@ -106,8 +105,7 @@ internal sealed class NewSecrets(CommandContext context)
         string next = EnvFile.NextOf(secret.Variable);
         string? supplied = standby ? FollowedPasswords.Read(context).Theirs(secret.Variable) : given[next];
         if (supplied is null && ScramVerifier.Is(given[secret.Variable]))
-            throw new DeployException(
-                ExitCode.PreconditionMissing,
+            throw DeployException.PreconditionMissing(
                 $"{secret.Variable} is a SCRAM verifier, so a new password is not generated automatically. Nothing was changed.",
                 $"Set {next} to the new verifier or password."
             );
@@ -115,8 +113,7 @@ internal sealed class NewSecrets(CommandContext context)
         SecretStore.CheckPassword(next, value, Env.Path);
         return value != given[secret.Variable]
             ? value
-            : throw new DeployException(
-                ExitCode.PreconditionMissing,
+            : throw DeployException.PreconditionMissing(
                 $"{next} is the same as the current password. Nothing was changed.",
                 "Set a different password, or unset the variable to generate a password."
             );
@@ -134,7 +131,7 @@ internal sealed class NewSecrets(CommandContext context)
         {
             SecretFile? other = chosen.FirstOrDefault(s => s != secret && SecretStore.PairOf(s) == SecretStore.PairOf(secret));
             IDictionary<string, string> labels = there.NextLabels(secret.Name, other is null ? null : Env[SecretOf(other)]);
-            labels[SecretStore.ClusterLabel] = context.Topology.Name;
+            labels[StackLabels.Cluster] = context.Topology.Name;
             SwarmSecretSpec spec = new()
             {
                 Name = Env[SecretOf(secret)]!,

@@ -52,8 +52,7 @@ internal sealed record PasswordChange
             cancel
         );
         if (!result.Succeeded)
-            throw new DeployException(
-                ExitCode.Failed,
+            throw DeployException.Failed(
                 $"Could not change the passwords in PostgreSQL: {result.Error}",
                 "Fix the cause, then run 'secrets rotate' again to resume."
             );

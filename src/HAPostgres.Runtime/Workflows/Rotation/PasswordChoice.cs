@@ -28,22 +28,16 @@ internal static class PasswordChoice
         string known = string.Join(", ", all.Select(static s => s.Key));
         throw topology.Secrets.FirstOrDefault(s => s.Key == name) switch
         {
-            null => new DeployException(ExitCode.BadUsage, $"The cluster has no password '{name}'.", $"Passwords: {known}."),
-            { Key: "backup_passphrase" } => new DeployException(
-                ExitCode.BadUsage,
+            null => DeployException.BadUsage($"The cluster has no password '{name}'.", $"Passwords: {known}."),
+            { Key: "backup_passphrase" } => DeployException.BadUsage(
                 "The passphrase of a repository cannot be rotated, because its existing backups would become unreadable.",
                 "To use a different passphrase, create a new repository (docs/backup.md)."
             ),
-            { Given: true } => new DeployException(
-                ExitCode.BadUsage,
+            { Given: true } => DeployException.BadUsage(
                 $"'{name}' is issued by the operator of the bucket or server and must be changed there first.",
                 "See docs/backup.md for how to update it in the cluster."
             ),
-            _ => new DeployException(
-                ExitCode.BadUsage,
-                $"'{name}' is a certificate or key, not a password.",
-                "Run 'certs renew' to replace it."
-            ),
+            _ => DeployException.BadUsage($"'{name}' is a certificate or key, not a password.", "Run 'certs renew' to replace it."),
         };
     }
 }

@@ -16,8 +16,7 @@ internal sealed class PasswordRotation(CommandContext context, IReadOnlyCollecti
         if (await FollowedPasswords.AreAsync(Context, cancel))
             return !Rollback
                 ? [FollowedPasswords.Read(Context).Changed(Topology, named).Except(started)]
-                : throw new DeployException(
-                    ExitCode.PreconditionMissing,
+                : throw DeployException.PreconditionMissing(
                     $"{Topology.Name} is a standby cluster and uses the passwords of {Topology.StandbyOf!.Cluster}. Nothing was changed.",
                     "Run 'secrets rotate --rollback' for the primary cluster, then 'secrets rotate' for this cluster."
                 );

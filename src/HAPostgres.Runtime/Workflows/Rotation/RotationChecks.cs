@@ -14,10 +14,9 @@ internal static class RotationChecks
     public static void CheckResumable(ClusterTopology topology, SecretChange resumed, bool rotatesCa)
     {
         if (resumed.Names.Keys.Except(topology.Secrets.Select(static s => s.Key)).FirstOrDefault() is { } key)
-            throw new DeployException(ExitCode.Failed, $"The rotation of {key} is incomplete, but it is not in the manifest.", UseDeployed);
+            throw DeployException.Failed($"The rotation of {key} is incomplete, but it is not in the manifest.", UseDeployed);
         if (!rotatesCa && resumed.Names.ContainsKey(ClusterCertificate.Authority))
-            throw new DeployException(
-                ExitCode.PreconditionMissing,
+            throw DeployException.PreconditionMissing(
                 $"A CA rotation of {topology.Name} is incomplete. Nothing was changed.",
                 "Run 'certs rotate-ca' first. It resumes the rotation and lists the clients that need the new CA certificate."
             );
@@ -28,15 +27,13 @@ internal static class RotationChecks
     {
         bool readable = repairs && before.Members.IsSeen(out _, out _) && before.Dynamic.IsSeen(out _, out _);
         if (!readable && before.UnseenForOrder is { Count: > 0 } unseen)
-            throw new DeployException(
-                ExitCode.Failed,
+            throw DeployException.Failed(
                 $"Part of the cluster state could not be read: {string.Join("; ", unseen)}. Nothing was changed.",
                 "Run 'status' and 'doctor' to find the cause."
             );
         Plan plan = Planner.Make(context.Topology, desired, before);
         if (!repairs && plan.Blockers.Contains(Planner.UnfinishedRotation))
-            throw new DeployException(
-                ExitCode.PreconditionMissing,
+            throw DeployException.PreconditionMissing(
                 $"A password rotation of {context.Topology.Name} was started on another machine and is incomplete. The new passwords "
                     + $"are in that machine's {context.Secrets.EnvPath}. Nothing was changed.",
                 "Run 'secrets rotate' on that machine to finish it, or copy the secrets directory from there first."
@@ -51,8 +48,7 @@ internal static class RotationChecks
         // Configs that no service mounts change nothing.
         List<Change> others = [.. plan.Changes.Where(c => c.Subject != Subject.Config && !(repairs && IsOfRotation(c)))];
         if (others.Count > 0)
-            throw new DeployException(
-                ExitCode.Failed,
+            throw DeployException.Failed(
                 $"Secrets cannot be rotated while the cluster differs from the manifest ({others[0].Name}"
                     + $"{(others.Count > 1 ? $" and {Plural.Of(others.Count - 1, "more change")}" : "")}). Nothing was changed.",
                 repairs ? UseDeployed : "Run 'deploy' first. 'plan' shows the pending changes."
@@ -70,8 +66,7 @@ internal static class RotationChecks
             Script = $"grep --count {RotationRound.LookupVariable} /usr/local/bin/entrypoint",
         };
         if (!(await context.Jobs.RunAsync(job, cancel)).Succeeded)
-            throw new DeployException(
-                ExitCode.PreconditionMissing,
+            throw DeployException.PreconditionMissing(
                 $"{RotationRound.Lookup} cannot be rotated because the entrypoint of image {image} does not support "
                     + $"{RotationRound.LookupVariable}. Nothing was changed.",
                 "Deploy the image of this release first, or specify other passwords to rotate."

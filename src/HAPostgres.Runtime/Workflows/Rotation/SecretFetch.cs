@@ -20,8 +20,7 @@ internal sealed class SecretFetch(CommandContext context)
     public async Task<IReadOnlyList<SecretFile>> RunAsync(IReadOnlyCollection<string> names, CancellationToken cancel)
     {
         if (new NewSecrets(context).Started?.Names.First() is { } begun)
-            throw new DeployException(
-                ExitCode.PreconditionMissing,
+            throw DeployException.PreconditionMissing(
                 $"A rotation of {begun.Key} that was started on this machine is incomplete. Nothing was changed.",
                 "Rerun the command that started the rotation to finish it."
             );
@@ -38,8 +37,7 @@ internal sealed class SecretFetch(CommandContext context)
         string? target = topology.Postgres.Roles.FirstOrDefault(r => r.Name == name)?.PasswordTarget;
         List<SecretFile> all = [.. topology.Secrets.Where(static s => s.Kind != SecretKind.Configuration)];
         return all.Find(s => s.Key == name || s.Target == target)
-            ?? throw new DeployException(
-                ExitCode.BadUsage,
+            ?? throw DeployException.BadUsage(
                 $"The cluster has no Swarm secret '{name}'.",
                 name == "ca.key"
                     ? "ca.key is stored only on the machine that ran 'setup'. If it is lost, run 'certs rotate-ca' to create a new CA."
@@ -51,8 +49,7 @@ internal sealed class SecretFetch(CommandContext context)
     {
         SwarmSecrets there = await SwarmSecrets.ReadAsync(context.Swarm, cancel);
         if (chosen.Find(s => there.Find(s.Name) is null) is { } missing)
-            throw new DeployException(
-                ExitCode.PreconditionMissing,
+            throw DeployException.PreconditionMissing(
                 $"The swarm has no secret {missing.Name}.",
                 "For a new cluster, run 'setup'. For an existing cluster, check that --host or DOCKER_HOST points to its swarm."
             );
@@ -73,8 +70,7 @@ internal sealed class SecretFetch(CommandContext context)
         );
         ILookup<string, string> parts = result.Lines.Select(static l => l.Split('|')).ToLookup(static r => r[0], static r => r[^1]);
         if (!result.Succeeded || chosen.Where((_, i) => !parts.Contains($"{i}")).Any())
-            throw new DeployException(
-                ExitCode.Failed,
+            throw DeployException.Failed(
                 $"The secrets could not be read: {(result.Succeeded ? "the response is incomplete" : result.Error)}. Nothing was changed.",
                 "Rerun the command. A custom image must include openssl."
             );
@@ -87,8 +83,7 @@ internal sealed class SecretFetch(CommandContext context)
     {
         string value = Encoding.UTF8.GetString(content).TrimEnd('\r', '\n');
         if (value.Any(char.IsControl))
-            throw new DeployException(
-                ExitCode.Failed,
+            throw DeployException.Failed(
                 $"The Swarm secret {secret.Name} has multiple lines, which .env does not support.",
                 $"Obtain the original file and set {secret.Variable}_FILE to its path."
             );

@@ -14,8 +14,7 @@ internal static class ApplicationNetwork
             return false;
         return network is { Driver: "overlay", Scope: "swarm" }
             ? true
-            : throw new DeployException(
-                ExitCode.PreconditionMissing,
+            : throw DeployException.PreconditionMissing(
                 $"The network '{name}' exists as a local {network.Driver} network, but the cluster requires a Swarm overlay network "
                     + "with that name.",
                 $"Remove it ('docker network rm {name}') or choose another name in the manifest (networks.application)."
@@ -25,9 +24,9 @@ internal static class ApplicationNetwork
     public static async Task CreateAsync(SwarmClient swarm, ClusterTopology topology, CancellationToken cancel)
     {
         NetworksCreateParameters network = DesiredState.ApplicationNetwork(topology.Networks);
-        network.Labels = new Dictionary<string, string> { [SecretStore.ClusterLabel] = topology.Name };
+        network.Labels = new Dictionary<string, string> { [StackLabels.Cluster] = topology.Name };
         if (NetworkAddresses.Conflict(network, await StackReader.NetworksAsync(swarm, cancel)) is { } conflict)
-            throw new DeployException(ExitCode.PreconditionMissing, conflict, NetworkAddresses.Remedy);
+            throw DeployException.PreconditionMissing(conflict, NetworkAddresses.Remedy);
         await swarm.Api.Networks.CreateNetworkAsync(network, cancel);
     }
 }

@@ -41,8 +41,7 @@ internal sealed class Certificates(string directory, ClusterTopology topology)
         {
             // Other certificates that lie there, such as a bucket's authority, are none of its own.
             if (leaves.Select(static l => $"{l.Name}.crt").Where(Exists).ToList() is { Count: > 0 } signed)
-                throw new DeployException(
-                    ExitCode.PreconditionMissing,
+                throw DeployException.PreconditionMissing(
                     $"{directory} contains {string.Join(", ", signed)}, but the CA certificate (ca.crt) is missing.",
                     "Restore ca.crt, or move the directory elsewhere so that 'setup' creates a new CA."
                 );
@@ -67,8 +66,7 @@ internal sealed class Certificates(string directory, ClusterTopology topology)
         List<Leaf> chosen = [.. Leaves(hosts).Where(l => pairs.Contains(l.Name))];
         using X509Certificate2 issuer = Issuer(chosen);
         if (new DateTimeOffset(issuer.NotAfter) - DateTimeOffset.UtcNow < ClusterCertificate.Soon)
-            throw new DeployException(
-                ExitCode.PreconditionMissing,
+            throw DeployException.PreconditionMissing(
                 $"The CA certificate {FullName(AuthorityFile)} expires on {issuer.NotAfter:yyyy-MM-dd}, and renewed certificates "
                     + "would expire with it. Nothing was changed.",
                 "Run 'certs rotate-ca' to replace the CA and all certificates."
@@ -144,8 +142,7 @@ internal sealed class Certificates(string directory, ClusterTopology topology)
     {
         string what = string.Join(", ", missing.Select(static l => $"{l.Name}.crt"));
         if (!Exists("ca.key"))
-            throw new DeployException(
-                ExitCode.PreconditionMissing,
+            throw DeployException.PreconditionMissing(
                 $"Cannot sign {what}: the CA's private key, ca.key, is missing from {directory}.",
                 "Copy ca.key there and rerun the command. You can remove it again afterward. If it is lost, see docs/certificates.md."
             );
@@ -155,8 +152,7 @@ internal sealed class Certificates(string directory, ClusterTopology topology)
         }
         catch (Exception e) when (e is CryptographicException or ArgumentException) // No key at all, or the key of another certificate.
         {
-            throw new DeployException(
-                ExitCode.PreconditionMissing,
+            throw DeployException.PreconditionMissing(
                 $"Cannot sign {what}: ca.key in {directory} does not match ca.crt: {e.Message}",
                 "Replace ca.key with the private key that belongs to this ca.crt."
             );

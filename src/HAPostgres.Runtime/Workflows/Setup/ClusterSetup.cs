@@ -86,14 +86,12 @@ internal static class ClusterSetup
             context.Report.Detail("host", $"{host} is node {node.Hostname} ({node.Address})");
             NodeLabels.Missing(context.Topology, host, node);
             if (!node.Ready)
-                throw new DeployException(
-                    ExitCode.PreconditionMissing,
+                throw DeployException.PreconditionMissing(
                     $"Node {node.Hostname} (host '{host}') is down.",
                     "Start Docker on the node and wait until 'docker node ls' shows it as Ready, or map the host to another node."
                 );
             if (node.Availability != "active")
-                throw new DeployException(
-                    ExitCode.PreconditionMissing,
+                throw DeployException.PreconditionMissing(
                     $"Node {node.Hostname} (host '{host}') does not accept tasks (availability: {node.Availability}).",
                     $"docker node update --availability active {node.Hostname}"
                 );
@@ -104,8 +102,7 @@ internal static class ClusterSetup
     private static SwarmNode Ask(CommandContext context, string host, IReadOnlyList<SwarmNode> free)
     {
         if (free.Count == 0)
-            throw new DeployException(
-                ExitCode.PreconditionMissing,
+            throw DeployException.PreconditionMissing(
                 $"No unassigned Swarm node is available for host '{host}'.",
                 "Join another node to the swarm, or remove the host from the manifest."
             );

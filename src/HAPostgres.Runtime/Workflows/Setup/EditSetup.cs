@@ -57,8 +57,7 @@ internal static class EditSetup
                     ? "a standby cluster uses the passwords of its primary cluster"
                 : null;
             if (obstacle is not null)
-                throw new DeployException(
-                    ExitCode.PreconditionMissing,
+                throw DeployException.PreconditionMissing(
                     $"The secret {secret.Name} is missing and was not generated: {obstacle}.",
                     $"Set {secret.Variable} and run 'deploy' again, or run 'setup' to generate a password on this machine."
                 );

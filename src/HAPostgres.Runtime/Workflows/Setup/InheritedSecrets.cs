@@ -35,8 +35,7 @@ internal sealed class InheritedSecrets
         string[] there = [.. s_files.Where(f => File.Exists(Path.Combine(from.FullPath, f)))];
         return there.Contains(SecretsDirectory.EnvFileName) && File.Exists(from.CaPath)
             ? new(from, there)
-            : throw new DeployException(
-                ExitCode.PreconditionMissing,
+            : throw DeployException.PreconditionMissing(
                 $"{context.Topology.Name} is a standby of {other.Cluster} and needs its passwords and CA, which are missing from "
                     + $"{from.FullPath}.",
                 $"Copy {string.Join(", ", s_files)} from the machine on which 'setup' ran for {other.Cluster} to {context.Secrets.Chosen}."

@@ -9,9 +9,6 @@ namespace HAPostgres.Runtime.Workflows.Setup;
 /// <summary>The cluster's secrets: values on the operator's machine, and copies in the swarm.</summary>
 internal sealed class SecretStore(SwarmClient swarm, ClusterTopology topology, SecretsDirectory secrets)
 {
-    /// <summary>Finds a cluster's secrets among those of the swarm. Holds nothing that depends on the value.</summary>
-    public const string ClusterLabel = StackLabels.Cluster;
-
     public async Task<IReadOnlySet<string>> InSwarmAsync(CancellationToken cancel) => (await SwarmSecrets.ReadAsync(swarm, cancel)).Names;
 
     public IReadOnlyList<SecretFile> Missing(IReadOnlySet<string> inSwarm) => [.. topology.Secrets.Where(s => !inSwarm.Contains(s.Name))];
@@ -58,8 +55,7 @@ internal sealed class SecretStore(SwarmClient swarm, ClusterTopology topology, S
         if (absent.Length == 0)
             return;
         if (Array.Find(absent, static s => s.Kind == SecretKind.Configuration) is { } file)
-            throw new DeployException(
-                ExitCode.PreconditionMissing,
+            throw DeployException.PreconditionMissing(
                 $"The swarm has no secret '{file.Name}', which secrets.names specifies for {file.Key}. 'setup' cannot generate it.",
                 $"Create it from your file: docker secret create {file.Name} {file.Key}"
             );
@@ -70,8 +66,7 @@ internal sealed class SecretStore(SwarmClient swarm, ClusterTopology topology, S
             .. variables.Length > 0 ? [$"set {string.Join(" and ", variables)} in {env.Path}"] : Array.Empty<string>(),
             .. files.Length > 0 ? [$"create {string.Join(" and ", files.Select(LocalFile))}, readable only by you"] : Array.Empty<string>(),
         ];
-        throw new DeployException(
-            ExitCode.PreconditionMissing,
+        throw DeployException.PreconditionMissing(
             $"The credentials of {string.Join(", ", absent.Select(static s => s.Repository).Distinct())} are missing, and 'setup' "
                 + "cannot generate them.",
             $"Get them from the operator of the bucket or server, then {string.Join(", and ", wanted)}. In a pipeline, set "
@@ -84,16 +79,14 @@ internal sealed class SecretStore(SwarmClient swarm, ClusterTopology topology, S
         List<SecretFile> absent = [.. incomplete.SelectMany(static p => p).Where(s => !File.Exists(LocalFile(s)))];
         CheckGiven(absent);
         if (absent.Count > 0 && inSwarm.Contains(SwarmName("ca.crt")) && !File.Exists(secrets.CaPath))
-            throw new DeployException(
-                ExitCode.PreconditionMissing,
+            throw DeployException.PreconditionMissing(
                 $"Cannot create {Keys(absent)}: the swarm already has a CA, but {secrets.CaPath} is missing.",
                 "Copy the secrets directory from the machine that first ran 'setup'. Running services would not trust a new CA."
             );
         if (incomplete.Find(p => p.Any(s => inSwarm.Contains(s.Name))) is { } torn)
         {
             string names = string.Join(", ", torn.Where(s => inSwarm.Contains(s.Name)).Select(static s => s.Name));
-            throw new DeployException(
-                ExitCode.PreconditionMissing,
+            throw DeployException.PreconditionMissing(
                 $"The pair {Keys(torn)} is incomplete: the swarm has only {names}, and {secrets.TlsDirectory} is missing "
                     + $"{Keys(torn.Where(absent.Contains))}.",
                 "Copy the secrets directory from the machine that first ran 'setup'. Alternatively, if no service uses the secret, "
@@ -108,8 +101,7 @@ internal sealed class SecretStore(SwarmClient swarm, ClusterTopology topology, S
         if (absent.Count == 0 || !topology.Secrets.Any(s => !s.Given && s.Variable.Length == 0 && secrets.Given.TlsFile(s.Key) is not null))
             return;
         string missing = string.Join(", ", absent.Select(static s => GivenSecrets.TlsVariable(s.Key)));
-        throw new DeployException(
-            ExitCode.PreconditionMissing,
+        throw DeployException.PreconditionMissing(
             $"The environment provides some certificates and keys, but not {missing}.",
             "Set all of these variables, or none."
         );
@@ -150,7 +142,7 @@ internal sealed class SecretStore(SwarmClient swarm, ClusterTopology topology, S
         SwarmSecretSpec spec = new()
         {
             Name = secret.Name,
-            Labels = new Dictionary<string, string> { [ClusterLabel] = topology.Name },
+            Labels = new Dictionary<string, string> { [StackLabels.Cluster] = topology.Name },
             Data = value,
         };
         try
@@ -169,11 +161,10 @@ internal sealed class SecretStore(SwarmClient swarm, ClusterTopology topology, S
             return File.ReadAllBytes(LocalFile(secret));
         string password =
             env[secret.Variable]
-            ?? throw new DeployException(ExitCode.PreconditionMissing, $"{env.Path} has no {secret.Variable}.", "Run 'setup' again.");
+            ?? throw DeployException.PreconditionMissing($"{env.Path} has no {secret.Variable}.", "Run 'setup' again.");
         if (secret.Given)
             return password.Any(static c => c is <= ' ' or > '~')
-                ? throw new DeployException(
-                    ExitCode.PreconditionMissing,
+                ? throw DeployException.PreconditionMissing(
                     $"{secret.Variable} in {env.Path} contains whitespace or a non-ASCII character.",
                     "Copy the value again from its source."
                 )
@@ -189,15 +180,13 @@ internal sealed class SecretStore(SwarmClient swarm, ClusterTopology topology, S
         if (variable.StartsWith("ROLE_", StringComparison.Ordinal) && password.StartsWith("SCRAM-", StringComparison.Ordinal))
         {
             if (!ScramVerifier.Is(password))
-                throw new DeployException(
-                    ExitCode.PreconditionMissing,
+                throw DeployException.PreconditionMissing(
                     $"{variable} in {path} starts with SCRAM- but is not a valid SCRAM verifier.",
                     "Copy the complete value: SCRAM-SHA-256$ITERATIONS:SALT$KEY:KEY. In a shell, enclose it in single quotes."
                 );
         }
         else if (password.Any(static c => !char.IsAsciiLetterOrDigit(c)))
-            throw new DeployException(
-                ExitCode.PreconditionMissing,
+            throw DeployException.PreconditionMissing(
                 $"{variable} in {path} contains a character that is not a letter or digit.",
                 "Use only letters and digits (32 are recommended), or delete the line to generate a password. Passwords are "
                     + "written to configuration files with different quoting rules."

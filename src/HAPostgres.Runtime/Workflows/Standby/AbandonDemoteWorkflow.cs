@@ -19,8 +19,7 @@ internal sealed class AbandonDemoteWorkflow(CommandContext context, string? conf
     {
         Demotion state =
             Demotion.Of(unfinished)
-            ?? throw new DeployException(
-                ExitCode.PreconditionMissing,
+            ?? throw DeployException.PreconditionMissing(
                 $"{Cluster} has no unfinished demotion to abandon. Nothing was changed.",
                 "To reverse a finished demotion, run 'promote'."
             );
@@ -32,8 +31,7 @@ internal sealed class AbandonDemoteWorkflow(CommandContext context, string? conf
                 _warning =
                     $"The state of {other.Cluster} could not be read ({why}). If it was promoted, both clusters would accept writes.";
             if (there is { IsStandby: false } || (there is null && automatic))
-                throw new DeployException(
-                    ExitCode.Failed,
+                throw DeployException.Failed(
                     _warning ?? $"{other.Cluster} accepts writes, so starting {Cluster} could cause split-brain. No member was started.",
                     "Run 'demote' to finish the demotion. If some WAL did not arrive, add --discard-writes."
                 );

@@ -14,8 +14,7 @@ internal sealed class ClusterPair(CommandContext context)
 
     public StandbyTopology Other =>
         context.Topology.StandbyOf
-        ?? throw new DeployException(
-            ExitCode.PreconditionMissing,
+        ?? throw DeployException.PreconditionMissing(
             $"The manifest of {Name} does not specify a cluster to replicate from.",
             "Set standbyOf, build, and run 'deploy'."
         );
@@ -29,14 +28,12 @@ internal sealed class ClusterPair(CommandContext context)
         FollowedHistory history = new(Other.Cluster, here, there);
         // A demoted cluster may be behind on the same history.
         if (!history.Follows && (!there.IsStandby || there.HasLeft(here)))
-            throw new DeployException(
-                ExitCode.Failed,
+            throw DeployException.Failed(
                 $"{Name} {history}. {Name} is missing the writes since then. Nothing was changed.",
                 $"{FollowedHistory.Remedy(context.Topology)} Then run 'promote' again."
             );
         if (!there.IsStandby && Other.Hosts.Count > 0)
-            throw new DeployException(
-                ExitCode.Failed,
+            throw DeployException.Failed(
                 $"{Other.Cluster} still accepts writes, so a promotion would cause split-brain. Nothing was changed.",
                 $"Run 'demote' for {Other.Cluster} first. That command stops writes and waits until all of them are replicated."
             );
@@ -47,18 +44,16 @@ internal sealed class ClusterPair(CommandContext context)
     public async Task<TimelineHistory?> CheckDemotionAsync(ClusterView view, bool discardWrites, CancellationToken cancel)
     {
         if (Other.Hosts.Count == 0)
-            throw new DeployException(
-                ExitCode.PreconditionMissing,
+            throw DeployException.PreconditionMissing(
                 $"standbyOf specifies only a repository for {Other.Cluster}, so 'demote' cannot verify that all writes of "
                     + $"{Name} have been replicated. Nothing was changed.",
                 $"Set standbyOf.hosts to hosts that publish the leader of {Other.Cluster}, build, and run 'deploy'."
             );
         if (view.ServingLeader is not { } leader)
-            throw new DeployException(ExitCode.Failed, $"{Name} has no leader.", "Run 'status' and 'doctor' to find the cause.");
+            throw DeployException.Failed($"{Name} has no leader.", "Run 'status' and 'doctor' to find the cause.");
         (WalPosition here, Observation<WalPosition> theirs) = await PositionsAsync(leader.Name, cancel);
         if (!theirs.IsSeen(out WalPosition? there, out string? unseen))
-            throw new DeployException(
-                ExitCode.PreconditionMissing,
+            throw DeployException.PreconditionMissing(
                 $"The state of {Other.Cluster} could not be read ({unseen}), so demotion could leave no cluster that accepts "
                     + "writes. Nothing was changed.",
                 "Check the hosts and port in standbyOf. Run 'status' for the other cluster to check that it has a leader."
@@ -66,21 +61,18 @@ internal sealed class ClusterPair(CommandContext context)
         if (!there.IsStandby)
             return discardWrites
                 ? null
-                : throw new DeployException(
-                    ExitCode.Failed,
+                : throw DeployException.Failed(
                     $"{Other.Cluster} accepts writes and is not a standby of {Name}. Nothing was changed.",
                     $"If it was promoted while this cluster was down, run 'demote --discard-writes' to make {Name} its "
                         + "standby. This deletes the writes that were not replicated."
                 );
         if (there.HasLeft(here))
-            throw new DeployException(
-                ExitCode.Failed,
+            throw DeployException.Failed(
                 $"{Other.Cluster} has diverged from {Name}: it {new FollowedHistory(Name, there, here)}. Nothing " + "was changed.",
                 $"Run 'demote --discard-writes' for {Other.Cluster} to rebuild it from {Name}, then run 'demote' again."
             );
         if (here.Bytes - there.Bytes > CaughtUp)
-            throw new DeployException(
-                ExitCode.Failed,
+            throw DeployException.Failed(
                 $"{Other.Cluster} is {here.Bytes - there.Bytes} bytes of WAL behind. Nothing was changed.",
                 "Wait for it to catch up. Run 'status' for that cluster to check that it is streaming."
             );
@@ -105,10 +97,9 @@ internal sealed class ClusterPair(CommandContext context)
             return false;
         }
         if (!discardWrites)
-            throw new DeployException(ExitCode.Failed, $"{Name} {history}. Nothing was changed.", FollowedHistory.Remedy(context.Topology));
+            throw DeployException.Failed($"{Name} {history}. Nothing was changed.", FollowedHistory.Remedy(context.Topology));
         if (unseen is not null)
-            throw new DeployException(
-                ExitCode.PreconditionMissing,
+            throw DeployException.PreconditionMissing(
                 $"The state of {Other.Cluster} could not be read ({unseen}), so its data may not be available to copy. Nothing was "
                     + "changed.",
                 "Check the hosts, port and repository in standbyOf."
@@ -122,11 +113,7 @@ internal sealed class ClusterPair(CommandContext context)
     {
         (Observation<WalPosition> own, Observation<WalPosition> theirs) = await FollowedHistory.AskAsync(context, Other, leader, cancel);
         if (!own.IsSeen(out WalPosition? here, out string? reason))
-            throw new DeployException(
-                ExitCode.Failed,
-                $"The WAL position of {leader} could not be read: {reason}.",
-                "Run 'doctor' to find the cause."
-            );
+            throw DeployException.Failed($"The WAL position of {leader} could not be read: {reason}.", "Run 'doctor' to find the cause.");
         return (here, theirs);
     }
 }

@@ -26,8 +26,7 @@ internal sealed class PromoteWorkflow(CommandContext context, string? confirm) :
         ClusterView view = await ClusterObserver.SeeAsync(context, cancel);
         string? leader = view.ServingLeader?.Name;
         if (leader is null && unfinished is null)
-            throw new DeployException(
-                ExitCode.Failed,
+            throw DeployException.Failed(
                 $"{context.Topology.Name} has no leader to promote.",
                 "Run 'status' and 'doctor' to find the cause."
             );
