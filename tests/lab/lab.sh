@@ -7,22 +7,24 @@
 #   lab.sh env                 shell exports: DOCKER_HOST of node1, names and addresses of all
 #   lab.sh load IMAGE...       copies images of the building engine to every running host
 #   lab.sh exec HOST CMD...    runs a command inside a host (docker, ps, ls, ip ...)
+#   lab.sh ssh PUBLIC_KEY_FILE starts sshd on every running host for the user deploy, and prints known_hosts lines
+#   lab.sh firewall on|off     the running hosts drop every connection from this machine, except SSH
 #   lab.sh cut HOST            the network of a host is gone for all others; its containers run on
 #   lab.sh heal HOST           brings it back
 #   lab.sh kill-engine HOST    power loss: engine and containers are gone at once, disks stay
 #   lab.sh start-engine HOST...  boots them again from their disks, all at once
 #
 # HAPG_LAB_DISK=SIZE (such as 4G) gives /var/lib/patroni of each host a disk of its own, for `up` and `start-engine`.
+# HAPG_LAB_SUITE=forky gives the hosts Docker Engine 28 with the containerd image store, for `up`.
 # HAPG_LAB=NAME is another lab beside the first one. It takes a free /24 of the ranges for documentation and benchmarks, or
 # the one of HAPG_LAB_SUBNET=A.B.C.
 set -euo pipefail
 
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 build=$here/../../build
-suite=trixie
 # In a host: the engine and its client; iproute2 and iptables for its networks; apparmor where the kernel has it; procps, curl for
-# people; dnsmasq-base for the lab's name server; libfaketime for a container whose clock is off.
-host_packages=(docker.io docker-cli iproute2 iptables apparmor tini procps curl ca-certificates dnsmasq-base libfaketime)
+# people; dnsmasq-base for the lab's name server; libfaketime for a container whose clock is off; openssh-server for `ssh`.
+host_packages=(docker.io docker-cli iproute2 iptables apparmor tini procps curl ca-certificates dnsmasq-base libfaketime openssh-server)
 
 lab=${HAPG_LAB:-lab}
 # Every lab's directory begins with "lab", so that engine.sh never takes a lab host for a building engine.
@@ -34,6 +36,7 @@ data=/var/lib/hapostgres/$id
 cache=/var/cache/hapostgres
 cgroup=/hapostgres-$id
 outer_link=hapg-$lab
+suite=${HAPG_LAB_SUITE:-trixie}
 
 die() {
   echo "lab.sh: $*" >&2
@@ -201,7 +204,11 @@ make_root() {
     tail -n 10 "$cache/host-root.log" >&2
     die "could not create the hosts' Debian system. The full log is in $cache/host-root.log"
   fi
-  rm -rf "$new"/var/lib/apt/lists/* "$new/etc/resolv.conf"
+  rm -rf "$new"/var/lib/apt/lists/* "$new/etc/resolv.conf" "$new"/etc/ssh/ssh_host_*
+  if [[ $suite == forky ]]; then
+    mkdir -p "$new/etc/docker"
+    echo '{ "features": { "containerd-snapshotter": true } }' >"$new/etc/docker/daemon.json"
+  fi
   mv "$new" "$lower"
   exec 8>&-
 }
@@ -321,6 +328,7 @@ up() {
   local count=${1:-3} host
   [[ $count =~ ^[1-7]$ ]] || die "1 to 7 hosts, not '$count'"
   [[ $lab =~ ^[a-z0-9]{1,9}$ ]] || die "HAPG_LAB: 1 to 9 lower-case letters and digits, not '$lab'"
+  [[ $suite =~ ^(trixie|forky)$ ]] || die "HAPG_LAB_SUITE: trixie or forky, not '$suite'"
   prepare_machine
   if is_up; then
     [[ $(cat "$state/count") == "$count" ]] || die "lab '$lab' is up with $(cat "$state/count") hosts. Run 'lab.sh down' first."
@@ -334,6 +342,7 @@ up() {
   trap clean_up_failed EXIT INT TERM
   mkdir -p "$state" "$data"
   echo "$count" >"$state/count"
+  echo "$suite" >"$state/suite"
   add_bridge
   start_dns
   for host in $(hosts); do
@@ -467,6 +476,42 @@ exec_() { # HOST COMMAND...
     /usr/bin/env -u DOCKER_HOST -u DOCKER_CONTEXT PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin HOME=/root "$@"
 }
 
+running_hosts() {
+  local host
+  for host in $(hosts); do
+    ! pid_of "$host" >/dev/null || echo "$host"
+  done
+}
+
+ssh_() { # PUBLIC_KEY_FILE
+  local host key
+  need_lab
+  [[ -f ${1-} ]] || die "specify a public key file"
+  for host in $(running_hosts); do
+    key=$(exec_ "$host" bash -euc '
+      id deploy >/dev/null 2>&1 || useradd --create-home --groups docker --password "*" deploy
+      install -d -m 755 /home/deploy/.ssh /run/sshd
+      cat >/home/deploy/.ssh/authorized_keys
+      chmod 644 /home/deploy/.ssh/authorized_keys
+      [[ -e /etc/ssh/ssh_host_ed25519_key ]] || ssh-keygen -q -t ed25519 -N "" -f /etc/ssh/ssh_host_ed25519_key
+      pgrep --exact sshd >/dev/null || /usr/sbin/sshd -o UsePAM=no -E /var/log/sshd.log </dev/null >/dev/null 2>&1
+      cut -d " " -f 1,2 /etc/ssh/ssh_host_ed25519_key.pub' <"$1") || die "could not start sshd on $host"
+    wait_for 30 bash -c ": </dev/tcp/$(address "$host")/22" || die "sshd on $host does not accept connections"
+    echo "$host,$(address "$host") $key"
+  done
+}
+
+# The mangle table precedes Docker's address translation, so the rule covers published ports too.
+firewall() { # on|off
+  local host rule=(PREROUTING --table mangle --source "$subnet.1" --protocol tcp --syn ! --dport 22 --jump DROP)
+  need_lab
+  [[ ${1-} =~ ^(on|off)$ ]] || die "specify on or off"
+  for host in $(running_hosts); do
+    (exec_ "$host" iptables --delete "${rule[@]}") 2>/dev/null || true
+    [[ $1 == off ]] || (exec_ "$host" iptables --insert "${rule[@]}")
+  done
+}
+
 cut_() { # HOST
   need_host "${1-}"
   in_net bridge ip link set "$1" down
@@ -489,6 +534,7 @@ kill_engine() { # HOST
 start_engine() { # HOST...
   local host started=()
   need_host "${1-}"
+  suite=$(cat "$state/suite")
   make_root
   for host in "$@"; do
     need_host "$host"
@@ -520,10 +566,12 @@ case $command in
   start-engine) locked start_engine "$@" ;;
   load) load "$@" ;;
   exec) exec_ "$@" ;;
+  ssh) ssh_ "$@" ;;
+  firewall) firewall "$@" ;;
   env) env_ ;;
   status) status ;;
   *)
     die "usage: lab.sh up [HOSTS] | down | status | env | load IMAGE... | exec HOST CMD... |" \
-      "cut|heal|kill-engine HOST | start-engine HOST..."
+      "ssh PUBLIC_KEY_FILE | firewall on|off | cut|heal|kill-engine HOST | start-engine HOST..."
     ;;
 esac

@@ -1,15 +1,14 @@
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
+using HAPostgres.Runtime.Ssh;
 
 namespace HAPostgres.Runtime.Swarm;
 
-/// <summary>
-/// A docker context that reaches its engine over TLS: the client library takes the address from a context, but not the certificates.
-/// </summary>
-/// <param name="Host">"tcp://…".</param>
-/// <param name="Certificates">The directory of ca.pem, cert.pem and key.pem.</param>
-internal sealed record EngineContext(string Host, string Certificates)
+/// <summary>A Docker context that uses TLS or SSH, which the client library cannot open by itself.</summary>
+/// <param name="Host">"tcp://…" or "ssh://…".</param>
+/// <param name="Certificates">The directory of ca.pem, cert.pem and key.pem, or null for SSH.</param>
+internal sealed record EngineContext(string Host, string? Certificates)
 {
     /// <summary>The directory of the docker CLI's own configuration.</summary>
     public static string ConfigDirectory =>
@@ -17,8 +16,7 @@ internal sealed record EngineContext(string Host, string Certificates)
             ? stated
             : Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".docker");
 
-    /// <returns>The context in use, by DOCKER_CONTEXT or the CLI's configuration; null where there is none, or it needs no
-    /// certificates.</returns>
+    /// <returns>The context that DOCKER_CONTEXT or the CLI's configuration selects, or null unless it uses TLS or SSH.</returns>
     public static EngineContext? Current()
     {
         string home = ConfigDirectory;
@@ -32,12 +30,12 @@ internal sealed record EngineContext(string Host, string Certificates)
     {
         string id = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(name)));
         string certificates = Path.Combine(home, "contexts", "tls", id, "docker");
-        return
-            Directory.Exists(certificates)
-            && Text(Path.Combine(home, "contexts", "meta", id, "meta.json"), "Endpoints", "docker", "Host") is { } host
-            && host.StartsWith("tcp:", StringComparison.Ordinal)
-            ? new EngineContext(host, certificates)
-            : null;
+        return Text(Path.Combine(home, "contexts", "meta", id, "meta.json"), "Endpoints", "docker", "Host") switch
+        {
+            { } host when SshHost.HasScheme(host) => new EngineContext(host, null),
+            { } host when host.StartsWith("tcp:", StringComparison.Ordinal) && Directory.Exists(certificates) => new(host, certificates),
+            _ => null,
+        };
     }
 
     private static string? Text(string file, params string[] path)

@@ -4,6 +4,7 @@ using Docker.DotNet;
 using Docker.DotNet.Handler.Abstractions;
 using Docker.DotNet.Models;
 using Docker.DotNet.NativeHttp;
+using HAPostgres.Runtime.Ssh;
 
 namespace HAPostgres.Runtime.Swarm;
 
@@ -38,11 +39,12 @@ internal static class EngineEndpoint
                 );
             }
         }
+        if (SshHost.HasScheme(host))
+            return (OverSsh(SshHost.Parse(host), headers), host);
         if (!Uri.TryCreate(host, UriKind.Absolute, out Uri? uri) || !s_schemes.Contains(uri.Scheme))
             throw DeployException.BadUsage(
                 $"'{host}' is not a valid Docker Engine address.",
-                "Use --host unix:///var/run/docker.sock or --host tcp://manager:2376. ssh:// is not supported: forward the socket with "
-                    + "ssh -L and use unix://."
+                "Use --host ssh://user@manager, --host unix:///var/run/docker.sock or --host tcp://manager:2376."
             );
         if (uri.Scheme == "npipe" && !OperatingSystem.IsWindows())
         {
@@ -58,6 +60,13 @@ internal static class EngineEndpoint
                 .WithTransportOptions(new NativeHttpTransportOptions());
         return (builder.Build(), host);
     }
+
+    internal static DockerClient OverSsh(SshHost host, Dictionary<string, string> headers) =>
+        new DockerClientBuilder()
+            .WithHeaders(headers)
+            .WithEndpoint(SshTransport.Endpoint)
+            .WithTransportOptions(new SshTransport(), host)
+            .Build();
 
     private static string CertificateDirectory() =>
         Environment.GetEnvironmentVariable("DOCKER_CERT_PATH") is { Length: > 0 } path

@@ -34,7 +34,7 @@ internal sealed class SwarmClient(IDockerClient api, string endpoint, TimeProvid
     /// <summary>The manager's own node.</summary>
     public string? NodeId { get; internal set; }
 
-    /// <param name="host">"unix://…" or "tcp://…"; null for DOCKER_HOST, the docker context or the default socket.</param>
+    /// <param name="host">"ssh://…", "unix://…" or "tcp://…"; null for DOCKER_HOST, the docker context or the default socket.</param>
     /// <exception cref="DeployException">The engine does not answer, has no swarm, or is a worker.</exception>
     public static async Task<SwarmClient> ConnectAsync(string? host, CancellationToken cancel)
     {

@@ -1,0 +1,173 @@
+using System.Collections.Concurrent;
+using System.ComponentModel;
+using System.Diagnostics;
+
+namespace HAPostgres.Runtime.Ssh;
+
+/// <summary>One ssh process whose standard streams are connected to a Docker Engine. It exits when this program does.</summary>
+internal sealed class SshConnection : DuplexStream
+{
+    /// <summary>By default, sshd starts to drop connections when 10 are not yet authenticated (MaxStartups).</summary>
+    private const int ConcurrentLogins = 4;
+
+    private const int ErrorLines = 4;
+
+    /// <summary>A ControlPersist master or a ProxyCommand can keep standard error open after ssh has exited.</summary>
+    private static readonly TimeSpan s_exitTimeout = TimeSpan.FromSeconds(5);
+
+    private static readonly string[] s_options =
+    [
+        "-T",
+        "-oBatchMode=yes",
+        "-oConnectTimeout=20",
+        "-oServerAliveInterval=10",
+        "-oRemoteCommand=none",
+    ];
+
+    private static readonly ConcurrentDictionary<string, SemaphoreSlim> s_logins = new();
+
+    private readonly Process _process;
+    private readonly ConcurrentQueue<string> _errors = new();
+    private readonly Task _errorsRead;
+    private readonly Task<int> _exit;
+    private readonly CancellationTokenRegistration _lifetime;
+    private int _disposed;
+
+    private SshConnection(Process process, CancellationToken lifetime)
+        : base(process.StandardOutput.BaseStream, process.StandardInput.BaseStream)
+    {
+        _process = process;
+        _errorsRead = ReadErrorsAsync();
+        _exit = WaitForExitAsync();
+        _lifetime = lifetime.Register(Dispose);
+    }
+
+    public bool HasExited => _exit.IsCompleted;
+
+    /// <summary>Receives each further line of ssh's error output.</summary>
+    public Action<string>? OnError { get; set; }
+
+    /// <summary>Logs in and waits until the engine responds.</summary>
+    /// <param name="options">Additional options of ssh.</param>
+    /// <param name="lifetime">Closes the connection at any later time.</param>
+    /// <exception cref="DeployException">The login or the remote command failed.</exception>
+    public static async Task<SshConnection> OpenAsync(SshHost host, string[] options, CancellationToken lifetime, CancellationToken cancel)
+    {
+        SemaphoreSlim logins = s_logins.GetOrAdd(host.Address, static _ => new SemaphoreSlim(ConcurrentLogins));
+        await logins.WaitAsync(cancel);
+        SshConnection? connection = null;
+        try
+        {
+            lifetime.ThrowIfCancellationRequested();
+            connection = new SshConnection(Start(host, options), lifetime);
+            await connection.PingAsync(host, cancel);
+            return connection;
+        }
+        catch when (connection is not null)
+        {
+            await connection.DisposeAsync();
+            throw;
+        }
+        finally
+        {
+            logins.Release();
+        }
+    }
+
+    public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
+    {
+        int count = await base.ReadAsync(buffer, cancellationToken);
+        if (count > 0 || buffer.IsEmpty)
+            return count;
+        await Task.WhenAny(Task.WhenAll(_exit, _errorsRead), Task.Delay(s_exitTimeout, cancellationToken));
+        if (!HasExited || await _exit == 0)
+            return 0;
+        string reason = _errors.IsEmpty ? $"ssh exited with code {await _exit}" : string.Join(' ', _errors).TrimEnd('.');
+        throw new EndOfStreamException(reason);
+    }
+
+    public override async ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
+    {
+        try
+        {
+            await base.WriteAsync(buffer, cancellationToken);
+        }
+        catch (IOException)
+        {
+            // "Broken pipe" would hide the cause. The next read reports it: an early response, such as a full disk, or ssh's error.
+        }
+    }
+
+    public override void Flush()
+    {
+        // The pipe is unbuffered, and flushing a broken one would throw.
+    }
+
+    protected override void Dispose(bool disposing)
+    {
+        if (disposing && Interlocked.Exchange(ref _disposed, 1) == 0)
+        {
+            _lifetime.Unregister();
+            _process.Kill();
+            _ = _exit.ContinueWith(_ => _process.Dispose(), TaskScheduler.Default);
+        }
+        base.Dispose(disposing);
+    }
+
+    private static Process Start(SshHost host, string[] options)
+    {
+        string[] arguments = [.. s_options, .. options, .. host.Login, host.Command];
+        // Ctrl-C signals the whole process group, but cleanup and psql still need their connections.
+        ProcessStartInfo start = OperatingSystem.IsWindows()
+            ? new("ssh", arguments)
+            : new("/bin/sh", ["-c", "trap '' INT; exec ssh \"$@\"", "sh", .. arguments]);
+        start.RedirectStandardInput = start.RedirectStandardOutput = start.RedirectStandardError = true;
+        try
+        {
+            return Process.Start(start)!;
+        }
+        catch (Win32Exception e)
+        {
+            throw host.Failure(e.Message.TrimEnd('.'));
+        }
+    }
+
+    // This also consumes anything that the user's shell startup files print.
+    private async Task PingAsync(SshHost host, CancellationToken cancel)
+    {
+        await WriteAsync("HEAD /_ping HTTP/1.1\r\nHost: docker\r\n\r\n"u8.ToArray(), cancel);
+        byte[] last = new byte[4];
+        try
+        {
+            while (!last.AsSpan().SequenceEqual("\r\n\r\n"u8))
+            {
+                Array.Copy(last, 1, last, 0, 3);
+                await ReadExactlyAsync(last.AsMemory(3), cancel);
+            }
+        }
+        catch (EndOfStreamException e)
+        {
+            throw host.Failure(e.Message.TrimEnd('.'), HasExited ? await _exit : null);
+        }
+    }
+
+    private async Task<int> WaitForExitAsync()
+    {
+        await _process.WaitForExitAsync(CancellationToken.None);
+        return _process.ExitCode;
+    }
+
+    private async Task ReadErrorsAsync()
+    {
+        using StreamReader errors = _process.StandardError;
+        while (await errors.ReadLineAsync(CancellationToken.None) is { } line)
+        {
+            if (string.IsNullOrWhiteSpace(line))
+                continue;
+            _errors.Enqueue(string.Concat(line.Trim().Where(static c => !char.IsControl(c))));
+            if (_errors.Count > ErrorLines)
+                _errors.TryDequeue(out _);
+            OnError?.Invoke(line);
+        }
+    }
+}
