@@ -68,6 +68,7 @@ if [[ $what != units ]]; then
   echo "== engine and images"
   build/packages.sh --why "the tests check every script with it" shellcheck
   build/packages.sh --why "the client's tests have two servers, and the tutorial uses psql and curl" postgresql curl
+  build/packages.sh --why "to test ssh://" openssh-client openssh-server
   build/packages.sh --why "to test the alerts with promtool" prometheus
   # A variable of its own: the exit status of a substitution inside eval is lost.
   engine=$(build/engine.sh up)

@@ -10,6 +10,13 @@ public sealed class EngineContextTests : IDisposable
     private readonly string _home = Directory.CreateTempSubdirectory("hapostgres-context-").FullName;
 
     [Fact]
+    public void An_SSH_context_needs_no_certificates()
+    {
+        Write("db", "ssh://deploy@manager", certificates: false);
+        Assert.Equal(new EngineContext("ssh://deploy@manager", null), EngineContext.Read(_home, "db"));
+    }
+
+    [Fact]
     public void A_context_with_certificates_brings_them_along()
     {
         string tls = Write("db", "tcp://manager:2376", certificates: true);

@@ -49,15 +49,10 @@ public sealed class StatusPortTests : IDisposable
         Task<string> both = Task.Run(async () =>
             await ServeAsync(listener, certificate, Response(401, "")) + await ServeAsync(listener, certificate, Response(200, View))
         );
-        using StatusPort status = new(
-            ((IPEndPoint)listener.LocalEndpoint).Port,
-            CaPath,
-            "operator",
-            ["secret", "next"],
-            TimeSpan.FromSeconds(30)
-        );
+        using StatusPort status = new(CaPath, "operator", ["secret", "next"], TimeSpan.FromSeconds(30));
 
-        Assert.True((await status.LookAsync("127.0.0.1", TestContext.Current.CancellationToken)).IsSeen(out _, out _));
+        int port = ((IPEndPoint)listener.LocalEndpoint).Port;
+        Assert.True((await status.LookAsync("127.0.0.1", port, TestContext.Current.CancellationToken)).IsSeen(out _, out _));
         string[] credentials = [.. (await both).Split("Basic ").Skip(1).Select(static c => c.Split('\r')[0])];
         Assert.Equal(
             ["operator:secret", "operator:next"],
@@ -123,8 +118,8 @@ public sealed class StatusPortTests : IDisposable
 
     private async Task AssertAsync(int port, string? reason, TimeSpan? limit = null)
     {
-        using StatusPort status = new(port, CaPath, "operator", ["secret"], limit ?? TimeSpan.FromSeconds(30));
-        Observation<ClusterView> look = await status.LookAsync("127.0.0.1", TestContext.Current.CancellationToken);
+        using StatusPort status = new(CaPath, "operator", ["secret"], limit ?? TimeSpan.FromSeconds(30));
+        Observation<ClusterView> look = await status.LookAsync("127.0.0.1", port, TestContext.Current.CancellationToken);
 
         Assert.Equal(reason is null, look.IsSeen(out ClusterView? view, out string? why));
         if (reason is null)

@@ -10,8 +10,8 @@ internal static class GlobalOptions
     private static readonly Option<string?> s_host = new("--host")
     {
         Description =
-            "Docker endpoint of a Swarm manager: unix:///path or tcp://address:port. Default: DOCKER_HOST, then the Docker "
-            + "context, then the default socket.",
+            "Docker endpoint of a Swarm manager: ssh://user@host, unix:///path or tcp://address:port. Default: DOCKER_HOST, "
+            + "then the Docker context, then the default socket.",
         HelpName = "address",
         Recursive = true,
     };

@@ -41,7 +41,7 @@ internal sealed class ClusterObserver : IDisposable
             );
         }
         HAProxyTopology proxy = context.Topology.HAProxy;
-        _port = new StatusPort(proxy.StatsPort, context.Secrets.CaPath, proxy.StatsUser, passwords, s_limit);
+        _port = new StatusPort(context.Secrets.CaPath, proxy.StatsUser, passwords, s_limit);
     }
 
     /// <summary>Whether the last look at the status ports brought nothing, so that the view comes from inside.</summary>
@@ -86,7 +86,7 @@ internal sealed class ClusterObserver : IDisposable
             return Observation.NotSeen<ClusterView>($"no ready node has the label {Label}");
         // All at once: a host that does not answer holds up none of the others.
         using CancellationTokenSource enough = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        Dictionary<Task<Observation<ClusterView>>, SwarmNode> looks = hosts.ToDictionary(h => _port.LookAsync(h.Address, enough.Token));
+        Dictionary<Task<Observation<ClusterView>>, SwarmNode> looks = hosts.ToDictionary(h => LookAtAsync(h.Address, enough.Token));
         List<string> reasons = [];
         await foreach (Task<Observation<ClusterView>> look in Task.WhenEach(looks.Keys))
         {
@@ -97,22 +97,32 @@ internal sealed class ClusterObserver : IDisposable
                 _failed = null;
                 return await look;
             }
-            reasons.Add($"{looks[look].Hostname} ({looks[look].Address}:{_port.Port}): {reason}");
+            reasons.Add($"{looks[look].Hostname} ({looks[look].Address}:{Port}): {reason}");
         }
         _failed = _context.Clock.GetTimestamp();
         return Observation.NotSeen<ClusterView>(string.Join("; ", reasons.Order(StringComparer.Ordinal)));
     }
 
     /// <summary>The view that the status port of one host shows.</summary>
-    public Task<Observation<ClusterView>> LookAtAsync(string address, CancellationToken cancel) => _port.LookAsync(address, cancel);
+    public Task<Observation<ClusterView>> LookAtAsync(string address, CancellationToken cancel) =>
+        Observation.TryAsync(
+            async () =>
+            {
+                (string host, int port) = await _context.Ports.ToAsync(address, Port, cancel);
+                return await _port.LookAsync(host, port, cancel);
+            },
+            cancel
+        );
 
     /// <summary>What this machine would have to reach: "node1 (198.51.100.11:7000), ...".</summary>
     public async Task<string> PortsAsync(CancellationToken cancel) =>
         (await Observation.OfAsync(() => HostsAsync(cancel), cancel)).IsSeen(out IReadOnlyList<SwarmNode>? hosts, out string? reason)
-            ? string.Join(", ", hosts.Select(h => $"{h.Hostname} ({h.Address}:{_port.Port})"))
-            : $"port {_port.Port} (the hosts could not be listed: {reason})";
+            ? string.Join(", ", hosts.Select(h => $"{h.Hostname} ({h.Address}:{Port})"))
+            : $"port {Port} (the hosts could not be listed: {reason})";
 
     public void Dispose() => _port.Dispose();
+
+    private int Port => _context.Topology.HAProxy.StatsPort;
 
     private string Label => $"{_context.Topology.LabelPrefix}haproxy";
 

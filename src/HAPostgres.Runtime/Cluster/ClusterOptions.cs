@@ -4,8 +4,8 @@ namespace HAPostgres.Runtime.Cluster;
 public record ClusterOptions
 {
     /// <summary>
-    /// The engine of any manager, <c>unix:///path</c> or <c>tcp://address:port</c>; null for DOCKER_HOST, then the docker context, then the
-    /// default socket.
+    /// The engine of any manager: <c>ssh://user@host</c>, <c>unix:///path</c> or <c>tcp://address:port</c>. Null selects DOCKER_HOST,
+    /// then the Docker context, then the default socket.
     /// </summary>
     public string? Host { get; init; }
 

@@ -38,7 +38,7 @@ internal sealed record CommandContext(
     public ClusterObserver Observer => _observer ??= new ClusterObserver(this);
 
     /// <summary>How this machine reaches the ports that clients use.</summary>
-    public PortForward Ports => _ports ??= new PortForward(this);
+    public PortForward Ports => LazyInitializer.EnsureInitialized(ref _ports, () => new PortForward(this));
 
     public EnvFile ReadEnv() => Secrets.ReadEnv();
 

@@ -2,14 +2,14 @@ using System.Net;
 using System.Net.Sockets;
 using Docker.DotNet;
 using Docker.DotNet.Models;
+using HAPostgres.Runtime.Ssh;
 using HAPostgres.Runtime.Swarm;
 
 namespace HAPostgres.Runtime.Cluster;
 
 /// <summary>
-/// The way to ports that no host publishes: by the manager's engine, and a container there on the application network. Each connection to a
-/// port of this machine's loopback interface is a process in it, which connects to the container that serves on the host that was asked
-/// for.
+/// Makes the cluster's ports reachable from this machine. An unpublished port is relayed by a container on the manager, with one process
+/// per connection. If the manager is reached over SSH, published ports are tunneled through it.
 /// </summary>
 internal sealed class PortForward(CommandContext context) : IDisposable
 {
@@ -26,18 +26,21 @@ internal sealed class PortForward(CommandContext context) : IDisposable
     private readonly CancellationTokenSource _end = new();
     private readonly Dictionary<(string Address, int Port), TcpListener> _listeners = [];
     private readonly SemaphoreSlim _lock = new(1);
+    private readonly List<SshTunnel> _tunnels = [];
     private Relayer? _relayer;
 
     private ClusterTopology Topology => context.Topology;
 
     /// <param name="address">Of a host.</param>
     /// <param name="port">As the manifest has it.</param>
-    /// <returns>Where this machine reaches it: there, or on the loopback interface where no host publishes it.</returns>
-    /// <exception cref="DeployException">The manager has no container that could forward.</exception>
+    /// <returns>The same address and port, or a loopback port that is forwarded to them.</returns>
+    /// <exception cref="DeployException">The manager cannot forward the port.</exception>
     public async Task<(string Address, int Port)> ToAsync(string address, int port, CancellationToken cancel)
     {
         if (Unpublished(port) is not var (service, inside))
-            return (address, port);
+            return SshHost.HasScheme(context.Swarm.Endpoint)
+                ? ("127.0.0.1", await TunnelAsync(new(address, port), cancel))
+                : (address, port);
         await _lock.WaitAsync(cancel);
         try
         {
@@ -64,10 +67,40 @@ internal sealed class PortForward(CommandContext context) : IDisposable
         _end.Cancel();
         foreach (TcpListener listener in _listeners.Values)
             listener.Dispose();
+        foreach (SshTunnel tunnel in _tunnels)
+            tunnel.Dispose();
         _relayer?.Dispose();
         _end.Dispose();
         _lock.Dispose();
     }
+
+    private async Task<int> TunnelAsync(DnsEndPoint target, CancellationToken cancel)
+    {
+        await _lock.WaitAsync(cancel);
+        try
+        {
+            if (_tunnels.Select(t => t.PortOf(target)).FirstOrDefault(static p => p is not null) is { } open)
+                return open;
+            HAProxyTopology proxy = Topology.HAProxy;
+            int[] ports = [Topology.PgBouncer.Port, proxy.PrimaryPort, proxy.ReplicasPort, proxy.StatsPort];
+            IReadOnlyList<SwarmNode> nodes = await context.ReadyNodesAsync(ServiceNames.HAProxy, cancel);
+            DnsEndPoint[] targets = [target, .. nodes.SelectMany(n => ports.Select(p => new DnsEndPoint(n.Address, p)))];
+            SshHost manager = SshHost.Parse(context.Swarm.Endpoint);
+            _tunnels.Add(await SshTunnel.OpenAsync(manager, targets, WarnProhibited, cancel));
+            return _tunnels[^1].PortOf(target) ?? throw manager.Failure("the tunnel closed");
+        }
+        finally
+        {
+            _lock.Release();
+        }
+    }
+
+    private void WarnProhibited() =>
+        context.Report.Warn(
+            "ssh",
+            $"{context.Swarm.Endpoint} prohibits port forwarding, so the cluster's ports are unreachable. Set 'AllowTcpForwarding local' "
+                + "in its sshd_config, and check PermitOpen and the options of your key in authorized_keys"
+        );
 
     private (string Service, int Port)? Unpublished(int port) =>
         Topology.PgBouncer.Unpublished && port == Topology.PgBouncer.Port ? (ServiceNames.PgBouncer, ContainerPorts.Pool)

@@ -30,9 +30,9 @@ internal sealed class StatusPort : IDisposable
     /// <param name="caPath">The certificate of the cluster's authority, in PEM.</param>
     /// <param name="passwords">One; two while it changes.</param>
     /// <param name="limit">For one request.</param>
-    public StatusPort(int port, string caPath, string user, IReadOnlyList<string> passwords, TimeSpan limit)
+    public StatusPort(string caPath, string user, IReadOnlyList<string> passwords, TimeSpan limit)
     {
-        (Port, _user, _passwords) = (port, user, passwords);
+        (_user, _passwords) = (user, passwords);
         _caPath = caPath;
         _authorities.ImportFromPemFile(caPath);
         SslClientAuthenticationOptions tls = new()
@@ -52,13 +52,11 @@ internal sealed class StatusPort : IDisposable
         };
     }
 
-    public int Port { get; }
-
-    public async Task<Observation<ClusterView>> LookAsync(string address, CancellationToken cancel)
+    public async Task<Observation<ClusterView>> LookAsync(string address, int port, CancellationToken cancel)
     {
         try
         {
-            using HttpResponseMessage response = await AskAsync(address, cancel);
+            using HttpResponseMessage response = await AskAsync(address, port, cancel);
             return response.StatusCode switch
             {
                 HttpStatusCode.OK => Observation.Seen(ClusterView.Parse(await response.Content.ReadAsStringAsync(cancel))),
@@ -79,12 +77,12 @@ internal sealed class StatusPort : IDisposable
         }
     }
 
-    private async Task<HttpResponseMessage> AskAsync(string address, CancellationToken cancel)
+    private async Task<HttpResponseMessage> AskAsync(string address, int port, CancellationToken cancel)
     {
         for (int attempt = 0; ; attempt++)
         {
             string credentials = Convert.ToBase64String(Encoding.UTF8.GetBytes($"{_user}:{_passwords[attempt]}"));
-            using HttpRequestMessage request = new(HttpMethod.Get, new UriBuilder("https", address, Port, "/cluster").Uri)
+            using HttpRequestMessage request = new(HttpMethod.Get, new UriBuilder("https", address, port, "/cluster").Uri)
             {
                 Headers = { Authorization = new AuthenticationHeaderValue("Basic", credentials) },
             };

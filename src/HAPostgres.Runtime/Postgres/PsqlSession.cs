@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using System.Diagnostics;
 using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Proxies;
 using HAPostgres.Runtime.Secrets;
 using HAPostgres.Runtime.Swarm;
 
@@ -19,9 +20,13 @@ internal static class PsqlSession
         if (hosts.Count == 0)
             throw DeployException.PreconditionMissing("No ready node has the HAProxy label.", "Run 'setup' to label the nodes.");
         int port = request.Replica ? topology.HAProxy.ReplicasPort : topology.HAProxy.PrimaryPort;
-        List<(string, int)> ways = [];
+        List<(string Host, int Port)> ways = [];
         foreach (SwarmNode host in hosts)
             ways.Add(await context.Ports.ToAsync(host.Address, port, cancel));
+        // A forwarded port accepts connections even if its target is down, and psql then does not try the next host.
+        bool forwarded = ways[0] != (hosts[0].Address, port);
+        while (forwarded && ways.Count > 1 && await PostgresPort.SilenceAsync(ways[0].Host, ways[0].Port, cancel) is not null)
+            ways.RemoveAt(0);
         // On standard error, because standard output belongs to psql.
         if (Caution(topology, user, database) is { } caution)
             await Console.Error.WriteLineAsync(caution);

@@ -183,7 +183,7 @@ internal sealed class SwarmClient(IDockerClient api, string endpoint, TimeProvid
             throw new DeployException(
                 ExitCode.EngineUnreachable,
                 $"Could not connect to Docker Engine at {Endpoint}: {reason}.",
-                "Start Docker Engine, or select another engine with --host unix:///path, --host tcp://address:port or DOCKER_HOST. If "
+                "Start Docker Engine, or select another engine with --host or DOCKER_HOST (ssh://, unix:// or tcp://). If "
                     + "permission was denied, add your user to the group that owns the socket."
             );
         }
