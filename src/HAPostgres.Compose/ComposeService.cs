@@ -87,6 +87,8 @@ internal sealed record ComposeMount
 
     public required string Target { get; init; }
 
+    public bool? ReadOnly { get; init; }
+
     public ComposeTmpfs? Tmpfs { get; init; }
 
     public static ComposeMount Volume(string source, string target) =>

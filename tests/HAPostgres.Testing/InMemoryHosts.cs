@@ -29,7 +29,11 @@ internal sealed class InMemoryHosts(InMemorySwarm swarm, Func<ClusterTopology> t
             .. job.Words("HAPG_IMAGES").Select(i => $"image|{i}|{(i == MissingImage ? 404 : 200)}"),
             .. job.Words("HAPG_VOLUMES").Select(static v => $"volume|{v}|404"),
             .. job.Words("HAPG_DIRECTORIES").SelectMany(e => Directories(job.NodeId!, e.Split('=', 2))),
+            .. Findings,
         ]);
+
+    /// <summary>Further lines of the probe's output.</summary>
+    public string[] Findings { get; set; } = [];
 
     public JobAnswer Prepare(JobRequest job)
     {

@@ -1,3 +1,4 @@
+using System.Net;
 using HAPostgres.Compose;
 using HAPostgres.Resolving;
 
@@ -6,13 +7,18 @@ namespace HAPostgres.Artifacts.Stack;
 /// <summary>The proxy on every host that has one.</summary>
 internal static class HAProxyService
 {
+    private const string HostsFile = "/run/host/hosts";
+
     public static ComposeService Of(ClusterTopology topology, ConfigFiles configs)
     {
         HAProxyTopology proxy = topology.HAProxy;
+        string[] upstream = [.. UpstreamAddresses(topology)];
+        string[] variables = topology.Monitoring?.Prometheus is null ? upstream : [PrometheusLogin(proxy), .. upstream];
         return new()
         {
             Image = proxy.Image,
-            Command = topology.Monitoring?.Prometheus is null ? null : WithPrometheusLogin(proxy),
+            // The entrypoint does not set these variables of haproxy.cfg, because a custom image may be based on an earlier release.
+            Command = variables.Length == 0 ? null : ["bash", "-c", $"{string.Join(' ', variables)} exec /usr/local/bin/entrypoint"],
             Networks = new()
             {
                 [topology.Networks.Application] = new() { Aliases = [$"{ServiceNames.HAProxy}.{topology.Domain}"] },
@@ -33,7 +39,12 @@ internal static class HAProxyService
             ],
             Configs = [ServiceParts.Mount(configs.HAProxy)],
             Secrets = ServiceParts.Secrets(topology, ServiceRole.HAProxy),
-            Volumes = [ComposeMount.Volume(ServiceNames.ProxySocketVolume, ProxySocket.Directory), ServiceParts.Scratch("/tmp")],
+            Volumes =
+            [
+                ComposeMount.Volume(ServiceNames.ProxySocketVolume, ProxySocket.Directory),
+                ServiceParts.Scratch("/tmp"),
+                .. upstream.Length == 0 ? [] : new[] { ComposeMount.Bind("/etc/hosts", HostsFile) with { ReadOnly = true } },
+            ],
             CapDrop = ServiceParts.AllCapabilities,
             ReadOnly = true,
             // Two descriptors for a connection.
@@ -47,15 +58,21 @@ internal static class HAProxyService
         };
     }
 
+    private static string PrometheusLogin(HAProxyTopology proxy) =>
+        $"PROMETHEUS_LOGIN=$(printf %s \"{proxy.StatsUser}:$(</run/secrets/{SecretFiles.PrometheusPassword})\" | base64 --wrap=0)";
+
     /// <summary>
-    /// Sets the variable from which haproxy.cfg takes its login at Prometheus. This is not left to the entrypoint, because a custom image
-    /// may be based on an earlier release.
+    /// Looks up the primary cluster's host names in the host's /etc/hosts, which Docker's DNS ignores. A name without a usable IPv4 entry
+    /// is left to DNS.
     /// </summary>
-    private static List<string> WithPrometheusLogin(HAProxyTopology proxy) =>
-        [
-            "bash",
-            "-c",
-            $"PROMETHEUS_LOGIN=$(printf %s \"{proxy.StatsUser}:$(</run/secrets/{SecretFiles.PrometheusPassword})\" | base64 --wrap=0) "
-                + "exec /usr/local/bin/entrypoint",
-        ];
+    private static IEnumerable<string> UpstreamAddresses(ClusterTopology topology)
+    {
+        const string Lookup =
+            "{ sub(/#.*/, \"\") } $1 !~ /^127[.]|:/ { for (i = 2; i <= NF; i++) if (tolower($i) == tolower(host)) { host = $1; exit } } "
+            + "END { print host }";
+        return (topology.StandbyOf?.Hosts ?? [])
+            .Index()
+            .Where(static h => !IPAddress.TryParse(h.Item, out _))
+            .Select(static h => $"UPSTREAM_{h.Index}=$(awk -v host={h.Item} '{Lookup}' {HostsFile} || echo {h.Item})");
+    }
 }

@@ -10,6 +10,10 @@ internal static class HostProbe
 {
     public const string HostRoot = "/host";
 
+    private const string SELinuxRemedy =
+        "Docker's SELinux support blocks the cluster's bind mounts, which Swarm cannot relabel. Remove selinux-enabled from "
+        + "/etc/docker/daemon.json or from the options of dockerd, and restart Docker. The host itself can stay in enforcing mode.";
+
     /// <summary>The host's whole file system, so that directories which do not exist yet can be made.</summary>
     public static Mount Root(bool readOnly) =>
         new()
@@ -33,6 +37,8 @@ internal static class HostProbe
         Dictionary<string, HostState> byHost = hosts.Keys.Zip(states).ToDictionary(static p => p.First, static p => p.Second);
         if (byHost.Where(static s => !s.Value.EngineReached).Select(static s => s.Key).ToList() is { Count: > 0 } skipped)
             context.Report.Warn(string.Join(", ", skipped), "no Docker socket at /run/docker.sock, so images and volumes were not checked");
+        if (byHost.Where(static s => s.Value.Confined).Select(static s => s.Key).ToList() is { Count: > 0 } confined)
+            context.Report.Warn(string.Join(", ", confined), $"SELinux confines containers. {SELinuxRemedy}");
         return byHost;
     }
 
@@ -109,8 +115,13 @@ internal static class HostProbe
             [.. rows.Where(static r => r is ["volume", _, "200"]).Select(static r => r[1])],
             [.. rows.Where(static r => r is ["directory", _, _, _, _, _, _]).Select(r => ReadDirectory(r, rows))],
             [.. rows.Where(static r => r is ["port", _]).Select(static r => int.Parse(r[1], CultureInfo.InvariantCulture))]
-        );
+        )
+        {
+            Confined = IsConfined(result),
+        };
     }
+
+    private static bool IsConfined(SwarmJobResult result) => result.Value("selinux") == "confined";
 
     private static DirectoryState ReadDirectory(string[] row, string[][] rows) =>
         new(row[1], row[2], row[3], row[4], row[5], row[6])
@@ -126,8 +137,10 @@ internal static class HostProbe
             ? ImageCheck.Missing([(image, node.Hostname)])
             : DeployException.PreconditionMissing(
                 $"Could not inspect host '{host}' (node {node.Hostname}): {result.Error}.",
-                $"The inspection job runs {image} as root with the host's file system mounted. Run 'docker node ps {node.Hostname}' for "
-                    + "details."
+                IsConfined(result)
+                    ? SELinuxRemedy
+                    : $"The inspection job runs {image} as root with the host's file system mounted. Run 'docker node ps {node.Hostname}' for "
+                        + "details."
             );
 }
 
@@ -140,7 +153,11 @@ internal sealed record HostState(
     IReadOnlyList<string> Volumes,
     IReadOnlyList<DirectoryState> Directories,
     IReadOnlyList<int> Ports
-);
+)
+{
+    /// <summary>Whether Docker runs containers in a restricted SELinux domain.</summary>
+    public bool Confined { get; init; }
+}
 
 /// <param name="Content">"missing", "file" (no directory at all), "empty", "used" or "postgres" (a database cluster).</param>
 /// <param name="Version">PostgreSQL's major version.</param>

@@ -3,6 +3,7 @@
 # shellcheck disable=SC2154 # find-socket.sh, which is put before this, sets socket.
 
 echo "socket=$socket"
+if grep -qsaE ':(container|svirt_lxc_net)_t:' /proc/self/attr/current; then echo "selinux=confined"; fi
 for image in $HAPG_IMAGES; do
   [ -n "$socket" ] || break
   code=$(curl -s -o /dev/null -w '%{http_code}' --max-time 20 --unix-socket "$socket" "http://docker/images/$image/json")

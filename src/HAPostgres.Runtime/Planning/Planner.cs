@@ -256,7 +256,7 @@ internal static class Planner
     /// <summary>Whether a service mounts what outlives it.</summary>
     public static bool HoldsData(ClusterTopology topology, ServiceSpec service) =>
         (service.TaskTemplate?.ContainerSpec?.Mounts ?? []).Any(m =>
-            m is { Type: "bind", Source: not StatusCollectorService.Engine }
+            m is { Type: "bind", ReadOnly: not true, Source: not StatusCollectorService.Engine }
             || (
                 m.Type == "volume"
                 && m.Source != $"{topology.Name}_{ServiceNames.ProxySocketVolume}"

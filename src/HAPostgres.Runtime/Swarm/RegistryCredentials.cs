@@ -110,6 +110,7 @@ internal static class RegistryCredentials
         try
         {
             using Process helper = Process.Start(start)!;
+            await using CancellationTokenRegistration stop = limit.Token.Register(helper.Kill);
             await helper.StandardInput.WriteLineAsync(registry);
             helper.StandardInput.Close();
             Task<string> error = helper.StandardError.ReadToEndAsync(limit.Token);
@@ -146,6 +147,6 @@ internal static class RegistryCredentials
         new(
             ExitCode.PreconditionMissing,
             $"The credential helper docker-credential-{name} did not return credentials for {registry}: {reason}",
-            "Fix the credential helper, or remove it from Docker's config.json and run 'docker login' again."
+            "Check that the helper is on the PATH and unlocked, or set DOCKER_CONFIG to an empty directory and run 'docker login' again."
         );
 }

@@ -113,6 +113,7 @@ internal sealed class ServiceTranslator(StackNames names, SwarmIds ids)
                 Type = "bind",
                 Source = mount.Source,
                 Target = mount.Target,
+                ReadOnly = mount.ReadOnly,
             },
             "tmpfs" => new Mount
             {

@@ -142,6 +142,20 @@ public sealed class ScriptTests : IDisposable
         Assert.Contains("--env\nPOSTGRES_REWIND_PASSWORD_FILE=/nonexistent\n", output, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("""{ "credsStore": "desktop" }""", false)]
+    [InlineData("""{ "credHelpers": { "registry.example": "pass" } }""", false)]
+    [InlineData("""{ "credHelpers": { "other.example": "pass" }, "auths": { "registry.example": { "auth": "YTpi" } } }""", true)]
+    public async Task A_login_that_needs_a_credential_helper_is_omitted_with_a_warning(string config, bool passed)
+    {
+        File.WriteAllText(Path.Combine(Directory.CreateDirectory(Path.Combine(_root, ".docker")).FullName, "config.json"), config);
+        _environment["HAPOSTGRES_CLI_IMAGE"] = "registry.example/cli:1";
+        (int code, string output) = await Run("status.sh");
+        Assert.True(code == 0, output);
+        Assert.Equal(passed, output.Contains(Mount($"{_root}/.docker", ",readonly"), StringComparison.Ordinal));
+        Assert.NotEqual(passed, output.Contains("credential helper", StringComparison.Ordinal));
+    }
+
     [Fact]
     public void Every_variable_that_the_program_reads_is_passed_on()
     {
