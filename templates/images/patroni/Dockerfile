@@ -44,10 +44,13 @@ RUN apt-get update \
  && rm -rf /var/lib/apt/lists/* /var/cache/debconf/*-old /var/cache/ldconfig/aux-cache /var/log/apt /var/log/*.log
 
 COPY patroni/patches/*.py /usr/lib/python3/dist-packages/
-COPY patroni/patches/*.sh /tmp/patches/
+COPY patroni/patches/patch-patroni.sh patroni/patches/*.patch /tmp/patches/
 RUN chmod 0644 /usr/lib/python3/dist-packages/hapostgres_*.py \
+ && apt-get update \
+ && DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends patch \
  && bash /tmp/patches/patch-patroni.sh /usr/lib/python3/dist-packages \
- && rm -r /tmp/patches
+ && dpkg --purge patch \
+ && rm -rf /tmp/patches /var/lib/apt/lists/* /var/cache/debconf/*-old /var/cache/ldconfig/aux-cache /var/log/apt /var/log/*.log
 
 COPY shared/hold-directory.sh /usr/local/bin/hold-directory
 COPY patroni/backups/hapostgres_*.py /usr/lib/python3/dist-packages/

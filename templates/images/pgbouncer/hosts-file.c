@@ -1,5 +1,9 @@
-/* Loaded into PgBouncer: names are looked up in /run/pgbouncer/hosts first, where follow-leader writes the leader's address. c-ares takes another
- * file than /etc/hosts only from the program itself, and in a container /etc/hosts belongs to root. */
+/* Makes PgBouncer resolve names from /run/pgbouncer/hosts, where follow-leader writes the leader's address. Only the calling program can
+ * select the hosts file of c-ares, and /etc/hosts is not writable in the container.
+ *
+ * Writing the address to pgbouncer.ini and reloading does not replace this. PgBouncer has no equivalent of libpq's hostaddr, so verify-full
+ * would compare the certificate with a task address, which it cannot contain. With verify-ca, any server key of the cluster, including
+ * HAProxy's and Grafana's, could impersonate the leader. */
 #define _GNU_SOURCE
 #include <ares.h>
 #include <dlfcn.h>

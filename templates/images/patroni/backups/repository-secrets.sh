@@ -14,3 +14,8 @@ repository_secret() { # FILE OPTION
 repository_secret /run/secrets/backup_passphrase CIPHER_PASS
 repository_secret "/run/secrets/${HAPG_REPOSITORY}_key" S3_KEY
 repository_secret "/run/secrets/${HAPG_REPOSITORY}_secret" S3_KEY_SECRET
+repository_secret "/run/secrets/${HAPG_REPOSITORY}_credential" AZURE_KEY
+# A shared access signature is a query string. An account key is Base64, which has no ampersand.
+if grep --quiet --no-messages '&' "/run/secrets/${HAPG_REPOSITORY}_credential"; then
+  export "PGBACKREST_REPO${HAPG_REPOSITORY_NUMBER}_AZURE_KEY_TYPE=sas"
+fi

@@ -1,28 +1,23 @@
 #!/usr/bin/env bash
-# Changes in Patroni what no setting changes; for the versions 3.0 to 4.1, which come with PostgreSQL 15 to 18. Fails where a line that it
-# changes is not there, or where Python does not understand the result. Each numbered file beside this one is a patch, with its reason.
+# Applies the numbered patches in this directory to Patroni. The "Patroni:" header of each file lists the release series that it supports.
+# Fails unless each number has exactly one file for the installed series, and all its context lines match.
 #
-#   patch-patroni.sh DIRECTORY     the one of Python's packages, which holds Patroni and hapostgres_handover.py
+#   patch-patroni.sh DIRECTORY     the Python package directory that contains Patroni
 set -euo pipefail
-readonly patroni=$1/patroni
+readonly packages=$1
+here=$(dirname "${BASH_SOURCE[0]}")
+version=$(python3 -c 'import runpy, sys; print(runpy.run_path(sys.argv[1])["__version__"])' "$packages/patroni/version.py")
+series=$(cut -d . -f 1,2 <<<"$version")
 
-# Runs sed, and looks for what it was to write.
-change() { # FILE TIMES PATTERN EXPRESSION...
-  local file=$patroni/$1 times=$2 pattern=$3 found expressions=()
-  shift 3
-  for expression in "$@"; do
-    expressions+=(--expression "$expression")
-  done
-  sed --in-place "${expressions[@]}" "$file"
-  found=$(grep --count --regexp "$pattern" "$file" || true)
-  ((found == times)) || {
-    echo "patch-patroni.sh: unsupported Patroni version: expected $times matches of '$pattern' in $file, found $found" >&2
-    exit 1
-  }
-  python3 -m py_compile "$file"
+unsupported() {
+  echo "patch-patroni.sh: Patroni $version is not supported: $*. Update HAPostgres, or see docs/components.md for supported versions." >&2
+  exit 1
 }
 
-for patch in "$(dirname "${BASH_SOURCE[0]}")"/[0-9][0-9]-*.sh; do
-  # shellcheck source=/dev/null
-  source "$patch"
+for name in $(basename --multiple "$here"/*.patch | cut -d . -f 1 | sort --unique); do
+  mapfile -t files < <(grep --files-with-matches --extended-regexp "^Patroni:.* ${series/./\\.}( |\$)" "$here/$name".*)
+  ((${#files[@]} == 1)) || unsupported "expected one variant of $name for $series, found ${#files[@]}"
+  patch --directory="$packages" --strip=1 --fuzz=0 --force --no-backup-if-mismatch --reject-file=- --quiet <"${files[0]}" ||
+    unsupported "${files[0]##*/} does not apply"
 done
+python3 -m compileall -q "$packages/patroni"

@@ -1,0 +1,109 @@
+"""One test for each patch in templates/images/patroni/patches. Each calls Patroni's own code, and fails on unpatched Patroni."""
+import os
+import socket
+import tempfile
+import threading
+import time
+import unittest
+from unittest.mock import MagicMock, patch
+
+import patroni.postgresql  # Must be first because of circular imports.
+from patroni import api, ha, utils
+from patroni.__main__ import Patroni
+from patroni.dcs import Member, RemoteMember, etcd
+from patroni.postgresql.config import ConfigHandler
+from patroni.postgresql.rewind import Rewind
+from patroni.postgresql.slots import SlotsHandler
+
+
+def is_candidate(own: tuple[int, int], other: tuple[int, int]) -> bool:
+    """Runs an election on timeline 2 with check_timeline enabled. Each argument is a timeline and a WAL position."""
+    node = MagicMock()
+    for method in 'is_standby_cluster', 'is_lagging', 'sync_mode_is_active', 'quorum_commit_mode_is_active', 'is_synchronous_mode':
+        getattr(node, method).return_value = False
+    node.check_timeline.return_value = True
+    node.cluster.timeline = 2
+    node.state_handler.replica_cached_timeline.return_value, node.state_handler.last_operation.return_value = own
+    member = Member.from_node(0, 'other', None, '{"api_url": "http://other"}')
+    status = {'role': 'replica', 'timeline': other[0], 'xlog': {'received_location': other[1], 'replayed_location': other[1]}}
+    node.fetch_nodes_statuses.return_value = [ha._MemberStatus.from_api_response(member, status)]
+    return bool(ha.Ha._is_healthiest_node(node, [member]))
+
+
+class Patches(unittest.TestCase):
+    def interrupted_rewind(self) -> MagicMock:
+        postgresql = MagicMock(major_version=170000, data_dir=self.enterContext(tempfile.TemporaryDirectory()))
+        postgresql.get_guc_value.return_value = ''
+        postgresql.cancellable.call.return_value = None
+        Rewind.pg_rewind(MagicMock(_postgresql=postgresql), {})
+        return postgresql
+
+    def test_01_addresses(self) -> None:
+        resolver = etcd.DnsCachingResolver()
+        for address in '127.0.0.2', '127.0.0.3':
+            with patch('socket.getaddrinfo', return_value=socket.getaddrinfo(address, 2379)):
+                self.assertEqual(address, resolver.resolve('etcd', 2379)[0][4][0])
+            time.sleep(0.01)
+
+    def test_02_slot_patterns(self) -> None:
+        config = MagicMock(ignore_slots_matchers=[{'name': 'app_.*'}])
+        with patch.object(patroni.postgresql.slots, 'global_config', config, create=True):
+            ignored = [SlotsHandler.ignore_replication_slot(MagicMock(), MagicMock(config=config), name) for name in ('app_1', 'other')]
+        self.assertEqual([True, False], [result is True for result in ignored])
+
+    def test_03_standby_name(self) -> None:
+        config = MagicMock(replication={})
+        config._postgresql.configure_mock(name='a', scope='standby', major_version=170000)
+        data = {'conn_url': 'postgres://127.0.0.1:5432/postgres'}
+        members = RemoteMember('remote_member:1', data), Member(0, 'b', None, data)
+        self.assertEqual(['standby-a', 'a'], [ConfigHandler.primary_conninfo_params(config, m)['application_name'] for m in members])
+
+    def test_04_handover(self) -> None:
+        node = MagicMock()
+        node.is_paused.return_value = node.is_healthiest_node.return_value = False
+        node.dcs.get_cluster().is_unlocked.return_value = False
+        with patch('time.sleep') as sleep, patch.object(ha.time, 'sleep', sleep), patch('time.monotonic', return_value=0):
+            ha.Ha.process_unhealthy_cluster(node)
+        sleep.assert_called_once_with(0.1)
+
+    def test_05_tcp_nodelay(self) -> None:
+        with socket.socket() as connection:
+            utils.enable_keepalive(connection, 20, 10)
+            self.assertTrue(connection.getsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY))
+
+    def test_06_timelines(self) -> None:
+        former_leader, replica = (1, 200), (2, 100)
+        self.assertEqual((False, True), (is_candidate(former_leader, replica), is_candidate(replica, former_leader)))
+
+    def test_07_shutdown(self) -> None:
+        daemon = MagicMock()
+        with patch('patroni.thread_pool', create=True):
+            Patroni._shutdown(daemon)
+        self.assertEqual(['ha.shutdown', 'api.shutdown'], [name for name, *_ in daemon.mock_calls if name.endswith('shutdown')])
+
+    def test_08_monotonic_time(self) -> None:
+        node = MagicMock(_leader_expiry_lock=threading.RLock(), dcs=MagicMock(ttl=3600))
+        ha.Ha.set_is_leader(node, True)
+        with patch('time.time', return_value=time.time() + 7200):
+            self.assertTrue(ha.Ha.is_leader(node))
+
+    def test_09_rewind(self) -> None:
+        self.assertIn('--restore-target-wal', self.interrupted_rewind().cancellable.call.call_args.args[0])
+
+    def test_10_disk_metrics(self) -> None:
+        handler = MagicMock()
+        handler.write_response = handler._write_response  # Renamed after 3.0.
+        handler.get_postgresql_status.return_value = {'state': 'running', 'role': 'replica'}
+        handler.server.patroni.version = '4.0.0'
+        handler.server.patroni.postgresql.data_dir = tempfile.gettempdir()
+        api.RestApiHandler.do_GET_metrics(handler)
+        self.assertIn('hapostgres_disk_free_bytes{disk="data"}', handler.write_response.call_args.args[1])
+
+    def test_11_interrupted_rewind(self) -> None:
+        self.assertEqual(['hapostgres.rewinding'], os.listdir(self.interrupted_rewind().data_dir))
+
+    def test_12_failing_etcd(self) -> None:
+        failure, success = MagicMock(status=500, data=b'{"error":{"code":2}}'), MagicMock(status=200, data=b'{}')
+        request = MagicMock(side_effect=[failure, success])
+        etcd.AbstractEtcdClientWithFailover._do_http_request(MagicMock(), MagicMock(), ['a', 'b'], request, 'POST', '/')
+        self.assertEqual(['a/', 'b/'], [call.args[1] for call in request.call_args_list])
