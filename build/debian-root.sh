@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # A minimal Debian system as a tarball: what the base images and the hosts of the lab are made from.
 #
-#   build/debian-root.sh SUITE     makes it unless it is cached, and prints its path
+#   build/debian-root.sh SUITE [ARCHITECTURE]     makes it unless it is cached, and prints its path
 #
 # The mirror is that of this machine's own apt sources; HAPG_DEBIAN_MIRROR=URL names another one.
 # Installs debootstrap.
@@ -92,6 +92,7 @@ make_tarball() { # SUITE FILE
   # An older debootstrap does not know newer releases by name; they are all made the way of sid.
   [[ -e $script ]] || script=/usr/share/debootstrap/scripts/sid
   [[ $mirror != https:* ]] || options+=(--include=ca-certificates)
+  [[ -z $architecture ]] || options+=(--arch="$architecture")
   root=$(mktemp -d "$cache/root.XXXXXX")
   # shellcheck disable=SC2064 # the directory of this run
   trap "rm -rf '$root' '$2.part'" EXIT
@@ -103,13 +104,14 @@ make_tarball() { # SUITE FILE
   mv "$2.part" "$2"
 }
 
-(($# == 1)) || die "usage: debian-root.sh SUITE"
-tarball=$cache/debian-$1.tar
+(($# == 1 || $# == 2)) || die "usage: debian-root.sh SUITE [ARCHITECTURE]"
+architecture=${2-}
+tarball=$cache/debian-$1${architecture:+-$architecture}.tar
 if [[ ! -e $tarball ]]; then
   ((EUID == 0)) || die "debootstrap needs root"
   "$here/packages.sh" --why "to create a Debian base system without a registry" debootstrap wget
   mkdir -p "$cache"
-  exec 9>"$cache/debian-$1.lock"
+  exec 9>"${tarball%.tar}.lock"
   flock 9
   if [[ ! -e $tarball ]]; then
     find_mirrors
