@@ -1,6 +1,5 @@
-# HAProxy 3.2. The 3.0.11 of trixie never ends a connection that waits for a server while that one is marked down, as in every failover; fixed in
-# HAProxy by 51611a5b, "possible freeze during a forced shut on a stream".
-ARG DEBIAN=forky
+# This version of HAProxy requires the filter in the TCP backends of haproxy.cfg. See the comment there.
+ARG DEBIAN=trixie
 FROM debian:${DEBIAN}-slim
 
 # The same uid in every image of the cluster: secrets are mounted for it, and /run/hapg is shared with pgbouncer.
@@ -12,6 +11,10 @@ RUN apt-get update \
  && DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends haproxy \
  && rm -rf /etc/haproxy/* \
       /var/lib/apt/lists/* /var/cache/debconf/*-old /var/cache/ldconfig/aux-cache /var/log/apt /var/log/*.log
+
+COPY shared/require-versions.sh /tmp/
+RUN bash /tmp/require-versions.sh haproxy 3.0.11 3.1 \
+ && rm /tmp/require-versions.sh
 
 COPY haproxy/entrypoint.sh /usr/local/bin/entrypoint
 COPY haproxy/healthcheck.sh /usr/local/bin/healthcheck
