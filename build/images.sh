@@ -36,7 +36,7 @@ build() { # ARGUMENT of templates/images/build.sh...
   done <<<"$built"
 }
 
-"$here/base-image.sh" trixie forky
+"$here/base-image.sh" trixie
 for what in "${@:-17}"; do
   if [[ $what == cli ]]; then
     dotnet build --verbosity quiet --nologo "$here/../src/HAPostgres.Cli"

@@ -2,6 +2,7 @@ using HAPostgres.Artifacts.Monitoring;
 using HAPostgres.Artifacts.Stack;
 using HAPostgres.Artifacts.Templates;
 using HAPostgres.Artifacts.Writing;
+using HAPostgres.Resolving;
 
 namespace HAPostgres.Artifacts;
 
@@ -53,18 +54,11 @@ public static class ArtifactRenderer
             .. templates.Below(ManifestSchema).Select(static file => Artifact.From(file.Path, file.Text)),
             .. templates
                 .Below("images/")
-                .Select(file =>
-                    Artifact.From(file.Path, file.Path == Packages ? file.Text + Lines(topology.Patroni.Packages) : WithVersion(file.Text))
-                ),
+                .Select(file => Artifact.From(file.Path, WithVersion(file.Text) + OwnImages.AppendedTo(file.Path, topology.Patroni))),
         ];
         artifacts.Add(ArtifactSums.Of(artifacts.OrderBy(static a => a.RelativePath, StringComparer.Ordinal)));
         return [.. artifacts.OrderBy(static a => a.RelativePath, StringComparer.Ordinal)];
     }
-
-    /// <summary>What the cluster's own image of Patroni gets beside PostgreSQL; a part of its name.</summary>
-    private const string Packages = "images/patroni/packages";
-
-    private static string Lines(IEnumerable<string> lines) => string.Concat(lines.Select(static l => $"{l}\n"));
 
     private static IEnumerable<Artifact> Monitoring(ClusterTopology topology, TemplateRenderer text) =>
         [

@@ -4,10 +4,12 @@
 #   build.sh [OPTION]... [etcd|patroni|pgbouncer|haproxy|metrics|prometheus|cli]...
 #
 # Options, with their environment variable and default:
-#   --pg MAJOR          PostgreSQL version: 15, 17 or 18                      (HAPG_PG_MAJOR, 17)
+#   --pg MAJOR          PostgreSQL version: 15, 17 or 18, or 16 with PGDG     (HAPG_PG_MAJOR, 17)
 #   --tag TAG           Tag for all images. Must match images.tag in the manifest. The patroni image gets the suffix -pgMAJOR.
 #                                                                             (HAPG_TAG, a hash of each image's sources)
 #   --registry PREFIX   Image name prefix, such as registry.example.org:5000  (HAPG_REGISTRY, 127.0.0.1:1)
+#   --platform PLATFORM linux/amd64 or linux/arm64. A platform other than the engine's requires emulation.
+#                                                                             (DOCKER_DEFAULT_PLATFORM, the engine's platform)
 #   --network NETWORK   Docker network for the build steps                    (HAPG_BUILD_NETWORK, host)
 #   --program DIR       Directory of a published hapg for the cli image. If omitted, the package HAPostgres.Cli is downloaded from
 #                       the configured NuGet sources.                         (HAPG_PROGRAM, none)
@@ -18,10 +20,10 @@
 # No registry listens at 127.0.0.1:1, so a host can only use its local copy of such an image. Without --registry each image is also
 # tagged hapostgres/NAME:TAG, for Dockerfiles and scripts that use that name.
 #
-# scripts/*.sh run the cli image, which contains hapg and this machine's .NET runtime. If dotnet is not installed and you specify no
+# scripts/*.sh run the cli image, which contains hapg and the .NET runtime from NuGet. If dotnet is not installed and you specify no
 # images, the cli image is skipped with a message.
 #
-# Prints the name, ID and size of each image. Unchanged steps are reused from Docker's build cache.
+# Builds in parallel, and prints the name, ID and size of each image. Unchanged steps are reused from Docker's build cache.
 set -euo pipefail
 
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
@@ -34,8 +36,9 @@ no_registry=127.0.0.1:1
 # with a resolver on loopback or behind a VPN builds too.
 network=${HAPG_BUILD_NETWORK:-host}
 program=${HAPG_PROGRAM:-}
+platform=${DOCKER_DEFAULT_PLATFORM:-}
 push=no
-fresh=()
+no_cache=false
 only_updates=no
 names=()
 
@@ -44,22 +47,25 @@ fail() {
   exit 1
 }
 
-suite_of() { # MAJOR: the Debian release whose PostgreSQL this is
-  case $1 in
-    15) echo bookworm ;;
-    17) echo trixie ;;
-    18) echo forky ;;
-    *) fail "PostgreSQL $1 is not in a supported Debian release. Use 15, 17 or 18." ;;
+suite_of() { # NAME: the Debian release that the image is based on
+  local source=debian
+  ! grep -qx pgdg "$here/patroni/source/selected" || source=pgdg
+  case $1/$source/$pg in
+    patroni/debian/15) echo bookworm ;;
+    patroni/debian/18) echo forky ;;
+    */1[578] | */pgdg/16) echo trixie ;;
+    *) fail "there are no packages for PostgreSQL $pg. Use 15, 17 or 18. For 16, set images.packageSource to \"pgdg\" in the manifest." ;;
   esac
 }
 
 base_image() { # SUITE
   local image=debian:$1-slim
-  ! docker image inspect "$image" >/dev/null 2>&1 || return 0
-  docker pull --quiet "$image" >/dev/null 2>"$log" || fail "the base image $image is not available locally and could not be pulled:
+  [[ $(docker image inspect --format '{{.Os}}/{{.Architecture}}' "$image" 2>/dev/null) != "$platform" ]] || return 0
+  docker pull --quiet --platform "$platform" "$image" >/dev/null 2>"$log" ||
+    fail "the base image $image for $platform is not available locally and could not be pulled:
 $(tail -n 3 "$log")
 Give Docker access to a registry that has the image, or create it from Debian packages (requires root and debootstrap):
-  debootstrap --variant=minbase $1 /tmp/$1 && tar -C /tmp/$1 -c . | docker import - $image"
+  debootstrap --arch=${platform#*/} --variant=minbase $1 /tmp/$1 && tar -C /tmp/$1 -c . | docker import --platform $platform - $image"
 }
 
 hash_of() { # [FILE]...: as sha256sum prints it, which not every system has
@@ -106,42 +112,37 @@ Add the package's source to NuGet.config, or pass the directory of a published h
   [[ -e $program/hapg.dll ]] || fail "$program does not contain hapg.dll"
 }
 
-# What the image is made of. The runtime is this machine's own, so that no other package source is needed than the program's.
+# Creates the build context of the cli image. NuGet.config is looked up from the current directory, as for the program.
 stage_program() {
-  local name major framework base resolver
+  local runtime=linux-x64
+  [[ $platform != linux/arm64 ]] || runtime=linux-arm64
   find_program
-  mkdir -p "$work/context/program" "$work/context/dotnet/host/fxr"
+  mkdir -p "$work/context/program" "$work/runtime"
   cp -R "$program/." "$work/context/program"
-  name=Microsoft.NETCore.App
-  major=$(grep -m 1 -A 1 "\"$name\"" "$program/hapg.runtimeconfig.json" | grep -o '"[0-9]*\.' | tr -d '".')
-  # Microsoft.NETCore.App 10.0.0 [/usr/share/dotnet/shared/Microsoft.NETCore.App]
-  framework=$(dotnet --list-runtimes | sed -n "s|^$name \($major\.[^ ]*\) \[\(.*\)\]\$|\2/\1|p" | tail -n 1)
-  [[ -n $framework ]] || fail "hapg requires the .NET $major runtime, but 'dotnet --list-runtimes' does not list it"
-  base=${framework%/shared/*}
-  mkdir -p "$work/context/dotnet/shared/$name"
-  cp -R "$framework" "$work/context/dotnet/shared/$name/"
-  resolver=$base/host/fxr/${framework##*/}
-  cp -R "$resolver" "$work/context/dotnet/host/fxr/"
-  cp "$base/dotnet" "$work/context/dotnet/"
+  cp "$here/cli/runtime.csproj.in" "$work/runtime/runtime.csproj"
+  echo 'return;' >"$work/runtime/Program.cs"
+  RestoreRootConfigDirectory=$PWD dotnet build "$work/runtime" --runtime "$runtime" --disable-build-servers >"$log" 2>&1 ||
+    fail "could not get the .NET runtime for $runtime. Last lines of the dotnet output:
+$(tail -n 8 "$log")
+This requires the .NET 10 SDK and a NuGet source that has Microsoft.NETCore.App.Runtime.$runtime."
 }
 
 build() { # NAME
-  local image suite=trixie arguments=() context=$here
+  local image arguments context=$here log=$work/$1.log
   image=$(image_of "$1")
+  arguments=(--no-cache="$no_cache" --platform "$platform" --network "$network" --build-arg "DEBIAN=$(suite_of "$1")")
+  [[ $1 != patroni ]] || arguments+=(--build-arg "PG_MAJOR=$pg")
   if [[ $1 == cli ]]; then
     stage_program
     context=$work/context
   fi
-  if [[ $1 == patroni ]]; then
-    suite=$(suite_of "$pg")
-    arguments+=(--build-arg "PG_MAJOR=$pg")
-  elif [[ $1 == haproxy ]]; then
-    suite=forky # Its Dockerfile says why.
-  fi
-  base_image "$suite"
-  docker build "${fresh[@]}" --network "$network" --build-arg "DEBIAN=$suite" "${arguments[@]}" --tag "$image" --file "$here/$1/Dockerfile" "$context" >"$log" 2>&1 ||
+  if ! docker build "${arguments[@]}" --tag "$image" --file "$here/$1/Dockerfile" "$context" >"$log" 2>&1; then
+    ! grep -q 'exec format error' "$log" ||
+      fail "$image could not be built, because the Docker Engine cannot run $platform programs." \
+        "Install qemu-user-static on its host, or set DOCKER_HOST to a $platform engine."
     fail "$image could not be built. Last lines of the docker output:
 $(tail -n 20 "$log")"
+  fi
   [[ -n $registry ]] || docker tag "$image" "${image#"$no_registry/"}"
   if [[ $push == yes ]]; then
     docker push "$image" >"$log" 2>&1 || fail "$image could not be pushed:
@@ -151,6 +152,14 @@ $(tail -n 3 "$log")"
     read -r id size
     printf '%-60s %s %4d MB\n' "$image" "${id:7:12}" $((size / 1000000))
   }
+}
+
+# Runs the builds as one pipeline, because background jobs would ignore Ctrl+C. Prints to descriptor 3.
+build_in_parallel() { # NAME...
+  (($#)) || return 0
+  { build "$1" >&3; } | build_in_parallel "${@:2}"
+  # Bash 3.2 does not reliably apply `set -e` to a pipeline.
+  [[ ${PIPESTATUS[*]} == '0 0' ]] || exit 1
 }
 
 updates() { # NAME
@@ -167,12 +176,13 @@ $(tail -n 3 "$log")"
 
 while (($#)); do
   case $1 in
-    --pg | --tag | --registry | --network | --program)
+    --pg | --tag | --registry | --platform | --network | --program)
       [[ -n ${2-} ]] || fail "$1 requires a value"
       case $1 in
         --pg) pg=$2 ;;
         --tag) tag=$2 ;;
         --registry) registry=$2 ;;
+        --platform) platform=$2 ;;
         --network) network=$2 ;;
         --program) program=$2 ;;
       esac
@@ -183,7 +193,7 @@ while (($#)); do
       shift
       ;;
     --no-cache)
-      fresh=(--no-cache)
+      no_cache=true
       shift
       ;;
     --updates)
@@ -191,21 +201,21 @@ while (($#)); do
       shift
       ;;
     -h | --help)
-      sed -n '2,/^set /{/^#/s/^# \{0,1\}//p}' "$0"
+      sed -n '2,/^set /s/^# \{0,1\}//p' "$0"
       exit 0
       ;;
     etcd | patroni | pgbouncer | haproxy | metrics | prometheus | cli)
-      names+=("$1")
+      [[ " ${names[*]-} " == *" $1 "* ]] || names+=("$1")
       shift
       ;;
     *) fail "unknown image or option: $1 (see --help)" ;;
   esac
 done
 
-suite_of "$pg" >/dev/null
+suite_of patroni >/dev/null
 [[ $push == no || -n $registry ]] ||
   fail "--push requires --registry, for example --registry registry.example.org:5000. Set images.registry to the same value."
-((${#fresh[@]} == 0)) || [[ -n $tag ]] ||
+[[ $no_cache == false || -n $tag ]] ||
   fail "--no-cache requires a new --tag, for example --tag $(date +%F), because hosts reuse a cached image of the same name." \
     "Set images.tag to the same value."
 if ((${#names[@]} == 0)); then
@@ -219,13 +229,19 @@ if ((${#names[@]} == 0)); then
 fi
 [[ " ${names[*]} " != *" cli "* ]] || command -v dotnet >/dev/null || fail "building the cli image requires dotnet, which is not installed"
 command -v docker >/dev/null || fail "the docker command was not found"
-docker version >/dev/null 2>&1 || fail "could not connect to Docker Engine at ${DOCKER_HOST:-the default address}"
+native=$(docker version --format '{{.Server.Os}}/{{.Server.Arch}}' 2>/dev/null) ||
+  fail "could not connect to Docker Engine at ${DOCKER_HOST:-the default address}"
+platform=${platform:-$native}
+platform=${platform%/v8}
+[[ $platform == linux/amd64 || $platform == linux/arm64 ]] ||
+  fail "the platform $platform is not supported. Use --platform linux/amd64 or --platform linux/arm64."
 
 work=$(mktemp -d)
 log=$work/log
 trap 'rm -rf "$work"' EXIT
 status=0
 for name in "${names[@]}"; do
-  if [[ $only_updates == yes ]]; then updates "$name"; else build "$name"; fi
+  if [[ $only_updates == yes ]]; then updates "$name"; else base_image "$(suite_of "$name")"; fi
 done
+[[ $only_updates == yes ]] || build_in_parallel "${names[@]}" 3>&1
 exit "$status"

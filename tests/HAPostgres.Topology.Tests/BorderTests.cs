@@ -38,7 +38,7 @@ public class BorderTests
             },
             {
                 "HAPG2011",
-                """ "postgres": { "version": 18 }, """ + Third(""" "syncPriority": 2 """),
+                Samples.Pgdg + """ "postgres": { "version": 18 }, """ + Third(""" "syncPriority": 2 """),
                 """ "postgres": { "version": 17 }, """ + Third(""" "syncPriority": 2 """)
             },
             {
@@ -64,8 +64,10 @@ public class BorderTests
             },
             {
                 "HAPG2014",
-                """ "postgres": { "version": 18 }, "patroni": { "members": ["a", "b", { "host": "c", "syncPriority": 2 }] } """,
-                """ "postgres": { "version": 18 }, "patroni": { "synchronousMode": "quorum", "members": ["a", "b", { "host": "c", "syncPriority": 2 }] } """
+                Samples.Pgdg
+                    + """ "postgres": { "version": 18 }, "patroni": { "members": ["a", "b", { "host": "c", "syncPriority": 2 }] } """,
+                Samples.Pgdg
+                    + """ "postgres": { "version": 18 }, "patroni": { "synchronousMode": "quorum", "members": ["a", "b", { "host": "c", "syncPriority": 2 }] } """
             },
             { "HAPG2015", """ "patroni": { "slots": ["x", "y"] } """, """ "patroni": { "slots": ["x", "x"] } """ },
             { "HAPG2015", """ "patroni": { "slots": ["patroni"] } """, """ "patroni": { "slots": ["patroni_x"] } """ },
@@ -177,8 +179,8 @@ public class BorderTests
             },
             {
                 "HAPG2014",
-                """ "postgres": { "version": 18 }, """ + Third(""" "noFailover": true """),
-                """ "postgres": { "version": 18 }, """ + Third(""" "noFailover": true, "syncPriority": 2 """)
+                Samples.Pgdg + """ "postgres": { "version": 18 }, """ + Third(""" "noFailover": true """),
+                Samples.Pgdg + """ "postgres": { "version": 18 }, """ + Third(""" "noFailover": true, "syncPriority": 2 """)
             },
             { "HAPG5004", """ "haproxy": { "checkTimeout": "1s" } """, """ "haproxy": { "checkTimeout": "999ms" } """ },
             {

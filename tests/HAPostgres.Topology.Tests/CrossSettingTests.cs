@@ -89,7 +89,7 @@ public class CrossSettingTests
             { "HAPG1032", """ "networks": { "application": "host-net" } """, """ "networks": { "application": "host" } """ },
             { "HAPG2016", Slot("wal2json"), Slot("wal2mongo") },
             { "HAPG3043", Extension(17, "vector"), Extension(15, "vector") },
-            { "HAPG3043", Extension(18, "postgis"), Extension(18, "postgix") },
+            { "HAPG3043", Samples.Pgdg + Extension(18, "postgis"), Samples.Pgdg + Extension(18, "postgix") },
             { "HAPG2016", Decoding("pgoutput, wal2json"), Decoding("pgoutput") },
             { "HAPG3011", Senders(6), Senders(5) },
             {
@@ -146,7 +146,11 @@ public class CrossSettingTests
     public void A_kernel_interface_that_docker_forbids_is_refused_from_18_on() =>
         Assert.Equal(
             "HAPG3071",
-            Assert.Single(Compile("""  "postgres": { "version": 18, "parameters": { "io_method": "io_uring" } } """).Diagnostics).Rule.Id
+            Assert
+                .Single(
+                    Compile(Samples.Pgdg + """  "postgres": { "version": 18, "parameters": { "io_method": "io_uring" } } """).Diagnostics
+                )
+                .Rule.Id
         );
 
     [Fact]
@@ -170,7 +174,11 @@ public class CrossSettingTests
 
     [Theory, InlineData(15), InlineData(17), InlineData(18)]
     public void Every_image_has_the_earlier_names_of_time_zones(int version) =>
-        Assert.Empty(Compile($$"""  "postgres": { "version": {{version}}, "parameters": { "timezone": "US/Eastern" } } """).Diagnostics);
+        Assert.Empty(
+            Compile(
+                Samples.Pgdg + $$"""  "postgres": { "version": {{version}}, "parameters": { "timezone": "US/Eastern" } } """
+            ).Diagnostics
+        );
 
     [Theory]
     [InlineData(""" "parameters": { "lc_time": "de_DE.UTF-8" } """, true)]

@@ -79,7 +79,7 @@ public class ModuleParameterTests
         Samples.Compile(
             $$"""
             { "name": "orders", "hosts": ["a", "b", "c"], "postgres": { "version": {{version}}, "parameters": { {{parameters}} } },
-              {{Samples.NoBackup}} }
+              {{Samples.Pgdg}} {{Samples.NoBackup}} }
             """
         );
 }

@@ -31,7 +31,7 @@ public class OverlapTests
                     .Compile(
                         $$"""
                         { "name": "orders", "hosts": ["a", "b", "c"], "postgres": { "version": {{version}}, "parameters": { "{{facts.Name}}": "{{value}}" } },
-                          {{Samples.NoBackup}} }
+                          {{Samples.Pgdg}} {{Samples.NoBackup}} }
                         """
                     )
                     .Diagnostics;

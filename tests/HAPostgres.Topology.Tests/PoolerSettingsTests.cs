@@ -16,7 +16,7 @@ public class PoolerSettingsTests
             + "[\"a23456789012345678901234567890123456789012345678901234\"] }"
     )]
     [InlineData("\"pgbouncer\": { \"ignoreStartupParameters\": [\"extra_float_digits\", \"jit\", \"geqo\"] }")]
-    [InlineData("\"postgres\": { \"version\": 18 }, \"pgbouncer\": { \"ignoreStartupParameters\": [\"search_path\"] }")]
+    [InlineData(Samples.Pgdg + "\"postgres\": { \"version\": 18 }, \"pgbouncer\": { \"ignoreStartupParameters\": [\"search_path\"] }")]
     [InlineData(
         "\"postgres\": { \"parameters\": { \"statement_timeout\": \"1min\" } }, "
             + "\"pgbouncer\": { \"ignoreStartupParameters\": [\"statement_timeout\"] }"
@@ -35,7 +35,10 @@ public class PoolerSettingsTests
     )]
     [InlineData("HAPG5006", "\"haproxy\": { \"clientTimeout\": \"61min\" }")]
     [InlineData("HAPG4011", "\"pgbouncer\": { \"ignoreStartupParameters\": [\"extra_float_digits\", \"options\", \"search_path\"] }")]
-    [InlineData("HAPG4011", "\"postgres\": { \"version\": 18 }, \"pgbouncer\": { \"ignoreStartupParameters\": [\"lock_timeout\"] }")]
+    [InlineData(
+        "HAPG4011",
+        Samples.Pgdg + "\"postgres\": { \"version\": 18 }, \"pgbouncer\": { \"ignoreStartupParameters\": [\"lock_timeout\"] }"
+    )]
     [InlineData("HAPG0006", "\"pgbouncer\": { \"ignoreStartupParameters\": [\"options\\nauth_type = any\"] }")]
     public void What_is_wrong_is_reported_once(string id, string section) =>
         Assert.Equal(id, Assert.Single(Compile(section).Diagnostics).Rule.Id);

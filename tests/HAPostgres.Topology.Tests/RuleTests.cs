@@ -43,7 +43,8 @@ public class RuleTests
     [InlineData("\"postgres\": { \"parameters\": { \"random_page_cost\": \"1e0\" } }")]
     [InlineData("\"postgres\": { \"parameters\": { \"recovery_prefetch\": \"off\", \"maintenance_io_concurrency\": 0 } }")]
     [InlineData(
-        "\"postgres\": { \"parameters\": { \"log_statement_sample_rate\": 1, \"commit_delay\": 10, \"io_workers\": 3 }, \"version\": 18 }"
+        Samples.Pgdg
+            + "\"postgres\": { \"parameters\": { \"log_statement_sample_rate\": 1, \"commit_delay\": 10, \"io_workers\": 3 }, \"version\": 18 }"
     )]
     [InlineData("\"postgres\": { \"parameters\": { \"log_min_duration_sample\": \"1s\", \"log_min_duration_statement\": \"5s\" } }")]
     [InlineData("\"objectives\": { \"recoveryTime\": \"50s\" }")]

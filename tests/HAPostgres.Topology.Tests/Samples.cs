@@ -6,6 +6,9 @@ internal static class Samples
     /// <summary>For a manifest whose test is about something else.</summary>
     public const string NoBackup = """ "suppress": [{ "rule": "HAPG9104", "reason": "a test" }] """;
 
+    /// <summary>Avoids HAPG7048 in a manifest with PostgreSQL 18.</summary>
+    public const string Pgdg = """ "images": { "packageSource": "pgdg" }, """;
+
     /// <summary>The repository's root, found from where the tests run.</summary>
     public static string Root { get; } = FindRoot();
 

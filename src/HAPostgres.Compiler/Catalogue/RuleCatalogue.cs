@@ -155,6 +155,7 @@ public static class RuleCatalogue
         new ImageReferenceRule(),
         new StockImageRule(),
         new ImageMajorRule(),
+        new DebianTestingRule(),
         new GrafanaImageRule(),
         new HostMemoryRule(),
         new ReservedMemoryRule(),

@@ -26,6 +26,7 @@ public static class TopologyChanges
         new ObjectLeavesRule(),
         new StandbyMinimumFallsRule(),
         new LogicalDecodingEndsRule(),
+        new PackageSourceChangesRule(),
         new SlotLeavesRule(),
         new EtcdQuorumLeavesRule(),
         new EtcdTokenChangesRule(),

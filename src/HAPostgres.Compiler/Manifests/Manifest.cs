@@ -145,6 +145,13 @@ internal sealed class ImageSettings
         PatternText = NamePatterns.TagText
     )]
     public string? Tag { get; set; }
+
+    [Setting(
+        "The source of the PostgreSQL packages: Debian, or the PostgreSQL project's apt repository (PGDG), which provides versions 15 to "
+            + "18 for Debian 13.",
+        Default = "debian"
+    )]
+    public PackageSource PackageSource { get; set; }
 }
 
 internal sealed class SecretSettings

@@ -2,7 +2,7 @@ namespace HAPostgres.Manifests;
 
 internal sealed class PostgresSettings
 {
-    [Setting("The major version: 15, 17 or 18. Version 16 requires a custom image (patroni.image).", Default = "17")]
+    [Setting("The major version: 15 to 18. Version 16 requires PGDG (images.packageSource) or a custom image.", Default = "17")]
     public int Version { get; set; }
 
     [Setting(

@@ -15,9 +15,11 @@ internal sealed class DebianPackages
 
     private DebianPackages(int version)
     {
-        ILookup<string, string[]> rows = EmbeddedTable.Read($"packages-{version}.tsv").ToLookup(static r => r[0], StringComparer.Ordinal);
-        _extensions = rows["extension"].ToDictionary(static r => r[1], static r => r[2], StringComparer.Ordinal);
-        _libraries = rows["library"].ToDictionary(static r => r[1], static r => r[2], StringComparer.Ordinal);
+        int catalog = CatalogVersion(version);
+        ILookup<string, string[]> rows = EmbeddedTable.Read($"packages-{catalog}.tsv").ToLookup(static r => r[0], StringComparer.Ordinal);
+        string Package(string[] row) => row[2].Replace($"-{catalog}", $"-{version}");
+        _extensions = rows["extension"].ToDictionary(static r => r[1], Package, StringComparer.Ordinal);
+        _libraries = rows["library"].ToDictionary(static r => r[1], Package, StringComparer.Ordinal);
         _schemas = rows["schema"].ToLookup(static r => r[1], static r => r[2], StringComparer.Ordinal);
         _versions = rows["versions"].ToLookup(static r => r[1], static r => r[2], StringComparer.Ordinal);
         _locales = rows["locale"].ToDictionary(static r => r[1], static r => r[2], StringComparer.Ordinal);
@@ -29,8 +31,13 @@ internal sealed class DebianPackages
     public IEnumerable<string> Locales => _locales.Keys;
 
     /// <returns>Null for a version without an image.</returns>
-    public static DebianPackages? Of(int version) =>
-        ImageInventory.Versions.Contains(version) ? s_known.GetOrAdd(version, static v => new DebianPackages(v)) : null;
+    public static DebianPackages? Of(int version) => ImageInventory.Versions.Contains(version) ? ForImage(version) : null;
+
+    /// <summary>Like <see cref="Of"/>, but includes the assumed packages of version 16, which are not used for validation.</summary>
+    public static DebianPackages ForImage(int version) => s_known.GetOrAdd(version, static v => new DebianPackages(v));
+
+    /// <summary>Debian does not package version 16. PGDG names its packages like those of version 17.</summary>
+    public static int CatalogVersion(int version) => version == 16 ? 17 : version;
 
     public bool HasLibrary(string name) => _libraries.ContainsKey(name);
 
@@ -77,14 +84,14 @@ internal sealed class DebianPackages
                 .OfType<string>()
                 .Where(static l => !LibcLocale.IsBuiltIn(l)),
         ];
-        ImageInventory? own = ImageInventory.Of(postgres.Version);
+        ImageInventory? own = ImageInventory.Of(CatalogVersion(postgres.Version));
         // Most clusters need none, and then the table is not read.
         if (
             own is null
             || (locales.Length == 0 && extensions.All(own.HasExtension) && libraries.All(l => l.Length == 0 || own.HasOwnLibrary(l)))
         )
             return [];
-        DebianPackages packages = Of(postgres.Version)!;
+        DebianPackages packages = ForImage(postgres.Version);
         return extensions
             .Select(packages.OfExtension)
             .Concat(locales.Select(packages.OfLocale))

@@ -25,23 +25,48 @@ internal static class OwnImages
     /// <summary>The file that Patroni's image gets the packages of a cluster's extensions from.</summary>
     private const string Packages = "patroni/packages";
 
-    private static readonly ConcurrentDictionary<(string Kind, string Packages), string> s_contents = new();
+    /// <summary>The file that selects the package source of Patroni's image.</summary>
+    private const string Source = "patroni/source/selected";
+
+    private static readonly ConcurrentDictionary<(string Kind, string Packages, bool Pgdg), string> s_contents = new();
 
     /// <param name="kind">"etcd", "patroni", "pgbouncer", "haproxy" or "cli".</param>
     /// <param name="packages">Debian packages that it gets for this cluster.</param>
     public static string NameOf(Manifest manifest, string kind, EquatableArray<string> packages = default)
     {
+        bool pgdg = manifest.Images.PackageSource == PackageSource.Pgdg;
         // The program's image is made of the program, which no hash of scripts tells.
         string tag =
             manifest.Images.Tag
             ?? (
                 kind == "cli"
                     ? ProductVersion.Full
-                    : s_contents.GetOrAdd((kind, ListOf(packages)), static k => ContentOf(k.Kind, k.Packages))
+                    : s_contents.GetOrAdd((kind, ListOf(packages), pgdg), static k => ContentOf(k.Kind, k.Packages, k.Pgdg))
             );
         string major = kind == "patroni" ? $"-pg{manifest.Postgres.Version}" : "";
         return $"{manifest.Images.Registry ?? NoRegistry}/{Namespace}{kind}:{tag}{major}";
     }
+
+    /// <summary>The Debian release that an image is based on.</summary>
+    public static string SuiteOf(ClusterTopology topology, string kind) =>
+        (kind, topology.Patroni.UsesPgdg, topology.Postgres.Version) switch
+        {
+            ("patroni", false, 15) => "bookworm",
+            ("patroni", false, 18) => "forky",
+            _ => "trixie",
+        };
+
+    /// <summary>Whether Patroni's image is based on Debian 12, which has Patroni 3.0 and pgBackRest 2.45.</summary>
+    public static bool UsesDebian12(ClusterTopology topology) => SuiteOf(topology, "patroni") == "bookworm";
+
+    /// <summary>The cluster's own lines at the end of a rendered file under images/.</summary>
+    public static string AppendedTo(string path, PatroniTopology patroni) =>
+        path switch
+        {
+            Root + Packages => ListOf(patroni.Packages),
+            Root + Source => SourceLine(patroni.UsesPgdg),
+            _ => "",
+        };
 
     /// <summary>Whether the name is under <see cref="NoRegistry"/>, so that an engine can only use its local image.</summary>
     public static bool IsLocal(string image) => image.StartsWith(NoRegistry + "/", StringComparison.Ordinal);
@@ -58,10 +83,12 @@ internal static class OwnImages
     /// <summary>The unqualified name of a local image. Other names are returned unchanged.</summary>
     public static string Unqualified(string image) => IsLocal(image) ? image.Substring(NoRegistry.Length + 1) : image;
 
+    private static string SourceLine(bool pgdg) => pgdg ? "pgdg\n" : "";
+
     private static string ListOf(EquatableArray<string> packages) => string.Concat(packages.Select(static p => $"{p}\n"));
 
     /// <summary>The hash of the list that sha256sum prints for the files of an image, in the order of their paths.</summary>
-    private static string ContentOf(string kind, string packages)
+    private static string ContentOf(string kind, string packages, bool pgdg)
     {
         Assembly assembly = typeof(OwnImages).Assembly;
         // A build on Windows puts backslashes into the names.
@@ -70,6 +97,7 @@ internal static class OwnImages
             .Where(static n => n.StartsWith(Root, StringComparison.Ordinal))
             .ToDictionary(static n => n.Replace('\\', '/').Substring(Root.Length), n => Text(assembly, n), StringComparer.Ordinal);
         texts[Packages] += packages;
+        texts[Source] += SourceLine(pgdg);
         bool shares = texts[$"{kind}/Dockerfile"].Contains("COPY shared/");
         IEnumerable<string> lines = texts
             .Where(t =>

@@ -179,6 +179,7 @@ internal static class Resolver
         {
             Image = patroni.Image ?? OwnImages.NameOf(manifest, "patroni", packages),
             Packages = packages,
+            UsesPgdg = manifest.Images.PackageSource == PackageSource.Pgdg,
             Members = members,
             Scope = patroni.Scope ?? manifest.Name!,
             Namespace = patroni.Namespace,

@@ -12,6 +12,10 @@ public sealed record PatroniTopology
     [AddedLater]
     public EquatableArray<string> Packages { get; init; }
 
+    /// <summary>Whether the HAPostgres image installs PostgreSQL from the PostgreSQL project's apt repository.</summary>
+    [AddedLater]
+    public bool UsesPgdg { get; init; }
+
     public required EquatableArray<PatroniMember> Members { get; init; }
 
     /// <summary>The cluster's name in the distributed configuration store.</summary>

@@ -1,12 +1,12 @@
 ARG DEBIAN=trixie
 FROM debian:${DEBIAN}-slim AS files
 
-# From build.sh: the .NET runtime of the machine that builds the image, and the program. Their modes depend on the builder's umask.
+# From build.sh: the .NET runtime for the image's platform, and the program. Their modes depend on the builder's umask.
 COPY dotnet /files/dotnet
 COPY program /files/program
 RUN find /files -type d -exec chmod 0755 {} + \
  && find /files -type f -exec chmod 0644 {} + \
- && chmod 0755 /files/dotnet/dotnet
+ && chmod 0755 /files/program/hapg
 
 FROM debian:${DEBIAN}-slim
 
@@ -26,12 +26,12 @@ RUN install --directory --owner=999 --group=999 --mode=0770 /run/hapg
 RUN find / -xdev -type f -perm /6000 -exec chmod a-s {} +
 
 # The container is read-only: the runtime must not want to write.
-ENV LANG=C.UTF-8 DOTNET_EnableDiagnostics=0 DOTNET_NOLOGO=1
+ENV LANG=C.UTF-8 DOTNET_EnableDiagnostics=0 DOTNET_ROOT=/usr/share/dotnet
 
 # scripts/hapg.sh gives it the caller's uid, so that files that it writes are the caller's.
 USER 999:999
 
 # Fails the build if the copied runtime cannot run in this image.
-RUN ["/usr/share/dotnet/dotnet", "/usr/lib/hapg/hapg.dll", "--version"]
+RUN ["/usr/lib/hapg/hapg", "--version"]
 
-ENTRYPOINT ["/usr/share/dotnet/dotnet", "/usr/lib/hapg/hapg.dll"]
+ENTRYPOINT ["/usr/lib/hapg/hapg"]

@@ -10,6 +10,10 @@ RUN apt-get update \
  && DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends curl etcd-client etcd-server \
  && rm -rf /var/lib/apt/lists/* /var/cache/debconf/*-old /var/cache/ldconfig/aux-cache /var/log/apt /var/log/*.log
 
+COPY shared/require-versions.sh /tmp/
+RUN bash /tmp/require-versions.sh etcd-server 3.5 3.6 \
+ && rm /tmp/require-versions.sh
+
 COPY shared/hold-directory.sh /usr/local/bin/hold-directory
 COPY etcd/entrypoint.sh /usr/local/bin/entrypoint
 COPY etcd/membership.sh /usr/local/bin/etcd-membership

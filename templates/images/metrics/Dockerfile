@@ -15,6 +15,10 @@ RUN apt-get update \
  && rm -rf /etc/haproxy/* \
       /var/lib/apt/lists/* /var/cache/debconf/*-old /var/cache/ldconfig/aux-cache /var/log/apt /var/log/*.log
 
+COPY shared/require-versions.sh /tmp/
+RUN bash /tmp/require-versions.sh haproxy 3.0.11 3.1 prometheus-pgbouncer-exporter 0.10 0.11 prometheus-postgres-exporter 0.17 0.18 \
+ && rm /tmp/require-versions.sh
+
 COPY metrics/entrypoint.sh /usr/local/bin/entrypoint
 COPY metrics/healthcheck.sh /usr/local/bin/healthcheck
 COPY shared/own-name.sh /usr/local/bin/own-name

@@ -1,6 +1,12 @@
-# PostgreSQL comes from the Debian release that has it: 15 bookworm, 17 trixie, 18 forky.
+# With Debian's packages, the release depends on the PostgreSQL version: 15 bookworm, 17 trixie, 18 forky. With PGDG, it is always trixie.
 ARG DEBIAN=trixie
-FROM debian:${DEBIAN}-slim AS commit-module
+FROM debian:${DEBIAN}-slim AS base
+ARG PG_MAJOR=17
+
+COPY patroni/source /tmp/source
+RUN bash /tmp/source/configure.sh "${PG_MAJOR}" && rm -r /tmp/source
+
+FROM base AS commit-module
 ARG PG_MAJOR=17
 
 # The package with the server's headers is only unpacked: installing it would also install LLVM.
@@ -13,7 +19,7 @@ COPY patroni/commit/hapostgres_commit.c .
 RUN gcc -O2 -Wall -Werror -D_GNU_SOURCE -fno-strict-aliasing -fwrapv -shared -fPIC \
       -I "usr/include/postgresql/${PG_MAJOR}/server" -o hapostgres_commit.so hapostgres_commit.c
 
-FROM debian:${DEBIAN}-slim
+FROM base
 ARG PG_MAJOR=17
 
 # The same uid in every image of the cluster, made before Debian's package would choose one: secrets are mounted for it.
@@ -22,11 +28,13 @@ RUN groupadd --system --gid 999 postgres \
 
 # Patroni makes the cluster, so Debian's package must not. Patroni's own sample files would be read as configuration.
 # Clients name time zones such as Asia/Calcutta and US/Eastern, which are a package of their own after bookworm.
+# pgBackRest verifies cloud storage services with ca-certificates.
 RUN install --directory /etc/postgresql-common/createcluster.d \
  && echo 'create_main_cluster = false' >/etc/postgresql-common/createcluster.d/hapostgres.conf \
  && apt-get update \
  && DEBIAN_FRONTEND=noninteractive apt-get upgrade --yes \
  && DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends \
+      ca-certificates \
       curl \
       patroni \
       pgbackrest \
@@ -38,10 +46,14 @@ RUN install --directory /etc/postgresql-common/createcluster.d \
  && rm -rf /etc/patroni/* /etc/ssl/private/ssl-cert-snakeoil.key /etc/ssl/certs/ssl-cert-snakeoil.pem \
       /var/lib/apt/lists/* /var/cache/debconf/*-old /var/cache/ldconfig/aux-cache /var/log/apt /var/log/*.log
 
-# pgBackRest verifies S3 services with these certificates. Before PostgreSQL 17 no other package depends on them.
-RUN apt-get update \
- && DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends ca-certificates \
- && rm -rf /var/lib/apt/lists/* /var/cache/debconf/*-old /var/cache/ldconfig/aux-cache /var/log/apt /var/log/*.log
+COPY shared/require-versions.sh /tmp/
+RUN . /etc/os-release \
+ && case "${VERSION_CODENAME}-${PG_MAJOR}" in \
+      bookworm-*) bash /tmp/require-versions.sh patroni 3.0 3.1 pgbackrest 2.45 2.46 ;; \
+      *-18) bash /tmp/require-versions.sh patroni 4.1 4.2 pgbackrest 2.60 3 ;; \
+      *) bash /tmp/require-versions.sh patroni 4.0 4.1 pgbackrest 2.55 2.56 ;; \
+    esac \
+ && rm /tmp/require-versions.sh
 
 COPY patroni/patches/*.py /usr/lib/python3/dist-packages/
 COPY patroni/patches/patch-patroni.sh patroni/patches/*.patch /tmp/patches/

@@ -17,6 +17,10 @@ RUN apt-get update \
  && rm -rf /etc/pgbouncer/* \
       /var/lib/apt/lists/* /var/cache/debconf/*-old /var/cache/ldconfig/aux-cache /var/log/apt /var/log/*.log
 
+COPY shared/require-versions.sh /tmp/
+RUN bash /tmp/require-versions.sh pgbouncer 1.24.1 1.25 \
+ && rm /tmp/require-versions.sh
+
 COPY --from=preloaded /preloaded.so /usr/local/lib/hapostgres/preloaded.so
 COPY pgbouncer/entrypoint.sh /usr/local/bin/entrypoint
 COPY pgbouncer/healthcheck.sh /usr/local/bin/healthcheck

@@ -16,6 +16,10 @@ RUN apt-get update \
  && rm -rf /etc/prometheus/* \
       /var/lib/apt/lists/* /var/cache/debconf/*-old /var/cache/ldconfig/aux-cache /var/log/apt /var/log/*.log
 
+COPY shared/require-versions.sh /tmp/
+RUN bash /tmp/require-versions.sh prometheus 2.53 3 prometheus-alertmanager 0.28 0.29 \
+ && rm /tmp/require-versions.sh
+
 COPY prometheus/entrypoint.sh /usr/local/bin/entrypoint
 COPY prometheus/healthcheck.sh /usr/local/bin/healthcheck
 COPY shared/own-name.sh /usr/local/bin/own-name

@@ -1,15 +1,14 @@
+using HAPostgres.Resolving;
+
 namespace HAPostgres.Rules;
 
 internal sealed class SftpVersionRule : Rule
 {
-    /// <summary>Debian 12, whose image has PostgreSQL 15, has pgBackRest 2.45; SFTP came with 2.46.</summary>
-    private const int LastWithout = 15;
-
     public override RuleDescriptor Descriptor { get; } = new("HAPG9109", "An SFTP repository needs a newer pgBackRest", RuleSeverity.Error);
 
     public override void Check(RuleContext context)
     {
-        if (context.Topology.Postgres.Version > LastWithout)
+        if (!OwnImages.UsesDebian12(context.Topology))
             return;
         for (int i = 0; i < context.Topology.Backup?.Repositories.Count; i++)
             Check(context.Topology.Backup.Repositories[i], FormattableString.Invariant($"backup.repositories[{i}].sftp"));

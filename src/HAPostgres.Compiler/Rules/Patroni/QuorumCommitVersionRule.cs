@@ -1,3 +1,5 @@
+using HAPostgres.Resolving;
+
 namespace HAPostgres.Rules;
 
 internal sealed class QuorumCommitVersionRule : Rule
@@ -7,7 +9,7 @@ internal sealed class QuorumCommitVersionRule : Rule
     public override void Check(RuleContext context)
     {
         ClusterTopology topology = context.Topology;
-        if (topology.Patroni.SynchronousMode == SynchronousMode.Quorum && topology.Postgres.Version == 15)
+        if (topology.Patroni.SynchronousMode == SynchronousMode.Quorum && OwnImages.UsesDebian12(topology))
             context.Report(
                 Descriptor,
                 $"synchronousMode \"quorum\" requires Patroni 4.0, but the PostgreSQL {topology.Postgres.Version} image contains Patroni "

@@ -1,3 +1,5 @@
+using HAPostgres.Resolving;
+
 namespace HAPostgres.Rules;
 
 internal sealed class TagVersionRule : Rule
@@ -7,10 +9,11 @@ internal sealed class TagVersionRule : Rule
     public override void Check(RuleContext context)
     {
         int version = context.Topology.Postgres.Version;
+        bool debian12 = OwnImages.UsesDebian12(context.Topology);
         EquatableArray<PatroniMember> members = context.Topology.Patroni.Members;
         for (int i = 0; i < members.Count; i++)
         {
-            if (members[i].FailoverPriority is not null && version == 15)
+            if (members[i].FailoverPriority is not null && debian12)
                 context.Report(
                     Descriptor,
                     "failoverPriority requires Patroni 3.2. The PostgreSQL 15 image contains Patroni 3.0, which ignores it. Use "
@@ -18,11 +21,11 @@ internal sealed class TagVersionRule : Rule
                     $"patroni.members[{i}].failoverPriority",
                     "postgres.version"
                 );
-            if (members[i].SyncPriority is not null && version is 15 or 17)
+            if (members[i].SyncPriority is not null && (version is 15 or 17 || (version == 16 && context.Topology.Patroni.UsesPgdg)))
                 context.Report(
                     Descriptor,
                     $"syncPriority requires Patroni 4.1. The PostgreSQL {version} image contains Patroni "
-                        + $"{(version == 15 ? "3.0" : "4.0")}, which ignores it. Use noSync, or use PostgreSQL 18",
+                        + $"{(debian12 ? "3.0" : "4.0")}, which ignores it. Use noSync, or use PostgreSQL 18",
                     $"patroni.members[{i}].syncPriority",
                     "postgres.version"
                 );

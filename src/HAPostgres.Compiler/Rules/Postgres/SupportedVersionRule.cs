@@ -11,11 +11,11 @@ internal sealed class SupportedVersionRule : Rule
         int version = context.Topology.Postgres.Version;
         if (!ParameterCatalog.Versions.Contains(version))
             context.Report(Descriptor, $"PostgreSQL {version} is not supported. Use 15, 16, 17 or 18", "postgres.version");
-        else if (context.Manifest.Patroni.Image is null && ImageInventory.Of(version) is null)
+        else if (context.Manifest.Patroni.Image is null && !context.Topology.Patroni.UsesPgdg && ImageInventory.Of(version) is null)
             context.Report(
                 Descriptor,
-                $"there is no HAPostgres image for PostgreSQL {version}, because no Debian release packages it. Set patroni.image to a "
-                    + "custom image, or use 15, 17 or 18",
+                $"no Debian release packages PostgreSQL {version}. Set images.packageSource to \"pgdg\", set patroni.image to a custom "
+                    + "image, or use 15, 17 or 18",
                 "postgres.version"
             );
     }

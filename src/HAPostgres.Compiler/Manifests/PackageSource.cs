@@ -1,0 +1,7 @@
+namespace HAPostgres.Manifests;
+
+internal enum PackageSource
+{
+    Debian,
+    Pgdg,
+}

@@ -1,0 +1,72 @@
+using HAPostgres.Resolving;
+
+namespace HAPostgres.Artifacts.Tests.Tools;
+
+/// <summary>The docker commands that images/build.sh runs.</summary>
+[Trait("Category", "Tools")]
+public class BuildScriptTests
+{
+    [Theory]
+    [InlineData(15, "debian", "bookworm")]
+    [InlineData(17, "debian", "trixie")]
+    [InlineData(18, "debian", "forky")]
+    [InlineData(15, "pgdg", "trixie")]
+    [InlineData(16, "pgdg", "trixie")]
+    [InlineData(18, "pgdg", "trixie")]
+    public async Task The_script_and_the_compiler_agree_on_name_and_release(int version, string source, string suite)
+    {
+        using RenderedImages images = new(version, source);
+
+        (int code, string output) = await Build(images, $"--pg {version} patroni haproxy");
+
+        Assert.True(code == 0, output);
+        Assert.Equal(suite, OwnImages.SuiteOf(images.Topology, "patroni"));
+        Assert.Matches($"DEBIAN={suite} .* --tag {images.Topology.Patroni.Image} ", output);
+        Assert.Matches($"DEBIAN=trixie --tag {images.Topology.HAProxy.Image} ", output);
+    }
+
+    [Theory]
+    [InlineData("--platform linux/arm64 etcd", "true", 0, "pull .*linux/arm64 debian:trixie-slim\nbuild .*linux/arm64")]
+    [InlineData("--platform arm etcd", "true", 1, "platform arm is not supported")]
+    [InlineData("--platform linux/arm64 etcd", "echo exec format error; false", 1, "qemu-user-static")]
+    [InlineData("--pg 16 patroni", "true", 1, "images.packageSource")]
+    [InlineData("etcd haproxy metrics", "[[ $* != *haproxy* ]]", 1, @"haproxy:\w+ could not be built")]
+    public async Task Platforms_and_failures_are_reported(string arguments, string build, int expected, string pattern)
+    {
+        using RenderedImages images = new(17, "debian");
+
+        (int code, string output) = await Build(images, arguments, build);
+
+        Assert.Equal(expected, code);
+        Assert.Matches(pattern, output);
+    }
+
+    [Fact]
+    public async Task Images_are_built_in_parallel()
+    {
+        using RenderedImages images = new(17, "debian");
+        const string WaitForAll = "echo >>started; until (($(wc -l <started) == 3)); do ((SECONDS < 120)) || return 1; sleep 0.1; done";
+
+        (int code, string output) = await Build(images, "etcd haproxy metrics", WaitForAll);
+
+        Assert.True(code == 0, output);
+    }
+
+    /// <param name="build">Runs instead of <c>docker build</c>.</param>
+    private static Task<(int Code, string Output)> Build(RenderedImages images, string arguments, string build = "true")
+    {
+        string script = $$"""
+            docker() {
+              case $* in
+                version* | *Architecture*) echo linux/amd64 ;;
+                image*) echo sha256:0123456789abcdef 1000000 ;;
+                pull*) echo "$*" >&4 ;;
+                build*) echo "$*" >&4; {{build}} ;;
+              esac
+            }
+            export -f docker
+            cd "$0" && bash build.sh {{arguments}} 4>&1
+            """;
+        return Tool.Run("bash", ["-c", script, images.Folder]);
+    }
+}
