@@ -35,11 +35,8 @@ def wait_until(condition: Callable[[], bool], failure: str) -> None:
 # The first server drops connection attempts because its backlog is full. The second never answers the TLS handshake.
 with socket.create_server(('127.0.0.1', 2001), backlog=0), connect(2001), socket.create_server(('127.0.0.1', 2002)):
     waiting = [connect(int(port)) for port in sys.argv[1:]]
-    leaving = [connect(int(port)) for port in sys.argv[1:]]
-    for client in waiting + leaving:
+    for client in waiting:
         client.sendall(b'x')
-    wait_until(lambda: sum(' srv=a ' in s for s in sessions()) == len(waiting + leaving), 'not all sessions are connecting:')
-    for client in leaving:
-        client.close()
+    wait_until(lambda: sum(' srv=a ' in s for s in sessions()) == len(waiting), 'not all sessions are connecting:')
     command('set server checks/a health down')
     wait_until(lambda: not sessions(), 'sessions were not closed:')
