@@ -73,13 +73,13 @@ if [[ $what != units ]]; then
   # A variable of its own: the exit status of a substitution inside eval is lost.
   engine=$(build/engine.sh up)
   eval "$engine"
-  versions=(17)
+  versions=(17) servers=(backup-servers)
   if [[ $what == long ]]; then
     export HAPOSTGRES_LONG_TESTS=1 HAPOSTGRES_CUTS=${HAPOSTGRES_CUTS-20}
-    versions=(15 17 18)
+    versions=(15 17 18) servers+=(azurite)
   fi
   # Beside the build: it waits for packages most of the time.
-  build/images.sh "${versions[@]}" backup-servers >"$images" 2>&1 &
+  build/images.sh "${versions[@]}" "${servers[@]}" >"$images" 2>&1 &
   making=$!
 fi
 

@@ -48,13 +48,13 @@ internal sealed class BackupRepositorySettings
 {
     [Setting(
         "The name of the repository service in the stack.",
-        Derived = "`backup-HOST`, `backup-s3` or `backup-sftp`",
+        Derived = "`backup-HOST`, `backup-s3`, `backup-azure` or `backup-sftp`",
         Pattern = NamePatterns.ServiceName,
         PatternText = NamePatterns.ClusterNameText
     )]
     public string? Name { get; set; }
 
-    [Setting("The host that stores the repository in a local directory. Set exactly one of host, s3 and sftp.")]
+    [Setting("The host that stores the repository in a local directory. Set exactly one of host, s3, azure and sftp.")]
     public string? Host { get; set; }
 
     [Setting(
@@ -70,6 +70,12 @@ internal sealed class BackupRepositorySettings
             + "HAPOSTGRES_BACKUP_S3_SECRET. If the repository has a custom name, that name replaces BACKUP_S3."
     )]
     public S3RepositorySettings S3 { get; set; } = new();
+
+    [Setting(
+        "Stores the repository in Azure Blob Storage. Provide an account key or a SAS token in .env as "
+            + "HAPOSTGRES_BACKUP_AZURE_CREDENTIAL. If the repository has a custom name, that name replaces BACKUP_AZURE."
+    )]
+    public AzureRepositorySettings Azure { get; set; } = new();
 
     [Setting(
         "Stores the repository on an SFTP server. Provide the private key as tls/backup-sftp_ssh.key. If the repository has a custom "
@@ -116,6 +122,49 @@ internal sealed class S3RepositorySettings
     [Setting(
         "Whether the server certificate is signed by a CA outside Debian's trust store. Provide the CA certificate as "
             + "tls/backup-s3-ca.crt. If the repository has another name, that name replaces backup-s3.",
+        Default = "false"
+    )]
+    public bool OwnAuthority { get; set; }
+}
+
+internal sealed class AzureRepositorySettings
+{
+    [Setting(
+        "The storage account name.",
+        Required = true,
+        Pattern = "[a-z0-9]{3,24}",
+        PatternText = "3 to 24 lowercase letters and digits"
+    )]
+    public string? Account { get; set; }
+
+    [Setting(
+        "The name of an existing container.",
+        Required = true,
+        Pattern = "[a-z0-9]([a-z0-9]|-(?!-)){1,61}[a-z0-9]",
+        PatternText = "3 to 63 lowercase letters, digits and single hyphens, with no hyphen at either end"
+    )]
+    public string? Container { get; set; }
+
+    [Setting(
+        "The host name and optional port of the Blob service, with or without the leading account name. The default port is 443. TLS is "
+            + "always used.",
+        Derived = "`ACCOUNT.blob.core.windows.net`",
+        Pattern = NamePatterns.DnsName + "(:" + NamePatterns.Port + ")?",
+        PatternText = "a DNS name, optionally followed by a colon and a port"
+    )]
+    public string? Endpoint { get; set; }
+
+    [Setting(
+        "The path of the repository in the container.",
+        Derived = "`/CLUSTER`",
+        Pattern = NamePatterns.RepositoryPath,
+        PatternText = NamePatterns.RepositoryPathText
+    )]
+    public string? Path { get; set; }
+
+    [Setting(
+        "Whether the server certificate is signed by a CA outside Debian's trust store. Provide the CA certificate as "
+            + "tls/backup-azure-ca.crt. If the repository has another name, that name replaces backup-azure.",
         Default = "false"
     )]
     public bool OwnAuthority { get; set; }

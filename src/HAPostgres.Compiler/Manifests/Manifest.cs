@@ -55,6 +55,9 @@ internal sealed class Manifest
     [Setting("The names of the Swarm secrets for passwords and keys. The manifest never contains their values.")]
     public SecretSettings Secrets { get; set; } = new();
 
+    [Setting("Settings for the TLS certificates that the cluster's CA issues.")]
+    public CertificateSettings Certificates { get; set; } = new();
+
     [Setting("Backups and WAL archiving for point-in-time recovery (PITR).")]
     public BackupSettings Backup { get; set; } = new();
 
@@ -170,6 +173,17 @@ internal sealed class SecretSettings
             + "secrets or replacement certificates (docs/certificates.md)."
     )]
     public Dictionary<string, string> Names { get; set; } = [];
+}
+
+internal sealed class CertificateSettings
+{
+    [Setting(
+        "Additional DNS names or IPv4 addresses that clients connect to, such as those of a load balancer. They are added to the "
+            + "certificates of PostgreSQL, PgBouncer and HAProxy. After a change, `hapg deploy` reissues these certificates.",
+        Pattern = "(" + NamePatterns.DnsName + "|" + NamePatterns.IPv4Address + ")",
+        PatternText = "a DNS name or an IPv4 address, without a wildcard or a port"
+    )]
+    public List<string>? ExtraNames { get; set; }
 }
 
 internal sealed class LoggingSettings

@@ -12,6 +12,9 @@ internal static class NamePatterns
 
     public const string HostNameText = "letters, digits, dots and hyphens, at most 63 characters";
 
+    /// <summary>The last label starts with a letter, so that no name can be parsed as an address.</summary>
+    public const string DnsName = "(?!.{254})([a-zA-Z0-9]([a-zA-Z0-9-]{0,61}[a-zA-Z0-9])?\\.)*[a-zA-Z]([a-zA-Z0-9-]{0,61}[a-zA-Z0-9])?";
+
     /// <summary>1 to 65535.</summary>
     public const string Port = "([1-9][0-9]{0,3}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5])";
 
@@ -70,7 +73,9 @@ internal static class NamePatterns
 
     private const string Octet = "(25[0-5]|2[0-4][0-9]|1[0-9]{2}|[1-9]?[0-9])";
 
-    public const string Subnet = $"({Octet}\\.){{3}}{Octet}/([89]|[12][0-9]|30)";
+    public const string IPv4Address = $"({Octet}\\.){{3}}{Octet}";
+
+    public const string Subnet = $"{IPv4Address}/([89]|[12][0-9]|30)";
 
     public const string SubnetText = "an IPv4 network, such as \"172.28.1.0/24\"";
 

@@ -30,7 +30,7 @@ internal sealed class StandbySettings
     public string? Slot { get; set; }
 
     [Setting(
-        "An S3 or SFTP backup repository of the primary cluster. The standby cluster is initialized from the newest backup and reads "
+        "An S3, Azure or SFTP repository of the primary cluster. The standby cluster is initialized from the newest backup and reads "
             + "archived WAL whenever it is not streaming. If \"hosts\" is omitted, it uses only the archive."
     )]
     public StandbyRepositorySettings Repository { get; set; } = new();
@@ -43,6 +43,12 @@ internal sealed class StandbyRepositorySettings
             + "HAPOSTGRES_UPSTREAM_SECRET. Read access is sufficient."
     )]
     public S3RepositorySettings S3 { get; set; } = new();
+
+    [Setting(
+        "The Azure settings from the primary cluster's backup.repositories. Provide an account key or a SAS token in .env as "
+            + "HAPOSTGRES_UPSTREAM_CREDENTIAL. Read and list permissions are sufficient."
+    )]
+    public AzureRepositorySettings Azure { get; set; } = new();
 
     [Setting("The SFTP settings from the primary cluster's backup.repositories. Provide the private key as tls/upstream_ssh.key.")]
     public SftpRepositorySettings Sftp { get; set; } = new();

@@ -1,3 +1,5 @@
+using HAPostgres.Resolving;
+
 namespace HAPostgres.Projects;
 
 internal sealed class SharedRemoteRepositoryRule : ClaimRule
@@ -10,7 +12,7 @@ internal sealed class SharedRemoteRepositoryRule : ClaimRule
 
     protected override IEnumerable<Claim> ClaimsOf(ClusterTopology topology) =>
         (topology.Backup?.Repositories ?? [])
-            .Select(static (r, i) => (Repository: r, Kind: r.S3 is null ? "sftp" : "s3", Index: i))
+            .Select(static (r, i) => (Repository: r, Kind: Repositories.KindOf(r), Index: i))
             .Where(static r => r.Repository.IsRemote)
             .Select(static r => new Claim(
                 r.Repository.Place,

@@ -1,3 +1,5 @@
+using HAPostgres.Resolving;
+
 namespace HAPostgres.Projects;
 
 internal sealed class StandbyWayDiffersRule : StandbyRule
@@ -37,8 +39,8 @@ internal sealed class StandbyWayDiffersRule : StandbyRule
                     // The fingerprint is kept in another form than it is written.
                     + (setting == "fingerprint" ? "" : $" ({Text(there)} and {Text(here)})")
                     + ", so one of them will fail to connect. Use the same value in both manifests",
-                [$"standbyOf.repository.{Kind(source)}.{setting}", "standbyOf.repository"],
-                [FormattableString.Invariant($"backup.repositories[{index}].{Kind(source)}.{setting}")]
+                [$"standbyOf.repository.{Repositories.KindOf(source)}.{setting}", "standbyOf.repository"],
+                [FormattableString.Invariant($"backup.repositories[{index}].{Repositories.KindOf(source)}.{setting}")]
             );
     }
 
@@ -47,10 +49,9 @@ internal sealed class StandbyWayDiffersRule : StandbyRule
             ("region", here.S3?.Region, there.S3?.Region),
             ("pathStyle", here.S3?.PathStyle, there.S3?.PathStyle),
             ("ownAuthority", here.S3?.OwnAuthority, there.S3?.OwnAuthority),
+            ("ownAuthority", here.Azure?.OwnAuthority, there.Azure?.OwnAuthority),
             ("fingerprint", here.Sftp?.Fingerprint, there.Sftp?.Fingerprint),
         ];
 
     private static string Text(object? value) => value is string text ? $"\"{text}\"" : $"{value}".ToLowerInvariant();
-
-    private static string Kind(BackupRepository repository) => repository.S3 is null ? "sftp" : "s3";
 }

@@ -12,6 +12,8 @@ internal static class Repositories
     public static BackupRepository? Upstream(StandbyRepositorySettings repository, string cluster) =>
         repository.S3 is { Bucket: not null, Endpoint: not null }
             ? new BackupRepository { Name = ServiceNames.Upstream, S3 = S3(repository.S3, cluster) }
+        : repository.Azure is { Account: not null, Container: not null }
+            ? new BackupRepository { Name = ServiceNames.Upstream, Azure = Azure(repository.Azure, cluster) }
         : repository.Sftp is { Host: not null, Path: not null, Fingerprint: not null }
             ? new BackupRepository { Name = ServiceNames.Upstream, Sftp = Sftp(repository.Sftp) }
         : null;
@@ -20,6 +22,12 @@ internal static class Repositories
     {
         if (repository.S3 is { Bucket: not null, Endpoint: not null })
             return new BackupRepository { Name = repository.Name ?? $"{ServiceNames.Backup}-s3", S3 = S3(repository.S3, cluster) };
+        if (repository.Azure is { Account: not null, Container: not null })
+            return new BackupRepository
+            {
+                Name = repository.Name ?? $"{ServiceNames.Backup}-azure",
+                Azure = Azure(repository.Azure, cluster),
+            };
         if (repository.Sftp is { Host: not null, Path: not null, Fingerprint: not null })
             return new BackupRepository { Name = repository.Name ?? $"{ServiceNames.Backup}-sftp", Sftp = Sftp(repository.Sftp) };
         return new BackupRepository
@@ -30,19 +38,47 @@ internal static class Repositories
         };
     }
 
+    /// <summary>The manifest key that contains the settings of a remote repository.</summary>
+    public static string KindOf(BackupRepository remote) =>
+        remote.S3 is not null ? "s3"
+        : remote.Azure is not null ? "azure"
+        : "sftp";
+
     private static S3Repository S3(S3RepositorySettings s3, string cluster)
     {
-        string[] endpoint = s3.Endpoint!.Split(':');
+        (string host, int port) = SplitEndpoint(s3.Endpoint!);
         return new S3Repository
         {
             Bucket = s3.Bucket!,
-            Endpoint = endpoint[0],
-            Port = endpoint.Length > 1 ? int.Parse(endpoint[1], CultureInfo.InvariantCulture) : HttpsPort,
+            Endpoint = host,
+            Port = port,
             Region = s3.Region,
             PathStyle = s3.PathStyle,
             Path = s3.Path ?? $"/{cluster}",
             OwnAuthority = s3.OwnAuthority,
         };
+    }
+
+    private static AzureRepository Azure(AzureRepositorySettings azure, string cluster)
+    {
+        string prefix = $"{azure.Account}.";
+        (string host, int port) = SplitEndpoint(azure.Endpoint ?? $"{prefix}blob.core.windows.net");
+        return new AzureRepository
+        {
+            Account = azure.Account!,
+            Container = azure.Container!,
+            // pgBackRest prepends the account name.
+            Endpoint = host.StartsWith(prefix, StringComparison.OrdinalIgnoreCase) ? host.Substring(prefix.Length) : host,
+            Port = port,
+            Path = azure.Path ?? $"/{cluster}",
+            OwnAuthority = azure.OwnAuthority,
+        };
+    }
+
+    private static (string Host, int Port) SplitEndpoint(string endpoint)
+    {
+        string[] parts = endpoint.Split(':');
+        return (parts[0], parts.Length > 1 ? int.Parse(parts[1], CultureInfo.InvariantCulture) : HttpsPort);
     }
 
     private static SftpRepository Sftp(SftpRepositorySettings sftp) =>

@@ -95,6 +95,7 @@ internal static class Resolver
             StandbyOf = standby,
             Monitoring = monitoring,
             Secrets = SecretFiles.Of(name, manifest.Secrets, roles, backup, standby?.Repository, monitoring),
+            ExtraCertificateNames = (manifest.Certificates.ExtraNames ?? []).ToEquatableArray(),
             Objectives = new ObjectivesTopology
             {
                 RecoveryTime = manifest.Objectives.RecoveryTime,

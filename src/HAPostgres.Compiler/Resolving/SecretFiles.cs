@@ -138,13 +138,15 @@ internal static class SecretFiles
         IEnumerable<SecretFile> Credentials(BackupRepository repository)
         {
             string variable = $"HAPOSTGRES_{repository.Name.Replace('-', '_').ToUpperInvariant()}";
-            if (repository.S3 is { } s3)
+            if (repository.S3 is not null)
             {
                 yield return Secret($"{repository.Name}_key", SecretKind.Password, $"{variable}_KEY", ServiceRole.Backup);
                 yield return Secret($"{repository.Name}_secret", SecretKind.Password, $"{variable}_SECRET", ServiceRole.Backup);
-                if (s3.OwnAuthority)
-                    yield return Secret(repository.AuthorityTarget, SecretKind.Certificate, "", ServiceRole.Backup);
             }
+            if (repository.Azure is not null)
+                yield return Secret($"{repository.Name}_credential", SecretKind.Password, $"{variable}_CREDENTIAL", ServiceRole.Backup);
+            if (repository is { S3.OwnAuthority: true } or { Azure.OwnAuthority: true })
+                yield return Secret(repository.AuthorityTarget, SecretKind.Certificate, "", ServiceRole.Backup);
             if (repository.Sftp is not null)
                 yield return Secret(repository.PrivateKeyTarget, SecretKind.PrivateKey, "", ServiceRole.Backup);
         }

@@ -56,7 +56,7 @@ internal static class CertsCommand
             [
                 "certs                                list certificates and expiration dates",
                 "certs renew                          renew all except the CA certificate",
-                "certs renew pgbouncer postgresql     renew these two after adding a host",
+                "certs renew pgbouncer postgresql     renew only these two",
                 "certs rotate-ca                      rotate the CA",
             ],
         };

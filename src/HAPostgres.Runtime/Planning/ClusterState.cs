@@ -105,8 +105,11 @@ internal sealed record ClusterState
     public Observation<IReadOnlyList<PackageUse>> PackageUse { get; init; } =
         Observation.NotSeen<IReadOnlyList<PackageUse>>("no member is running");
 
-    /// <summary>Certificates that end soon and that this machine can replace.</summary>
+    /// <summary>Certificates that expire soon or have outdated names, and that this machine can replace.</summary>
     public Observation<IReadOnlyList<Change>> Renewals { get; init; } = Observation.Seen<IReadOnlyList<Change>>([]);
+
+    /// <summary>Warnings about certificates with outdated names that this machine cannot replace.</summary>
+    public IReadOnlyList<string> CertificateNotes { get; init; } = [];
 
     /// <summary>The command that creates the missing secrets and labels.</summary>
     public string SetupCommand { get; init; } = "setup";

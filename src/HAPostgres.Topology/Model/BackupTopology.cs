@@ -66,6 +66,10 @@ public sealed record BackupRepository
     /// <summary>The bucket that keeps it, or null.</summary>
     public S3Repository? S3 { get; init; }
 
+    /// <summary>The Azure Blob Storage container that stores the repository, or null.</summary>
+    [AddedLater]
+    public AzureRepository? Azure { get; init; }
+
     /// <summary>The SSH server that keeps it, or null.</summary>
     public SftpRepository? Sftp { get; init; }
 
@@ -75,6 +79,8 @@ public sealed record BackupRepository
     /// <summary>Where it is, for messages: two repositories with the same place are one.</summary>
     public string Place =>
         S3 is { } s3 ? FormattableString.Invariant($"{s3.Path} in the bucket \"{s3.Bucket}\" of {s3.Server}:{s3.Port}")
+        : Azure is { } azure
+            ? FormattableString.Invariant($"{azure.Path} in the container \"{azure.Container}\" of {azure.Host}:{azure.Port}")
         : Sftp is { } sftp ? FormattableString.Invariant($"{sftp.Path} on {sftp.Host}:{sftp.Port}")
         : $"{Directory} on \"{Host}\"";
 
@@ -84,7 +90,7 @@ public sealed record BackupRepository
     /// </summary>
     public string? Volume => IsRemote ? Name : null;
 
-    /// <summary>The certificate of the bucket's own authority, below /run/secrets.</summary>
+    /// <summary>The private CA certificate of the S3 or Azure server, below /run/secrets.</summary>
     public string AuthorityTarget => $"{Name}-ca.crt";
 
     /// <summary>
@@ -121,6 +127,29 @@ public sealed record S3Repository
         Endpoint.EndsWith(".amazonaws.com", StringComparison.OrdinalIgnoreCase) && Region.Length > 0
             ? $"s3.{Region}.amazonaws.com"
             : Endpoint;
+}
+
+/// <summary>A container in Azure Blob Storage. Its credential is a secret.</summary>
+public sealed record AzureRepository
+{
+    /// <summary>The storage account name.</summary>
+    public required string Account { get; init; }
+
+    public required string Container { get; init; }
+
+    /// <summary>The DNS suffix of the service, without the account name.</summary>
+    public required string Endpoint { get; init; }
+
+    /// <summary>The HTTPS port.</summary>
+    public required int Port { get; init; }
+
+    /// <summary>The path of the repository in the container.</summary>
+    public required string Path { get; init; }
+
+    /// <summary>Whether the server certificate is signed by a private CA, which is provided as a secret.</summary>
+    public required bool OwnAuthority { get; init; }
+
+    internal string Host => $"{Account}.{Endpoint}";
 }
 
 /// <summary>A directory on an SSH server, and the way to it. The private key is a secret.</summary>

@@ -50,6 +50,10 @@ public sealed record ClusterTopology
     /// <summary>Every secret of the cluster: names and places, never values.</summary>
     public required EquatableArray<SecretFile> Secrets { get; init; }
 
+    /// <summary>DNS names and addresses that the client-facing certificates contain in addition to those of the hosts.</summary>
+    [AddedLater]
+    public EquatableArray<string> ExtraCertificateNames { get; init; }
+
     public required ObjectivesTopology Objectives { get; init; }
 
     /// <summary>

@@ -83,7 +83,7 @@ internal sealed class BucketServerRule : Rule
         (Of(@"\.cloudfront\.net$|\.r2\.dev$|\.cdn\.digitaloceanspaces\.com$"), "a read-only endpoint", "the provider's S3 API endpoint"),
         (Of(@"^(console|storage)\.cloud\.google\.com$"), "the Google Cloud console", "\"storage.googleapis.com\""),
         (Of(@"^(dash\.cloudflare|cloud\.digitalocean)\.com$"), "a web console", "the S3 endpoint shown in the console"),
-        (Of(@"\.(blob|dfs)\.core\.windows\.net$"), "an Azure Storage endpoint", "an S3-compatible server"),
+        (Of(@"\.(blob|dfs)\.core\.windows\.net$"), "an Azure Storage endpoint", "\"azure\" instead of \"s3\""),
     ];
 
     private static Regex Of(string pattern) => Patterns.Create(pattern, RegexOptions.IgnoreCase);

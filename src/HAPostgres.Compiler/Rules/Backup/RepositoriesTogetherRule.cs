@@ -33,6 +33,7 @@ internal sealed class RepositoriesTogetherRule : Rule
 
     private static string? Keeper(BackupRepository repository) =>
         repository.S3 is { } s3 ? $"in the bucket \"{s3.Bucket}\" of {s3.Endpoint}"
+        : repository.Azure is { } azure ? $"in the storage account {azure.Host}"
         : repository.Sftp is { } sftp ? $"on the server {sftp.Host}"
         : null;
 }

@@ -17,8 +17,8 @@ internal sealed class RepositoryPlaceRule : Rule
             context.ReportUnusable(
                 Descriptor,
                 places.Length == 0
-                    ? "the repository has no location. Specify \"host\" (a directory on a swarm host), \"s3\" (a bucket) or \"sftp\" "
-                        + "(an SSH server)"
+                    ? "the repository has no location. Specify \"host\" (a directory on a swarm host), \"s3\" (a bucket), \"azure\" "
+                        + "(a Blob Storage container) or \"sftp\" (an SSH server)"
                     : $"the repository specifies {string.Join(" and ", places)}, but can have only one location. Declare a separate "
                         + "repository for each location",
                 FormattableString.Invariant($"backup.repositories[{i}]")
@@ -32,6 +32,8 @@ internal sealed class RepositoryPlaceRule : Rule
             yield return repository.Host is null ? "\"directory\"" : "\"host\"";
         if (repository.S3.Bucket is not null || repository.S3.Endpoint is not null)
             yield return "\"s3\"";
+        if (repository.Azure.Account is not null || repository.Azure.Container is not null)
+            yield return "\"azure\"";
         if (repository.Sftp.Host is not null || repository.Sftp.Path is not null)
             yield return "\"sftp\"";
     }

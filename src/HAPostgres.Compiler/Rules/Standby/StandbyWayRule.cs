@@ -18,10 +18,10 @@ internal sealed class StandbyWayRule : Rule
                     + "\"name\"",
                 "standbyOf.cluster"
             );
-        else if (standby.Repository is { S3.Bucket: not null, Sftp.Host: not null })
+        else if (Locations(standby.Repository).ToList() is { Count: > 1 } locations)
             context.ReportUnusable(
                 Descriptor,
-                $"the repository of {other} specifies both \"s3\" and \"sftp\", but can have only one location. Remove one of them",
+                $"the repository of {other} specifies {string.Join(" and ", locations)}, but can have only one location. Keep one of them",
                 "standbyOf.repository"
             );
         else if (context.Topology.StandbyOf is null)
@@ -29,7 +29,7 @@ internal sealed class StandbyWayRule : Rule
                 Descriptor,
                 $"standbyOf does not specify how to reach {other}. To stream from its leader, add \"hosts\", as in {{ \"cluster\": \""
                     + other
-                    + "\", \"hosts\": [\"db1.example\", \"db2.example\"] }. To replay WAL from its S3 or SFTP backups, add "
+                    + "\", \"hosts\": [\"db1.example\", \"db2.example\"] }. To replay WAL from its S3, Azure or SFTP backups, add "
                     + "\"repository\"",
                 "standbyOf"
             );
@@ -39,5 +39,15 @@ internal sealed class StandbyWayRule : Rule
                 $"a slot applies only to streaming replication, but no hosts of {other} are specified. Add \"hosts\", or remove \"slot\"",
                 "standbyOf.slot"
             );
+    }
+
+    private static IEnumerable<string> Locations(StandbyRepositorySettings repository)
+    {
+        if (repository.S3.Bucket is not null)
+            yield return "\"s3\"";
+        if (repository.Azure.Account is not null)
+            yield return "\"azure\"";
+        if (repository.Sftp.Host is not null)
+            yield return "\"sftp\"";
     }
 }

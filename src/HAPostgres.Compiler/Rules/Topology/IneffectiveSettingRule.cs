@@ -45,7 +45,7 @@ internal sealed class IneffectiveSettingRule : Rule
             (
                 !topology.HasRemoteRepository,
                 "networks.repositoryEgress.subnet",
-                "that network exists only with an s3 or sftp repository",
+                "that network exists only with an s3, azure or sftp repository",
                 "backup.repositories"
             ),
             (

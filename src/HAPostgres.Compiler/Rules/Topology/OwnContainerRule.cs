@@ -29,9 +29,13 @@ internal sealed class OwnContainerRule : Rule
         EquatableArray<BackupRepository> repositories = topology.Backup?.Repositories ?? [];
         for (int i = 0; i < repositories.Count; i++)
         {
+            if (repositories[i].Azure is { } azure)
+                yield return (azure.Host, FormattableString.Invariant($"backup.repositories[{i}].azure.endpoint"));
             if (repositories[i].Sftp is { } sftp)
                 yield return (sftp.Host, FormattableString.Invariant($"backup.repositories[{i}].sftp.host"));
         }
+        if (topology.StandbyOf?.Repository?.Source.Azure is { } container)
+            yield return (container.Host, "standbyOf.repository.azure.endpoint");
         if (topology.StandbyOf?.Repository?.Source.Sftp is { } upstream)
             yield return (upstream.Host, "standbyOf.repository.sftp.host");
         EquatableArray<string> followed = topology.StandbyOf?.Hosts ?? [];

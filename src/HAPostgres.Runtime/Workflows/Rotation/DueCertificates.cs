@@ -6,7 +6,10 @@ using HAPostgres.Runtime.Workflows.Setup;
 
 namespace HAPostgres.Runtime.Workflows.Rotation;
 
-/// <summary>A deployment renews certificates that expire soon if this machine can sign them. Its rolling update installs them.</summary>
+/// <summary>
+/// A deployment renews certificates that expire soon or have outdated names, if this machine can sign them. Its rolling update installs
+/// them.
+/// </summary>
 internal static class DueCertificates
 {
     public static async Task<ClusterState> AddToAsync(CommandContext context, ClusterState basis, CancellationToken cancel)
@@ -18,21 +21,44 @@ internal static class DueCertificates
         if (begun.Count > 0)
             return begun.TrueForAll(own.Contains) ? With(begun.Where(IsCertificate).Select(static s => (s, "is partly renewed"))) : basis;
         DateTimeOffset now = DateTimeOffset.UtcNow;
-        if (!CanSign(context, own) || !own.Where(IsCertificate).Any(s => MayBeDue(context.Secrets.TlsFile(s.Key), now)))
+        CertificateNames names = new(context.Topology, basis.DeployedTopologies);
+        bool canSign = CanSign(context, own);
+        // Reading the deployed certificates takes seconds, and the local copies usually show that it is unnecessary.
+        if (!own.Where(IsCertificate).Any(s => MayBeDue(s.Key)))
             return basis;
         var look = await Observation.OfAsync(() => CertificateProbe.ReadAsync(context, cancel), cancel);
         if (!look.IsSeen(out IReadOnlyList<ClusterCertificate>? deployed, out string? reason))
             return basis with { Renewals = Observation.NotSeen<IReadOnlyList<Change>>(reason) };
-        List<(SecretFile, string)> due =
+        // An interrupted deployment may have published a replacement that is not mounted everywhere yet.
+        SwarmSecrets swarm = await SwarmSecrets.ReadAsync(context.Swarm, cancel);
+        List<(SecretFile File, string Why)> misnamed =
         [
-            .. own.Join(deployed.Where(c => c.IsDue(now)), static s => s.Key, static c => c.File, (s, c) => (s, c.End(now)))
-                .DistinctBy(static d => d.s),
+            .. from secret in own
+            join certificate in deployed.DistinctBy(static c => (c.File, c.Secret)) on secret.Key equals certificate.File
+            let difference = names.Difference(certificate)
+            where difference is not null && certificate.Secret == swarm.Find(secret.Name)?.Spec?.Name
+            select (secret, difference),
         ];
+        var expiring = own.Join(
+            deployed.Where(c => c.IsDue(now)),
+            static s => s.Key,
+            static c => c.File,
+            (s, c) => (File: s, Why: c.End(now))
+        );
         bool signs =
-            deployed.Where(static c => c.File == ClusterCertificate.Authority).ToList() is [var authority]
+            canSign
+            && deployed.Where(static c => c.File == ClusterCertificate.Authority).ToList() is [var authority]
             && !authority.IsDue(now)
             && Authorities.ReadLocal(context).Keys.SequenceEqual([authority.Key]);
-        return due.Count > 0 && signs ? With(due) : basis;
+        return signs
+            ? With(misnamed.Concat(expiring).DistinctBy(static d => d.File))
+            : basis with
+            {
+                CertificateNotes = [.. misnamed.Select(CannotReissue)],
+            };
+
+        bool MayBeDue(string file) =>
+            names.MayDiffer(file, () => ReadLocal(context, file)) || (canSign && ReadLocal(context, file)?.IsDue(now) != false);
 
         ClusterState With(IEnumerable<(SecretFile File, string Why)> renewed) =>
             basis with
@@ -83,12 +109,16 @@ internal static class DueCertificates
         && File.Exists(Path.Combine(context.Secrets.TlsDirectory, ClusterCertificate.Authority))
         && new Certificates(context.Secrets.TlsDirectory, context.Topology).CanSign();
 
-    /// <summary>Asking the swarm takes seconds, and this machine's copy mostly tells that there is no need.</summary>
-    private static bool MayBeDue(string file, DateTimeOffset now)
+    private static string CannotReissue((SecretFile File, string Why) due) =>
+        $"{due.File.Key} {due.Why}, and this machine cannot reissue it. After deploying, run 'certs renew {SecretStore.PairOf(due.File)}' "
+        + "on a machine that has the cluster's ca.key (docs/certificates.md).";
+
+    private static ClusterCertificate? ReadLocal(CommandContext context, string file)
     {
+        string path = context.Secrets.TlsFile(file);
         X509Certificate2Collection copies = [];
-        if (File.Exists(file))
-            copies.ImportFromPemFile(file);
-        return copies is not [var copy, ..] || ClusterCertificate.Of(file, "", [], copy).IsDue(now);
+        if (File.Exists(path))
+            copies.ImportFromPemFile(path);
+        return copies is [var copy, ..] ? ClusterCertificate.Of(file, "", [], copy) : null;
     }
 }

@@ -106,6 +106,7 @@ internal sealed class Certificates(string directory, ClusterTopology topology)
         // Every member has such a name, so one that joins later needs no new certificate.
         string members = $"*.{topology.Domain}";
         string[] local = ["localhost", IPAddress.Loopback.ToString()];
+        string[] external = [.. hosts, .. topology.ExtraCertificateNames];
         return
         [
             // etcd calls its peers, and through its own gateway itself, with the certificate that it serves with.
@@ -113,14 +114,14 @@ internal sealed class Certificates(string directory, ClusterTopology topology)
             new("internal-client", [ClientUse], [$"{ServiceNames.InternalClient}.{topology.Domain}"]),
             new("patroni", [ServerUse], [members, .. local]),
             // Clients of the proxy meet PostgreSQL itself, under the proxy's name or a host's.
-            new("postgresql", [ServerUse], [members, .. local, .. hosts]),
-            new("pgbouncer", [ServerUse], [$"{ServiceNames.PgBouncer}.{topology.Domain}", .. local, .. hosts]),
+            new("postgresql", [ServerUse], [members, .. local, .. external]),
+            new("pgbouncer", [ServerUse], [$"{ServiceNames.PgBouncer}.{topology.Domain}", .. local, .. external]),
             // pgBackRest calls in both directions: members send WAL, and a repository reads their data. It goes by the common name.
             new(ServiceNames.Backup, [ServerUse, ClientUse], [members, .. local]),
             new(ServiceNames.BackupClient, [ServerUse, ClientUse], [members, .. local]),
             new(ServiceNames.Prometheus, [ServerUse], [$"{ServiceNames.Prometheus}.{topology.Domain}", .. local]),
             new(ServiceNames.Grafana, [ServerUse], [$"{ServiceNames.Grafana}.{topology.Domain}", .. local]),
-            new("haproxy", [ServerUse], [$"{ServiceNames.HAProxy}.{topology.Domain}", .. local, .. hosts]),
+            new("haproxy", [ServerUse], [$"{ServiceNames.HAProxy}.{topology.Domain}", .. local, .. external]),
         ];
     }
 
