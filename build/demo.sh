@@ -37,18 +37,24 @@ up() {
   command -v dotnet >/dev/null || die "the .NET SDK is missing (see global.json for the version): https://dotnet.microsoft.com/download"
   ((EUID == 0)) || die "run this script as root, because the lab creates network namespaces and mounts"
 
-  step "Build the images"
+  step "Compile the manifest, start a swarm of three hosts and build the images, in parallel"
+  # After a failure, the other phases must end before 'down' can remove what they started.
+  trap wait EXIT
+  local compiling booting engine
+  dotnet build src/Deploy --verbosity quiet --nologo -p:RunAnalyzers=false &
+  compiling=$!
+  build/packages.sh --why "for the lab's hosts and networks" debootstrap wget iproute2 util-linux curl
+  "$lab" up 3 &
+  booting=$!
   # A variable of its own: the exit status of a substitution inside eval is lost.
-  local engine
   engine=$(build/engine.sh up)
   eval "$engine"
-  build/images.sh 17
+  build/base-image.sh trixie
+  templates/images/build.sh patroni etcd pgbouncer haproxy
+  wait "$compiling" || die "could not build src/Deploy"
+  wait "$booting" || die "could not start the lab"
 
-  step "Start a swarm of three hosts"
-  "$lab" up 3
-
-  step "Compile the manifest and render artifacts/$cluster"
-  dotnet build src/Deploy
+  step "Copy the images to the hosts"
   mapfile -t names < <(images)
   "$lab" load "${names[@]}"
 
