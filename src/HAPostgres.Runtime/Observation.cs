@@ -53,6 +53,9 @@ public abstract record Observation<T>
 
 internal static class Observation
 {
+    /// <summary>How a reason starts if the engine answered with an error.</summary>
+    public const string Rejected = "Docker rejected the request";
+
     public static Observation<T> Seen<T>(T value) => new Observation<T>.Seen(value);
 
     public static Observation<T> NotSeen<T>(string reason) => new Observation<T>.NotSeen(reason);
@@ -114,7 +117,7 @@ internal static class Observation
     private static string Reason(Exception e) =>
         e switch
         {
-            DockerApiException refused => $"Docker rejected the request: {EngineRefusal.Explain(refused)}",
+            DockerApiException refused => $"{Rejected}: {EngineRefusal.Explain(refused)}",
             DeployException known => known.Message.TrimEnd('.'),
             OperationCanceledException => "the request timed out",
             _ => e.GetBaseException().Message.TrimEnd('.'),

@@ -4,18 +4,42 @@ using Xunit;
 
 namespace HAPostgres.Cluster;
 
-/// <summary>Runs the commands of the installation page and the quick start in a new home directory.</summary>
+/// <summary>
+/// Runs the commands of the installation page and the quick start in a new home directory. dotnet runs as an unprivileged user, the hosts
+/// have no images, and they accept only SSH until the application starts.
+/// </summary>
 [Trait("Category", "Cluster")]
 public partial class GettingStartedTests
 {
     private const string Application = "http://127.0.0.1:5080";
 
-    private static readonly TimeSpan s_bound = TimeSpan.FromMinutes(20);
+    private const string LabScript = "~/HAPostgres/tests/lab/lab.sh";
+
+    /// <summary>No engine has images with this tag, so <c>up</c> must build them.</summary>
+    private const string Tag = "quick-start";
+
+    /// <summary>ssh ignores HOME, and the package cache may be in a directory that only root can enter.</summary>
+    private const string Operator = """
+        ~/HAPostgres/build/packages.sh --why "to reach the lab over SSH" openssh-client
+        mkdir ~/.ssh ~/bin ~/fallback
+        ssh-keygen -q -t ed25519 -N '' -f ~/.ssh/id_ed25519
+        printf '%s\n' "IdentityFile $HOME/.ssh/id_ed25519" "UserKnownHostsFile $HOME/.ssh/known_hosts" >~/.ssh/config
+        printf '#!/bin/sh\nexec %s -F "$HOME/.ssh/config" "$@"\n' "$(command -v ssh)" >~/bin/ssh
+        chmod +x ~/bin/ssh
+        export PATH=~/bin:$PATH SHELL=/bin/sh
+        operator=(unshare --mount --propagation private bash -ec '
+          # Other processes delete temporary files meanwhile.
+          find ~ -ignore_readdir_race -user root -exec chown --no-dereference nobody {} +
+          mount --bind --read-only "$NUGET_FALLBACK_PACKAGES" ~/fallback
+          NUGET_FALLBACK_PACKAGES=~/fallback exec setpriv --reuid nobody --regid nogroup --groups docker "$@" </dev/null' bash)
+        """;
+
+    private static readonly TimeSpan s_bound = TimeSpan.FromMinutes(40);
 
     [Fact]
     public async Task Every_command_works_as_written()
     {
-        ClusterTests.SkipUnlessLongWanted("packs the product and takes a swarm of its own, for up to a quarter of an hour");
+        ClusterTests.SkipUnlessLongWanted("packs the product and takes a swarm of its own, for up to half an hour");
         Lab lab = ExampleSwarm.NewLab();
         DirectoryInfo home = Directory.CreateTempSubdirectory("hapostgres-home-");
         Dictionary<string, string> environment = new(lab.Environment)
@@ -32,6 +56,8 @@ public partial class GettingStartedTests
             ShellResult run = await Shell.Run("bash", ["-s"], s_bound, environment, Script());
 
             Assert.True(run.ExitCode == 0, run.Output);
+            Assert.Contains("step 1 of 4: build images", run.Output, StringComparison.Ordinal);
+            Assert.Contains("step 4 of 4: copy images to node3", run.Output, StringComparison.Ordinal);
             Assert.Contains("1 | tea", run.Output, StringComparison.Ordinal);
             Assert.Contains("""{"text":"tea"}""", run.Output, StringComparison.Ordinal);
             TestContext.Current.TestOutputHelper?.WriteLine(run.Output);
@@ -53,6 +79,8 @@ public partial class GettingStartedTests
             mkdir ~/HAPostgres
             git -C '{Repository.Root}' ls-files -z --cached --others --exclude-standard | tar -C '{Repository.Root}' --null --files-from - --create | tar -C ~/HAPostgres --extract
             cd ~
+            ~/HAPostgres/build/base-image.sh trixie
+            {Operator}
 
             """
         );
@@ -78,13 +106,31 @@ public partial class GettingStartedTests
     /// <summary>Applies a diff that has one context line and one added line.</summary>
     private static string Insert(string file, string[] diff) => $"sed -i '/{diff[0][1..]}/a {diff[1][1..]}' {file}";
 
-    /// <summary>Adds the waits and checks that the page leaves to its reader.</summary>
+    /// <summary>Prints a command, and runs it as the operator and with the addresses of the test's lab.</summary>
     private static string Run(string command) =>
         $"cat <<'END OF COMMAND'\n$ {command}\nEND OF COMMAND\n"
-        + command.Split(' ') switch
+        + WithChecks(
+            command.Split(' '),
+            (command.StartsWith("dotnet ", StringComparison.Ordinal) ? "\"${operator[@]}\" " : "")
+                + command.Replace("198.51.100", $"$({LabScript} env | sed -n 's/.*SUBNET=//p')", StringComparison.Ordinal)
+        );
+
+    /// <summary>Adds the test's conditions, and the waits and checks that the page leaves to its reader.</summary>
+    private static string WithChecks(string[] words, string command) =>
+        words switch
         {
-            [.., "&"] => $"{command}\ncurl --silent --fail --retry 180 --retry-delay 1 --retry-connrefused {Application}/health",
-            [.., "plan"] => $"code=0; {command} || code=$?; test $code = 2",
+            [.., "&"] => $"""
+                {LabScript} firewall off
+                {command}
+                curl --silent --fail --retry 180 --retry-delay 1 --retry-connrefused {Application}/health
+                """,
+            [_, _, _, _, "--", "up", ..] => $$$"""
+                sed -i '1a "images": { "tag": "{{{Tag}}}" },' deploy/cluster.hapg.json
+                docker image ls --format '{{.Repository}}:{{.Tag}}' '*/hapostgres/*:{{{Tag}}}*' | xargs -r docker image rm --no-prune
+                {{{LabScript}}} firewall on
+                {{{command}}}
+                """,
+            [_, _, _, _, "--", "plan", ..] => $"code=0; {command} || code=$?; test $code = 2",
             [_, _, _, _, "--", "drill", ..] => $$"""
                 while [ ! -e drilled ]; do
                   curl --silent --show-error --fail --json '{ "text": "coffee" }' --output /dev/null {{Application}}/notes

@@ -78,6 +78,8 @@ internal sealed class InMemoryCluster : IDisposable
     /// <summary>Who uses what is to be dropped; empty for nobody.</summary>
     public string Use { get; set; } = "";
 
+    public ImageEngines? Engines { get; set; }
+
     /// <summary>What each image answers when it is asked for its security updates.</summary>
     public JobAnswer Updates { get; set; } = new("");
 
@@ -111,7 +113,10 @@ internal sealed class InMemoryCluster : IDisposable
             Swarm.Connect(),
             new Reporter(json: true),
             new RunOptions { Yes = true }
-        );
+        )
+        {
+            Engines = Engines,
+        };
     }
 
     /// <summary>Lets etcd and Patroni notice what changed in the swarm.</summary>

@@ -108,6 +108,7 @@ internal sealed class InMemorySwarm
                 Description = new NodeDescription
                 {
                     Hostname = host,
+                    Platform = new() { OS = "linux", Architecture = "aarch64" },
                     Engine = new EngineDescription { EngineVersion = "28.2.2" },
                     Resources = new SwarmResources { NanoCPUs = 8_000_000_000, MemoryBytes = 32L << 30 },
                 },

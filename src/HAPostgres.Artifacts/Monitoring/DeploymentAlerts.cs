@@ -53,7 +53,7 @@ internal static class DeploymentAlerts
                 "max by (cluster, image) (hapostgres_image_security_updates{$}) > 0",
                 "Image {{ $labels.image }} is missing {{ $value }} security updates",
                 "The count comes from the last run of `hapg doctor --updates`.",
-                "Rebuild the images with a new tag, then run `hapg deploy`. See docs/updating.md."
+                "Run `hapg deploy --rebuild`. See docs/updating.md."
             ),
         ];
 }

@@ -36,16 +36,14 @@ internal static class OwnImages
     {
         bool pgdg = manifest.Images.PackageSource == PackageSource.Pgdg;
         // The program's image is made of the program, which no hash of scripts tells.
-        string tag =
-            manifest.Images.Tag
-            ?? (
-                kind == "cli"
-                    ? ProductVersion.Full
-                    : s_contents.GetOrAdd((kind, ListOf(packages), pgdg), static k => ContentOf(k.Kind, k.Packages, k.Pgdg))
-            );
+        string tag = manifest.Images.Tag ?? (kind == "cli" ? ProductVersion.Full : TagOf(kind, packages, pgdg));
         string major = kind == "patroni" ? $"-pg{manifest.Postgres.Version}" : "";
         return $"{manifest.Images.Registry ?? NoRegistry}/{Namespace}{kind}:{tag}{major}";
     }
+
+    /// <summary>The tag that the rendered images/build.sh gives an image other than "cli" by default.</summary>
+    public static string DefaultTag(ClusterTopology topology, string kind) =>
+        TagOf(kind, topology.Patroni.Packages, topology.Patroni.UsesPgdg);
 
     /// <summary>The Debian release that an image is based on.</summary>
     public static string SuiteOf(ClusterTopology topology, string kind) =>
@@ -82,6 +80,9 @@ internal static class OwnImages
 
     /// <summary>The unqualified name of a local image. Other names are returned unchanged.</summary>
     public static string Unqualified(string image) => IsLocal(image) ? image.Substring(NoRegistry.Length + 1) : image;
+
+    private static string TagOf(string kind, EquatableArray<string> packages, bool pgdg) =>
+        s_contents.GetOrAdd((kind, ListOf(packages), pgdg), static k => ContentOf(k.Kind, k.Packages, k.Pgdg));
 
     private static string SourceLine(bool pgdg) => pgdg ? "pgdg\n" : "";
 

@@ -3,6 +3,7 @@ using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Hosts;
 using HAPostgres.Runtime.Output;
 using HAPostgres.Runtime.Patroni;
+using HAPostgres.Runtime.Planning;
 using HAPostgres.Runtime.Proxies;
 using HAPostgres.Runtime.Swarm;
 using HAPostgres.Runtime.Workflows;
@@ -39,12 +40,14 @@ internal static class ClusterGuard
                 await CheckAsync(context, request, cancel);
             else if (request.Guard.WhileUnfinished != WhileUnfinished.Allowed)
                 await CheckUnfinishedAsync(context, request, cancel);
+            await UseRevisionsAsync(context, request, cancel);
             return await work(cancel);
         }
         await using ClusterLock held = await ClusterLock.TakeAsync(context, request.Command, request.BreakLock, cancel);
         try
         {
             await PrepareAsync(context, request, held.DeadOwner, held.Held);
+            await UseRevisionsAsync(context, request, held.Held);
             return await work(held.Held);
         }
         catch (OperationCanceledException) when (held.Lost)
@@ -54,6 +57,16 @@ internal static class ClusterGuard
                 "Wait for the other command to finish, then check 'plan' and 'status'."
             );
         }
+    }
+
+    /// <summary>An operation could undo an update without them. The jobs of other commands fall back to the running images.</summary>
+    private static async Task UseRevisionsAsync(CommandContext context, GuardRequest request, CancellationToken cancel)
+    {
+        var revisions = await Observation.OfAsync(() => new DeploymentHistory(context).RevisionsAsync(cancel), cancel);
+        if (revisions.IsSeen(out _, out string? reason) || request.Guard.Operation is not null)
+            context.UseRevisions(revisions.Need("The names of the deployed images", "Nothing was changed. Run the command again."));
+        else
+            context.Report.Warn("images", $"could not read the names of the deployed images: {reason}");
     }
 
     private static async Task PrepareAsync(CommandContext context, GuardRequest request, string? deadOwner, CancellationToken cancel)

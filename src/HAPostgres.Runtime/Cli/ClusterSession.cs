@@ -39,7 +39,10 @@ internal static class ClusterSession
         {
             if (ofThisSwarm)
                 new SecretsOwner(topology.Name, swarm.SwarmId).Check(secrets.FullPath);
-            return new CommandContext(topology, artifacts, secrets, swarm, report, run);
+            return new CommandContext(topology, artifacts, secrets, swarm, report, run)
+            {
+                Engines = new(new LocalPrograms(), swarm.Endpoint, swarm.NodeId),
+            };
         }
         catch
         {

@@ -26,7 +26,7 @@ public sealed class ClusterClient : IDisposable
     internal ClusterClient(CommandContext context) => Context = context;
 
     /// <summary>The cluster as its manifest has it.</summary>
-    public ClusterTopology Topology => Context.Topology;
+    public ClusterTopology Topology => Context.Compiled;
 
     internal CommandContext Context { get; }
 

@@ -18,6 +18,20 @@ internal sealed record CommandContext(
 {
     private ClusterObserver? _observer;
     private PortForward? _ports;
+    private ClusterTopology? _revised;
+
+    /// <summary>The topology as the manifest describes it.</summary>
+    public ClusterTopology Compiled { get; private init; } = Topology;
+
+    /// <summary><see cref="Compiled"/> with the <see cref="ImageRevisions"/> that are in use.</summary>
+    public ClusterTopology Topology
+    {
+        get => _revised ?? Compiled;
+        init => (Compiled, _revised) = (value, null);
+    }
+
+    /// <summary>Null if this context does not build or copy images, as in the status service.</summary>
+    public ImageEngines? Engines { get; init; }
 
     public SwarmJobRunner Jobs { get; private init; } = new(Swarm, Topology.Name);
 
@@ -39,6 +53,8 @@ internal sealed record CommandContext(
 
     /// <summary>How this machine reaches the ports that clients use.</summary>
     public PortForward Ports => LazyInitializer.EnsureInitialized(ref _ports, () => new PortForward(this));
+
+    public void UseRevisions(IReadOnlyList<string> images) => _revised = images.Count == 0 ? null : ImageRevisions.Apply(Compiled, images);
 
     public EnvFile ReadEnv() => Secrets.ReadEnv();
 

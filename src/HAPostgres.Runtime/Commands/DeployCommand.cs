@@ -7,6 +7,7 @@ using HAPostgres.Runtime.Planning;
 using HAPostgres.Runtime.Rollout;
 using HAPostgres.Runtime.Workflows;
 using HAPostgres.Runtime.Workflows.Deploy;
+using HAPostgres.Runtime.Workflows.Images;
 
 namespace HAPostgres.Runtime.Commands;
 
@@ -48,6 +49,13 @@ internal static class DeployCommand
         Description = "Roll back to the previous deployment, including its settings, with a rolling update.",
     };
 
+    private static readonly Option<bool> s_rebuild = new("--rebuild")
+    {
+        Description =
+            "Apply security and minor updates: rebuild the images with the current packages, list the versions that changed, and deploy "
+            + "the images that changed.",
+    };
+
     private static readonly Option<bool> s_unchecked = new(Blocker.Unchecked)
     {
         Description =
@@ -63,8 +71,10 @@ internal static class DeployCommand
             static async (context, parsed, cancel) =>
             {
                 DeployOptions options = Read(parsed, s_confirm);
+                List<Step> images = parsed.GetValue(s_rebuild) ? [await ImageRebuild.RunAsync(context, cancel)] : [];
+                images.AddRange(await SupplyImagesAsync(context, options, cancel));
                 using DeployWorkflow workflow = new(context, options);
-                return await OperationOutput.RunAsync(context, workflow, done => Result(context, options, done.State.Plan), cancel);
+                return await OperationOutput.RunAsync(context, images, workflow, done => Result(context, options, done.State.Plan), cancel);
             }
         )
         {
@@ -73,11 +83,12 @@ internal static class DeployCommand
                 Operation = OperationKind.Deploy,
             },
             NeedsStack = true,
-            Options = [RemoveMembers, DeleteData, s_drop, s_confirm, s_rollback, s_unchecked, GuardOptions.DryRun],
+            Options = [RemoveMembers, DeleteData, s_drop, s_confirm, s_rollback, s_rebuild, s_unchecked, GuardOptions.DryRun],
             Examples =
             [
                 "deploy                               deploy and wait until the cluster is ready",
                 "deploy --yes                         deploy without a prompt",
+                "deploy --rebuild                     apply security and minor updates",
                 "deploy --rollback                    return to the previous deployment",
                 "deploy --timeout 30min               allow more time to copy a large database",
             ],
@@ -87,6 +98,11 @@ internal static class DeployCommand
         parsed.GetValue(s_drop) && parsed.GetValue(s_rollback)
             ? throw DeployException.BadUsage(
                 "--drop cannot be combined with --rollback, which does not change roles or databases.",
+                "Specify only one of these options."
+            )
+        : parsed.GetValue(s_rebuild) && parsed.GetValue(s_rollback)
+            ? throw DeployException.BadUsage(
+                "--rebuild cannot be combined with --rollback, which restores the previous images.",
                 "Specify only one of these options."
             )
         : parsed.GetValue(DeleteData) && !parsed.GetValue(RemoveMembers)
@@ -104,12 +120,20 @@ internal static class DeployCommand
     /// <returns>The steps that were executed.</returns>
     public static async Task<IReadOnlyList<Step>> RunAsync(CommandContext context, DeployOptions options, CancellationToken cancel)
     {
+        IReadOnlyList<Step> images = await SupplyImagesAsync(context, options, cancel);
         using DeployWorkflow workflow = new(context, options);
         Outcome<Deployment> outcome = await new WorkflowRunner(context).RunAsync(workflow, cancel);
         (string subject, string text, _) = Result(context, options, outcome.State.Plan);
         context.Report.Good(subject, text);
-        return outcome.Steps;
+        return [.. images, .. outcome.Steps];
     }
+
+    /// <summary>A rollback does not use the manifest's images.</summary>
+    private static async Task<IReadOnlyList<Step>> SupplyImagesAsync(
+        CommandContext context,
+        DeployOptions options,
+        CancellationToken cancel
+    ) => options.Rollback ? [] : await ImageSupply.RunAsync(context, hosts: null, cancel);
 
     private static (string, string, object) Result(CommandContext context, DeployOptions options, Plan plan) =>
         (

@@ -10,14 +10,24 @@ namespace HAPostgres.Runtime.Commands;
 internal static class OperationOutput
 {
     /// <param name="result">The last line and the command's own JSON fields. It is not called in a dry run.</param>
+    public static Task<ExitCode> RunAsync<TState>(
+        CommandContext context,
+        IWorkflow<TState> workflow,
+        Func<Outcome<TState>, (string Subject, string Text, object Json)> result,
+        CancellationToken cancel
+    ) => RunAsync(context, [], workflow, result, cancel);
+
+    /// <param name="earlier">The command's steps before the operation.</param>
     public static async Task<ExitCode> RunAsync<TState>(
         CommandContext context,
+        IReadOnlyList<Step> earlier,
         IWorkflow<TState> workflow,
         Func<Outcome<TState>, (string Subject, string Text, object Json)> result,
         CancellationToken cancel
     )
     {
         Outcome<TState> outcome = await new WorkflowRunner(context).RunAsync(workflow, cancel);
+        outcome = outcome with { Steps = [.. earlier, .. outcome.Steps] };
         (string subject, string text, object fields) = context.Options.DryRun
             ? ("dry run", $"{Plural.Of(outcome.Steps.Count, "step")} planned, and nothing was changed", new object())
             : result(outcome);

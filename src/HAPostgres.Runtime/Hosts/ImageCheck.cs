@@ -5,6 +5,10 @@ namespace HAPostgres.Runtime.Hosts;
 /// <summary>Says which image is missing where.</summary>
 internal static class ImageCheck
 {
+    private const string Prefix = "Images are missing and cannot be pulled";
+
+    public static bool IsMissing(DeployException failure) => failure.Message.StartsWith(Prefix, StringComparison.Ordinal);
+
     public static DeployException Missing(IReadOnlyCollection<(string Image, string Node)> missing)
     {
         IEnumerable<string> images = missing
@@ -12,9 +16,10 @@ internal static class ImageCheck
             .Select(static image => $"{image.Key} on {string.Join(", ", image.Order(StringComparer.Ordinal))}");
         return new(
             ExitCode.PreconditionMissing,
-            $"Images are missing and cannot be pulled: {string.Join("; ", images)}.",
-            "Build them with artifacts/<cluster>/images/build.sh. Then push them to the registry in images.registry, or copy them to each "
-                + "host: docker save IMAGE | ssh HOST docker load."
+            $"{Prefix}: {string.Join("; ", images)}.",
+            "'setup' and 'deploy' build and distribute the default images if you use --host ssh://USER@MANAGER, or if the manager can "
+                + "query images.registry. Otherwise, build them with artifacts/<cluster>/images/build.sh, and push them or copy them to "
+                + "each host: docker save IMAGE | ssh HOST docker load."
                 + (missing.Select(static m => m.Image).FirstOrDefault(OwnImages.IsLocal) is { } local ? LocalNames(local) : "")
         );
     }

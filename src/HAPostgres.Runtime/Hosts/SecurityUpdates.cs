@@ -11,7 +11,7 @@ namespace HAPostgres.Runtime.Hosts;
 /// </summary>
 internal static class SecurityUpdates
 {
-    public const string Remedy = "Rebuild the images with 'images/build.sh --no-cache --tag TAG', set images.tag to TAG, and deploy.";
+    public const string Remedy = "Run 'deploy --rebuild' to apply them.";
 
     /// <summary>Asks in each image, on one host that runs it. Of one that gets no answer the earlier answer stays.</summary>
     /// <returns>What could not be found out, and why.</returns>

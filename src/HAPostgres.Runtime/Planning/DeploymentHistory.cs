@@ -16,6 +16,7 @@ internal sealed class DeploymentHistory(CommandContext context)
     private const string NumberLabel = "hapostgres.record.number";
     private const string StateLabel = "hapostgres.record.state";
     private const string RollbackLabel = "hapostgres.record.rollback";
+    private const string RevisionsLabel = "hapostgres.record.revisions";
 
     /// <summary>The one that runs, the one before it, and one more for a deployment that never ended.</summary>
     private const int Kept = 3;
@@ -27,7 +28,7 @@ internal sealed class DeploymentHistory(CommandContext context)
         );
         return
         [
-            .. all.GroupBy(static c => int.Parse(Label(c, NumberLabel) ?? "0", CultureInfo.InvariantCulture))
+            .. all.GroupBy(NumberOf)
                 .Where(static g => g.Any(static c => Label(c, StateLabel) == "started"))
                 .Select(static g => new DeploymentRecord(
                     g.Key,
@@ -42,6 +43,15 @@ internal sealed class DeploymentHistory(CommandContext context)
         ];
     }
 
+    /// <summary>The <see cref="ImageRevisions"/> of the newest deployment or rollback, even if it is unfinished.</summary>
+    public async Task<string[]> RevisionsAsync(CancellationToken cancel)
+    {
+        SwarmConfig? newest = (await context.Swarm.Api.Configs.ListConfigsAsync(cancel))
+            .Where(c => Label(c, StackLabels.Record) == context.Topology.Name)
+            .MaxBy(NumberOf);
+        return newest is null ? [] : Label(newest, RevisionsLabel)?.Split(' ') ?? [];
+    }
+
     /// <summary>Writes down what is about to be deployed. A run that continues an interrupted one goes on under its number.</summary>
     public async Task<DeploymentRecord> BeginAsync(DesiredState desired, bool rollback, CancellationToken cancel)
     {
@@ -49,21 +59,18 @@ internal sealed class DeploymentHistory(CommandContext context)
         if (records is [.., var last] && last.Rollback == rollback && last.State.SameAs(desired))
             return last;
         DeploymentRecord record = new(records is [.., var newest] ? newest.Number + 1 : 1, desired, false, rollback);
-        await WriteAsync(record.Number, "started", rollback, JsonSerializer.SerializeToUtf8Bytes(desired.Recorded()), cancel);
+        await WriteAsync(record, "started", JsonSerializer.SerializeToUtf8Bytes(desired.Recorded()), cancel);
         return record;
     }
 
     public async Task CompleteAsync(DeploymentRecord record, CancellationToken cancel)
     {
         if (!record.Done)
-            await WriteAsync(record.Number, "done", record.Rollback, [(byte)'\n'], cancel);
+            await WriteAsync(record, "done", [(byte)'\n'], cancel);
         HashSet<int> kept = [.. ToKeep(await ListAsync(cancel), record)];
         foreach (SwarmConfig config in await context.Swarm.Api.Configs.ListConfigsAsync(cancel))
         {
-            if (
-                Label(config, StackLabels.Record) == context.Topology.Name
-                && !kept.Contains(int.Parse(Label(config, NumberLabel) ?? "0", CultureInfo.InvariantCulture))
-            )
+            if (Label(config, StackLabels.Record) == context.Topology.Name && !kept.Contains(NumberOf(config)))
                 await context.Swarm.Api.Configs.RemoveConfigAsync(config.ID!, cancel);
         }
     }
@@ -83,29 +90,34 @@ internal sealed class DeploymentHistory(CommandContext context)
 
     private static HashSet<string> Services(DeploymentRecord record) => [.. record.State.Services.Select(static s => s.Name!)];
 
-    private async Task WriteAsync(int number, string state, bool rollback, byte[] data, CancellationToken cancel)
+    private async Task WriteAsync(DeploymentRecord record, string state, byte[] data, CancellationToken cancel)
     {
         string cluster = context.Topology.Name;
         SwarmConfigSpec spec = new()
         {
             Name = string.Create(
                 CultureInfo.InvariantCulture,
-                $"{(cluster.Length > 40 ? cluster[..40] : cluster)}_record_{number}_{state}"
+                $"{(cluster.Length > 40 ? cluster[..40] : cluster)}_record_{record.Number}_{state}"
             ),
             Data = data,
             Labels = new Dictionary<string, string>
             {
                 [StackLabels.Namespace] = cluster,
                 [StackLabels.Record] = cluster,
-                [NumberLabel] = number.ToString(CultureInfo.InvariantCulture),
+                [NumberLabel] = record.Number.ToString(CultureInfo.InvariantCulture),
                 [StateLabel] = state,
-                [RollbackLabel] = rollback ? "true" : "false",
+                [RollbackLabel] = record.Rollback ? "true" : "false",
             },
         };
+        IEnumerable<string> images = record.State.Services.Select(static s => s.TaskTemplate?.ContainerSpec?.Image?.Split('@')[0] ?? "");
+        if (string.Join(' ', images.Where(ImageRevisions.Is).Distinct()) is { Length: > 0 } revisions)
+            spec.Labels[RevisionsLabel] = revisions;
         await context.Swarm.Api.Configs.CreateConfigAsync(new SwarmCreateConfigParameters { Config = spec }, cancel);
     }
 
     private static DesiredState Parse(IEnumerable<byte>? data) => DesiredState.FromRecord(JsonNode.Parse([.. data ?? []])!.AsObject());
+
+    private static int NumberOf(SwarmConfig config) => int.Parse(Label(config, NumberLabel) ?? "0", CultureInfo.InvariantCulture);
 
     private static string? Label(SwarmConfig config, string name) =>
         config.Spec?.Labels?.TryGetValue(name, out string? value) == true ? value : null;

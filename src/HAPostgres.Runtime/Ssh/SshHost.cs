@@ -8,6 +8,12 @@ namespace HAPostgres.Runtime.Ssh;
 /// <param name="Command">The remote command that connects its standard streams to the engine.</param>
 internal sealed partial record SshHost(string Address, IReadOnlyList<string> Login, string Command)
 {
+    /// <summary><c>[user@]host[:port]</c>, as <c>ssh -J</c> takes it.</summary>
+    public string Authority => Address.Split('/')[2];
+
+    /// <summary>The path of the engine's socket; empty for the default.</summary>
+    public string Socket => Syntax().Match(Address).Groups["socket"].Value;
+
     public static bool HasScheme(string address) => address.StartsWith("ssh:", StringComparison.OrdinalIgnoreCase);
 
     /// <exception cref="DeployException">The address is not valid.</exception>

@@ -21,6 +21,9 @@ internal sealed record SwarmNode(
     NodeUpdateParameters Spec
 )
 {
+    /// <summary>In the notation of images, such as "linux/arm64".</summary>
+    public string Platform { get; init; } = "";
+
     public IDictionary<string, string> Labels => Spec.Labels ?? new Dictionary<string, string>();
 
     public string? Label(string name) => Labels.TryGetValue(name, out string? value) ? value : null;
@@ -39,7 +42,18 @@ internal sealed record SwarmNode(
             node.Description?.Engine?.EngineVersion ?? "",
             node.Version?.Index ?? 0,
             node.Spec ?? new NodeUpdateParameters()
-        );
+        )
+        {
+            Platform = $"{node.Description?.Platform?.OS}/{ArchitectureOf(node)}",
+        };
+
+    private static string? ArchitectureOf(NodeListResponse node) =>
+        node.Description?.Platform?.Architecture switch
+        {
+            "x86_64" => "amd64",
+            "aarch64" => "arm64",
+            var other => other,
+        };
 
     // The swarm's leader sees itself as 0.0.0.0; the address that it gave the other managers is the useful one.
     private static string AddressOf(NodeListResponse node)

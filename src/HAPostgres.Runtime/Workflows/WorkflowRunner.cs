@@ -33,6 +33,20 @@ internal sealed class WorkflowRunner(CommandContext context)
         return await Report.StepAsync("apply", () => ExecuteAsync(workflow, state, planned, started, cancel));
     }
 
+    /// <summary>Previews, confirms and executes steps that change no service, so that an interruption needs no record.</summary>
+    public async Task RunUnrecordedAsync(IReadOnlyList<Step> steps, string question, CancellationToken cancel)
+    {
+        Preview(steps, first: 1);
+        if (steps.Count == 0 || context.Options.DryRun)
+            return;
+        Report.Confirm(question, context.Options.Yes);
+        foreach ((int index, Step step) in steps.Index())
+        {
+            Report.Line($"step {index + 1} of {steps.Count}", step.Brief);
+            await TakeAsync(step, [], cancel);
+        }
+    }
+
     public void Preview(IEnumerable<Step> steps, int first)
     {
         foreach ((int index, Step step) in steps.Index())

@@ -3,6 +3,7 @@ using HAPostgres.Runtime.Hosts;
 using HAPostgres.Runtime.Planning;
 using HAPostgres.Runtime.Rollout;
 using HAPostgres.Runtime.Swarm;
+using HAPostgres.Runtime.Workflows.Images;
 using HAPostgres.Runtime.Workflows.Rotation;
 using HAPostgres.Runtime.Workflows.Setup;
 
@@ -63,9 +64,16 @@ internal sealed record Deployment(
     public static async Task<(Plan Plan, IReadOnlyList<Step> Steps)> PreviewAsync(CommandContext context, CancellationToken cancel)
     {
         (SetupPlan? setup, Blocker[] blockers) = (null, []);
+        IReadOnlyList<Step> images = [];
+        string[] unseen = [];
         try
         {
+            images = await ImageSupply.PlanAsync(context, hosts: null, cancel);
             setup = await EditSetup.PlanAsync(context, cancel);
+        }
+        catch (DeployException e) when (images.Count > 0 && ImageCheck.IsMissing(e))
+        {
+            unseen = ["the setup of new hosts: they can be inspected only after they have received the images"];
         }
         catch (DeployException e)
         {
@@ -75,7 +83,12 @@ internal sealed record Deployment(
         var notes = SecurityUpdates.NotesAsync(context, cancel);
         await Task.WhenAll(reading, notes);
         Plan plan = (await reading).Plan;
-        plan = plan with { Notes = [.. plan.Notes, .. await notes], Blockers = [.. plan.Blockers, .. blockers] };
-        return (await NewImages.DescribeAsync(context, plan, cancel), (await reading).Steps);
+        plan = plan with
+        {
+            Notes = [.. plan.Notes, .. await notes],
+            Blockers = [.. plan.Blockers, .. blockers],
+            Unseen = [.. plan.Unseen, .. unseen],
+        };
+        return (images.Count > 0 ? plan : await NewImages.DescribeAsync(context, plan, cancel), [.. images, .. (await reading).Steps]);
     }
 }

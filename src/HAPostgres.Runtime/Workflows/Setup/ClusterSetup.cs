@@ -1,6 +1,7 @@
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Hosts;
 using HAPostgres.Runtime.Swarm;
+using HAPostgres.Runtime.Workflows.Images;
 using Spectre.Console;
 
 namespace HAPostgres.Runtime.Workflows.Setup;
@@ -11,7 +12,13 @@ internal static class ClusterSetup
     /// <param name="taken">Members whose unmarked directory the operator has named as theirs.</param>
     public static async Task RunAsync(CommandContext context, IReadOnlyCollection<string> taken, CancellationToken cancel)
     {
-        SetupPlan plan = await InspectAsync(context, taken, ask: context.Report.Interactive && !context.Options.Yes, cancel);
+        IReadOnlyDictionary<string, SwarmNode> hosts = await HostsAsync(
+            context,
+            context.Report.Interactive && !context.Options.Yes,
+            cancel
+        );
+        await ImageSupply.RunAsync(context, hosts, cancel);
+        SetupPlan plan = await InspectAsync(context, hosts, taken, cancel);
         plan = plan with { Inherited = InheritedSecrets.Missing(context) };
         foreach (string gap in plan.Gaps)
             context.Report.Warn(
@@ -37,13 +44,7 @@ internal static class ClusterSetup
         await context.Report.StepAsync(
             "check images",
             "Checking images",
-            () =>
-                ImageContents.CheckAsync(
-                    context,
-                    ImageContents.Named(context.Topology),
-                    plan.Hosts.ToDictionary(static h => h.Host, static h => h.Node),
-                    cancel
-                )
+            () => ImageContents.CheckAsync(context, ImageContents.Named(context.Topology), hosts, cancel)
         );
         context.Report.Good(
             "setup",
@@ -53,16 +54,18 @@ internal static class ClusterSetup
         );
     }
 
-    /// <summary>Checks the hosts and the data on them, and finds what is missing. Changes nothing.</summary>
     /// <param name="ask">Whether to prompt for the node of a host that matches none.</param>
+    public static Task<IReadOnlyDictionary<string, SwarmNode>> HostsAsync(CommandContext context, bool ask, CancellationToken cancel) =>
+        context.Report.StepAsync("map hosts", () => MapAsync(context, ask, cancel));
+
+    /// <summary>Checks the hosts and the data on them, and finds what is missing. Changes nothing.</summary>
     public static async Task<SetupPlan> InspectAsync(
         CommandContext context,
+        IReadOnlyDictionary<string, SwarmNode> hosts,
         IReadOnlyCollection<string> taken,
-        bool ask,
         CancellationToken cancel
     )
     {
-        IReadOnlyDictionary<string, SwarmNode> hosts = await context.Report.StepAsync("map hosts", () => MapAsync(context, ask, cancel));
         IReadOnlyDictionary<string, HostState> states = await context.Report.StepAsync(
             "inspect hosts",
             "Inspecting hosts",

@@ -31,7 +31,7 @@ internal static class EditSetup
             return null;
         await CheckAsync(context, secrets, cancel);
         return hosts
-            ? await ClusterSetup.InspectAsync(context, [], ask: false, cancel)
+            ? await ClusterSetup.InspectAsync(context, await ClusterSetup.HostsAsync(context, ask: false, cancel), [], cancel)
             : await SetupPlan.MakeAsync(context, new Dictionary<string, SwarmNode>(), new Dictionary<string, HostState>(), cancel);
 
         bool HasLost(ClusterTopology before) =>

@@ -1,0 +1,143 @@
+using Docker.DotNet;
+using Docker.DotNet.Models;
+using HAPostgres.Resolving;
+using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Hosts;
+using HAPostgres.Runtime.Planning;
+using HAPostgres.Runtime.Swarm;
+
+namespace HAPostgres.Runtime.Workflows.Images;
+
+/// <summary>
+/// Builds and distributes missing images. This precedes the plan of a setup or a deployment, because their jobs need an image. Images
+/// that it cannot supply are left to <see cref="ImagePull"/>.
+/// </summary>
+internal sealed class ImageSupply(CommandContext context, ImageEngines engines, IReadOnlyDictionary<string, SwarmNode> hosts)
+{
+    /// <summary>The hosts of a deployment, without those that are down.</summary>
+    public static async Task<IReadOnlyDictionary<string, SwarmNode>> HostsAsync(CommandContext context, CancellationToken cancel)
+    {
+        IReadOnlyList<SwarmNode> nodes = await context.Swarm.NodesAsync(cancel);
+        IReadOnlyDictionary<string, SwarmNode> all =
+            context.Options.Map.Count > 0
+                ? new HostMapper(context.Topology, nodes).Map(context.Options.Map, ask: null)
+                : NodeLabels.HostsOf(context.Topology, nodes);
+        return all.Where(static h => h.Value.Ready).ToDictionary();
+    }
+
+    /// <param name="hosts">Null for <see cref="HostsAsync"/>.</param>
+    public static async Task<IReadOnlyList<Step>> PlanAsync(
+        CommandContext context,
+        IReadOnlyDictionary<string, SwarmNode>? hosts,
+        CancellationToken cancel
+    ) =>
+        context.Engines is { } engines
+            ? await new ImageSupply(context, engines, hosts ?? await HostsAsync(context, cancel)).StepsAsync(cancel)
+            : [];
+
+    /// <returns>The steps that were executed or, in a dry run, planned.</returns>
+    public static async Task<IReadOnlyList<Step>> RunAsync(
+        CommandContext context,
+        IReadOnlyDictionary<string, SwarmNode>? hosts,
+        CancellationToken cancel
+    )
+    {
+        IReadOnlyList<Step> steps = await PlanAsync(context, hosts, cancel);
+        await new WorkflowRunner(context).RunUnrecordedAsync(steps, "Distribute these images?", cancel);
+        return steps;
+    }
+
+    /// <returns>False unless the registry answers that it lacks the image, so that a push never replaces an image.</returns>
+    public static async Task<bool> RegistryLacksAsync(CommandContext context, string image, CancellationToken cancel) =>
+        !(await context.Swarm.DigestOfAsync(image, cancel)).IsSeen(out _, out string? reason)
+        && Array.Exists(["manifest unknown", "name unknown", "not found"], w => reason.Contains(w, StringComparison.OrdinalIgnoreCase))
+        && reason.StartsWith(Observation.Rejected, StringComparison.Ordinal);
+
+    private async Task<IReadOnlyList<Step>> StepsAsync(CancellationToken cancel)
+    {
+        List<string> candidates = await CandidatesAsync(cancel);
+        if (candidates.Count == 0)
+            return [];
+        HostImages[] found = await HostImages.ReadAsync(context, engines, hosts, candidates, cancel);
+        ImageConsistency.CheckPlatforms(found);
+        ImageConsistency.WarnOfDifferences(context.Report, found);
+        string[] missing = [.. found.SelectMany(static h => h.Missing).Distinct()];
+        if (missing.Length == 0)
+            return [];
+        string platform = ImageConsistency.PlatformOf(hosts.Values);
+        Dictionary<string, ImageEngine> sources = [];
+        foreach (string image in missing)
+        {
+            HostImages? holder =
+                Array.Find(found, h => h.Stored.ContainsKey(image))
+                ?? Array.Find(found, h => h.Present.Contains(image) && !h.Access.IsSeen(out _, out _));
+            if (holder is not null)
+                sources[image] = holder.Engine();
+        }
+        List<Step> steps = [];
+        ImageTransfer transfer = new(context, sources);
+        string[] nowhere = [.. missing.Except(found.SelectMany(static h => h.Present))];
+        if (nowhere.Length > 0 || !missing.All(OwnImages.IsLocal))
+        {
+            ImageEngine builder = await engines.BuilderAsync(cancel);
+            string[] built =
+            [
+                .. (await builder.FindAsync(nowhere, cancel)).Where(i => i.Value.Platform == platform).Select(static i => i.Key),
+            ];
+            string[] toBuild = [.. nowhere.Except(built).Where(i => ImageBuild.Produces(context.Topology, i))];
+            foreach (string image in built.Concat(toBuild))
+                sources[image] = builder;
+            if (toBuild.Length > 0)
+                steps.Add(Build(toBuild, builder, platform));
+            steps.AddRange(sources.Keys.Where(static i => !OwnImages.IsLocal(i)).Select(i => transfer.Push(i, builder)));
+        }
+        foreach (HostImages host in found)
+        {
+            if (host.Missing.Where(i => OwnImages.IsLocal(i) && sources.ContainsKey(i)).ToList() is { Count: > 0 } images)
+                steps.Add(transfer.Copy(images, host.Engine()));
+        }
+        return steps;
+    }
+
+    private Step Build(string[] images, ImageEngine builder, string platform)
+    {
+        ImageBuild build = new(context, engines.Programs, builder, platform);
+        return new("build-images", "images", "build images", Effect.Nothing, c => build.RunAsync(images, c))
+        {
+            Reason = $"{ImageBuild.Kinds(images)} for {platform} on {builder.Name}",
+        };
+    }
+
+    /// <summary>The images that may be missing and could be supplied. This asks only the manager.</summary>
+    private async Task<List<string>> CandidatesAsync(CancellationToken cancel)
+    {
+        ILookup<string?, string?> running = (await context.Swarm.StackTasksAsync(context.Topology.Name, cancel))
+            .Where(static t => t.Status?.State == TaskState.Running)
+            .ToLookup(static t => (string?)t.NodeID, static t => t.Spec?.ContainerSpec?.Image?.Split('@')[0]);
+        string[] images =
+        [
+            .. hosts.SelectMany(h => HostNeeds.Images(context.Topology, h.Key).Where(i => !running[h.Value.Id].Contains(i))).Distinct(),
+        ];
+        bool[] chosen = await Task.WhenAll(images.Select(i => IsCandidateAsync(i, cancel)));
+        return [.. images.Where((_, index) => chosen[index])];
+    }
+
+    private async Task<bool> IsCandidateAsync(string image, CancellationToken cancel)
+    {
+        if (!OwnImages.IsLocal(image))
+            return ImageBuild.Produces(context.Topology, ImageRevisions.Original(image))
+                && await RegistryLacksAsync(context, image, cancel);
+        if (engines.UsesSsh || hosts.Values.Any(n => n.Id != context.Swarm.NodeId))
+            return engines.UsesSsh;
+        // The manager is the only host, so no SSH is needed.
+        try
+        {
+            await context.Swarm.Api.Images.InspectImageAsync(image, cancel);
+            return false;
+        }
+        catch (DockerImageNotFoundException)
+        {
+            return true;
+        }
+    }
+}

@@ -1,0 +1,263 @@
+using System.Text.RegularExpressions;
+using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Commands;
+using HAPostgres.Runtime.Swarm;
+using HAPostgres.Testing;
+using Xunit;
+
+namespace HAPostgres.Runtime.Tests;
+
+public class ImageSupplyTests
+{
+    private const string Cluster = """ "name": "orders", "hosts": ["a", "b", "c"] """;
+    private const string Registry = $$"""{ {{Cluster}}, "images": { "registry": "registry.example:5000" } }""";
+
+    private static string Etcd => RenderedManifest.Of(InMemoryRun.Manifest).Topology.Etcd.Image;
+
+    [Fact]
+    public void A_new_cluster_gets_images_for_its_platform_and_later_deployments_contact_no_host() =>
+        Run(
+            static async (cluster, images) =>
+            {
+                await UpAsync(cluster);
+
+                Assert.Equal(["etcd", "haproxy", "patroni", "pgbouncer"], images.Built.Order());
+                Assert.Equal(16, images.Images.Values.Count(static i => i.Platform == "linux/arm64"));
+                Assert.Contains(
+                    images.Calls,
+                    static c => c.EndsWith("-J ops@a:2222 -l ops -p 2222 -- 127.77.0.2 docker load --quiet", StringComparison.Ordinal)
+                );
+
+                images.Calls.Clear();
+                await DeployAsync(cluster);
+                Assert.Empty(images.Calls);
+            }
+        );
+
+    [Fact]
+    public void An_image_that_a_host_has_is_copied_from_there_and_not_from_this_machine() =>
+        Run(
+            static async (cluster, images) =>
+            {
+                images.Images[("c", Etcd)] = new("linux/arm64", "deployed");
+                images.Images[(InMemoryImages.Local, Etcd)] = new("linux/arm64", "other");
+
+                await SetupAsync(cluster);
+
+                Assert.DoesNotContain("etcd", images.Built);
+                Assert.Equal("deployed", images.Images[("a", Etcd)].Layers);
+            }
+        );
+
+    [Fact]
+    public void Without_a_local_engine_or_forwarding_the_manager_builds_and_hosts_are_reached_directly() =>
+        Run(
+            static async (cluster, images) =>
+            {
+                images.FailureOf = Failing("^local| -J ", "refused");
+
+                Assert.Contains("on the manager", (await SetupAsync(cluster)).Said, StringComparison.Ordinal);
+                Assert.Equal(12, images.Images.Count);
+            }
+        );
+
+    [Theory]
+    [InlineData("^b:", "Host key verification failed", "Could not reach b", ExitCode.PreconditionMissing)]
+    [InlineData("^b:.* load", "no space left on device", "from this machine to b", ExitCode.Failed)]
+    [InlineData("build.sh", "apt-get failed", "Could not build", ExitCode.Failed)]
+    public void A_failure_names_its_cause_and_a_second_run_continues(string call, string cause, string message, ExitCode code) =>
+        Run(
+            async (cluster, images) =>
+            {
+                images.FailureOf = Failing(call, cause);
+                cluster.Refuse("probe");
+                DeployException failure = await cluster.RefusesAsync(code, message, SetupCommand.Definition, "--yes");
+                Assert.Contains(cause, failure.Message, StringComparison.Ordinal);
+
+                images.FailureOf = static _ => null;
+                cluster.Swarm.FailureOf = static (_, _) => null;
+                await SetupAsync(cluster);
+
+                Assert.Equal((4, 16), (images.Built.Count, images.Images.Count));
+                Assert.Single(images.Calls, static c => c.EndsWith("-- a docker load --quiet", StringComparison.Ordinal));
+            }
+        );
+
+    [Fact]
+    public void A_host_that_has_its_images_needs_no_ssh_access() =>
+        Run(
+            static async (cluster, images) =>
+            {
+                await SetupAsync(cluster);
+                images.FailureOf = Failing("^[bc]:", "Connection refused");
+
+                Assert.Equal(ExitCode.Success, (await DeployAsync(cluster)).ExitCode);
+            }
+        );
+
+    [Fact]
+    public void An_engine_with_another_node_id_receives_nothing() =>
+        Run(
+            static async (cluster, images) =>
+            {
+                images.Route = static _ => "a";
+                cluster.Refuse("probe");
+
+                await RefusesAsync(cluster, "the engine there is not node");
+                Assert.Empty(images.Images);
+            }
+        );
+
+    [Fact]
+    public void Mixed_platforms_and_an_image_for_another_platform_are_rejected() =>
+        Run(
+            static async (cluster, images) =>
+            {
+                cluster.Swarm.Nodes[2].Description!.Platform!.Architecture = "x86_64";
+                await RefusesAsync(cluster, "linux/arm64 on a, b; linux/amd64 on c");
+
+                images.Images[("b", Etcd)] = new("linux/amd64", "1");
+                await RefusesAsync(cluster, "on b is for linux/amd64, but the host is linux/arm64");
+                Assert.Empty(images.Built);
+            }
+        );
+
+    [Theory]
+    [InlineData("custom")]
+    [InlineData("0123456789ab")]
+    public void A_custom_image_is_never_built(string tag) =>
+        Run(
+            static async (cluster, images) =>
+            {
+                await SetupAsync(cluster);
+                Assert.Equal(["haproxy", "patroni", "pgbouncer"], images.Built.Order());
+            },
+            $$"""{ {{Cluster}}, "etcd": { "image": "127.0.0.1:1/hapostgres/etcd:{{tag}}" } }"""
+        );
+
+    [Fact]
+    public void Only_images_that_the_registry_lacks_are_built_and_pushed() =>
+        Run(
+            static async (cluster, images) =>
+            {
+                string etcd = RenderedManifest.Of(Registry).Topology.Etcd.Image;
+                cluster.Swarm.Objects.Registry[etcd] = "sha256:kept";
+
+                await SetupAsync(cluster);
+
+                Assert.Equal(["haproxy", "patroni", "pgbouncer"], images.Built.Order());
+                Assert.Equal((4, "sha256:kept"), (cluster.Swarm.Objects.Registry.Count, cluster.Swarm.Objects.Registry[etcd]));
+                Assert.All(images.Images.Keys, static k => Assert.Equal(InMemoryImages.Local, k.Engine));
+            },
+            Registry
+        );
+
+    [Fact]
+    public void A_dry_run_lists_the_image_steps_and_builds_nothing() =>
+        Run(
+            static async (cluster, images) =>
+            {
+                await UpAsync(cluster);
+                cluster.Open($$"""{ {{Cluster}}, "images": { "tag": "2" } }""").Dispose();
+                images.Built.Clear();
+
+                CommandAnswer preview = await DeployAsync(cluster, "--dry-run");
+
+                Assert.Equal(["build-images", "copy-images", "copy-images", "copy-images"], Kinds(preview).Take(4));
+                Assert.Empty(images.Built);
+                Assert.Equal(Kinds(preview), Kinds(await DeployAsync(cluster)));
+            }
+        );
+
+    [Theory]
+    [InlineData(InMemoryRun.Manifest)]
+    [InlineData(Registry)]
+    public void A_rebuild_deploys_changed_images_under_new_names_that_later_commands_keep_until_a_rollback(string manifest) =>
+        Run(
+            static async (cluster, images) =>
+            {
+                await UpAsync(cluster);
+                string[] original = Deployed(cluster);
+                images.Versions["patroni"] = "2";
+
+                Assert.Contains("patroni: libssl 1 -> 2", (await DeployAsync(cluster, "--rebuild")).Said, StringComparison.Ordinal);
+                string[] updated = Deployed(cluster);
+                Assert.Matches("patroni:.*-pg17-r[0-9a-f]{12}$", Assert.Single(updated.Except(original)));
+                Assert.DoesNotContain(images.Images.Keys, static k => k.Image.Contains("rebuild", StringComparison.Ordinal));
+
+                Assert.Empty(Kinds(await DeployAsync(cluster)));
+                Assert.Equal(["rebuild-images"], Kinds(await DeployAsync(cluster, "--rebuild")));
+                await OperationCase.RunAsync(cluster, "certs renew");
+                Assert.Equal(updated, Deployed(cluster));
+
+                await DeployAsync(cluster, "--rollback");
+                Assert.Empty(Kinds(await DeployAsync(cluster)));
+                Assert.Equal(original, Deployed(cluster));
+            },
+            manifest
+        );
+
+    [Fact]
+    public void Different_builds_under_one_name_are_reported_and_a_rebuild_replaces_them() =>
+        Run(
+            static async (cluster, images) =>
+            {
+                await SetupAsync(cluster);
+                images.Images[("c", Etcd)] = new("linux/arm64", "0");
+                Assert.Contains($"different builds of {Etcd} (a, b; c)", (await DeployAsync(cluster)).Said, StringComparison.Ordinal);
+
+                await DeployAsync(cluster, "--rebuild");
+
+                Assert.Equal("1", images.Images[("c", Assert.Single(Deployed(cluster), ImageRevisions.Is))].Layers);
+            }
+        );
+
+    [Theory]
+    [InlineData("exec cat /dev/zero", "echo no space left >&2; exit 1", "no space left")]
+    [InlineData("echo part; echo connection lost >&2; exit 255", "cat; echo unexpected EOF >&2; exit 1", "connection lost")]
+    public async Task A_broken_copy_reports_the_side_that_failed_first(string source, string target, string cause)
+    {
+        DeployException failure = await Assert.ThrowsAsync<DeployException>(() =>
+            new LocalPrograms().PipeAsync(
+                new("sh", ["-c", source]),
+                new("sh", ["-c", target]),
+                static _ => { },
+                TestContext.Current.CancellationToken
+            )
+        );
+
+        Assert.Equal(cause, failure.Message);
+    }
+
+    private static void Run(Func<InMemoryCluster, InMemoryImages, Task> test, string manifest = InMemoryRun.Manifest) =>
+        VirtualTime.Run(async clock =>
+        {
+            using InMemoryCluster cluster = new(clock, "a", "b", "c");
+            InMemoryImages images = new(cluster);
+            cluster.Engines = new(images, InMemoryImages.Manager, cluster.Swarm.Nodes[0].ID);
+            cluster.Open(manifest).Dispose();
+            await test(cluster, images);
+        });
+
+    private static Func<string, string?> Failing(string pattern, string error) => call => Regex.IsMatch(call, pattern) ? error : null;
+
+    private static Task<CommandAnswer> SetupAsync(InMemoryCluster cluster) => cluster.RunAsync(SetupCommand.Definition, "--yes");
+
+    private static Task<DeployException> RefusesAsync(InMemoryCluster cluster, string words) =>
+        cluster.RefusesAsync(ExitCode.PreconditionMissing, words, SetupCommand.Definition, "--yes");
+
+    private static Task<CommandAnswer> DeployAsync(InMemoryCluster cluster, params string[] options) =>
+        cluster.RunAsync(DeployCommand.Definition, ["--yes", .. options]);
+
+    private static async Task UpAsync(InMemoryCluster cluster)
+    {
+        await SetupAsync(cluster);
+        await DeployAsync(cluster);
+    }
+
+    private static IEnumerable<string?> Kinds(CommandAnswer answer) =>
+        answer.Json.GetProperty("steps").EnumerateArray().Select(static s => s.GetProperty("kind").GetString());
+
+    private static string[] Deployed(InMemoryCluster cluster) =>
+        [.. cluster.Swarm.Services.Select(static s => s.Spec!.TaskTemplate!.ContainerSpec!.Image!.Split('@')[0]).Distinct().Order()];
+}

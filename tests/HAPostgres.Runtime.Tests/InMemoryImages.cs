@@ -1,0 +1,98 @@
+using System.Diagnostics;
+using HAPostgres.Resolving;
+using HAPostgres.Runtime.Swarm;
+using HAPostgres.Runtime.Workflows.Images;
+using HAPostgres.Testing;
+
+namespace HAPostgres.Runtime.Tests;
+
+/// <summary>Simulates ssh, docker and images/build.sh. The content of an image is the version of its only package.</summary>
+internal sealed class InMemoryImages(InMemoryCluster cluster) : ILocalPrograms
+{
+    public const string Local = "local";
+    public const string Manager = "ssh://ops@a:2222";
+
+    public Dictionary<(string Engine, string Image), StoredImage> Images { get; } = [];
+
+    /// <summary>The version that a build installs, by kind of image. The default is 1.</summary>
+    public Dictionary<string, string> Versions { get; } = [];
+
+    /// <summary>Each call as "engine: command line".</summary>
+    public List<string> Calls { get; } = [];
+
+    public List<string> Built { get; } = [];
+
+    /// <summary>The error of a call, or null.</summary>
+    public Func<string, string?> FailureOf { get; set; } = static _ => null;
+
+    /// <summary>The host that answers a connection to a host.</summary>
+    public Func<string, string> Route { get; set; } = static host => host;
+
+    public Task<string[]> RunAsync(ProcessStartInfo program, CancellationToken cancel)
+    {
+        (string engine, string[] line) = Parse(program);
+        switch (line)
+        {
+            case ["bash", ..]:
+                Build(engine, line);
+                break;
+            case ["docker", "tag", var from, var to]:
+                Images[(engine, to)] = Images[(engine, from)];
+                break;
+            case ["docker", "image", "rm", _, .. var names]:
+                Array.ForEach(names, n => Images.Remove((engine, n)));
+                break;
+            case ["docker", "push", _, var image]:
+                cluster.Swarm.Objects.Registry[image] = $"sha256:{Images[(engine, image)].Layers}";
+                break;
+        }
+        return Task.FromResult<string[]>(
+            line switch
+            {
+                ["docker", "info", ..] => [cluster.Swarm.Nodes.Single(n => n.Description!.Hostname == engine).ID],
+                ["docker", "image", "ls", ..] => [.. Images.Keys.Where(k => k.Engine == engine).Select(static k => k.Image)],
+                ["docker", "image", "inspect", _, _, .. var names] =>
+                [
+                    .. names.Select(n => Images[(engine, n)]).Select(static i => $"{i.Platform}|{i.Layers}"),
+                ],
+                ["docker", "run", .., var image, _] => [$"libssl\t{Images[(engine, image)].Layers}"],
+                _ => [],
+            }
+        );
+    }
+
+    public Task PipeAsync(ProcessStartInfo source, ProcessStartInfo target, Action<long> progress, CancellationToken cancel)
+    {
+        (string from, string[] save) = Parse(source);
+        string to = Parse(target).Engine;
+        foreach (string image in save[2..])
+            Images[(to, image)] = Images[(from, image)];
+        return Task.CompletedTask;
+    }
+
+    private void Build(string engine, string[] line)
+    {
+        ClusterTopology topology = RenderedManifest.Of(cluster.Manifest).Topology;
+        foreach (string kind in line.Intersect(["etcd", "patroni", "pgbouncer", "haproxy"]))
+        {
+            Built.Add(kind);
+            string name = ImageBuild.NameOf(topology, kind, Option("--tag") ?? OwnImages.DefaultTag(topology, kind));
+            Images[(engine, name)] = new(Option("--platform")!, Versions.GetValueOrDefault(kind, "1"));
+        }
+
+        string? Option(string name) => line.SkipWhile(w => w != name).ElementAtOrDefault(1);
+    }
+
+    private (string Engine, string[] Line) Parse(ProcessStartInfo program)
+    {
+        string[] line = [program.FileName, .. program.ArgumentList.Select(static w => w.Trim('\''))];
+        int end = Array.IndexOf(line, "--");
+        string engine =
+            end > 0
+                ? Route(cluster.Swarm.Nodes.FirstOrDefault(n => n.Status!.Addr == line[end + 1])?.Description!.Hostname ?? line[end + 1])
+            : program.Environment["DOCKER_HOST"] == Manager ? "a"
+            : Local;
+        Calls.Add($"{engine}: {string.Join(' ', line)}");
+        return FailureOf(Calls[^1]) is { } failure ? throw DeployException.Failed(failure) : (engine, end > 0 ? line[(end + 2)..] : line);
+    }
+}
