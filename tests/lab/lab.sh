@@ -436,8 +436,11 @@ env_() {
   echo "export HAPG_LAB_ADDRESSES='${addresses[*]}'"
 }
 
+# Not the image ID, which differs between the classic and the containerd image store.
+image_identity='{{.Created}} {{.RootFS.Layers}}'
+
 has_images() { # HOST IDS IMAGE...
-  [[ "$(on "$1" image inspect --format '{{.Id}}' "${@:3}" 2>/dev/null)" == "$2" ]]
+  [[ "$(on "$1" image inspect --format "$image_identity" "${@:3}" 2>/dev/null)" == "$2" ]]
 }
 
 load() {
@@ -445,7 +448,7 @@ load() {
   need_lab
   (($#)) || die "specify the images to load"
   eval "$("$build/engine.sh" up)"
-  ids=$(docker image inspect --format '{{.Id}}' "$@") || die "an image is missing on $DOCKER_HOST: $*. Run build/images.sh."
+  ids=$(docker image inspect --format "$image_identity" "$@") || die "an image is missing on $DOCKER_HOST: $*. Run build/images.sh."
   mapfile -t targets < <(for host in $(hosts); do
     pid_of "$host" >/dev/null && ! has_images "$host" "$ids" "$@" && echo "$host"
   done)
