@@ -139,8 +139,8 @@ internal static class HostProbe
                 $"Could not inspect host '{host}' (node {node.Hostname}): {result.Error}.",
                 IsConfined(result)
                     ? SELinuxRemedy
-                    : $"The inspection job runs {image} as root with the host's file system mounted. Run 'docker node ps {node.Hostname}' for "
-                        + "details."
+                    : $"The inspection job runs {image} as root with the host's file system mounted. Run 'docker node ps {node.Hostname}' "
+                        + "for details."
             );
 }
 
