@@ -13,7 +13,8 @@ internal static class Tool
         string program,
         IEnumerable<string> arguments,
         string? input = null,
-        IReadOnlyDictionary<string, string>? environment = null
+        IReadOnlyDictionary<string, string>? environment = null,
+        TimeSpan? timeout = null
     )
     {
         ProcessStartInfo start = new(program, arguments)
@@ -29,7 +30,7 @@ internal static class Tool
         {
             using Process process = Process.Start(start)!;
             using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
-            limit.CancelAfter(s_limit);
+            limit.CancelAfter(timeout ?? s_limit);
             Task<string> output = process.StandardOutput.ReadToEndAsync(limit.Token);
             Task<string> error = process.StandardError.ReadToEndAsync(limit.Token);
             await process.StandardInput.WriteAsync(input);
