@@ -20,6 +20,7 @@ public class TopologyGeneratorTests
         ".PgBouncer",
         ".HAProxy",
         ".Secrets",
+        ".ExtraCertificateNames",
     ];
 
     [Fact]

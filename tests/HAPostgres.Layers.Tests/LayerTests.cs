@@ -42,6 +42,7 @@ public class LayerTests
                 LayeredProject.Root,
                 "Output",
                 "Secrets",
+                "Ssh",
                 "Swarm",
                 "Cluster",
                 "Postgres",

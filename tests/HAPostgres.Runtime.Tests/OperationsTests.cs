@@ -5,7 +5,6 @@ using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Commands;
 using HAPostgres.Runtime.Patroni;
 using HAPostgres.Runtime.Planning;
-using HAPostgres.Runtime.Postgres;
 using HAPostgres.Runtime.Proxies;
 using HAPostgres.Runtime.Swarm;
 using HAPostgres.Runtime.Workflows.Drill;

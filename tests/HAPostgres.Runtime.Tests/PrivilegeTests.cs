@@ -1,4 +1,4 @@
-using HAPostgres.Runtime.Postgres;
+using HAPostgres.Runtime.Proxies;
 using HAPostgres.Testing;
 using Xunit;
 

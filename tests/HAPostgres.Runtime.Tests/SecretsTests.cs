@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using HAPostgres.Runtime.Output;
-using HAPostgres.Runtime.Postgres;
+using HAPostgres.Runtime.Proxies;
 using HAPostgres.Runtime.Secrets;
 using Xunit;
 

@@ -1,6 +1,6 @@
 using System.CommandLine;
 using HAPostgres.Runtime.Cli;
-using HAPostgres.Runtime.Postgres;
+using HAPostgres.Runtime.Proxies;
 
 namespace HAPostgres.Runtime.Commands;
 

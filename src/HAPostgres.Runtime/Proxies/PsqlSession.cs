@@ -1,11 +1,10 @@
 using System.ComponentModel;
 using System.Diagnostics;
 using HAPostgres.Runtime.Cluster;
-using HAPostgres.Runtime.Proxies;
 using HAPostgres.Runtime.Secrets;
 using HAPostgres.Runtime.Swarm;
 
-namespace HAPostgres.Runtime.Postgres;
+namespace HAPostgres.Runtime.Proxies;
 
 /// <summary>Runs the local psql against the leader or a replica, through any available proxy.</summary>
 internal static class PsqlSession
