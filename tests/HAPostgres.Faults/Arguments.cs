@@ -88,7 +88,9 @@ internal sealed record Arguments(IReadOnlyList<string> Faults, int Runs, int Ver
             return Wrong($"{HandWrittenOption} runs with PostgreSQL 17 only");
         bool duringRotation = args.Contains(DuringRotationOption);
         if (duringRotation && (handWritten || !faults.All(Running.HalfRotation.Allows)))
-            return Wrong($"{DuringRotationOption} cannot be combined with {HandWrittenOption}, or with a deploy, restart or rotation fault");
+            return Wrong(
+                $"{DuringRotationOption} cannot be combined with {HandWrittenOption}, or with a deploy, restart or rotation fault"
+            );
         if (duringRotation)
             known = [.. known.Where(Running.HalfRotation.Allows)];
         int? seed = numbers.TryGetValue("--random", out int given) ? given : null;
