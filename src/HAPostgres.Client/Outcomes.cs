@@ -222,7 +222,7 @@ internal sealed class Outcomes(HostsDataSource pool, TimeSpan maxWait, bool prep
     /// <summary>An application can give Entity Framework a connection to another database.</summary>
     private NpgsqlConnection? Template(NpgsqlConnection connection) => pool.Owns(connection) ? null : connection.Copy();
 
-    /// <summary>The statement must commit by itself, so the connection does not join an ambient transaction.</summary>
+    /// <summary>The statement must run in autocommit mode, so the connection does not join an ambient transaction.</summary>
     private async Task<NpgsqlConnection> OpenAsync(NpgsqlConnection? template, Retries retries, bool async, CancellationToken cancel)
     {
         using IDisposable unenlisted = Execution.WithoutAmbientTransaction();

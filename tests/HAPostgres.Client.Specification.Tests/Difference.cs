@@ -21,6 +21,7 @@ internal sealed record Difference(string Reason, string Error, params string[] M
         new(Buffering, "The underlying reader doesn't have as many fields as expected", "Intercept_query_to_suppress_execution"),
         new(
             Buffering,
+            // The expected failure of these specification tests.
             nameof(NotImplementedException),
             "Intercept_query_to_replace_result",
             "Intercept_query_with_explicitly_composed_app_interceptor",

@@ -55,7 +55,7 @@ internal sealed class EtcdMembership(CommandContext context)
         if (last is not null && _live is { } after)
         {
             IReadOnlyList<EtcdStep> left = await StepsAsync(after, deployed, remove, cancel);
-            // A running container joins by itself. The step stays, so that the numbers match the plan.
+            // A running container joins automatically. The step stays, so that the numbers match the plan.
             if (last.Kind is EtcdStepKind.Add or EtcdStepKind.AddVoter && HasJoined(after, last.Member))
                 return [new(EtcdStepKind.Start, last.Member), .. left];
             // A step does not copy the databases, so they are read after the last step of a series.

@@ -20,7 +20,7 @@ internal sealed class ClusterChecks(CommandContext context)
             ? Observation.NotYet<ClusterView>()
             : await context.Observer.LookAsync(cancel);
         bool follows = members.IsSeen(out ClusterView? view, out _) && view.IsStandby;
-        // One after the other: while several one-shot services start, a login on a small host takes longer than a pooler waits for it.
+        // The checks run sequentially. While several jobs start, a login on a small host can exceed the pooler's timeout.
         return
         [
             .. await GroupAsync("patroni", () => MembershipChecks.RunAsync(context, cancel), cancel),

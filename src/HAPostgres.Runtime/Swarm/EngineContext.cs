@@ -5,7 +5,7 @@ using HAPostgres.Runtime.Ssh;
 
 namespace HAPostgres.Runtime.Swarm;
 
-/// <summary>A Docker context that uses TLS or SSH, which the client library cannot open by itself.</summary>
+/// <summary>A Docker context that uses TLS or SSH, which the client library does not support.</summary>
 /// <param name="Host">"tcp://…" or "ssh://…".</param>
 /// <param name="Certificates">The directory of ca.pem, cert.pem and key.pem, or null for SSH.</param>
 internal sealed record EngineContext(string Host, string? Certificates)
