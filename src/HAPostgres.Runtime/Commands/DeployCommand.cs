@@ -94,20 +94,19 @@ internal static class DeployCommand
             ],
         };
 
-    public static DeployOptions Read(ParseResult parsed, Option<string[]> confirm) =>
-        parsed.GetValue(s_drop) && parsed.GetValue(s_rollback)
-            ? throw DeployException.BadUsage(
-                "--drop cannot be combined with --rollback, which does not change roles or databases.",
-                "Specify only one of these options."
-            )
-        : parsed.GetValue(s_rebuild) && parsed.GetValue(s_rollback)
-            ? throw DeployException.BadUsage(
-                "--rebuild cannot be combined with --rollback, which restores the previous images.",
-                "Specify only one of these options."
-            )
-        : parsed.GetValue(DeleteData) && !parsed.GetValue(RemoveMembers)
-            ? throw DeployException.BadUsage("--delete-data requires --remove-members.", "Add --remove-members, or omit --delete-data.")
-        : new()
+    public static DeployOptions Read(ParseResult parsed, Option<string[]> confirm)
+    {
+        Usage.RejectConflict(
+            parsed.GetValue(s_drop) && parsed.GetValue(s_rollback),
+            "--drop cannot be combined with --rollback, which does not change roles or databases."
+        );
+        Usage.RejectConflict(
+            parsed.GetValue(s_rebuild) && parsed.GetValue(s_rollback),
+            "--rebuild cannot be combined with --rollback, which restores the previous images."
+        );
+        if (parsed.GetValue(DeleteData) && !parsed.GetValue(RemoveMembers))
+            throw DeployException.BadUsage("--delete-data requires --remove-members.", "Add --remove-members, or omit --delete-data.");
+        return new()
         {
             RemoveMembers = parsed.GetValue(RemoveMembers),
             Data = new DataDeletion(parsed.GetValue(DeleteData), parsed.GetValue(confirm) ?? []),
@@ -115,6 +114,7 @@ internal static class DeployCommand
             Rollback = parsed.GetValue(s_rollback),
             Unchecked = parsed.GetValue(s_unchecked),
         };
+    }
 
     /// <summary>Deploys as part of another command, without a JSON document.</summary>
     /// <returns>The steps that were executed.</returns>
