@@ -25,7 +25,7 @@ internal sealed class StatusPage(InMemoryCluster cluster, IBrowser browser, Comm
             clock.KeepPace();
             await BrowseAsync(async browser =>
             {
-                StatusPage page = new(cluster, browser, context, Outside.FreePort());
+                StatusPage page = new(cluster, browser, context, TestPorts.Reserve());
                 await page.ServeAsync(() => look(page));
                 Assert.Empty(page.Complaints);
             });

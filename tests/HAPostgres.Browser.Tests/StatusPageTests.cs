@@ -41,7 +41,7 @@ public class StatusPageTests
         StatusPage.Open(static async status =>
         {
             // A second program: the first one's end would end the test.
-            int port = Testing.Outside.FreePort();
+            int port = TestPorts.Reserve();
             StatusPage other = status.At(port);
             IPage? page = null;
             await other.ServeAsync(async () => page = await other.VisitAsync());

@@ -1,5 +1,3 @@
-using System.Net;
-using System.Net.Sockets;
 using HAPostgres.Client;
 
 namespace HAPostgres.Build;
@@ -14,22 +12,13 @@ internal sealed class LocalPostgres : IDisposable
     {
         if (!OperatingSystem.IsWindows())
             File.SetUnixFileMode(_folder, (UnixFileMode)0b111_111_111);
-        using (Socket free = ClosedPort())
-            _server = new(_folder, ((IPEndPoint)free.LocalEndPoint!).Port);
+        _server = new(_folder, TestPorts.Reserve());
         _server.Make();
         _server.Sql("CREATE ROLE shop LOGIN");
         _server.Sql("CREATE DATABASE shop OWNER shop");
     }
 
     public int Port => _server.Port;
-
-    /// <summary>Reserves a loopback port that refuses connections.</summary>
-    public static Socket ClosedPort()
-    {
-        Socket socket = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
-        socket.Bind(new IPEndPoint(IPAddress.Loopback, 0));
-        return socket;
-    }
 
     /// <summary>Lists the given hosts first, and then this server under two names.</summary>
     public string ConnectionString(params string[] hosts) =>

@@ -25,7 +25,6 @@ public sealed class TemplateApplicationTests(PackedProjects packed) : IDisposabl
     public async Task All_requests_succeed_while_a_host_is_down_or_its_name_does_not_resolve(string npgsql)
     {
         Assert.Throws<SocketException>(static () => Dns.GetHostAddresses(s_unresolvable));
-        using Socket down = LocalPostgres.ClosedPort();
         string project = Create($"npgsql-{npgsql}");
         _folder.Write(
             $"{project}/Directory.Build.props",
@@ -33,7 +32,7 @@ public sealed class TemplateApplicationTests(PackedProjects packed) : IDisposabl
         );
         Build(project);
 
-        await ServeRequests(project, down.LocalEndPoint!.ToString()!);
+        await ServeRequests(project, $"127.0.0.1:{TestPorts.Reserve()}");
         await ServeRequests(project, $"{s_unresolvable}:{_postgres.Port}");
 
         Assert.Equal($"{2 * Requests}|{2 * Requests}", _postgres.Sql("SELECT count(*), count(DISTINCT text) FROM notes"));

@@ -15,7 +15,10 @@ namespace HAPostgres.Client;
 [Trait("Category", "Tools")]
 public sealed class LibraryTests(Servers servers) : IClassFixture<Servers>, IDisposable
 {
-    private readonly Relay[] _hosts = [.. Enumerable.Range(0, 3).Select(_ => new Relay { Leader = servers.LeadingServer.Port })];
+    private readonly Relay[] _hosts =
+    [
+        .. Enumerable.Range(0, 3).Select(_ => new Relay(TestPorts.Reserve()) { Leader = servers.LeadingServer.Port }),
+    ];
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 

@@ -28,11 +28,13 @@ internal enum Loss
 internal sealed class Relay : IDisposable
 {
     private readonly HashSet<TcpClient> _open = [];
-    private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
+    private readonly TcpListener _listener;
     private int _leader;
 
-    public Relay()
+    /// <param name="port">A reserved port if clients still connect after the relay is disposed.</param>
+    public Relay(int port = 0)
     {
+        _listener = new(IPAddress.Loopback, port);
         _listener.Start();
         Port = ((IPEndPoint)_listener.LocalEndpoint).Port;
         _ = AcceptAsync();

@@ -1,5 +1,3 @@
-using System.Net;
-using System.Net.Sockets;
 using Npgsql;
 
 namespace HAPostgres.Client;
@@ -14,7 +12,7 @@ public sealed class Servers : IDisposable
     {
         if (!OperatingSystem.IsWindows())
             File.SetUnixFileMode(_folder, (UnixFileMode)0b111_111_111);
-        (LeadingServer, _replica) = (new(_folder, FreePort()), new(_folder, FreePort()));
+        (LeadingServer, _replica) = (new(_folder, TestPorts.Reserve()), new(_folder, TestPorts.Reserve()));
         LeadingServer.Make();
         LeadingServer.Sql("CREATE ROLE shop LOGIN");
         LeadingServer.Sql("CREATE DATABASE shop OWNER shop");
@@ -102,13 +100,6 @@ public sealed class Servers : IDisposable
         _replica.Sql("ALTER SYSTEM SET primary_conninfo = ''");
         _replica.Sql("SELECT pg_reload_conf()");
         LeadingServer.Until("SELECT count(*) FROM pg_stat_replication", "0");
-    }
-
-    private static int FreePort()
-    {
-        using TcpListener listener = new(IPAddress.Loopback, 0);
-        listener.Start();
-        return ((IPEndPoint)listener.LocalEndpoint).Port;
     }
 
     public void Dispose()

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Net;
-using System.Net.Sockets;
 using System.Text.Json;
 using Xunit;
 
@@ -39,7 +38,7 @@ internal sealed class PrometheusServer : IAsyncDisposable
             "hosts",
             discovers ? "" : string.Concat(artifacts.Topology.Hosts.Select(h => $"{lab.AddressOf(h.Name)} {h.Name}\n"))
         );
-        int port = FreePort();
+        int port = TestPorts.Reserve();
         _client = new() { BaseAddress = new Uri($"http://127.0.0.1:{port}/api/v1/") };
         _process = Process.Start(
             new ProcessStartInfo(
@@ -86,12 +85,5 @@ internal sealed class PrometheusServer : IAsyncDisposable
         _process.Dispose();
         _client.Dispose();
         _folder.Delete(recursive: true);
-    }
-
-    private static int FreePort()
-    {
-        using TcpListener listener = new(IPAddress.Loopback, 0);
-        listener.Start();
-        return ((IPEndPoint)listener.LocalEndpoint).Port;
     }
 }

@@ -34,7 +34,7 @@ internal sealed class TlsEngine : IAsyncDisposable
     {
         string root = System.IO.Directory.CreateTempSubdirectory("hapostgres-engine-").FullName;
         string certificates = WriteCertificates(Path.Combine(root, "certificates"));
-        int port = FreePort();
+        int port = TestPorts.Reserve();
         Process process = Process.Start(
             new ProcessStartInfo("dockerd")
             {
@@ -134,12 +134,5 @@ internal sealed class TlsEngine : IAsyncDisposable
                 await Task.Delay(200);
             }
         }
-    }
-
-    private static int FreePort()
-    {
-        using TcpListener listener = new(IPAddress.Loopback, 0);
-        listener.Start();
-        return ((IPEndPoint)listener.LocalEndpoint).Port;
     }
 }

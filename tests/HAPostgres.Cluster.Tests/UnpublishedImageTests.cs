@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Net;
 using HAPostgres.Runtime.Swarm;
-using HAPostgres.Testing;
 using Xunit;
 
 namespace HAPostgres.Cluster;
@@ -25,7 +24,7 @@ public sealed class UnpublishedImageTests(EmptySwarm empty)
         ClusterTests.SkipUnlessWanted();
         await empty.Clear();
         using HttpListener mirror = new();
-        string address = $"http://{Lab.ThisMachine}:{Outside.FreePort()}/";
+        string address = $"http://{Lab.ThisMachine}:{TestPorts.Reserve()}/";
         mirror.Prefixes.Add(address);
         mirror.Start();
         _ = RecordAsync(mirror);

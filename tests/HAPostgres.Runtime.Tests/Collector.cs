@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Sockets;
 using System.Text;
 
 namespace HAPostgres.Runtime.Tests;
@@ -13,11 +12,7 @@ internal sealed class Collector : IDisposable
 
     public Collector()
     {
-        using (TcpListener free = new(IPAddress.Loopback, 0))
-        {
-            free.Start();
-            Address = $"http://127.0.0.1:{((IPEndPoint)free.LocalEndpoint).Port}/";
-        }
+        Address = $"http://127.0.0.1:{TestPorts.Reserve()}/";
         _listener.Prefixes.Add(Address);
         _listener.Start();
         _work = WorkAsync();

@@ -29,12 +29,7 @@ public sealed class EngineFailureTests : IDisposable
     [InlineData("https")]
     public async Task A_refused_address_is_an_engine_that_does_not_answer(string scheme)
     {
-        using TcpListener listener = new(IPAddress.Loopback, 0);
-        listener.Start();
-        int port = ((IPEndPoint)listener.LocalEndpoint).Port;
-        listener.Stop();
-
-        DeployException refused = await Refused($"{scheme}://127.0.0.1:{port}");
+        DeployException refused = await Refused($"{scheme}://127.0.0.1:{TestPorts.Reserve()}");
 
         Assert.Equal(ExitCode.EngineUnreachable, refused.ExitCode);
         Assert.Contains("Connection refused", refused.Message, StringComparison.Ordinal);

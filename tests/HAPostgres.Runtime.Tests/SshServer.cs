@@ -4,7 +4,6 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text;
 using HAPostgres.Runtime.Ssh;
-using HAPostgres.Testing;
 using Xunit;
 
 namespace HAPostgres.Runtime.Tests;
@@ -16,7 +15,7 @@ internal sealed class SshServer : IDisposable
 
     private readonly string _directory = Directory.CreateTempSubdirectory("hapg").FullName;
     private readonly Socket _engine = new(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
-    private readonly int _port = Outside.FreePort();
+    private readonly int _port = TestPorts.Reserve();
     private readonly Process _sshd;
     private int _connections;
 

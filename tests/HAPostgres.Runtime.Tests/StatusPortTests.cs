@@ -102,8 +102,7 @@ public sealed class StatusPortTests : IDisposable
         silent.Start();
         int port = ((IPEndPoint)silent.LocalEndpoint).Port;
         await AssertAsync(port, "within 1 s", TimeSpan.FromSeconds(1));
-        silent.Stop();
-        await AssertAsync(port, "refused");
+        await AssertAsync(TestPorts.Reserve(), "refused");
     }
 
     private async Task LookAsync(X509Certificate2 certificate, string response, string? reason)

@@ -111,7 +111,7 @@ public class StatusServerTests
             using InMemoryCluster cluster = await CommandRun.UpAsync(clock);
             using CommandContext context = cluster.Open(cluster.Manifest);
             using CancellationTokenSource ctrlC = new();
-            int port = Outside.FreePort();
+            int port = TestPorts.Reserve();
             Task<ExitCode> served = ServeCommand.RunAsync(context, port, ctrlC.Token);
             await clock.PassAsync(TimeSpan.FromSeconds(20));
             Assert.False(served.IsCompleted);
@@ -146,7 +146,7 @@ public class StatusServerTests
         using CommandContext context = Example.NewContext(Example.NewSwarm());
         using CancellationTokenSource end = new();
         StatusFeed feed = new(context);
-        using StatusServer server = new(new LivePage(feed), Silent, Outside.FreePort());
+        using StatusServer server = new(new LivePage(feed), Silent, TestPorts.Reserve());
         Task serving = server.RunAsync(end.Token);
         using HttpClient http = new() { BaseAddress = new Uri(server.Address) };
         await ask(http, feed);

@@ -14,14 +14,6 @@ internal static class Outside
     // Tests block a thread of the pool each, and of those there are at first as many as processors: none would be left for the answers.
     static Outside() => ThreadPool.SetMinThreads(16, 16);
 
-    /// <summary>A port of the loopback interface that nothing listens on.</summary>
-    public static int FreePort()
-    {
-        using TcpListener listener = new(IPAddress.Loopback, 0);
-        listener.Start();
-        return ((IPEndPoint)listener.LocalEndpoint).Port;
-    }
-
     /// <summary>
     /// Waits until a connection of its own has been refused, and with it those that were begun before, and the thread pool has taken
     /// up what they led to.

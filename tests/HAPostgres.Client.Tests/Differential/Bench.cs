@@ -74,7 +74,13 @@ public sealed class Bench : IDisposable
         bool Loses(string sent) => fault.LosesResponse?.Invoke(sent) == true && Interlocked.Exchange(ref lost, 1) == 0;
         Relay[] hosts =
         [
-            .. Enumerable.Range(0, HostCount).Select(_ => new Relay { Leader = _servers.LeadingServer.Port, LosesResponse = Loses }),
+            .. Enumerable
+                .Range(0, HostCount)
+                .Select(i => new Relay(i == fault.Down ? TestPorts.Reserve() : 0)
+                {
+                    Leader = _servers.LeadingServer.Port,
+                    LosesResponse = Loses,
+                }),
         ];
         if (fault.Down is { } down)
             hosts[down].Dispose();

@@ -17,7 +17,7 @@ public abstract class StoreTests : IDisposable
     protected StoreTests(Servers servers)
     {
         _servers = servers;
-        Hosts = [.. Enumerable.Range(0, 3).Select(_ => new Relay { Leader = LeaderPort, LosesResponse = Loses })];
+        Hosts = [.. Enumerable.Range(0, 3).Select(_ => new Relay(TestPorts.Reserve()) { Leader = LeaderPort, LosesResponse = Loses })];
         Database = Connect();
         using Store store = new(new DbContextOptionsBuilder().UseNpgsql(Direct("shop")).OneOfMany().Options);
         store.Database.ExecuteSqlRaw("DROP SCHEMA public CASCADE; CREATE SCHEMA public; " + store.Database.GenerateCreateScript());
