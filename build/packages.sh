@@ -30,6 +30,21 @@ forbid_services() {
   trap 'rm -f /usr/sbin/policy-rc.d' EXIT
 }
 
+# The package also enables its service for the next boot, and these services listen on all addresses.
+disable_service() { # PACKAGE
+  local service unit
+  case $1 in
+    openssh-server) service=ssh ;;
+    docker-registry | prometheus) service=$1 ;;
+    *) return 0 ;;
+  esac
+  [[ ! -x /etc/init.d/$service ]] || update-rc.d "$service" disable
+  command -v systemctl >/dev/null || return 0
+  for unit in "$service.service" "$service.socket"; do
+    if systemctl --quiet is-enabled "$unit" 2>/dev/null; then systemctl --quiet disable "$unit"; fi
+  done
+}
+
 # The lock is ours as well as dpkg's: apt-get update fails at once, instead of waiting, when another one runs.
 install() {
   local log names=("$@")
@@ -63,3 +78,6 @@ mapfile -t names < <(missing "${names[@]}")
 echo "Installing Debian packages: ${names[*]} ($why)." >&2
 forbid_services
 install "${names[@]}"
+for name in "${names[@]}"; do
+  disable_service "$name"
+done
