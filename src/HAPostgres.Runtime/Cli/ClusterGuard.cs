@@ -129,7 +129,7 @@ internal static class ClusterGuard
                 _ => false,
             };
             if (!allowed)
-                throw DeployException.Failed($"'{request.Command}' cannot run: {unfinished}. Nothing was changed.", unfinished.Remedy);
+                throw unfinished.Rejection(request.Command);
         }
         return all.Any(static o => Conflicts.IsOffline(o.Kind));
     }

@@ -53,6 +53,9 @@ internal sealed record UnfinishedOperation(
     public static async Task<UnfinishedOperation?> FindAsync(CommandContext context, OperationKind kind, CancellationToken cancel) =>
         (await ReadAsync(context, cancel)).FirstOrDefault(o => o.Kind == kind);
 
+    public DeployException Rejection(string command) =>
+        DeployException.Failed($"'{command}' cannot run: {this}. Nothing was changed.", Remedy);
+
     /// <summary>A clause without a final period.</summary>
     public override string ToString() =>
         string.Create(

@@ -37,9 +37,13 @@ internal static class UpCommand
                         $"--restore {restore} does not match the cluster name. Nothing was changed.",
                         $"Use --restore {context.Topology.Name}."
                     );
+                IReadOnlyList<UnfinishedOperation> unfinished = await UnfinishedOperation.ReadAsync(context, cancel);
                 // If the restore of a previous 'up --restore' is unfinished, the cluster is already deployed.
-                if (await UnfinishedOperation.FindAsync(context, OperationKind.Restore, cancel) is null)
+                if (unfinished.All(static o => o.Kind != OperationKind.Restore))
                 {
+                    // With --restore, the guard has checked only the conflicts of a restore.
+                    if (unfinished.LastOrDefault(static o => !Conflicts.Allows(o.Kind, OperationKind.Deploy)) is { } conflict)
+                        throw conflict.Rejection("up");
                     await ClusterSetup.RunAsync(context, parsed.GetValue(SetupCommand.TakeData) ?? [], cancel);
                     await DeployCommand.RunAsync(context, DeployCommand.Read(parsed, s_confirm), cancel);
                 }

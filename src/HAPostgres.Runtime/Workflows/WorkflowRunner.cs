@@ -161,6 +161,20 @@ internal sealed class WorkflowRunner(CommandContext context)
             Report.Warn("unfinished", $"{record}. {record.Remedy}");
     }
 
-    private Task RecordAsync(OperationKind kind, UnfinishedOperation[] record, CancellationToken cancel) =>
-        UnfinishedOperation.Journal(context).ChangeAsync(all => [.. all.Where(o => !Conflicts.Replaces(o.Kind, kind)), .. record], cancel);
+    private Task RecordAsync(OperationKind kind, UnfinishedOperation[] record, CancellationToken cancel)
+    {
+        return UnfinishedOperation.Journal(context).ChangeAsync(all => [.. all.Where(Keep), .. record], cancel);
+
+        bool Keep(UnfinishedOperation other)
+        {
+            if (!Conflicts.Replaces(other.Kind, kind))
+                return true;
+            if (other.Kind != OperationKind.Restart || kind == OperationKind.Restart)
+                return false;
+            // An operation without steps does not replace a restart. One with steps may not restart the remaining members.
+            bool kept = record.Length == 0;
+            Report.Warn("unfinished", $"{other}. {(kept ? other.Remedy : "This operation replaces it. Repeat the restart if necessary.")}");
+            return kept;
+        }
+    }
 }
