@@ -138,6 +138,16 @@ public sealed class HostScriptTests : IDisposable
         Assert.False(Directory.Exists(Member));
     }
 
+    [Fact]
+    public async Task The_probe_reports_the_platform_of_an_image()
+    {
+        const string Engine = """socket=s HAPG_IMAGES=etcd:1; curl() { printf '{"Architecture":"arm64","Os":"linux"}\n200'; }; """;
+
+        (_, string output) = await Run("probe-host.sh", prelude: Engine);
+
+        Assert.Contains("image|etcd:1|200\nplatform|etcd:1|linux/arm64\n", output, StringComparison.Ordinal);
+    }
+
     private Task<(int Code, string Output)> Prepare(string recognized = "") => Run("prepare-host.sh", recognized: recognized);
 
     private async Task<string> Probe() =>
@@ -147,12 +157,13 @@ public sealed class HostScriptTests : IDisposable
         string script,
         string cluster = "orders",
         string recognized = "",
-        string directories = Directories
+        string directories = Directories,
+        string prelude = ""
     )
     {
         ProcessStartInfo start = new(
             "bash",
-            ["-c", SwarmJobScripts.Read(script).Replace(HostProbe.HostRoot, _host, StringComparison.Ordinal)]
+            ["-c", prelude + SwarmJobScripts.Read(script).Replace(HostProbe.HostRoot, _host, StringComparison.Ordinal)]
         )
         {
             RedirectStandardOutput = true,

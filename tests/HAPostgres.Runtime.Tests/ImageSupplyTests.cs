@@ -1,5 +1,4 @@
 using System.Text.RegularExpressions;
-using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Commands;
 using HAPostgres.Runtime.Swarm;
 using HAPostgres.Testing;
@@ -13,6 +12,8 @@ public class ImageSupplyTests
     private const string Registry = $$"""{ {{Cluster}}, "images": { "registry": "registry.example:5000" } }""";
 
     private static string Etcd => RenderedManifest.Of(InMemoryRun.Manifest).Topology.Etcd.Image;
+
+    internal static string PatroniImage => RenderedManifest.Of(InMemoryRun.Manifest).Topology.Patroni.Image;
 
     [Fact]
     public void A_new_cluster_gets_images_for_its_platform_and_later_deployments_contact_no_host() =>
@@ -108,20 +109,6 @@ public class ImageSupplyTests
             }
         );
 
-    [Fact]
-    public void Mixed_platforms_and_an_image_for_another_platform_are_rejected() =>
-        Run(
-            static async (cluster, images) =>
-            {
-                cluster.Swarm.Nodes[2].Description!.Platform!.Architecture = "x86_64";
-                await RefusesAsync(cluster, "linux/arm64 on a, b; linux/amd64 on c");
-
-                images.Images[("b", Etcd)] = new("linux/amd64", "1");
-                await RefusesAsync(cluster, "on b is for linux/amd64, but the host is linux/arm64");
-                Assert.Empty(images.Built);
-            }
-        );
-
     [Theory]
     [InlineData("custom")]
     [InlineData("0123456789ab")]
@@ -169,6 +156,23 @@ public class ImageSupplyTests
             }
         );
 
+    [Fact]
+    public void A_dry_run_lists_all_steps_for_a_new_host_without_images() =>
+        Run(
+            static async (cluster, images) =>
+            {
+                await UpAsync(cluster);
+                cluster.Open(InMemoryRun.Five).Dispose();
+                cluster.Swarm.FailureOf = (_, node) =>
+                    images.Images.ContainsKey((node.Description!.Hostname!, PatroniImage)) ? null : "No such image";
+
+                CommandAnswer preview = await DeployAsync(cluster, "--dry-run");
+
+                Assert.Contains("assumes that it is empty", preview.Said, StringComparison.Ordinal);
+                Assert.Equal(Kinds(preview), Kinds(await DeployAsync(cluster)));
+            }
+        );
+
     [Theory]
     [InlineData(InMemoryRun.Manifest)]
     [InlineData(Registry)]
@@ -197,21 +201,6 @@ public class ImageSupplyTests
             manifest
         );
 
-    [Fact]
-    public void Different_builds_under_one_name_are_reported_and_a_rebuild_replaces_them() =>
-        Run(
-            static async (cluster, images) =>
-            {
-                await SetupAsync(cluster);
-                images.Images[("c", Etcd)] = new("linux/arm64", "0");
-                Assert.Contains($"different builds of {Etcd} (a, b; c)", (await DeployAsync(cluster)).Said, StringComparison.Ordinal);
-
-                await DeployAsync(cluster, "--rebuild");
-
-                Assert.Equal("1", images.Images[("c", Assert.Single(Deployed(cluster), ImageRevisions.Is))].Layers);
-            }
-        );
-
     [Theory]
     [InlineData("exec cat /dev/zero", "echo no space left >&2; exit 1", "no space left")]
     [InlineData("echo part; echo connection lost >&2; exit 255", "cat; echo unexpected EOF >&2; exit 1", "connection lost")]
@@ -229,27 +218,27 @@ public class ImageSupplyTests
         Assert.Equal(cause, failure.Message);
     }
 
-    private static void Run(Func<InMemoryCluster, InMemoryImages, Task> test, string manifest = InMemoryRun.Manifest) =>
+    internal static void Run(Func<InMemoryCluster, InMemoryImages, Task> test, string manifest = InMemoryRun.Manifest) =>
         VirtualTime.Run(async clock =>
         {
-            using InMemoryCluster cluster = new(clock, "a", "b", "c");
+            using InMemoryCluster cluster = new(clock, "a", "b", "c", "d", "e");
             InMemoryImages images = new(cluster);
             cluster.Engines = new(images, InMemoryImages.Manager, cluster.Swarm.Nodes[0].ID);
             cluster.Open(manifest).Dispose();
             await test(cluster, images);
         });
 
-    private static Func<string, string?> Failing(string pattern, string error) => call => Regex.IsMatch(call, pattern) ? error : null;
+    internal static Func<string, string?> Failing(string pattern, string error) => call => Regex.IsMatch(call, pattern) ? error : null;
 
-    private static Task<CommandAnswer> SetupAsync(InMemoryCluster cluster) => cluster.RunAsync(SetupCommand.Definition, "--yes");
+    internal static Task<CommandAnswer> SetupAsync(InMemoryCluster cluster) => cluster.RunAsync(SetupCommand.Definition, "--yes");
 
-    private static Task<DeployException> RefusesAsync(InMemoryCluster cluster, string words) =>
+    internal static Task<DeployException> RefusesAsync(InMemoryCluster cluster, string words) =>
         cluster.RefusesAsync(ExitCode.PreconditionMissing, words, SetupCommand.Definition, "--yes");
 
-    private static Task<CommandAnswer> DeployAsync(InMemoryCluster cluster, params string[] options) =>
+    internal static Task<CommandAnswer> DeployAsync(InMemoryCluster cluster, params string[] options) =>
         cluster.RunAsync(DeployCommand.Definition, ["--yes", .. options]);
 
-    private static async Task UpAsync(InMemoryCluster cluster)
+    internal static async Task UpAsync(InMemoryCluster cluster)
     {
         await SetupAsync(cluster);
         await DeployAsync(cluster);
@@ -258,6 +247,6 @@ public class ImageSupplyTests
     private static IEnumerable<string?> Kinds(CommandAnswer answer) =>
         answer.Json.GetProperty("steps").EnumerateArray().Select(static s => s.GetProperty("kind").GetString());
 
-    private static string[] Deployed(InMemoryCluster cluster) =>
+    internal static string[] Deployed(InMemoryCluster cluster) =>
         [.. cluster.Swarm.Services.Select(static s => s.Spec!.TaskTemplate!.ContainerSpec!.Image!.Split('@')[0]).Distinct().Order()];
 }

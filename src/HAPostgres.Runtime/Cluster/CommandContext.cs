@@ -33,6 +33,9 @@ internal sealed record CommandContext(
     /// <summary>Null if this context does not build or copy images, as in the status service.</summary>
     public ImageEngines? Engines { get; init; }
 
+    /// <summary>In a dry run, the images that the real run would have distributed by now.</summary>
+    public IReadOnlyList<string> PlannedImages { get; set; } = [];
+
     public SwarmJobRunner Jobs { get; private init; } = new(Swarm, Topology.Name);
 
     /// <summary>

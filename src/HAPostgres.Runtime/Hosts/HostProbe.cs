@@ -1,5 +1,6 @@
 using System.Globalization;
 using Docker.DotNet.Models;
+using HAPostgres.Resolving;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Swarm;
 
@@ -31,15 +32,42 @@ internal static class HostProbe
         CancellationToken cancel
     )
     {
-        HostState[] states = await Task.WhenAll(
-            hosts.Select(h => RunAsync(context.Jobs, context.Topology, context.Topology.Name, h.Key, h.Value, cancel))
-        );
+        HostState[] states = await Task.WhenAll(hosts.Select(h => WithPlannedImagesAsync(context, h.Key, h.Value, cancel)));
         Dictionary<string, HostState> byHost = hosts.Keys.Zip(states).ToDictionary(static p => p.First, static p => p.Second);
         if (byHost.Where(static s => !s.Value.EngineReached).Select(static s => s.Key).ToList() is { Count: > 0 } skipped)
             context.Report.Warn(string.Join(", ", skipped), "no Docker socket at /run/docker.sock, so images and volumes were not checked");
         if (byHost.Where(static s => s.Value.Confined).Select(static s => s.Key).ToList() is { Count: > 0 } confined)
             context.Report.Warn(string.Join(", ", confined), $"SELinux confines containers. {SELinuxRemedy}");
         return byHost;
+    }
+
+    private static async Task<HostState> WithPlannedImagesAsync(
+        CommandContext context,
+        string host,
+        SwarmNode node,
+        CancellationToken cancel
+    )
+    {
+        ClusterTopology topology = context.Topology;
+        HostState state;
+        try
+        {
+            state = await RunAsync(context.Jobs, topology, topology.Name, host, node, cancel);
+        }
+        catch (DeployException e)
+            when (ImageCheck.IsMissing(e)
+                && context.PlannedImages.Contains(topology.Patroni.Image)
+                && NodeLabels.Missing(topology, host, node).Count > 0
+            )
+        {
+            context.Report.Warn(host, "this new host cannot be inspected until it has the images, so the dry run assumes that it is empty");
+            var directories = HostNeeds
+                .Directories(topology, host)
+                .Select(static d => new DirectoryState(d.Path, "missing", "", "", "", ""));
+            state = new(true, HostNeeds.Images(topology, host), [], [.. directories], []);
+        }
+        // A host must still pull an image that is pushed to a registry.
+        return state with { MissingImages = [.. state.MissingImages.Except(context.PlannedImages.Where(OwnImages.IsLocal))] };
     }
 
     public static async Task<HostState> RunAsync(
@@ -118,6 +146,7 @@ internal static class HostProbe
         )
         {
             Confined = IsConfined(result),
+            Platforms = [.. rows.Where(static r => r is ["platform", _, _]).Select(static r => (r[1], r[2]))],
         };
     }
 
@@ -157,6 +186,8 @@ internal sealed record HostState(
 {
     /// <summary>Whether Docker runs containers in a restricted SELinux domain.</summary>
     public bool Confined { get; init; }
+
+    public IReadOnlyList<(string Image, string Platform)> Platforms { get; init; } = [];
 }
 
 /// <param name="Content">"missing", "file" (no directory at all), "empty", "used" or "postgres" (a database cluster).</param>

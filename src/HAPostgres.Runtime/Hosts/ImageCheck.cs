@@ -1,8 +1,9 @@
 using HAPostgres.Resolving;
+using HAPostgres.Runtime.Swarm;
 
 namespace HAPostgres.Runtime.Hosts;
 
-/// <summary>Says which image is missing where.</summary>
+/// <summary>Reports images that are missing on a host or cannot run there.</summary>
 internal static class ImageCheck
 {
     private const string Prefix = "Images are missing and cannot be pulled";
@@ -22,6 +23,35 @@ internal static class ImageCheck
                 + "each host: docker save IMAGE | ssh HOST docker load."
                 + (missing.Select(static m => m.Image).FirstOrDefault(OwnImages.IsLocal) is { } local ? LocalNames(local) : "")
         );
+    }
+
+    public static void CheckPlatforms(IReadOnlyDictionary<string, SwarmNode> hosts, IReadOnlyDictionary<string, HostState> states) =>
+        CheckPlatforms(states.SelectMany(s => s.Value.Platforms.Select(i => (hosts[s.Key], i.Image, i.Platform))));
+
+    /// <exception cref="DeployException">An image was built for another platform than its node.</exception>
+    public static void CheckPlatforms(IEnumerable<(SwarmNode Node, string Image, string Platform)> images)
+    {
+        string[] wrong =
+        [
+            .. images
+                .Where(static i => i.Platform != i.Node.Platform)
+                .Select(static i => $"{i.Image} on {i.Node.Hostname} is for {i.Platform}, but the host is {i.Node.Platform}"),
+        ];
+        if (wrong.Length > 0)
+            throw DeployException.PreconditionMissing(
+                $"{string.Join("; ", wrong)}. No service was changed.",
+                "Remove the image from the host with 'docker image rm', then run the command again."
+            );
+    }
+
+    /// <exception cref="DeployException">The failure of a job shows that its image was built for another architecture.</exception>
+    public static void CheckExecutable(string image, string failure)
+    {
+        if (failure.Contains("exec format error", StringComparison.Ordinal))
+            throw DeployException.PreconditionMissing(
+                $"Image {image} was built for a different architecture than its host: {failure}. No service was changed.",
+                "Build it for the hosts' platform, for example with 'images/build.sh --platform linux/arm64', and distribute it again."
+            );
     }
 
     private static string LocalNames(string image) =>

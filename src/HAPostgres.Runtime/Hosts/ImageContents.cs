@@ -51,11 +51,7 @@ internal sealed record ImageContents(IReadOnlyList<string> Lacks, IReadOnlyList<
                     );
                 return seen.Lacks.Count == 0 ? null : $"Image {image} is missing {string.Join(", ", seen.Lacks)}";
             }
-            if (why.Contains("exec format error", StringComparison.Ordinal))
-                throw DeployException.PreconditionMissing(
-                    $"Image {image} was built for a different architecture than its host: {why}. No service was changed.",
-                    "Build it for the hosts' platform, for example with 'images/build.sh --platform linux/arm64', and distribute it again."
-                );
+            ImageCheck.CheckExecutable(image, why);
             context.Report.Warn("images", $"could not check the contents of {image}: {why}");
             return null;
         }

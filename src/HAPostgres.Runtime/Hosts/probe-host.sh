@@ -6,8 +6,9 @@ echo "socket=$socket"
 if grep -qsaE ':(container|svirt_lxc_net)_t:' /proc/self/attr/current; then echo "selinux=confined"; fi
 for image in $HAPG_IMAGES; do
   [ -n "$socket" ] || break
-  code=$(curl -s -o /dev/null -w '%{http_code}' --max-time 20 --unix-socket "$socket" "http://docker/images/$image/json")
-  echo "image|$image|$code"
+  answer=$(curl -s -w '%{http_code}' --max-time 20 --unix-socket "$socket" "http://docker/images/$image/json")
+  echo "image|$image|${answer: -3}"
+  if [[ $answer =~ \"Architecture\":\"(amd64|arm64)\" ]]; then echo "platform|$image|linux/${BASH_REMATCH[1]}"; fi
 done
 for volume in $HAPG_VOLUMES; do
   [ -n "$socket" ] || break

@@ -26,9 +26,11 @@ internal static class NewImages
     {
         if (!Changes(plan).Any())
             return plan;
-        if (!(await Observation.OfAsync(() => MissingAsync(context, cancel), cancel)).IsSeen(out var hosts, out string? reason))
+        if (!(await Observation.OfAsync(() => ProbeAsync(context, cancel), cancel)).IsSeen(out var hosts, out string? reason))
             return plan with { Unseen = [.. plan.Unseen, $"the images on the hosts: {reason}"] };
-        IEnumerable<string> pulls = hosts.SelectMany(static h => h.Images.Select(image => ImagePull.Describe(image, h.Node.Hostname)));
+        IEnumerable<string> pulls = hosts.SelectMany(static h =>
+            h.State.MissingImages.Select(image => ImagePull.Describe(image, h.Node.Hostname))
+        );
         return plan with { Notes = [.. plan.Notes, .. pulls, .. await UpdatesAsync(context, plan, hosts, cancel)] };
     }
 
@@ -51,11 +53,10 @@ internal static class NewImages
         );
 
     /// <summary>For each the versions that run and those that will. No host pulls an image for it.</summary>
-    /// <param name="missing">The hosts that lack some.</param>
     private static async Task<IReadOnlyList<string>> UpdatesAsync(
         CommandContext context,
         Plan plan,
-        IReadOnlyList<(SwarmNode Node, IReadOnlyList<string> Images)> missing,
+        IReadOnlyList<(SwarmNode Node, HostState State)> probed,
         CancellationToken cancel
     )
     {
@@ -65,7 +66,7 @@ internal static class NewImages
 
         async Task<string> DescribeAsync(ServiceKind kind, string image, string? running)
         {
-            var having = hosts.Where(h => !missing.Any(m => m.Node.Id == h.Value.Id && m.Images.Contains(image)));
+            var having = hosts.Where(h => !probed.Any(m => m.Node.Id == h.Value.Id && m.State.MissingImages.Contains(image)));
             var next = await ImageContents.ReadAsync(context, kind, image, ImageContents.NodeFor(context.Topology, image, having), cancel);
             if (!next.IsSeen(out ImageContents? coming, out string? reason))
                 return $"could not read the component versions of {image}: {reason}";
@@ -94,27 +95,22 @@ internal static class NewImages
     /// <summary>Brings them to the hosts that lack them. Where that cannot be read, each host pulls its own when its task starts.</summary>
     private static async Task BringAsync(CommandContext context, CancellationToken cancel)
     {
-        var missing = await Observation.OfAsync(() => MissingAsync(context, cancel), cancel);
-        if (missing.IsSeen(out var hosts, out string? reason))
-            await ImagePull.RunAsync(context, hosts, cancel);
-        else
-            context.Report.Warn("images", $"could not check the hosts for missing images, so each host will pull them on demand: {reason}");
+        if ((await Observation.OfAsync(() => ProbeAsync(context, cancel), cancel)).IsSeen(out var hosts, out string? reason))
+        {
+            ImageCheck.CheckPlatforms(hosts.SelectMany(static h => h.State.Platforms.Select(i => (h.Node, i.Image, i.Platform))));
+            await ImagePull.RunAsync(context, hosts.Select(static h => (h.Node, h.State.MissingImages)), cancel);
+            return;
+        }
+        ImageCheck.CheckExecutable(context.Topology.Patroni.Image, reason);
+        context.Report.Warn("images", $"could not check the hosts for missing images, so each host will pull them on demand: {reason}");
     }
 
-    private static async Task<IReadOnlyList<(SwarmNode Node, IReadOnlyList<string> Images)>> MissingAsync(
-        CommandContext context,
-        CancellationToken cancel
-    )
+    private static async Task<IReadOnlyList<(SwarmNode Node, HostState State)>> ProbeAsync(CommandContext context, CancellationToken cancel)
     {
         Dictionary<string, SwarmNode> hosts = NodeLabels
             .HostsOf(context.Topology, await context.Swarm.NodesAsync(cancel))
             .Where(static h => h.Value.Ready)
             .ToDictionary();
-        return
-        [
-            .. (await HostProbe.AllAsync(context, hosts, cancel))
-                .Where(static s => s.Value.MissingImages.Count > 0)
-                .Select(s => (hosts[s.Key], s.Value.MissingImages)),
-        ];
+        return [.. (await HostProbe.AllAsync(context, hosts, cancel)).Select(s => (hosts[s.Key], s.Value))];
     }
 }

@@ -135,6 +135,7 @@ internal static class Preconditions
         ClusterTopology topology = context.Topology;
         IReadOnlyDictionary<string, SwarmNode> hosts = NodeLabels.HostsOf(topology, nodes);
         IReadOnlyDictionary<string, HostState> states = await HostProbe.AllAsync(context, hosts, cancel);
+        ImageCheck.CheckPlatforms(hosts, states);
         LeftoverData.Check(topology, states, deployed: deployed.Count > 0);
         DirectoryOwnership.CheckMarks(topology, states);
         List<(string, string)> images = [.. states.SelectMany(s => s.Value.MissingImages.Select(i => (i, hosts[s.Key].Hostname)))];

@@ -27,6 +27,14 @@ internal sealed record HostImages(
                     + $"the host key with 'ssh -J USER@MANAGER USER@{Node.Address} docker info'. Then run the command again."
             );
 
+    public HostImages Without(string image) =>
+        this with
+        {
+            Stored = Stored.Where(s => s.Key != image).ToDictionary(),
+            Present = [.. Present.Except([image])],
+            Missing = [.. Missing, image],
+        };
+
     public static Task<HostImages[]> ReadAsync(
         CommandContext context,
         ImageEngines engines,

@@ -1,9 +1,9 @@
-using HAPostgres.Runtime.Output;
+using HAPostgres.Resolving;
 using HAPostgres.Runtime.Swarm;
 
 namespace HAPostgres.Runtime.Workflows.Images;
 
-/// <summary>Checks that one image can serve all hosts, and that the images on the hosts match them and each other.</summary>
+/// <summary>Checks that one image can serve all hosts, and that the images on the hosts match each other.</summary>
 internal static class ImageConsistency
 {
     /// <exception cref="DeployException">The nodes have different platforms.</exception>
@@ -19,34 +19,49 @@ internal static class ImageConsistency
             );
     }
 
-    public static void CheckPlatforms(IEnumerable<HostImages> hosts)
+    /// <summary>A cluster that already runs on several platforms, with images that its operator supplies, can keep them.</summary>
+    public static void CheckNodes(IReadOnlyList<SwarmNode> nodes, Func<SwarmNode, bool> isDeployed)
     {
-        string[] wrong =
-        [
-            .. from host in hosts
-            from image in host.Stored
-            where image.Value.Platform != host.Node.Platform
-            select $"{image.Key} on {host.Node.Hostname} is for {image.Value.Platform}, but the host is {host.Node.Platform}",
-        ];
-        if (wrong.Length > 0)
-            throw DeployException.PreconditionMissing(
-                $"{string.Join("; ", wrong)}. No service was changed.",
-                "Remove the image from the host with 'docker image rm', then run the command again."
-            );
+        if (nodes.GroupBy(static n => n.Platform).Any(platform => !platform.Any(isDeployed)))
+            _ = PlatformOf(nodes);
     }
 
-    /// <summary>This is only a warning, because each host of an existing cluster may have built its own images.</summary>
-    public static void WarnOfDifferences(Reporter report, IReadOnlyList<HostImages> hosts)
+    /// <summary>Chooses one set of packages for an image, preferably the one in use. A build that is in use is never replaced.</summary>
+    /// <returns>The hosts, with the image marked as missing on those that have other packages.</returns>
+    /// <exception cref="DeployException">The difference cannot be repaired by a copy.</exception>
+    public static async Task<HostImages[]> ReconcileAsync(
+        HostImages[] hosts,
+        string image,
+        Func<HostImages, string, bool> runs,
+        CancellationToken cancel
+    )
     {
-        foreach (string image in hosts.SelectMany(static h => h.Stored.Keys).Distinct())
-        {
-            var builds = hosts.Where(h => h.Stored.ContainsKey(image)).ToLookup(h => h.Stored[image].Layers, static h => h.Node.Hostname);
-            if (builds.Count > 1)
-                report.Warn(
-                    "images",
-                    $"the hosts have different builds of {image} ({string.Join("; ", builds.Select(static b => string.Join(", ", b)))}). "
-                        + "Run 'deploy --rebuild' to give them the same packages."
-                );
-        }
+        HostImages[] holders = [.. hosts.Where(h => h.Stored.ContainsKey(NameOn(h)))];
+        if (holders.DistinctBy(h => h.Stored[NameOn(h)]).Count() < 2)
+            return hosts;
+        string[][] packages = await Task.WhenAll(
+            holders.Select(h => h.Engine().PackagesAsync(NameOn(h), h.Node.Platform, pull: false, cancel))
+        );
+        IGrouping<string, HostImages>[] builds =
+        [
+            .. holders
+                .Zip(packages)
+                .GroupBy(static p => string.Join('\n', p.Second), static p => p.First)
+                .OrderByDescending(b => (b.Any(InUse), b.Count())),
+        ];
+        HostImages[] others = [.. builds.Skip(1).SelectMany(static b => b)];
+        if (others.Any(InUse) || (others.Length > 0 && !builds[0].Any(h => NameOn(h) == image)))
+            throw DeployException.PreconditionMissing(
+                $"The hosts have different packages in {image} "
+                    + $"({string.Join("; ", builds.Select(static b => string.Join(", ", b.Select(static h => h.Node.Hostname))))}). "
+                    + "No service was changed.",
+                "Run 'deploy --rebuild', or set a new image tag in the manifest."
+            );
+        return [.. hosts.Select(h => others.Contains(h) ? h.Without(image) : h)];
+
+        // A host that has only the unqualified name is given the local name later.
+        string NameOn(HostImages host) => host.Stored.ContainsKey(image) ? image : OwnImages.Unqualified(image);
+
+        bool InUse(HostImages host) => runs(host, NameOn(host));
     }
 }

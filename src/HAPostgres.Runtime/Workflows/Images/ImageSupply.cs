@@ -55,12 +55,17 @@ internal sealed class ImageSupply(CommandContext context, ImageEngines engines, 
 
     private async Task<IReadOnlyList<Step>> StepsAsync(CancellationToken cancel)
     {
-        List<string> candidates = await CandidatesAsync(cancel);
+        ILookup<string?, string?> running = RunningImages(await context.Swarm.StackTasksAsync(context.Topology.Name, cancel));
+        ImageConsistency.CheckNodes([.. hosts.Values], n => running.Contains(n.Id));
+        List<string> candidates = await CandidatesAsync(running, cancel);
         if (candidates.Count == 0)
             return [];
         HostImages[] found = await HostImages.ReadAsync(context, engines, hosts, candidates, cancel);
-        ImageConsistency.CheckPlatforms(found);
-        ImageConsistency.WarnOfDifferences(context.Report, found);
+        ImageCheck.CheckPlatforms(found.SelectMany(static h => h.Stored.Select(i => (h.Node, i.Key, i.Value.Platform))));
+        // Other clusters on these hosts may use the same names.
+        ILookup<string?, string?> used = RunningImages(await context.Swarm.Api.Tasks.ListAsync(new TasksListParameters(), cancel));
+        foreach (string image in candidates)
+            found = await ImageConsistency.ReconcileAsync(found, image, (h, name) => used[h.Node.Id].Contains(name), cancel);
         string[] missing = [.. found.SelectMany(static h => h.Missing).Distinct()];
         if (missing.Length == 0)
             return [];
@@ -68,9 +73,9 @@ internal sealed class ImageSupply(CommandContext context, ImageEngines engines, 
         Dictionary<string, ImageEngine> sources = [];
         foreach (string image in missing)
         {
-            HostImages? holder =
-                Array.Find(found, h => h.Stored.ContainsKey(image))
-                ?? Array.Find(found, h => h.Present.Contains(image) && !h.Access.IsSeen(out _, out _));
+            HostImages? holder = found
+                .Where(h => h.Stored.ContainsKey(image) || (h.Present.Contains(image) && !h.Access.IsSeen(out _, out _)))
+                .MaxBy(h => (OwnImages.IsLocal(image) && running[h.Node.Id].Contains(image), h.Stored.ContainsKey(image)));
             if (holder is not null)
                 sources[image] = holder.Engine();
         }
@@ -96,8 +101,16 @@ internal sealed class ImageSupply(CommandContext context, ImageEngines engines, 
             if (host.Missing.Where(i => OwnImages.IsLocal(i) && sources.ContainsKey(i)).ToList() is { Count: > 0 } images)
                 steps.Add(transfer.Copy(images, host.Engine()));
         }
+        if (context.Options.DryRun)
+            context.PlannedImages = [.. sources.Keys];
         return steps;
     }
+
+    /// <summary>By node ID.</summary>
+    private static ILookup<string?, string?> RunningImages(IEnumerable<TaskResponse> tasks) =>
+        tasks
+            .Where(static t => t.Status?.State == TaskState.Running)
+            .ToLookup(static t => (string?)t.NodeID, static t => t.Spec?.ContainerSpec?.Image?.Split('@')[0]);
 
     private Step Build(string[] images, ImageEngine builder, string platform)
     {
@@ -109,11 +122,8 @@ internal sealed class ImageSupply(CommandContext context, ImageEngines engines, 
     }
 
     /// <summary>The images that may be missing and could be supplied. This asks only the manager.</summary>
-    private async Task<List<string>> CandidatesAsync(CancellationToken cancel)
+    private async Task<List<string>> CandidatesAsync(ILookup<string?, string?> running, CancellationToken cancel)
     {
-        ILookup<string?, string?> running = (await context.Swarm.StackTasksAsync(context.Topology.Name, cancel))
-            .Where(static t => t.Status?.State == TaskState.Running)
-            .ToLookup(static t => (string?)t.NodeID, static t => t.Spec?.ContainerSpec?.Image?.Split('@')[0]);
         string[] images =
         [
             .. hosts.SelectMany(h => HostNeeds.Images(context.Topology, h.Key).Where(i => !running[h.Value.Id].Contains(i))).Distinct(),

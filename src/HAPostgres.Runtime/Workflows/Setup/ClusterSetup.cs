@@ -72,6 +72,7 @@ internal static class ClusterSetup
             () => HostProbe.AllAsync(context, hosts, cancel)
         );
         bool deployed = (await context.Swarm.ServicesAsync(context.Topology.Name, cancel)).Count > 0;
+        ImageCheck.CheckPlatforms(hosts, states);
         LeftoverData.Check(context.Topology, states, deployed);
         DirectoryOwnership.Check(context.Topology, hosts, states, taken);
         return await SetupPlan.MakeAsync(context, hosts, states, cancel);
