@@ -12,9 +12,10 @@ ManifestFile[] manifests =
         .Order(StringComparer.Ordinal)
         .Select(static f => new ManifestFile(f, File.ReadAllText(f))),
 ];
+int endOfOptions = args.TakeWhile(static a => a != "--").Count();
 CompilationResult result = ManifestCompiler.Compile(manifests[0], manifests.ElementAtOrDefault(1));
 if (result is { HasErrors: false, Topology: { } topology })
-    return await DeployProgram.RunAsync(topology, [.. args.Skip(1), "--artifacts", args[0]]);
+    return await DeployProgram.RunAsync(topology, [.. args[1..endOfOptions], "--artifacts", args[0], .. args[endOfOptions..]]);
 foreach (ManifestDiagnostic diagnostic in result.Diagnostics)
     await Console.Error.WriteLineAsync(diagnostic.ToString());
 return 1;
