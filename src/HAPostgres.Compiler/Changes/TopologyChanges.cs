@@ -22,6 +22,7 @@ public static class TopologyChanges
         new StateMovesRule(),
         new MajorVersionFallsRule(),
         new MajorVersionRisesRule(),
+        new UpgradePrerequisitesRule(),
         new RoleIsRenamedRule(),
         new ObjectLeavesRule(),
         new StandbyMinimumFallsRule(),

@@ -73,24 +73,20 @@ internal static class ClusterGuard
     {
         await AwaitSwitchoverAsync(context, cancel);
         int left = await context.Jobs.RemoveLeftoversAsync(deadOwner, cancel);
-        IReadOnlyList<SwarmService> services = await CheckAsync(context, request, cancel);
+        bool online = await CheckAsync(context, request, cancel);
         // A switchover that was killed may have left poolers paused. What is refused in maintenance mode needs a cluster that works.
         bool killed = left > 0 || deadOwner is not null;
         if (
             killed
             && request.Guard.Maintenance != InMaintenance.Allowed
-            && services.Count > 0
+            && online
             && await Poolers.ResumeAsync(context, cancel) is > 0 and var resumed
         )
             context.Report.Warn("poolers", $"resumed {Plural.Of(resumed, "pooler")} that an interrupted command had left paused");
     }
 
-    /// <returns>The services of the stack.</returns>
-    private static async Task<IReadOnlyList<SwarmService>> CheckAsync(
-        CommandContext context,
-        GuardRequest request,
-        CancellationToken cancel
-    )
+    /// <returns>Whether the cluster is deployed, and no unfinished operation has stopped its members.</returns>
+    private static async Task<bool> CheckAsync(CommandContext context, GuardRequest request, CancellationToken cancel)
     {
         bool offline = await CheckUnfinishedAsync(context, request, cancel);
         IReadOnlyList<SwarmService> services = await context.Swarm.ServicesAsync(context.Topology.Name, cancel);
@@ -105,7 +101,7 @@ internal static class ClusterGuard
         // The service updates of an unfinished operation must not keep it from resuming.
         if (request.Guard.RefusedInRollout && !(offline && request.Guard.Operation is not null))
             await RefuseInRolloutAsync(context, request, cancel);
-        return services;
+        return services.Count > 0 && !offline;
     }
 
     /// <returns>Whether an unfinished operation may have stopped the members.</returns>
@@ -114,7 +110,7 @@ internal static class ClusterGuard
     {
         if (request.Guard.WhileUnfinished == WhileUnfinished.Allowed)
             return !(await UnfinishedOperation.LookAsync(context, cancel)).IsSeen(out IReadOnlyList<UnfinishedOperation>? seen, out _)
-                || seen.Any(static o => Conflicts.IsOffline(o.Kind));
+                || seen.Any(Conflicts.IsOffline);
         IReadOnlyList<UnfinishedOperation> all = await UnfinishedOperation.ReadAsync(context, cancel);
         foreach (UnfinishedOperation unfinished in all.Reverse())
         {
@@ -122,7 +118,7 @@ internal static class ClusterGuard
             {
                 _ when request.Guard.Operation is { } next => Conflicts.Allows(unfinished.Kind, next),
                 WhileUnfinished.Refused => false,
-                _ when !Conflicts.IsOffline(unfinished.Kind) => true,
+                _ when !Conflicts.IsOffline(unfinished) => true,
                 WhileUnfinished.IfHostIsDown => await IsHostDownAsync(context, cancel),
                 WhileUnfinished.IfInMaintenance => (await context.Observer.LookAsync(cancel)).IsSeen(out ClusterView? view, out _)
                     && view.Paused,
@@ -131,7 +127,7 @@ internal static class ClusterGuard
             if (!allowed)
                 throw unfinished.Rejection(request.Command);
         }
-        return all.Any(static o => Conflicts.IsOffline(o.Kind));
+        return all.Any(Conflicts.IsOffline);
     }
 
     private static async Task<bool> IsHostDownAsync(CommandContext context, CancellationToken cancel)

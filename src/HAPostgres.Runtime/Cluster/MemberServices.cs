@@ -13,7 +13,13 @@ internal enum MemberKind
 /// <param name="Name">The service's name inside the stack, which is the member's name in Patroni or etcd.</param>
 /// <param name="Host">The host of the manifest that it was placed on.</param>
 /// <param name="Data">Where its data lies there: a directory of the host, or a volume.</param>
-internal sealed record DeployedMember(MemberKind Kind, string Name, string Host, string Data, SwarmService Service);
+internal sealed record DeployedMember(MemberKind Kind, string Name, string Host, string Data, SwarmService Service)
+{
+    /// <summary>A placement constraint that no node satisfies.</summary>
+    public const string Fence = "node.labels.hapostgres.operation-finished == true";
+
+    public bool IsFenced => Service.Spec!.TaskTemplate?.Placement?.Constraints?.Contains(Fence) == true;
+}
 
 /// <summary>Finds the members among a stack's services: by what they mount, since their names are the manifest's choice.</summary>
 internal static class MemberServices

@@ -15,6 +15,7 @@ internal enum OperationKind
     Stop,
     Start,
     Restart,
+    Upgrade,
 }
 
 /// <summary>An operation as recorded in the swarm, from before its first step until after its last.</summary>
@@ -33,6 +34,9 @@ internal sealed record UnfinishedOperation(
 {
     /// <summary>What the record is called if it cannot be read.</summary>
     public const string Subject = "the record of unfinished operations";
+
+    /// <summary>Whether an operation that stopped the members has started them again.</summary>
+    public bool Serves { get; init; }
 
     public static StoredList<UnfinishedOperation> Journal(CommandContext context) => new(context, "journal");
 

@@ -8,6 +8,7 @@ using HAPostgres.Runtime.Rollout;
 using HAPostgres.Runtime.Workflows;
 using HAPostgres.Runtime.Workflows.Deploy;
 using HAPostgres.Runtime.Workflows.Images;
+using HAPostgres.Runtime.Workflows.Upgrade;
 
 namespace HAPostgres.Runtime.Commands;
 
@@ -33,7 +34,7 @@ internal static class DeployCommand
     {
         Description =
             "Confirm without a prompt: the member name for --delete-data, the role or database name for --drop, or the cluster "
-            + "name for --unchecked. Repeatable.",
+            + "name for --unchecked and for a major upgrade. Repeatable.",
         HelpName = "name",
         AllowMultipleArgumentsPerToken = false,
     };
@@ -46,7 +47,14 @@ internal static class DeployCommand
 
     private static readonly Option<bool> s_rollback = new("--rollback")
     {
-        Description = "Roll back to the previous deployment, including its settings, with a rolling update.",
+        Description =
+            "Roll back to the previous deployment, including its settings, with a rolling update. During a major "
+            + "upgrade, return to the old version.",
+    };
+
+    private static readonly Option<bool> s_finish = new("--finish")
+    {
+        Description = "Make a major upgrade permanent: rebuild the member that kept the old version, then apply any remaining changes.",
     };
 
     private static readonly Option<bool> s_rebuild = new("--rebuild")
@@ -70,11 +78,8 @@ internal static class DeployCommand
                 + "poolers. Stops if a service does not become healthy.",
             static async (context, parsed, cancel) =>
             {
-                DeployOptions options = Read(parsed, s_confirm);
-                List<Step> images = parsed.GetValue(s_rebuild) ? [await ImageRebuild.RunAsync(context, cancel)] : [];
-                images.AddRange(await SupplyImagesAsync(context, options, cancel));
-                using DeployWorkflow workflow = new(context, options);
-                return await OperationOutput.RunAsync(context, images, workflow, done => Result(context, options, done.State.Plan), cancel);
+                OperationResult result = await ExecuteAsync(context, Read(parsed, s_confirm), parsed.GetValue(s_rebuild), cancel);
+                return OperationOutput.Write(context, result.Steps, () => (result.Subject, result.Text, new object()));
             }
         )
         {
@@ -83,7 +88,7 @@ internal static class DeployCommand
                 Operation = OperationKind.Deploy,
             },
             NeedsStack = true,
-            Options = [RemoveMembers, DeleteData, s_drop, s_confirm, s_rollback, s_rebuild, s_unchecked, GuardOptions.DryRun],
+            Options = [RemoveMembers, DeleteData, s_drop, s_confirm, s_rollback, s_finish, s_rebuild, s_unchecked, GuardOptions.DryRun],
             Examples =
             [
                 "deploy                               deploy and wait until the cluster is ready",
@@ -104,6 +109,7 @@ internal static class DeployCommand
             parsed.GetValue(s_rebuild) && parsed.GetValue(s_rollback),
             "--rebuild cannot be combined with --rollback, which restores the previous images."
         );
+        Usage.RejectConflict(parsed.GetValue(s_finish) && parsed.GetValue(s_rollback), "--finish cannot be combined with --rollback.");
         if (parsed.GetValue(DeleteData) && !parsed.GetValue(RemoveMembers))
             throw DeployException.BadUsage("--delete-data requires --remove-members.", "Add --remove-members, or omit --delete-data.");
         return new()
@@ -112,6 +118,7 @@ internal static class DeployCommand
             Data = new DataDeletion(parsed.GetValue(DeleteData), parsed.GetValue(confirm) ?? []),
             Drop = parsed.GetValue(s_drop),
             Rollback = parsed.GetValue(s_rollback),
+            Finish = parsed.GetValue(s_finish),
             Unchecked = parsed.GetValue(s_unchecked),
         };
     }
@@ -120,25 +127,44 @@ internal static class DeployCommand
     /// <returns>The steps that were executed.</returns>
     public static async Task<IReadOnlyList<Step>> RunAsync(CommandContext context, DeployOptions options, CancellationToken cancel)
     {
-        IReadOnlyList<Step> images = await SupplyImagesAsync(context, options, cancel);
-        using DeployWorkflow workflow = new(context, options);
-        Outcome<Deployment> outcome = await new WorkflowRunner(context).RunAsync(workflow, cancel);
-        (string subject, string text, _) = Result(context, options, outcome.State.Plan);
-        context.Report.Good(subject, text);
-        return [.. images, .. outcome.Steps];
+        OperationResult result = await ExecuteAsync(context, options, rebuild: false, cancel);
+        context.Report.Good(result.Subject, result.Text);
+        return result.Steps;
     }
 
-    /// <summary>A rollback does not use the manifest's images.</summary>
-    private static async Task<IReadOnlyList<Step>> SupplyImagesAsync(
+    private static async Task<OperationResult> ExecuteAsync(
         CommandContext context,
         DeployOptions options,
+        bool rebuild,
         CancellationToken cancel
-    ) => options.Rollback ? [] : await ImageSupply.RunAsync(context, hosts: null, cancel);
-
-    private static (string, string, object) Result(CommandContext context, DeployOptions options, Plan plan) =>
-        (
+    )
+    {
+        List<Step> steps = [];
+        if (await MajorUpgrade.AppliesAsync(context, options, cancel))
+        {
+            if (!options.Finish && (rebuild || options.Drop))
+                throw DeployException.BadUsage(
+                    "--rebuild and --drop cannot be combined with a major upgrade.",
+                    "Use them before or after it."
+                );
+            OperationResult upgrade = await MajorUpgrade.RunAsync(context, options, cancel);
+            if (!options.Finish || context.Options.DryRun)
+                return upgrade;
+            context.Report.Good(upgrade.Subject, upgrade.Text);
+            steps.AddRange(upgrade.Steps);
+        }
+        if (rebuild)
+            steps.Add(await ImageRebuild.RunAsync(context, cancel));
+        // A rollback does not use the manifest's images.
+        if (!options.Rollback)
+            steps.AddRange(await ImageSupply.RunAsync(context, hosts: null, cancel));
+        using DeployWorkflow workflow = new(context, options);
+        Outcome<Deployment> outcome = await new WorkflowRunner(context).RunAsync(workflow, cancel);
+        Plan plan = outcome.State.Plan;
+        return new(
+            [.. steps, .. outcome.Steps],
             options.Rollback ? "rolled back" : "deployed",
-            $"{context.Topology.Name} is ready ({(plan.IsEmpty ? "no changes" : Plural.Of(plan.Changes.Count, "change"))})",
-            new object()
+            $"{context.Topology.Name} is ready ({(plan.IsEmpty ? "no changes" : Plural.Of(plan.Changes.Count, "change"))})"
         );
+    }
 }

@@ -10,32 +10,27 @@ namespace HAPostgres.Runtime.Commands;
 internal static class OperationOutput
 {
     /// <param name="result">The last line and the command's own JSON fields. It is not called in a dry run.</param>
-    public static Task<ExitCode> RunAsync<TState>(
-        CommandContext context,
-        IWorkflow<TState> workflow,
-        Func<Outcome<TState>, (string Subject, string Text, object Json)> result,
-        CancellationToken cancel
-    ) => RunAsync(context, [], workflow, result, cancel);
-
-    /// <param name="earlier">The command's steps before the operation.</param>
     public static async Task<ExitCode> RunAsync<TState>(
         CommandContext context,
-        IReadOnlyList<Step> earlier,
         IWorkflow<TState> workflow,
         Func<Outcome<TState>, (string Subject, string Text, object Json)> result,
         CancellationToken cancel
     )
     {
         Outcome<TState> outcome = await new WorkflowRunner(context).RunAsync(workflow, cancel);
-        outcome = outcome with { Steps = [.. earlier, .. outcome.Steps] };
+        return Write(context, outcome.Steps, () => result(outcome));
+    }
+
+    public static ExitCode Write(CommandContext context, IReadOnlyList<Step> steps, Func<(string Subject, string Text, object Json)> result)
+    {
         (string subject, string text, object fields) = context.Options.DryRun
-            ? ("dry run", $"{Plural.Of(outcome.Steps.Count, "step")} planned, and nothing was changed", new object())
-            : result(outcome);
+            ? ("dry run", $"{Plural.Of(steps.Count, "step")} planned, and nothing was changed", new object())
+            : result();
         context.Report.Good(subject, text);
         JsonNode json = JsonSerializer.SerializeToNode(fields, JsonSerializerOptions.Web)!;
         json["cluster"] = context.Topology.Name;
         json["dryRun"] = context.Options.DryRun;
-        json["steps"] = JsonSerializer.SerializeToNode(Step.Json(outcome.Steps));
+        json["steps"] = JsonSerializer.SerializeToNode(Step.Json(steps));
         context.Report.Json(json);
         return ExitCode.Success;
     }

@@ -3,6 +3,7 @@ using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Planning;
 using HAPostgres.Runtime.Workflows;
 using HAPostgres.Runtime.Workflows.Deploy;
+using HAPostgres.Runtime.Workflows.Upgrade;
 
 namespace HAPostgres.Runtime.Commands;
 
@@ -29,7 +30,7 @@ internal static class PlanCommand
 
     public static async Task<ExitCode> RunAsync(CommandContext context, CancellationToken cancel)
     {
-        (Plan plan, IReadOnlyList<Step> steps) = await Deployment.PreviewAsync(context, cancel);
+        (Plan plan, IReadOnlyList<Step> steps) = await PreviewAsync(context, cancel);
         PlanText.Write(context.Report, plan);
         new WorkflowRunner(context).Preview(steps, first: 1);
         context.Report.Line("plan", PlanText.Summary(plan));
@@ -42,5 +43,10 @@ internal static class PlanCommand
     }
 
     public static async Task<Plan> MakeAsync(CommandContext context, CancellationToken cancel) =>
-        (await Deployment.PreviewAsync(context, cancel)).Plan;
+        (await PreviewAsync(context, cancel)).Plan;
+
+    private static async Task<(Plan Plan, IReadOnlyList<Step> Steps)> PreviewAsync(CommandContext context, CancellationToken cancel) =>
+        await MajorUpgrade.AppliesAsync(context, new(), cancel)
+            ? await MajorUpgrade.PreviewAsync(context, cancel)
+            : await Deployment.PreviewAsync(context, cancel);
 }

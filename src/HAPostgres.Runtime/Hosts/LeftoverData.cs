@@ -17,6 +17,11 @@ internal static class LeftoverData
             throw DeployException.PreconditionMissing($"{file.Path} on host '{host}' is not a directory.", "Move or rename the file.");
         foreach ((string host, DirectoryState directory) in found)
         {
+            if (deployed && int.TryParse(directory.Version, out int version) && version < topology.Postgres.Version)
+                throw DeployException.PreconditionMissing(
+                    $"The manifest specifies PostgreSQL {topology.Postgres.Version}, but host '{host}' has data of version {version}.",
+                    "Use 'plan' and 'deploy' for a major upgrade, and finish it before you run this command."
+                );
             if (directory.Version != topology.Postgres.Version.ToString(System.Globalization.CultureInfo.InvariantCulture))
                 throw Refuse(
                     $"{directory.Path} on host '{host}' contains PostgreSQL {directory.Version} data, but the manifest specifies version "

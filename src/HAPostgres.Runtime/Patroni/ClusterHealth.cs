@@ -12,6 +12,13 @@ internal static class ClusterHealth
 
     public static Task<ClusterView> WaitAsync(CommandContext context, CancellationToken cancel) => WaitAsync(context, s_nobody, cancel);
 
+    /// <summary>Does not wait for a member that an unfinished upgrade keeps stopped.</summary>
+    public static async Task<ClusterView> WaitForUnfencedAsync(CommandContext context, CancellationToken cancel)
+    {
+        var members = MemberServices.Of(context.Topology, await context.Swarm.ServicesAsync(context.Topology.Name, cancel));
+        return await WaitAsync(context, members.Where(static m => m.IsFenced).Select(static m => m.Name).ToHashSet(), cancel);
+    }
+
     /// <param name="away">Names of members that may be away.</param>
     public static async Task<ClusterView> WaitAsync(CommandContext context, IReadOnlySet<string> away, CancellationToken cancel)
     {

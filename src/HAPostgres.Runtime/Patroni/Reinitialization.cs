@@ -35,7 +35,7 @@ internal static class Reinitialization
         await context.Report.StepAsync(
             $"reinit {name}",
             $"Waiting for {name} to copy the data and catch up",
-            () => ClusterHealth.WaitAsync(context, cancel)
+            () => ClusterHealth.WaitForUnfencedAsync(context, cancel)
         );
     }
 }

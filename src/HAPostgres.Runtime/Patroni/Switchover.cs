@@ -71,7 +71,7 @@ internal static class Switchover
         await context.Report.StepAsync(
             "replicas",
             $"Waiting for the replicas to stream from the new leader {result.To}",
-            () => ClusterHealth.WaitAsync(context, cancel)
+            () => ClusterHealth.WaitForUnfencedAsync(context, cancel)
         );
         context.Report.Good(
             "leader",

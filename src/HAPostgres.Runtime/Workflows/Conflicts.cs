@@ -7,12 +7,15 @@ namespace HAPostgres.Runtime.Workflows;
 internal static class Conflicts
 {
     /// <summary>Whether the operation stops the members and decides with which data or role they start again.</summary>
-    public static bool IsOffline(OperationKind operation) => operation is OperationKind.Restore or Demote;
+    public static bool IsOffline(UnfinishedOperation operation) =>
+        operation is { Kind: OperationKind.Restore or Demote or OperationKind.Upgrade, Serves: false };
 
     public static bool Allows(OperationKind unfinished, OperationKind next) =>
         Replaces(unfinished, next)
         // A deployment may have failed because a role has no password, or because a standby cluster has outdated passwords.
         || (unfinished, next) is (OperationKind.Deploy, OperationKind.Rotation)
+        // 'deploy' continues, finishes or rolls back an upgrade.
+        || (unfinished, next) is (OperationKind.Upgrade, OperationKind.Deploy)
         // An emergency cannot wait for a rolling change, which can be resumed afterwards.
         || (IsRolling(unfinished) && next is Stop or Start or OperationKind.Restore or Promote or Demote);
 

@@ -36,7 +36,16 @@ internal interface IWorkflow<TState>
 internal sealed record Confirmation(string Text, string? Name = null, string? Given = null);
 
 /// <summary>The parts of an <see cref="UnfinishedOperation"/> that the operation supplies.</summary>
-internal sealed record Checkpoint(string Name, string Remedy, object? Data = null);
+internal sealed record Checkpoint(string Name, string Remedy, object? Data = null)
+{
+    /// <summary>
+    /// Describes a state in which the cluster serves clients, and in which the operation stays unfinished after its last step.
+    /// </summary>
+    public string? Standing { get; init; }
+}
+
+/// <summary>The steps of a command, and its last line.</summary>
+internal sealed record OperationResult(IReadOnlyList<Step> Steps, string Subject, string Text);
 
 /// <param name="Steps">The steps that were executed or, in a dry run, planned.</param>
 internal sealed record Outcome<TState>(TState State, IReadOnlyList<Step> Steps);

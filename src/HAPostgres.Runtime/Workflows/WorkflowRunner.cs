@@ -73,8 +73,7 @@ internal sealed class WorkflowRunner(CommandContext context)
             while (workflow.Plan(state).Where(s => done.TrueForAll(d => d.Key != s.Key)).ToList() is [Step step, ..] left)
             {
                 string number = $"step {done.Count + 1} of {done.Count + left.Count}";
-                (string name, string remedy, object? data) = workflow.Checkpoint(state);
-                record = new(workflow.Kind, name, remedy, started, $"{number}: {step.Title}", JsonSerializer.SerializeToElement(data));
+                record = Record(workflow, state, started, $"{number}: {step.Title}");
                 await RecordAsync(workflow.Kind, [record], cancel);
                 if (!IsCovered(step, approved))
                     approved.AddRange(ConfirmAgain(left, done.Count + 1));
@@ -94,10 +93,20 @@ internal sealed class WorkflowRunner(CommandContext context)
             );
             throw;
         }
-        await RecordAsync(workflow.Kind, [], cancel);
+        string? standing = record is null ? null : workflow.Checkpoint(state).Standing;
+        await RecordAsync(workflow.Kind, standing is null ? [] : [Record(workflow, state, started, standing)], cancel);
         if (deferred.Count > 0)
             ExceptionDispatchInfo.Throw(deferred[0]);
         return new(state, done);
+    }
+
+    private static UnfinishedOperation Record<TState>(IWorkflow<TState> workflow, TState state, DateTimeOffset started, string step)
+    {
+        Checkpoint checkpoint = workflow.Checkpoint(state);
+        return new(workflow.Kind, checkpoint.Name, checkpoint.Remedy, started, step, JsonSerializer.SerializeToElement(checkpoint.Data))
+        {
+            Serves = checkpoint.Standing is not null,
+        };
     }
 
     /// <summary>A risk to data is approved step by step. Any other effect is approved up to the highest one in the plan.</summary>

@@ -42,6 +42,15 @@ chmod 0700 "$home"
 # process of this container happens to have the same number.
 rm -f "$home/data/postmaster.pid"
 
+# During a major upgrade, convert or revert the data first. This runs in the background so that a stop signal is handled immediately.
+if [[ -e $home/upgrade/settings.json ]]; then
+  touch /tmp/upgrading
+  trap 'exit 143' TERM INT
+  python3 /usr/local/lib/upgrade start &
+  wait $!
+  rm /tmp/upgrading
+fi
+
 # Without the passwords, which are in this shell's environment by now, and without the lock: it writes nothing but a file of its own.
 env -i PATH="$PATH" python3 /usr/local/bin/watch-postmaster "$home/data" {HAPG_LOCK_DESCRIPTOR}<&- &
 

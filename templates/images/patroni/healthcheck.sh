@@ -7,7 +7,7 @@ set -euo pipefail
 if [[ -e /run/secrets/backup.crt ]]; then
   # Not by the name localhost, whose first address may be ::1: pgBackRest 2.45, which comes with PostgreSQL 15, tries no second one.
   pgbackrest --no-config --tls-server-port=8432 --io-timeout=3 server-ping 127.0.0.1
-else
+elif [[ ! -e /tmp/upgrading ]]; then
   curl --silent --fail --output /dev/null --max-time 3 --cacert /run/secrets/ca.crt https://localhost:8008/liveness
 fi
 

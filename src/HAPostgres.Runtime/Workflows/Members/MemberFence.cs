@@ -10,8 +10,6 @@ namespace HAPostgres.Runtime.Workflows.Members;
 /// </summary>
 internal static class MemberFence
 {
-    private const string Constraint = "node.labels.hapostgres.operation-finished == true";
-
     /// <summary>The deployed Patroni members. The manifest on this machine may list different ones.</summary>
     public static async Task<IReadOnlyList<DeployedMember>> MembersAsync(CommandContext context, CancellationToken cancel) =>
         [
@@ -20,8 +18,6 @@ internal static class MemberFence
                 .Where(static m => m.Kind == MemberKind.Patroni)
                 .OrderBy(static m => m.Name, StringComparer.Ordinal),
         ];
-
-    public static bool IsFenced(this DeployedMember member) => Constraints(member.Service.Spec!).Contains(Constraint);
 
     public static async Task FenceAsync(CommandContext context, string service, CancellationToken cancel)
     {
@@ -40,11 +36,11 @@ internal static class MemberFence
     private static ServiceSpec? Change(ServiceSpec spec, bool fenced)
     {
         ulong replicas = fenced ? 0UL : 1UL;
-        if (Constraints(spec).Contains(Constraint) == fenced && spec.Mode!.Replicated!.Replicas == replicas)
+        if (Constraints(spec).Contains(DeployedMember.Fence) == fenced && spec.Mode!.Replicated!.Replicas == replicas)
             return null;
-        List<string> constraints = [.. Constraints(spec).Where(static c => c != Constraint)];
+        List<string> constraints = [.. Constraints(spec).Where(static c => c != DeployedMember.Fence)];
         if (fenced)
-            constraints.Add(Constraint);
+            constraints.Add(DeployedMember.Fence);
         (spec.TaskTemplate!.Placement ??= new()).Constraints = constraints;
         spec.Mode!.Replicated!.Replicas = replicas;
         return spec;

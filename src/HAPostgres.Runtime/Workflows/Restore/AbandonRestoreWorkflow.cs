@@ -53,7 +53,7 @@ internal sealed class AbandonRestoreWorkflow(CommandContext context, string? con
     {
         IReadOnlyList<DeployedMember> members = await MemberFence.MembersAsync(context, cancel);
         // If the first member is not fenced, its data was never touched or is already back.
-        Task undo = members.Any(m => m.Name == restore.Member && m.IsFenced()) ? MoveBackAsync() : Task.CompletedTask;
+        Task undo = members.Any(m => m.Name == restore.Member && m.IsFenced) ? MoveBackAsync() : Task.CompletedTask;
         await Task.WhenAny(undo);
         // The other members start even if the first member's host is lost.
         IEnumerable<DeployedMember> ready = members.Where(m => m.Name != restore.Member || undo.IsCompletedSuccessfully);

@@ -114,6 +114,9 @@ internal sealed class Recovery(CommandContext context, CommandContext origin)
         environment["PGBACKREST_STANZA"] = BackupProbe.Stated(origin.Topology).Stanza;
         environment["HAPG_TYPE"] = target.Type;
         environment["HAPG_TARGET"] = target.Target;
+        environment["HAPG_OTHER_CLUSTER"] = origin.Topology == Topology ? "" : "yes";
+        if (Topology.Postgres.Version < origin.Topology.Postgres.Version)
+            job = await WithEarlierVersionAsync(job, environment, cancel);
         job = job with
         {
             // pgBackRest requires the same version on both ends.
@@ -124,6 +127,17 @@ internal sealed class Recovery(CommandContext context, CommandContext origin)
             Networks = [$"{origin.Topology.Name}_{origin.Topology.Networks.Internal}"],
         };
         return await context.Jobs.RunAsync(job, cancel);
+    }
+
+    /// <summary>Copies PostgreSQL from the target's image, because the origin's image cannot read the backup's version.</summary>
+    private async Task<SwarmJob> WithEarlierVersionAsync(SwarmJob job, Dictionary<string, string> environment, CancellationToken cancel)
+    {
+        environment["HAPG_VERSION"] = Text(Topology.Postgres.Version);
+        environment["HAPG_PROGRAMS"] = "/var/lib/postgresql/restore-programs";
+        job = job with { IsExactImage = true, Environment = environment };
+        string export = "python3 /usr/local/lib/upgrade export \"$HAPG_VERSION\" \"$HAPG_PROGRAMS\"";
+        MemberData.Succeeded(Topology.Name, await context.Jobs.RunAsync(job with { Purpose = "export", Script = export }, cancel));
+        return job with { Script = $"{SwarmJobScripts.Read("earlier-version.sh")}(\n{job.Script}\n)" };
     }
 
     private static string Text(int number) => number.ToString(CultureInfo.InvariantCulture);

@@ -63,20 +63,20 @@ internal sealed class RestoreWorkflow(CommandContext context, RestoreRequest req
             if (restore is not null && (restore.CanAbandon || (restore.From != Source.Name && request.Target is null)))
                 throw DeployException.Failed($"This restore cannot start: {unfinished}. Nothing was changed.", unfinished!.Remedy);
             // Members are fenced without a record if the record was deleted manually.
-            bool replaces = restore is not null || members.Any(MemberFence.IsFenced);
+            bool replaces = restore is not null || members.Any(static m => m.IsFenced);
             if (replaces)
                 context.Report.Warn("restore", "this restore replaces an unfinished one and cannot be abandoned");
             RecoveryPath path = await FindPathAsync(target, first, cancel);
             restore = new(new MemberData(context).NewId(), Source.Name, target, path, first, RestoreStage.Recovering, replaces);
         }
         // A member that is not fenced yet may have extended the archive, or started another timeline.
-        else if (restore.Stage == RestoreStage.Recovering && !members.All(MemberFence.IsFenced))
+        else if (restore.Stage == RestoreStage.Recovering && !members.All(static m => m.IsFenced))
             restore = restore with { Path = await FindPathAsync(target, first, cancel) };
         return new(
             restore,
             members,
             look.IsSeen(out ClusterView? view, out _) ? view.Leader?.Name : first,
-            Started: restore.Stage == RestoreStage.Restored && members.Any(m => m.Name == first && !m.IsFenced()),
+            Started: restore.Stage == RestoreStage.Restored && members.Any(m => m.Name == first && !m.IsFenced),
             origin is null ? await _archives.LookAsync(cancel) : ""
         );
     }
@@ -97,7 +97,7 @@ internal sealed class RestoreWorkflow(CommandContext context, RestoreRequest req
             yield return shared.ClearPatroniState();
         }
         // These members keep the previous data until the restored member is the leader.
-        DeployedMember[] old = [.. state.Members.Where(m => m.Name != first && (!state.Started || m.IsFenced()))];
+        DeployedMember[] old = [.. state.Members.Where(m => m.Name != first && (!state.Started || m.IsFenced))];
         yield return shared.StartMembers(first, state.Members.Except(old));
         yield return shared.WaitForLeader(
             first,

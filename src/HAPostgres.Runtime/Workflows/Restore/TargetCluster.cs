@@ -18,7 +18,8 @@ internal static class TargetCluster
     {
         (string Setting, string Origin, string Target)[] same =
         [
-            ("postgres.version", $"{origin.Postgres.Version}", $"{target.Postgres.Version}"),
+            // An earlier version can restore the backups from before an upgrade.
+            ("postgres.version", $"{origin.Postgres.Version}", $"{Math.Max(origin.Postgres.Version, target.Postgres.Version)}"),
             ("postgres.superuser", origin.Postgres.Superuser, target.Postgres.Superuser),
             ("postgres.replicationUser", origin.Postgres.ReplicationUser, target.Postgres.ReplicationUser),
         ];

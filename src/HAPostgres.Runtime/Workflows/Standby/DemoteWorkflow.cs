@@ -36,7 +36,7 @@ internal sealed class DemoteWorkflow(CommandContext context, bool discardWrites,
         else if (
             state is { Prepared: false, Method: not Copy }
             && (await context.Observer.LookAsync(cancel)).IsSeen(out ClusterView? view, out _)
-            && members.Any(m => m.Name == view.ServingLeader?.Name && !m.IsFenced())
+            && members.Any(m => m.Name == view.ServingLeader?.Name && !m.IsFenced)
         )
             state = view.IsStandby ? state with { Prepared = true } : await BeginAsync(view, cancel);
         // The other cluster was promoted while this one was stopped, so the remaining WAL will never arrive.
@@ -78,7 +78,7 @@ internal sealed class DemoteWorkflow(CommandContext context, bool discardWrites,
         Effect effect = state.Method == Rewind ? Effect.DataAtRisk : Effect.Nothing;
         if (state.Method != Copy)
             yield return new("demote", Cluster, $"configure {Cluster} as a standby of {Other}", effect, ConfigureAsync);
-        if (state.Method != Rewind || state.Members.Any(static m => m.IsFenced() || m.Service.Spec!.Mode!.Replicated!.Replicas == 0))
+        if (state.Method != Rewind || state.Members.Any(static m => m.IsFenced || m.Service.Spec!.Mode!.Replicated!.Replicas == 0))
             yield return shared.StartMembers("all members", state.Members);
         Step wait = shared.WaitForLeader($"a standby of {Other}", "Check the members' 'logs'.", static view => view.IsStandby);
         yield return wait with

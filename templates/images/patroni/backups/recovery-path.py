@@ -216,6 +216,18 @@ def other_version(holdings: Holdings, server: str) -> None:
         )
 
 
+def as_of_target(holdings: Holdings, server: str, kind: str, target: str, label: str) -> Holdings:
+    """Omits the database clusters that an upgrade or its rollback added after the target."""
+    same = sorted((d for d in holdings.databases if d.version == server.split('.')[0]), key=lambda d: d.id)
+    ids = [d.id for d in same if d.system_id == same[-1].system_id]
+    time = datetime.datetime.fromisoformat(f'{target}:00').timestamp() if kind == 'time' else 0
+    reaching = [
+        b.database for b in holdings.backups
+        if b.database in ids and (b.label == label or b.stop + 1 <= time or (kind == 'name' and position_of(target, [b])))
+    ]
+    return holdings._replace(databases=[d for d in holdings.databases if not ids or d.id <= max(reaching or ids)])
+
+
 def known() -> dict:
     """The repositories that this member's configuration has: their names, by their numbers."""
     if not os.path.exists(CONFIGURATION):
@@ -261,13 +273,16 @@ def check(read: dict, unread: dict, kind: str, target: str, label: str) -> None:
             'A repository that was lost and recreated contains backups of the newly deployed cluster. Remove it from '
             'backup.repositories, then build, deploy and restore. Afterward, add it again with an empty directory or path.',
         )
+    upgraded = any(b.database < holdings.current for holdings in read.values() for b in holdings.backups)
+    earlier = " Backups from before a major upgrade or its rollback require 'restore --to' a cluster of their version." if upgraded else ''
     if label and all(b.label != label for b in backups):
-        raise Mistaken(f'no repository contains backup {label}', f"Available backups: {', '.join(sorted({b.label for b in backups}))}.")
+        labels = ', '.join(sorted({b.label for b in backups}))
+        raise Mistaken(f'no repository contains backup {label}', f'Available backups: {labels}.{earlier}')
     oldest = min(b.stop for b in backups)
     if kind == 'time' and datetime.datetime.fromisoformat(f'{target}:00').timestamp() < oldest + 1:
         raise Mistaken(
             f'{target} is before the end of the oldest backup, {utc(oldest)}',
-            "Choose a later time, or pass the label of the oldest backup to 'restore --backup'.",
+            f"Choose a later time, or pass the label of the oldest backup to 'restore --backup'.{earlier}",
         )
 
 
@@ -296,7 +311,10 @@ def plan(kind: str, target: str, label: str, excluded: tuple = ()) -> dict:
     for number, name in names.items():
         use(number)
         try:
-            read[name] = holdings = repository.read(patience=60)
+            holdings = repository.read(patience=60)
+            if os.environ.get('HAPG_OTHER_CLUSTER'):
+                holdings = as_of_target(holdings, server_version(), kind, target, label)
+            read[name] = holdings
             if not holdings.archives:
                 continue
             other_version(holdings, server_version())

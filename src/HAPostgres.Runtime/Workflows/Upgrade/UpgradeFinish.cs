@@ -1,0 +1,62 @@
+using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Planning;
+
+namespace HAPostgres.Runtime.Workflows.Upgrade;
+
+/// <summary>Replaces the data of the kept member, which makes the upgrade permanent.</summary>
+/// <param name="confirm">The cluster's name; null to prompt for it.</param>
+internal sealed class UpgradeFinish(CommandContext context, string? confirm) : IWorkflow<UpgradeState>
+{
+    public OperationKind Kind => OperationKind.Upgrade;
+
+    private string Cluster => context.Topology.Name;
+
+    public async Task<UpgradeState> ObserveAsync(UnfinishedOperation? unfinished, CancellationToken cancel)
+    {
+        if (unfinished is null)
+            throw DeployException.BadUsage($"No major upgrade of {Cluster} is unfinished.", "Run 'deploy' without --finish.");
+        var record = UpgradeRecord.Of(unfinished);
+        if (record.Stage is not (UpgradeStage.Serving or UpgradeStage.Finishing))
+            throw unfinished.Rejection("deploy --finish");
+        if (record.To != context.Topology.Postgres.Version)
+            throw DeployException.Failed(
+                $"postgres.version is {context.Topology.Postgres.Version}, but the cluster runs version {record.To}. Nothing was changed.",
+                $"Set it to {record.To} to finish the upgrade, or run 'deploy --rollback'."
+            );
+        if (record.Stage == UpgradeStage.Serving && (await ClusterObserver.SeeAsync(context, cancel)).ServingLeader is null)
+            throw DeployException.Failed(
+                $"{Cluster} has no leader from which {record.Kept} could copy the data. Nothing was changed.",
+                "Run 'doctor' to find the cause."
+            );
+        return (await UpgradeState.ReadAsync(context, unfinished, cancel)).At(UpgradeStage.Finishing);
+    }
+
+    public IEnumerable<Step> Plan(UpgradeState state)
+    {
+        UpgradeSteps steps = new(context, state);
+        string kept = state.Record.Kept;
+        yield return new("finish", kept, $"delete the old data of {kept}, and start it", Effect.DataAtRisk, FinishAsync);
+        yield return new SharedSteps(context).WaitForReplicas();
+        yield return steps.Clean(state.New);
+
+        async Task FinishAsync(CancellationToken cancel)
+        {
+            await new UpgradeJobs(context, state).RunAsync("finish", null, cancel);
+            await steps.ApplyAsync(state.New, [kept], cancel);
+            DeploymentHistory history = new(context);
+            await history.CompleteAsync(await history.BeginAsync(state.New, rollback: false, cancel), cancel);
+        }
+    }
+
+    public IEnumerable<Confirmation> Confirmations(UpgradeState state)
+    {
+        UpgradeRecord record = state.Record;
+        string pending =
+            record.Pending.Count > 0 ? $" The {string.Join(" and ", record.Pending)} are NOT updated; 'deploy' retries that." : "";
+        string warning =
+            $"The PostgreSQL {record.From} data of {record.Kept} will be deleted, so the upgrade cannot be rolled back afterward.";
+        return [new(warning + pending, Cluster, confirm)];
+    }
+
+    public Checkpoint Checkpoint(UpgradeState state) => state.Record.Checkpoint(Cluster);
+}

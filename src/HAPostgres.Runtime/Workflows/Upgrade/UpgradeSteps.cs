@@ -1,0 +1,79 @@
+using Docker.DotNet.Models;
+using HAPostgres.Runtime.Backups;
+using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Planning;
+using HAPostgres.Runtime.Swarm;
+using HAPostgres.Runtime.Workflows.Deploy;
+
+namespace HAPostgres.Runtime.Workflows.Upgrade;
+
+/// <summary>What an upgrade, its rollback and its finish have in common.</summary>
+internal sealed class UpgradeSteps(CommandContext context, UpgradeState state)
+{
+    private readonly UpgradeJobs _jobs = new(context, state);
+
+    public Step Job(string command, string subject, string title, Effect effect = Effect.Nothing, string? member = null) =>
+        new(command, subject, title, effect, cancel => _jobs.RunAsync(command, member, cancel));
+
+    /// <summary>Applies the specifications in order, without waiting. A member converts or reverts its data when it starts.</summary>
+    public async Task ApplyAsync(DesiredState version, IEnumerable<string> members, CancellationToken cancel)
+    {
+        ClusterState swarm = await new StackReader(context).ReadSwarmAsync(cancel);
+        StackApplier applier = new(context);
+        await applier.PrepareAsync(version, swarm, cancel);
+        foreach (ServiceSpec service in Due(version, swarm, members))
+            await applier.UpdateAsync(service, wait: null, cancel);
+    }
+
+    /// <summary>pgBackRest requires the same release on both ends, and rejects WAL until the stanza has the cluster's identifier.</summary>
+    public Step BackUp(DesiredState version) =>
+        new("backup", "backups", "update the repositories and take a full backup", Effect.Nothing, cancel => BackUpAsync(version, cancel))
+        {
+            DefersFailure = true,
+        };
+
+    public Step Clean(DesiredState version) =>
+        new(
+            "clean",
+            "members",
+            "delete the temporary files",
+            Effect.Nothing,
+            async cancel =>
+            {
+                await Update(version).RemoveUnusedAsync(cancel);
+                await Task.WhenAll((await _jobs.AvailableAsync(cancel)).Select(m => _jobs.RunAsync("clean", m, cancel)));
+            }
+        )
+        {
+            DefersFailure = true,
+        };
+
+    private async Task BackUpAsync(DesiredState version, CancellationToken cancel)
+    {
+        EquatableArray<BackupRepository> repositories = state.Deployed.Backup!.Repositories;
+        RollingUpdate update = Update(version);
+        await update.PrepareAsync(cancel);
+        ClusterState swarm = await new StackReader(context).ReadSwarmAsync(cancel);
+        foreach (ServiceSpec service in Due(version, swarm, repositories.Select(static r => r.Name)))
+            await update.UpdateAsync(service, cancel);
+        // Concurrently, because the first scheduled backup would lock out the other repositories.
+        await Task.WhenAll(repositories.Select(r => RunAsync(r, "stanza")));
+        foreach (BackupRepository repository in repositories)
+            await RunAsync(repository, "first-backup");
+
+        async Task RunAsync(BackupRepository repository, string script)
+        {
+            SwarmJobResult result = await BackupProbe.RunScriptAsync(context, repository, script, TimeSpan.FromDays(1), cancel);
+            if (!result.Succeeded)
+                throw DeployException.Failed(
+                    $"{repository.Name} has no backup of the running version: {BackupProbe.Shortened(result.Error)}.",
+                    $"Check 'logs {repository.Name}', then run the command again."
+                );
+        }
+    }
+
+    private RollingUpdate Update(DesiredState version) => new(context, version, new(), static failure => failure.ToDeployException(""));
+
+    private IEnumerable<ServiceSpec> Due(DesiredState version, ClusterState swarm, IEnumerable<string> services) =>
+        services.Join(Planner.Applied(version, swarm), key => $"{context.Topology.Name}_{key}", static s => s.Name, static (_, s) => s);
+}

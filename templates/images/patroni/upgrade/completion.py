@@ -1,0 +1,82 @@
+"""The work after the new version has started."""
+import os
+import time
+
+import sql
+from settings import Settings
+from store import Phase, Store, Unavailable
+from system import Failure, run, tail, wait_until
+
+# The checks have rejected every index that a changed collation would affect.
+REFRESH_COLLATIONS = '''
+SELECT format('ALTER DATABASE %I REFRESH COLLATION VERSION', datname) FROM pg_database
+WHERE datname = current_database() AND datcollversion <> pg_database_collation_actual_version(oid)
+UNION ALL SELECT format('ALTER COLLATION %s.%I REFRESH VERSION', collnamespace::regnamespace, collname) FROM pg_collation
+WHERE CASE WHEN oid >= 16384 THEN collversion <> pg_collation_actual_version(oid) END
+'''
+
+UPDATE_EXTENSIONS = '''
+SELECT format('ALTER EXTENSION %%I UPDATE', name) FROM pg_available_extensions JOIN pg_extension e ON extname = name
+WHERE installed_version <> default_version AND name <> ALL (%s) ORDER BY e.oid
+'''
+
+
+def wait(settings: Settings) -> None:
+    """Waits until the new version can commit, then replaces the temporary settings of the switch."""
+    store = Store(settings)
+    status = ''
+    # Before the commit, a failure returns the cluster to the old version, which is better than a long outage.
+    limit = 60 + 3 * settings.trial_seconds
+    started = time.monotonic()
+
+    def serves() -> bool:
+        nonlocal status
+        try:
+            state = store.read()
+            if state['phase'] == Phase.FAILED:
+                raise Failure(state['error'])
+            status = f'{settings.leader} has not completed pg_upgrade'
+            if state['phase'] != Phase.COMMITTED:
+                if time.monotonic() - started > limit:
+                    raise Failure(f'{status} within {limit:.0f} s')
+                return False
+            status = 'no replica is synchronous'
+            with sql.new_leader(settings).connect() as leader:
+                synchronous = leader.column("SELECT application_name FROM pg_stat_replication WHERE sync_state IN ('sync', 'quorum')")
+            return not settings.new_configuration['synchronous_mode'] or any(name in store.patroni('sync') for name in synchronous)
+        except (Unavailable, sql.Error) as error:
+            status = tail(str(error))
+            return False
+
+    if not wait_until(serves, settings.timeout + 2 * settings.trial_seconds, 1):
+        raise Failure(f'version {settings.new_version} is not ready after {time.monotonic() - started:.0f} s: {status}')
+    store.advance((Phase.COMMITTED,), Phase.COMMITTED, store.configure(settings.new_configuration))
+
+
+def analyze(settings: Settings) -> None:
+    """From version 18, pg_upgrade preserves most statistics. Before that, the first stage gives the planner quick estimates."""
+    leader = sql.new_leader(settings)
+    mode = ['--analyze-only', '--missing-stats-only'] if settings.new_version >= 18 else ['--analyze-in-stages']
+    run('vacuumdb', '--all', *mode, f'--jobs={min(os.cpu_count() or 1, 4)}', environment=leader.environment)
+    # Neither vacuumdb nor autovacuum analyzes partitioned tables.
+    for _, session in leader.sessions():
+        for table in session.column(
+            """SELECT oid::regclass::text FROM pg_class c WHERE relkind = 'p' AND NOT relispartition AND relpersistence <> 't'
+               AND NOT EXISTS (SELECT FROM pg_statistic WHERE starelid = c.oid)"""
+        ):
+            session.rows(f'ANALYZE {table}')
+
+
+def update_catalogs(settings: Settings) -> None:
+    errors = []
+    for database, session in sql.new_leader(settings).sessions():
+        # A statement that waits for a lock blocks later queries on the same object.
+        session.rows("SET lock_timeout = '5s'")
+        pinned = settings.pinned_extensions.get(database, [])
+        for statement in session.column(REFRESH_COLLATIONS) + session.column(UPDATE_EXTENSIONS, pinned):
+            try:
+                session.rows(statement)
+            except sql.Error as error:
+                errors.append(f'{statement} failed in database {database}: {tail(str(error))}')
+    if errors:
+        raise Failure('; '.join(errors))

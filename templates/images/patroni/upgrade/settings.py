@@ -1,0 +1,48 @@
+"""The description of one upgrade, which hapg passes as JSON, and the paths in a member's directory."""
+import dataclasses
+from pathlib import Path
+from typing import Any
+
+HOME = Path('/var/lib/postgresql')
+DATA = HOME / 'data'
+# The entrypoint runs this program if WORK contains the settings.
+WORK = HOME / 'upgrade'
+SETTINGS = WORK / 'settings.json'
+SECRETS = Path('/run/secrets')
+
+
+@dataclasses.dataclass(frozen=True)
+class Settings:
+    id: str
+    old_version: int
+    new_version: int
+    leader: str
+    replicas: list[str]
+    """The members that are relinked."""
+    kept: str
+    """The member that keeps the old version."""
+    domain: str
+    port: int
+    rest_port: int
+    superuser: str
+    etcd: list[str]
+    prefix: str
+    """The common prefix of Patroni's keys in etcd."""
+    old_configuration: dict[str, Any]
+    new_configuration: dict[str, Any]
+    """Patroni's dynamic configuration."""
+    poolers: str
+    """A DNS name that resolves to all poolers."""
+    pooler_console: str
+    """A connection string without an address."""
+    pools_sessions: bool
+    pinned_extensions: dict[str, list[str]]
+    """By database, the extensions whose version the manifest sets."""
+    collations: str
+    """The digest of the collation dependencies that were checked."""
+    trial_seconds: float
+    timeout: float
+
+    @property
+    def members(self) -> list[str]:
+        return [self.leader, *self.replicas, self.kept]

@@ -1,0 +1,127 @@
+"""Stops the old version so that all members have the same shutdown checkpoint. Runs on the leader's host."""
+import contextlib
+import json
+import os
+import socket
+import subprocess
+import time
+import urllib.error
+import urllib.request
+
+import checks
+import sql
+from server import CHECKPOINT, STATE, SYSTEM_ID, old_server
+from settings import DATA, SECRETS, WORK, Settings
+from store import Phase, Store
+from system import Failure, log, tail, tls, wait_until
+
+# Seconds that clients may wait for transactions to end, for the last WAL to be archived and replayed, and for a server to stop.
+DRAIN = 5
+ARCHIVE = 3
+REPLAY = 10
+STOP = 60
+
+
+def is_paused(settings: Settings, member: str) -> bool:
+    try:
+        response = urllib.request.urlopen(f'https://{member}.{settings.domain}:{settings.rest_port}/patroni', timeout=5, context=tls())
+    except urllib.error.HTTPError as error:
+        raise Failure(f'{member} is not healthy: {error}') from None
+    with response:
+        return bool(json.load(response).get('pause'))
+
+
+def pause_patroni(settings: Settings) -> None:
+    """Disables failovers, and writes dirty pages while clients are still served."""
+    leader = sql.old_leader(settings)
+    if obstacles := checks.obstacles(leader):
+        raise Failure(' '.join(obstacles))
+    if checks.digest(checks.dependencies(leader)) != settings.collations:
+        raise Failure('indexes that depend on a collation were created or dropped after the checks')
+    store = Store(settings)
+    store.advance((Phase.PREPARED, Phase.PAUSED), Phase.PAUSED, store.configure({'pause': True}))
+    if not wait_until(lambda: all(is_paused(settings, member) for member in settings.members), STOP, 0.5):
+        raise Failure(f'not all members entered maintenance mode within {STOP} s')
+    for member in settings.members:
+        with sql.remote(settings, settings.old_version, member).connect() as session:
+            session.rows('CHECKPOINT')
+
+
+def pause_poolers(settings: Settings) -> None:
+    """PAUSE returns when a pooler has released its server connections. The poolers resume when they find the new leader."""
+    password = (SECRETS / 'pgbouncer_password').read_text().rstrip('\n')
+    environment = {**os.environ, 'PGPASSWORD': password, 'PGSSLROOTCERT': f'{SECRETS}/ca.crt', 'PGCONNECT_TIMEOUT': '3'}
+    consoles = {
+        address: subprocess.Popen(
+            ['psql', '-Xq', '--command=PAUSE', f'{settings.pooler_console} hostaddr={address}'],
+            env=environment, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
+        )
+        for address in socket.gethostbyname_ex(settings.poolers)[2]
+    }
+    # Sessions end only with the server.
+    drained = wait_until(lambda: all(c.poll() is not None for c in consoles.values()), 1 if settings.pools_sessions else DRAIN)
+    if not drained and not settings.pools_sessions:
+        raise Failure(f'the poolers could not be paused within {DRAIN} s because of long-running transactions')
+    for address, console in consoles.items():
+        if console.poll() and 'already' not in (output := console.communicate()[0]):
+            log(f'the pooler at {address} was not paused: {tail(output)}')
+
+
+def archive(leader: sql.Session) -> None:
+    """Recovery to a time requires a later commit in the archive, and a server that shuts down does not wait for the repositories."""
+    leader.rows("SET synchronous_commit = local; SELECT pg_current_xact_id()")
+    segment = leader.value('SELECT pg_walfile_name(pg_switch_wal() - 1::numeric)')
+    if not wait_until((DATA / f'pg_wal/archive_status/{segment}.done').exists, ARCHIVE):
+        log(f'WAL segment {segment} was not archived within {ARCHIVE} s, so backups may lack the last writes before the upgrade')
+
+
+def request_stop(session: sql.Session) -> None:
+    # Patroni has no command that stops PostgreSQL. The server ends this session, possibly before it responds.
+    with contextlib.suppress(sql.Error):
+        session.rows("COPY (SELECT WHERE false) TO PROGRAM 'pg_ctl --pgdata=. --mode=fast --no-wait stop'")
+
+
+def is_listening(settings: Settings, member: str) -> bool:
+    try:
+        socket.create_connection((f'{member}.{settings.domain}', settings.port), timeout=5).close()
+    except ConnectionRefusedError:
+        return False
+    return True
+
+
+def stop_replicas(settings: Settings, replicas: dict[str, sql.Session], checkpoint: str) -> None:
+    def lagging() -> set[str]:
+        return {name for name, session in replicas.items() if not session.value('SELECT pg_last_wal_replay_lsn() > %s', checkpoint)}
+
+    wait_until(lambda: not lagging(), REPLAY)
+    if behind := lagging():
+        raise Failure(f"{checks.listed(behind)} did not replay the leader's last checkpoint within {REPLAY} s")
+    for session in replicas.values():
+        request_stop(session)
+    if not wait_until(lambda: not any(is_listening(settings, member) for member in replicas), STOP):
+        raise Failure(f'the replicas did not stop within {STOP} s')
+
+
+def stop(settings: Settings) -> None:
+    store = Store(settings)
+    if store.phase() == Phase.STOPPED:
+        return
+    if not all(is_paused(settings, member) for member in settings.members):
+        raise Failure('maintenance mode was disabled')
+    old = old_server(settings, WORK)
+    with contextlib.ExitStack() as stack:
+        leader = stack.enter_context(sql.old_leader(settings).connect())
+        replicas = {m: stack.enter_context(sql.remote(settings, settings.old_version, m).connect()) for m in settings.members[1:]}
+        leader.rows('CHECKPOINT')
+        paused = time.time()
+        if settings.poolers:
+            pause_poolers(settings)
+        archive(leader)
+        slots = leader.rows(
+            "SELECT database, slot_name, plugin, two_phase FROM pg_replication_slots WHERE slot_type = 'logical' AND NOT temporary"
+        )
+        request_stop(leader)
+        if not wait_until(lambda: not (DATA / 'postmaster.pid').exists(), STOP) or (control := old.control())[STATE] != 'shut down':
+            raise Failure(f'{settings.leader} did not shut down cleanly within {STOP} s')
+        stop_replicas(settings, replicas, control[CHECKPOINT])
+    store.advance((Phase.PAUSED,), Phase.STOPPED, checkpoint=control[CHECKPOINT], system_id=control[SYSTEM_ID], slots=slots, paused=paused)
