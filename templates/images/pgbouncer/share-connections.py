@@ -8,6 +8,7 @@ If the program stops, the last limits remain in effect.
 Usage: share-connections init|run CONFIGURATION TOTAL
 """
 import contextlib
+import itertools
 import os
 import sys
 import time
@@ -31,6 +32,8 @@ INTERVAL = 0.2
 SETTLE = 1
 # Seconds after the last shortage until min_pool_size applies again.
 MINIMUM_SUSPENDED = 300
+# Steps between two calls of keep_databases.
+KEEP_EVERY = 15
 
 
 class Configuration:
@@ -118,10 +121,25 @@ def shrink(console: Session, role: Role, cap: int) -> None:
     )
     for database, count in staying.most_common(1):
         if count > cap:
-            quoted = database.replace('"', '""')
-            # A name that is not UTF-8 cannot be sent back. That must not stop the limits of other pools, or fail the health check.
-            with contextlib.suppress(Refusal):
-                console.run(f'RECONNECT "{quoted}"')
+            run_for(console, 'RECONNECT', database)
+
+
+def keep_databases(console: Session) -> None:
+    """Marks the databases that have clients as active.
+
+    PgBouncer can mark a database as idle while its only client waits for auth_query. Unless another login or a command names the database,
+    PgBouncer then disconnects that client after autodb_idle_timeout. SHOW DATABASES omits idle databases.
+    """
+    used = {row['database'] for row in console.run('SHOW POOLS') if int(row['cl_active']) or int(row['cl_waiting'])}
+    for database in used - {row['name'] for row in console.run('SHOW DATABASES')}:
+        run_for(console, 'ENABLE', database)
+
+
+def run_for(console: Session, command: str, database: str) -> None:
+    quoted = database.replace('"', '""')
+    # A name that is not UTF-8 cannot be sent back. That must not stop the limits of other pools, or fail the health check.
+    with contextlib.suppress(Refusal):
+        console.run(f'{command} "{quoted}"')
 
 
 class Governor:
@@ -158,8 +176,10 @@ class Governor:
         while True:
             try:
                 with Session() as console:
-                    while True:
+                    for number in itertools.count():
                         self.step(console)
+                        if number % KEEP_EVERY == 0:
+                            keep_databases(console)
                         HEARTBEAT.touch()
                         reported = ''
                         time.sleep(INTERVAL)
