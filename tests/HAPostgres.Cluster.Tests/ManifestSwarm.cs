@@ -36,6 +36,12 @@ internal sealed class ManifestSwarm : IAsyncDisposable
     /// <summary>Starts the program for the last manifest. The caller reads its output.</summary>
     public Process Start(params string[] arguments) => _swarm.Start(Variant, arguments);
 
+    public Process Start(string manifest, string[] arguments)
+    {
+        _variants.Add(new(new ManifestFile("cluster.hapg.json", manifest)));
+        return Start(arguments);
+    }
+
     /// <summary>As the monitor role in its own database, over the hosts that are named.</summary>
     public string ConnectionString(int port, params string[] hosts) =>
         new NpgsqlConnectionStringBuilder

@@ -24,6 +24,18 @@ def holdings(*backups, newest='000000010000000000000006', system=1, version='17'
     return Holdings({1: 0}, [Database(1, 1, system, version)], list(backups), [Archive(1, '17-1', 1, '000000010000000000000001', newest)])
 
 
+class Upgrades(unittest.TestCase):
+    def test_a_target_selects_among_the_clusters_of_the_servers_version(self):
+        # Unrelated data, the cluster, its upgrade, and the rollback.
+        databases = [Database(1, 1, 7, '17'), Database(1, 2, 8, '17'), Database(1, 3, 9, '18'), Database(1, 4, 8, '17')]
+        held = Holdings({1: 0}, databases, [backup(f'b{n}', 1, 1, 10 * n)._replace(database=n) for n in range(1, 5)], [])
+        for expected, arguments in [
+            (2, ('17.6', 'time', '1970-01-01 00:00:25+00', '')), (4, ('17.6', 'time', '1970-01-01 00:00:45+00', '')),
+            (4, ('17.6', 'time', '1970-01-01 00:00:15+00', '')), (2, ('17.6', 'immediate', '', 'b2')), (3, ('18.1', '', '', '')),
+        ]:
+            self.assertEqual(expected, path.as_of_target(held, *arguments).current, arguments)
+
+
 class Timelines(unittest.TestCase):
     def test_restores_begin_timelines_that_failovers_go_on_with(self):
         self.assertEqual([2, 4], path.restored(HISTORIES))

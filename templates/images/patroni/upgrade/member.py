@@ -117,7 +117,7 @@ def commit(settings: Settings, store: Store, control: dict[str, str]) -> None:
 
 
 def upgrade_replica(settings: Settings, store: Store, member: str) -> None:
-    wait_for(store, Phase.FINISHED, *([] if member == settings.kept else [Phase.COMMITTED]))
+    wait_for(store, Phase.FINISHED if member == settings.kept else Phase.COMMITTED, Phase.FINISHED)
     write(STARTED)
     try:
         state = store.read()
@@ -158,7 +158,7 @@ def require_checkpoint(server: Server, expected_state: str, state: dict[str, Any
 
 def wait_for(store: Store, *phases: Phase) -> None:
     if store.phase() not in phases:
-        log(f"waiting for the phase '{phases[-1]}'. Run 'status' to see how to continue an interrupted upgrade")
+        log(f"waiting for the phase '{phases[0]}'. Run 'status' to see how to continue an interrupted upgrade")
         wait_until(lambda: store.phase() in phases, math.inf, 0.5)
 
 

@@ -8,6 +8,11 @@ from server import Server, new_server, old_server
 from settings import Settings
 from system import Failure, files, remove, run
 
+OUTDATED = (
+    "The new image's minor release is older than the running one, and cannot read the column versions (pg_attver) that PostgreSQL added "
+    'in November 2026. Use a current minor release, for example with images.packageSource "pgdg".'
+)
+
 
 def copy_schema(leader: sql.Endpoint, copy: Server, dump: Path) -> None:
     """Binary upgrade mode reproduces the installed versions of extensions, and the large objects without their data."""
@@ -49,6 +54,6 @@ def check(settings: Settings, directory: Path) -> dict[str, object]:
             return {'obstacles': obstacles}
         return {'warnings': checks.warnings(settings, leader), **rehearse(settings, leader, directory)}
     except Failure as failure:
-        return {'obstacles': [f'The trial upgrade of the schema failed: {failure}']}
+        return {'obstacles': [OUTDATED if '"pg_attver"' in str(failure) else f'The trial upgrade of the schema failed: {failure}']}
     finally:
         remove(directory)

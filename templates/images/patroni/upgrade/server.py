@@ -74,7 +74,8 @@ class Server:
                 environment={'PGOPTIONS': self.endpoint.environment['PGOPTIONS']},
             )
         except Failure as failure:
-            raise Failure(f"{failure} Details: {reports(new.data / 'pg_upgrade_output.d')}") from None
+            summary = str(failure).partition('Consult the last few lines')[0].rstrip()
+            raise Failure(f"{summary} {reports(new.data / 'pg_upgrade_output.d')}") from None
 
 
 def reports(directory: Path) -> str:
@@ -82,7 +83,7 @@ def reports(directory: Path) -> str:
     lines = [
         line
         for file in files(directory) if file.suffix in ('.txt', '.log') and file.name != 'pg_upgrade_internal.log'
-        for line in file.read_text(errors='replace').splitlines()
+        for line in file.read_text(errors='replace').splitlines() if 'is shutting down' not in line
         if file.suffix == '.txt' or any(word in line for word in ('error:', 'FATAL:', 'from TOC entry', 'configuration parameter'))
     ]
     return tail('\n'.join(lines), 20)

@@ -1,0 +1,219 @@
+"""The image's upgrade program with real servers. pg_upgrade accepts equal versions, so one image is enough."""
+import dataclasses
+import shutil
+import unittest
+from unittest import mock
+
+import checks
+import installation
+import member
+import rehearsal
+import relink
+import sql
+from server import CHECKPOINT, SYSTEM_ID, old_server
+from settings import DATA, HOME, WORK, Settings
+from store import Phase
+from system import remove, run
+
+SETTINGS = Settings(**{
+    **{field.name: '' for field in dataclasses.fields(Settings)},
+    'id': 'test', 'old_version': 17, 'new_version': 17, 'leader': 'a', 'replicas': ['b'], 'kept': 'c', 'superuser': 'postgres',
+    'new_configuration': {'synchronous_mode': 'quorum', 'slots': {}, 'postgresql': {'parameters': {'wal_level': 'logical'}}},
+})
+SERVER = sql.Endpoint(host='/tmp', user='postgres', options=sql.options(17))
+PROGRAMS = HOME / 'programs'
+ODD_NAME = "a 'b' c=d"
+
+
+def setUpModule():
+    installation.export(17, PROGRAMS)
+
+
+def execute(*statements, database='postgres'):
+    with SERVER.connect(database) as session:
+        session.rows('SET search_path = public')
+        return [session.rows(statement) for statement in statements][-1]
+
+
+def start(data=DATA, port=5432):
+    (data / 'pg_hba.conf').write_text('local all,replication all trust')
+    run('pg_ctl', '-D', data, '-l', '/tmp/log', '-o', f'-k /tmp -p {port} -c fsync=off -c max_prepared_transactions=1', 'start')
+
+
+def stop(data=DATA):
+    run('pg_ctl', '-D', data, 'stop')
+
+
+def create(*options):
+    remove(DATA)
+    run('initdb', '--no-sync', '-c', 'wal_level=logical', *options, DATA)
+    start()
+
+
+def with_programs(directory):
+    remove(directory)
+    directory.mkdir()
+    (directory / 'programs').symlink_to(PROGRAMS)
+    return directory
+
+
+class Checks(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        create('--data-checksums')
+        cls.addClassCleanup(stop)
+
+    def trial(self):
+        with mock.patch('sql.old_leader', return_value=SERVER):
+            result = rehearsal.check(SETTINGS, with_programs(HOME / 'trial'))
+        self.assertFalse((HOME / 'trial').exists())
+        return result
+
+    def test_obstacles_are_named(self):
+        execute("BEGIN; PREPARE TRANSACTION 'pending'", 'CREATE DATABASE closed ALLOW_CONNECTIONS false')
+        execute('SET allow_in_place_tablespaces = on', "CREATE TABLESPACE fast LOCATION ''")
+        self.addCleanup(execute, "ROLLBACK PREPARED 'pending'", 'DROP DATABASE closed', 'DROP TABLESPACE fast')
+        self.assertRegex(' '.join(self.trial()['obstacles']), 'pending.*fast.*closed')
+
+    def test_what_is_not_preserved_is_named(self):
+        execute(
+            "SELECT pg_create_logical_replication_slot('cdc', 'pgoutput')", "SELECT pg_create_physical_replication_slot('standby')",
+            "SELECT pg_create_physical_replication_slot('b')", 'CREATE UNLOGGED TABLE cache ()',
+        )
+        self.addCleanup(execute, 'SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots', 'DROP TABLE cache')
+        self.assertRegex(' '.join(checks.warnings(SETTINGS, SERVER)), r': cdc\..*: standby\..*: postgres.public.cache\.')
+
+    def test_a_failed_check_of_pg_upgrade_names_the_object(self):
+        execute('CREATE TABLE handlers (handler regproc)')
+        self.addCleanup(execute, 'DROP TABLE handlers')
+        self.assertIn('public.handlers.handler', self.trial()['obstacles'][0])
+
+    def test_only_keys_with_a_changed_collation_are_rejected(self):
+        execute(f'CREATE DATABASE "{ODD_NAME}"')
+        self.addCleanup(execute, f'DROP DATABASE "{ODD_NAME}"')
+        execute(
+            f"""CREATE COLLATION changed (provider = icu, locale = 'de', version = '1');
+            CREATE TYPE pair AS (name text COLLATE changed);
+            CREATE TABLE t (id int PRIMARY KEY, name text COLLATE changed, pairs pair[], same text COLLATE "de-x-icu" UNIQUE);
+            CREATE INDEX by_column ON t (name);
+            CREATE INDEX by_predicate ON t (id) WHERE name > 'm';
+            CREATE INDEX by_type ON t (pairs);
+            CREATE INDEX by_bytes ON t (name COLLATE "C");
+            CREATE TABLE ranges (name text COLLATE changed) PARTITION BY RANGE (name);
+            ALTER DATABASE "{ODD_NAME}" SET default_transaction_read_only = on""",
+            database=ODD_NAME,
+        )
+        [obstacle] = self.trial()['obstacles']
+        named = [part.split()[0] for part in obstacle.split(f'{ODD_NAME}.public.')[1:]]
+        self.assertEqual(['by_column', 'by_predicate', 'by_type', 'ranges'], named, obstacle)
+
+
+class Killed(Exception):
+    pass
+
+
+class Members(unittest.TestCase):
+    """The members take turns in the one home directory. The cluster has no checksums and small WAL segments."""
+
+    @classmethod
+    def setUpClass(cls):
+        create('--wal-segsize=1')
+        execute("CREATE TABLE t (id serial PRIMARY KEY, value text); INSERT INTO t (value) VALUES ('old')")
+        execute('CREATE UNLOGGED TABLE cache AS SELECT 1', "SELECT lo_from_bytea(1, 'large')")
+        cls.table = execute("SELECT pg_relation_filepath('t')")[0][0]
+        run('pg_basebackup', '-h', '/tmp', '-D', HOME / 'replica', '-R', '-c', 'fast', '--no-sync', '-C', '-S', 'b')
+        start(HOME / 'replica', 5433)
+        stop(HOME / 'replica')
+        shutil.copytree(HOME / 'replica', HOME / 'lagging')
+        start(HOME / 'replica', 5433)
+        execute("UPDATE t SET value = 'new'")
+        with sql.Endpoint(host='/tmp', port='5433').connect() as replica:
+            assert member.wait_until(lambda: replica.value('SELECT value FROM t') == 'new', 120)
+            stop()
+            control = old_server(SETTINGS, with_programs(WORK)).control()
+            assert member.wait_until(lambda: replica.value('SELECT pg_last_wal_replay_lsn() > %s', control[CHECKPOINT]), 120)
+        stop(HOME / 'replica')
+        DATA.rename(HOME / 'leader')
+        cls.stopped = {'phase': Phase.STOPPED, 'checkpoint': control[CHECKPOINT], 'system_id': control[SYSTEM_ID], 'slots': []}
+
+    def setUp(self):
+        self.state = dict(self.stopped)
+        self.store = self.enterContext(mock.patch('member.Store')).return_value
+        self.store.read.return_value = self.state
+        self.store.phase.side_effect = lambda: self.state['phase']
+        self.store.advance.side_effect = lambda _, phase, *operations, **facts: self.state.update(facts, phase=phase)
+        self.enterContext(mock.patch('member.wait_until', side_effect=Killed))
+        self.enterContext(mock.patch('member.subprocess'))
+        self.enterContext(mock.patch('member.fetch', lambda *_: shutil.copy(HOME / 'package', relink.PACKAGE)))
+
+    def become(self, name, data):
+        remove(DATA)
+        shutil.copytree(HOME / data, DATA)
+        with_programs(WORK)
+        member.prepare(SETTINGS, name)
+
+    def assert_data(self, upgraded):
+        start()
+        try:
+            rows = execute("SELECT value, encode(lo_get(1), 'escape'), system_identifier::text FROM t, pg_control_system()")
+        finally:
+            stop()
+        self.assertEqual([('new', 'large', upgraded)], [(*row[:2], row[2] != self.stopped['system_id']) for row in rows])
+
+    def interrupt_after_linking(self):
+        self.become('a', 'leader')
+        with mock.patch('relink.pack', side_effect=Killed), self.assertRaises(Killed):
+            member.upgrade(SETTINGS, 'a')
+        self.assertFalse((DATA / 'global/pg_control').exists())
+
+    def test_an_interrupted_leader_continues_and_only_an_identical_replica_is_relinked(self):
+        self.interrupt_after_linking()
+        member.upgrade(SETTINGS, 'a')
+        self.assert_data(upgraded=True)
+        configuration = self.store.configure.call_args.args[0]
+        self.assertEqual((True, True), (configuration['synchronous_mode'], configuration['synchronous_mode_strict']))
+        shutil.copy(relink.PACKAGE, HOME / 'package')
+
+        self.become('b', 'lagging')
+        member.upgrade(SETTINGS, 'b')
+        self.assertFalse(DATA.exists())
+
+        self.become('b', 'replica')
+        (DATA / self.table).unlink()
+        member.upgrade(SETTINGS, 'b')
+        self.assertFalse(DATA.exists())
+
+        self.become('b', 'replica')
+        inode = (DATA / self.table).stat().st_ino
+        member.upgrade(SETTINGS, 'b')
+        self.assertEqual(inode, (DATA / self.table).stat().st_ino)
+        self.assert_data(upgraded=True)
+
+        self.assertRaises(Killed, member.revert, SETTINGS)
+        self.state['phase'] = Phase.ROLLED_BACK
+        member.revert(SETTINGS)
+        self.assertEqual((False, True), (DATA.exists(), (HOME / 'data.before-test' / self.table).exists()))
+
+    def test_an_interrupted_leader_reverts_in_place(self):
+        self.interrupt_after_linking()
+        self.state['phase'] = Phase.ROLLED_BACK
+        member.clean(SETTINGS)
+        member.revert(SETTINGS)
+        self.assert_data(upgraded=False)
+        self.assertFalse(WORK.exists())
+
+    def test_a_leader_that_ran_after_the_replicas_stopped_is_not_upgraded(self):
+        self.become('a', 'leader')
+        self.assert_data(upgraded=False)
+        self.assertRaises(Killed, member.upgrade, SETTINGS, 'a')
+        self.assertEqual(Phase.FAILED, self.state['phase'])
+
+    def test_the_kept_member_waits_for_the_finish(self):
+        self.become('c', 'replica')
+        self.state['phase'] = Phase.COMMITTED
+        self.assertRaises(Killed, member.upgrade, SETTINGS, 'c')
+        self.assert_data(upgraded=False)
+
+
+if __name__ == '__main__':
+    unittest.main()

@@ -1,0 +1,99 @@
+using Xunit;
+using static HAPostgres.Cluster.UpgradeLab;
+
+namespace HAPostgres.Cluster;
+
+[Trait("Category", "Cluster")]
+public class InterruptedUpgradeTests
+{
+    private static readonly string[] s_deploy = ["deploy", "--break-lock", .. Confirmed];
+    private static readonly string[] s_rollback = [.. s_deploy, "--rollback"];
+
+    [Fact]
+    public async Task An_interrupted_upgrade_is_completed_or_rolled_back()
+    {
+        ClusterTests.SkipUnlessLongWanted("needs its own swarm and the images of two PostgreSQL versions");
+        await using UpgradeLab lab = await BootAsync();
+        await lab.DeployAsync(15, tables: 100, rows: 100);
+        string checksum = await lab.ChecksumAsync("node2");
+        await lab.SetVersionAsync(18);
+
+        // The leader's host stays down, so the rollback uses the other members.
+        await using (MeasuringWriter writer = await MeasuringWriter.Start(lab.Pool))
+        {
+            await lab.BackdateTablesAsync("node2");
+            await lab.KillAtAsync("wait until", s_deploy, () => CutPowerDuringUpgradeAsync(lab));
+            await AssertWritableAsync(lab, "", "node1", "node3");
+            await lab.Swarm.UntilNodeIsDown("node2");
+            await lab.SucceedAsync(s_rollback);
+            await lab.Swarm.Lab.StartEngine("node2");
+            await RecoverAsync(lab, "15");
+            await writer.Stop();
+            Assert.Empty(await writer.LostRows(lab.Pool));
+        }
+
+        await lab.LeadAsync("node2");
+        await lab.KillAtAsync("pause the poolers", s_deploy);
+        await lab.KillAtAsync("run pg_upgrade", s_deploy);
+        await AssertWritableAsync(lab, "", Hosts);
+        await lab.KillAtAsync("update the repositories", s_deploy);
+        await AssertWritableAsync(lab, "18", Hosts);
+        await lab.SucceedAsync(s_deploy);
+        await lab.SqlAsync("node2", "DELETE FROM t1");
+        await lab.KillAtAsync("start the members", s_rollback);
+        await lab.SucceedAsync(s_rollback);
+        await RecoverAsync(lab, "15");
+        Assert.Equal(checksum, await lab.ChecksumAsync("node2"));
+
+        // The leader's host returns and repeats pg_upgrade.
+        await lab.LeadAsync("node2");
+        await using (MeasuringWriter writer = await MeasuringWriter.Start(lab.Pool))
+        {
+            await lab.KillAtAsync("wait until", s_deploy, () => CutPowerDuringUpgradeAsync(lab));
+            await lab.Swarm.Lab.StartEngine("node2");
+            await lab.SucceedAsync(s_deploy);
+            await AssertWritableAsync(lab, "18", Hosts);
+            await writer.Stop();
+            Assert.Empty(await writer.LostRows(lab.Pool));
+        }
+        await lab.KillAtAsync("wait for the replicas", [.. s_deploy, "--finish"]);
+        await lab.FinishAsync(checksum, "node1");
+        await lab.SucceedAsync("restore", "--verify");
+    }
+
+    private static async Task CutPowerDuringUpgradeAsync(UpgradeLab lab)
+    {
+        string output = $"{lab.Swarm.Topology.Patroni.Members[1].DataDirectory}/upgrade/new/pg_upgrade_output.d";
+        await LabCluster.Until(
+            async () => (await lab.Swarm.Lab.Exec("node2", "test", "-d", output)).ExitCode == 0,
+            "pg_upgrade did not start"
+        );
+        await lab.Swarm.Lab.KillEngine("node2");
+    }
+
+    private static async Task RecoverAsync(UpgradeLab lab, string version)
+    {
+        ClusterTopology topology = lab.Swarm.Topology;
+        LabCluster cluster = new(lab.Swarm.Lab, topology with { Postgres = topology.Postgres with { Version = 15 } });
+        await cluster.WaitUntilHostsAreBack(TimeSpan.FromMinutes(4));
+        await cluster.WaitUntilHealthy(TimeSpan.FromMinutes(4));
+        await AssertWritableAsync(lab, version, Hosts);
+    }
+
+    /// <summary>Asks every member's server directly. Exit code 2 of psql means that no server accepts connections.</summary>
+    private static async Task AssertWritableAsync(UpgradeLab lab, string versions, params string[] hosts)
+    {
+        const string Query = "SELECT left(current_setting('server_version'), 2) WHERE NOT pg_is_in_recovery()";
+        string found = "";
+        foreach (string host in hosts)
+        {
+            foreach (string container in await lab.Swarm.Lab.Containers(host, $"orders_patroni-{host}"))
+            {
+                ShellResult answer = await lab.Swarm.Lab.Docker(host, "exec", container, "psql", "-XAtc", Query);
+                if (answer.ExitCode != 2 && (await lab.Swarm.Lab.Containers(host, $"orders_patroni-{host}")).Contains(container))
+                    found += answer.Succeeded().Output.Trim();
+            }
+        }
+        Assert.Equal(versions, found);
+    }
+}

@@ -1,0 +1,170 @@
+using System.Diagnostics;
+using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
+using Npgsql;
+using Xunit;
+
+namespace HAPostgres.Cluster;
+
+/// <summary>A cluster with transaction pooling whose manifest changes its major version.</summary>
+internal sealed class UpgradeLab(ManifestSwarm swarm) : IAsyncDisposable
+{
+    public static readonly string[] Hosts = ["node1", "node2", "node3"];
+    public static readonly string[] Confirmed = ["--yes", "--confirm", "orders"];
+
+    private const string Schema = """
+        CREATE EXTENSION pg_trgm VERSION '1.5';
+        CREATE TABLE notes (id int GENERATED ALWAYS AS IDENTITY PRIMARY KEY, body text, size int GENERATED ALWAYS AS (length(body)) STORED);
+        INSERT INTO notes (body) SELECT string_agg(md5((n * g)::text), ' ') FROM generate_series(1, 20) n, generate_series(1, 200) g GROUP BY n;
+        CREATE INDEX ON notes USING gin (body gin_trgm_ops);
+        CREATE MATERIALIZED VIEW sizes AS SELECT size FROM notes;
+        CREATE TABLE parts (id int) PARTITION BY RANGE (id);
+        CREATE TABLE part PARTITION OF parts DEFAULT;
+        INSERT INTO parts VALUES (1);
+        CREATE UNLOGGED TABLE cache (id serial PRIMARY KEY);
+        INSERT INTO cache DEFAULT VALUES;
+        SELECT lo_from_bytea(4242, 'large object');
+        """;
+
+    private const string Checksums = """
+        SELECT md5(string_agg(query_to_xml(format('SELECT count(*), sum(hashtextextended(t::text, 0)) FROM %s t', oid::regclass),
+            false, true, '')::text, '' ORDER BY relname))
+        FROM pg_class WHERE relkind IN ('r', 'm') AND relpersistence = 'p' AND (relnamespace = 'public'::regnamespace OR relname = 'pg_largeobject')
+        """;
+
+    public ManifestSwarm Swarm => swarm;
+
+    public int Version { get; private set; }
+
+    /// <summary>A connected client waits for as long as the poolers hold it.</summary>
+    public string Pool =>
+        new NpgsqlConnectionStringBuilder(swarm.ConnectionString(6432, "node1")) { CommandTimeout = 120 }.ConnectionString;
+
+    public static async Task<UpgradeLab> BootAsync() => new(await ManifestSwarm.Boot(3));
+
+    /// <summary>node2 becomes the leader, so node1 is relinked and node3 keeps the old version.</summary>
+    /// <param name="rows">Per table. A row takes about 1 kB.</param>
+    public async Task DeployAsync(int version, int tables, int rows)
+    {
+        await SetVersionAsync(version);
+        await SucceedAsync("up", "--yes");
+        await LeadAsync("node2");
+        await LabCluster.Until(async () => (await BackupTests.Backups(swarm, Manifest())).Length > 0, "no first backup was taken");
+        await SqlAsync("node2", Schema);
+        await VerifyBackupAsync();
+        await SqlAsync(
+            "node2",
+            $"""
+            DO $$ BEGIN FOR n IN 1..{tables} LOOP
+              EXECUTE format('CREATE TABLE t%s (id serial PRIMARY KEY, body char(400), more char(550))', n);
+              EXECUTE format('INSERT INTO t%s (body, more) SELECT md5(g::text), g FROM generate_series(1, {rows}) g', n);
+              COMMIT;
+            END LOOP; END $$
+            """
+        );
+    }
+
+    public async Task SetVersionAsync(int version)
+    {
+        Version = version;
+        await swarm.Lab.Load(ManifestCompiler.Compile(new("cluster.hapg.json", Manifest())).Topology!.Patroni.Image);
+    }
+
+    public string Manifest()
+    {
+        JsonNode manifest = JsonNode.Parse(BackupTests.Manifest)!;
+        manifest["postgres"]!["version"] = Version;
+        manifest["postgres"]!["parameters"]!["wal_level"] = "logical";
+        manifest["postgres"]!["parameters"]!["max_locks_per_transaction"] = 256;
+        manifest["postgres"]!["databases"] = JsonNode.Parse("""[{ "name": "app", "owner": "app" }, { "name": "feed", "owner": "app" }]""");
+        manifest["postgres"]!["roles"] = JsonNode.Parse("""[{ "name": "app" }]""");
+        manifest["patroni"]!["slots"] = JsonNode.Parse("""[{ "name": "changes", "database": "feed", "plugin": "test_decoding" }]""");
+        manifest["pgbouncer"]!["poolMode"] = "transaction";
+        return manifest.ToJsonString();
+    }
+
+    public async Task<ShellResult> RunAsync(params string[] arguments)
+    {
+        ShellResult result = await swarm.Run(Manifest(), arguments);
+        TestContext.Current.SendDiagnosticMessage($"{string.Join(' ', arguments)}\n{result.Output}");
+        return result;
+    }
+
+    public async Task<string> SucceedAsync(params string[] arguments) => (await RunAsync(arguments)).Succeeded().Output;
+
+    /// <summary>
+    /// Debian's PostgreSQL 18.6 cannot read the column versions of 15.20 and 17.12. If the new image is that old, this makes the tables
+    /// look as if an earlier minor release had created them. None of them stores a composite value.
+    /// </summary>
+    public async Task BackdateTablesAsync(string leader)
+    {
+        string image = ManifestCompiler.Compile(new("cluster.hapg.json", Manifest())).Topology!.Patroni.Image;
+        ShellResult version = await swarm.Lab.Docker(leader, "run", "--rm", "--network=none", image, "postgres", "--version");
+        if (!version.Succeeded().Output.Contains(" 18.6 ", StringComparison.Ordinal))
+            return;
+        Measured.Note("the column versions of the source were removed, because the target is PostgreSQL 18.6");
+        foreach (string database in (await SqlAsync(leader, "SELECT datname FROM pg_database WHERE datallowconn")).Split('\n'))
+            await SqlAsync(
+                leader,
+                "UPDATE pg_attribute SET attoptions = NULL WHERE attrelid >= 16384 AND attoptions IS NOT NULL",
+                database
+            );
+    }
+
+    public async Task LeadAsync(string host)
+    {
+        if (await SqlAsync(host, "SELECT pg_is_in_recovery()") == "t")
+            await SucceedAsync("switchover", "--to", $"patroni-{host}", "--yes");
+    }
+
+    /// <summary>Kills the program when it prints the progress line of a step.</summary>
+    /// <param name="meanwhile">Runs between that line and the kill.</param>
+    public async Task KillAtAsync(string step, string[] arguments, Func<Task>? meanwhile = null)
+    {
+        using Process process = swarm.Start(Manifest(), arguments);
+        List<string> lines = [];
+        try
+        {
+            while (lines is not [.., var last] || !Regex.IsMatch(last, $@"step \d+ of \d+.*{step}"))
+                lines.Add(await process.StandardOutput.ReadLineAsync() ?? throw new InvalidOperationException(string.Join('\n', lines)));
+            await (meanwhile?.Invoke() ?? Task.CompletedTask);
+        }
+        finally
+        {
+            process.Kill();
+        }
+        await process.WaitForExitAsync();
+    }
+
+    public async Task<string> SqlAsync(string host, string statement, string database = "app") =>
+        (await ExecAsync(host, "psql", "-XAtq", "--dbname", database, "--command", statement)).Succeeded().Output.Trim();
+
+    public async Task<ShellResult> ExecAsync(string host, params string[] command) =>
+        await swarm.Lab.Docker(host, ["exec", await swarm.Lab.Container(host, $"orders_patroni-{host}"), .. command]);
+
+    public Task<string> ChecksumAsync(string host) => SqlAsync(host, Checksums);
+
+    /// <summary>Finishes the upgrade, and checks the data on every member.</summary>
+    /// <param name="relinked">The host of the replica that is promoted.</param>
+    public async Task FinishAsync(string checksum, string relinked)
+    {
+        await SucceedAsync(["deploy", "--finish", .. Confirmed]);
+        foreach (string host in Hosts)
+        {
+            Assert.StartsWith($"{Version}.", await SqlAsync(host, "SHOW server_version"), StringComparison.Ordinal);
+            Assert.Equal(checksum, await ChecksumAsync(host));
+        }
+        await LeadAsync(relinked);
+        (await ExecAsync(relinked, "pg_amcheck", "--all", "--install-missing", "--heapallindexed")).Succeeded();
+        await SucceedAsync("plan");
+    }
+
+    public ValueTask DisposeAsync() => swarm.DisposeAsync();
+
+    /// <summary>The schedule verifies the first backup.</summary>
+    private Task VerifyBackupAsync() =>
+        LabCluster.Until(
+            async () => (await RunAsync("backups")).Output.Contains("verified at", StringComparison.Ordinal),
+            "the first backup was not verified"
+        );
+}
