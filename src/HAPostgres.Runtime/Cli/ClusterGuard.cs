@@ -120,6 +120,8 @@ internal static class ClusterGuard
                 WhileUnfinished.Refused => false,
                 _ when !Conflicts.IsOffline(unfinished) => true,
                 WhileUnfinished.IfHostIsDown => await IsHostDownAsync(context, cancel),
+                // An upgrade relies on maintenance mode to keep the old version stopped.
+                WhileUnfinished.IfInMaintenance when unfinished.Kind == OperationKind.Upgrade => false,
                 WhileUnfinished.IfInMaintenance => (await context.Observer.LookAsync(cancel)).IsSeen(out ClusterView? view, out _)
                     && view.Paused,
                 _ => false,

@@ -61,6 +61,9 @@ internal static class RemoveCommand
     public static async Task<ExitCode> RunAsync(CommandContext context, RemoveOptions options, CancellationToken cancel)
     {
         ClusterTopology topology = context.Topology;
+        // Without the upgrade's record, no manifest could be deployed on the data of two versions.
+        if (!options.AllData && await UnfinishedOperation.FindAsync(context, OperationKind.Upgrade, cancel) is { } upgrade)
+            throw upgrade.Rejection("remove");
         await new ClusterRemoval(context).RunAsync(options, cancel);
         if (options.AllData && topology.Backup is { } backup)
             context.Report.Line(

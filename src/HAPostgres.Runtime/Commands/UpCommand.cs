@@ -42,7 +42,12 @@ internal static class UpCommand
                 if (unfinished.All(static o => o.Kind != OperationKind.Restore))
                 {
                     // With --restore, the guard has checked only the conflicts of a restore.
-                    if (unfinished.LastOrDefault(static o => !Conflicts.Allows(o.Kind, OperationKind.Deploy)) is { } conflict)
+                    if (
+                        unfinished.LastOrDefault(static o =>
+                            o.Kind == OperationKind.Upgrade || !Conflicts.Allows(o.Kind, OperationKind.Deploy)
+                        ) is
+                        { } conflict
+                    )
                         throw conflict.Rejection("up");
                     await ClusterSetup.RunAsync(context, parsed.GetValue(SetupCommand.TakeData) ?? [], cancel);
                     await DeployCommand.RunAsync(context, DeployCommand.Read(parsed, s_confirm), cancel);
