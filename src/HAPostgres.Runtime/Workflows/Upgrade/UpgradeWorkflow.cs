@@ -104,7 +104,7 @@ internal sealed class UpgradeWorkflow(CommandContext context, string? confirm, b
     private async Task<UpgradeState?> ResumeAsync(UnfinishedOperation unfinished, CancellationToken cancel)
     {
         var record = UpgradeRecord.Of(unfinished);
-        if (record.Stage is UpgradeStage.Finishing or UpgradeStage.RollingBack || record.Pending.Count == 0)
+        if (record is { Stage: UpgradeStage.Finishing } or { Stage: UpgradeStage.Serving, Pending.Count: 0 })
             throw unfinished.Rejection("deploy");
         if (record.To != context.Topology.Postgres.Version)
             throw DeployException.Failed(
@@ -112,7 +112,10 @@ internal sealed class UpgradeWorkflow(CommandContext context, string? confirm, b
                 $"Set it to {record.To} to continue, or run 'deploy --rollback'."
             );
         UpgradeState state = await UpgradeState.ReadAsync(context, unfinished, cancel);
-        if (state.Progress.Phase == "rolled-back")
+        // This rollback has only stopped the members. If the kept member is lost, their data is all that remains.
+        if (record.Stage == UpgradeStage.RollingBack && state.Progress.Phase == "committed")
+            return state.At(UpgradeStage.Switching);
+        if (record.Stage == UpgradeStage.RollingBack || state.Progress.Phase == "rolled-back")
             throw DeployException.Failed(
                 "The upgrade was canceled. Nothing was changed.",
                 "Run 'deploy --rollback' to continue the rollback."
