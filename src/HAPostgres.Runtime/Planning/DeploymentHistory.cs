@@ -16,6 +16,7 @@ internal sealed class DeploymentHistory(CommandContext context)
     private const string NumberLabel = "hapostgres.record.number";
     private const string StateLabel = "hapostgres.record.state";
     private const string RollbackLabel = "hapostgres.record.rollback";
+    private const string PartialLabel = "hapostgres.record.partial";
     private const string RevisionsLabel = "hapostgres.record.revisions";
 
     /// <summary>The one that runs, the one before it, and one more for a deployment that never ended.</summary>
@@ -38,6 +39,7 @@ internal sealed class DeploymentHistory(CommandContext context)
                 )
                 {
                     Begun = g.Min(static c => c.CreatedAt)!.Value,
+                    IsPartial = g.Any(static c => Label(c, PartialLabel) == "true"),
                 })
                 .OrderBy(static r => r.Number),
         ];
@@ -83,7 +85,7 @@ internal sealed class DeploymentHistory(CommandContext context)
     {
         HashSet<string> services = Services(completed);
         return records
-            .Where(r => (r.Done || r.Number == completed.Number) && Services(r).SetEquals(services))
+            .Where(r => (r is { Done: true, IsPartial: false } || r.Number == completed.Number) && Services(r).SetEquals(services))
             .TakeLast(Kept)
             .Select(static r => r.Number);
     }
@@ -109,6 +111,8 @@ internal sealed class DeploymentHistory(CommandContext context)
                 [RollbackLabel] = record.Rollback ? "true" : "false",
             },
         };
+        if (record.IsPartial)
+            spec.Labels[PartialLabel] = "true";
         IEnumerable<string> images = record.State.Services.Select(static s => s.TaskTemplate?.ContainerSpec?.Image?.Split('@')[0] ?? "");
         if (string.Join(' ', images.Where(ImageRevisions.Is).Distinct()) is { Length: > 0 } revisions)
             spec.Labels[RevisionsLabel] = revisions;
@@ -129,6 +133,9 @@ internal sealed record DeploymentRecord(int Number, DesiredState State, bool Don
 {
     /// <summary>By the clock of the leading manager, in UTC.</summary>
     public DateTime Begun { get; init; }
+
+    /// <summary>Whether it applied only part of its manifest. It is no rollback target once the next deployment is complete.</summary>
+    public bool IsPartial { get; init; }
 }
 
 internal static class RollbackTarget

@@ -35,6 +35,9 @@ internal sealed class UpgradeFinish(CommandContext context, string? confirm) : I
     {
         UpgradeSteps steps = new(context, state);
         string kept = state.Record.Kept;
+        // No later command updates the stanza.
+        if (state.Record.Pending.Contains("backups"))
+            yield return steps.BackUp(state.New);
         yield return new("finish", kept, $"delete the old data of {kept}, and start it", Effect.DataAtRisk, FinishAsync);
         yield return new SharedSteps(context).WaitForReplicas();
         yield return steps.Clean(state.New);
@@ -44,7 +47,11 @@ internal sealed class UpgradeFinish(CommandContext context, string? confirm) : I
             await new UpgradeJobs(context, state).RunAsync("finish", null, cancel);
             await steps.ApplyAsync(state.New, [kept], cancel);
             DeploymentHistory history = new(context);
-            await history.CompleteAsync(await history.BeginAsync(state.New, rollback: false, cancel), cancel);
+            DesiredState wanted = DesiredState
+                .Of(context.Topology, context.Swarm.SwarmId)
+                .WithHostNames(context.Topology, await context.Swarm.NodesAsync(cancel));
+            DeploymentRecord record = await history.BeginAsync(state.New, rollback: false, cancel);
+            await history.CompleteAsync(record with { IsPartial = !state.New.SameAs(wanted) }, cancel);
         }
     }
 
