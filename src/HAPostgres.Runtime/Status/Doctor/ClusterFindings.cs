@@ -15,6 +15,8 @@ internal static class ClusterFindings
     /// <summary>Of the quota, at which etcd takes no more writes.</summary>
     private const double QuotaLimit = 0.8;
 
+    private const string FencedRemedy = "Do not start the member manually. Run 'status' to see how to complete the unfinished operation.";
+
     public static IEnumerable<Finding> Of(ClusterTopology topology, ClusterState cluster) =>
         [
             .. Members(topology, cluster),
@@ -62,13 +64,9 @@ internal static class ClusterFindings
                     + "--to <member>'."
             );
         foreach (PatroniMember down in topology.Patroni.Members.Where(m => view.Members.All(v => v.Name != m.Name)))
-            yield return Finding.For(
-                "<member>",
-                Severity.Problem,
-                down.Name,
-                "the member is down",
-                "Run 'logs <member>' to find the cause."
-            );
+            yield return IsFenced(topology, cluster, down)
+                ? Finding.Warning(down.Name, "an unfinished operation keeps the member stopped", FencedRemedy)
+                : Finding.For("<member>", Severity.Problem, down.Name, "the member is down", "Run 'logs <member>' to find the cause.");
         foreach (MemberView replica in view.Replicas)
         {
             if (!replica.Streams(topology.Postgres.Version))
@@ -108,6 +106,9 @@ internal static class ClusterFindings
                 "No action is needed once the replicas stream again."
             );
     }
+
+    private static bool IsFenced(ClusterTopology topology, ClusterState cluster, PatroniMember member) =>
+        MemberServices.Of(topology, cluster.Services).Any(m => m.Name == member.Name && m.IsFenced);
 
     private static IEnumerable<Finding> History(ClusterTopology topology, ClusterState cluster)
     {
@@ -185,12 +186,13 @@ internal static class ClusterFindings
             yield return finding;
         foreach (SlotState slot in database.Slots.Where(static s => !s.Active))
         {
-            bool member = topology.Patroni.Members.Any(m => m.SlotName == slot.Name);
+            PatroniMember? member = topology.Patroni.Members.FirstOrDefault(m => m.SlotName == slot.Name);
             bool listed = topology.Patroni.Slots.Any(s => s.Name == slot.Name);
             yield return Finding.Warning(
                 $"slot {slot.Name}",
                 $"the slot is inactive and retains {new ByteSize(slot.RetainedBytes)} of WAL on the leader",
-                member ? "The slot's member is not streaming. Bring it back, or rebuild it with 'reinit'."
+                member is not null && IsFenced(topology, cluster, member) ? FencedRemedy
+                    : member is not null ? "The slot's member is not streaming. Bring it back, or rebuild it with 'reinit'."
                     : listed
                         ? "If the slot is no longer needed, remove it from patroni.slots in the manifest and deploy. Patroni recreates "
                             + "the slots listed there."
