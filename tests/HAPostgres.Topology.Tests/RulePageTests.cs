@@ -74,9 +74,10 @@ public class RulePageTests
         var page = RulePage.Of(id);
         ClusterTopology deployed = Valid(page.Deployed);
 
-        ChangeFinding found = Assert.Single(TopologyChanges.Check(deployed, Valid(page.Bad)));
+        // An upgrade that lacks a prerequisite is still an upgrade.
+        string[] expected = id == "HAPG3208" ? ["HAPG3202", id] : [id];
 
-        Assert.Equal(id, found.Rule.Id);
+        Assert.Equal(expected, TopologyChanges.Check(deployed, Valid(page.Bad)).Select(static f => f.Rule.Id));
         Assert.Empty(TopologyChanges.Check(deployed, Valid(page.Good)));
     }
 

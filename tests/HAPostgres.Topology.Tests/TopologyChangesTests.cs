@@ -209,6 +209,20 @@ public class TopologyChangesTests
         Assert.Equal("HAPG3201", Assert.Single(TopologyChanges.Check(TopologyJson.Read(deployed, wanted), wanted)).Rule.Id);
     }
 
+    [Theory]
+    [InlineData(""" "patroni": { "members": ["a", "b"] }, """, "requires three members")]
+    [InlineData(""" "standbyOf": { "cluster": "shop", "hosts": ["a.example"], "slot": "orders" }, """, "a standby cluster")]
+    public void A_confirmation_permits_an_upgrade_but_does_not_replace_a_prerequisite(string both, string message)
+    {
+        both += """ "backup": { "repositories": [{ "host": "c" }] } """;
+        EquatableArray<ChangeFinding> found = Check(both, $$"""{{both}}, "postgres": { "version": 18 }""");
+
+        Assert.Equal("--confirm", Assert.Single(found, static f => f.Rule.Id == "HAPG3202").Permission);
+        ChangeFinding missing = Assert.Single(found, static f => f.Rule.Id == "HAPG3208");
+        Assert.Contains(message, missing.Message, StringComparison.Ordinal);
+        Assert.Null(missing.Permission);
+    }
+
     private static string Etcd(string members) => $"\"etcd\": {{ \"members\": {members} }}";
 
     private static EquatableArray<ChangeFinding> Check(string before, string now, string hostsBefore = Five, string hostsNow = Five) =>
