@@ -45,6 +45,12 @@ internal sealed record OperationCase(string Line, OperationKind Kind, string Con
             ["stop"] = new("stop --confirm orders", OperationKind.Stop, $"{Rolling} {Rotations} restore switchover", RunningAsync),
             ["start"] = new("start", OperationKind.Start, $"{Rolling} {Rotations} restore", After("stop --confirm orders")),
             ["restart"] = new("restart", OperationKind.Restart, "drill", RunningAsync),
+            ["roll back an upgrade"] = new(
+                UpgradeRun.Rollback,
+                OperationKind.Upgrade,
+                $"{Rolling} {Rotations} {Repairs} restore resume",
+                static async clock => (await UpgradeRun.UpgradedAsync(clock)).Edit(17)
+            ),
         };
 
     /// <summary>Whether the operation creates a CA key, which another machine cannot get from the swarm.</summary>

@@ -131,7 +131,7 @@ public class OperationContractTests
     }
 
     /// <summary>Cuts the connection to the swarm when the runner is about to record that the step is complete.</summary>
-    private static async Task KillAsync(InMemoryCluster cluster, string line, int step)
+    internal static async Task KillAsync(InMemoryCluster cluster, string line, int step)
     {
         List<string> records = [];
         bool killed = false;
@@ -173,7 +173,7 @@ public class OperationContractTests
         );
     }
 
-    private static string Picture(InMemoryCluster cluster) =>
+    internal static string Picture(InMemoryCluster cluster) =>
         string.Join(
             '\n',
             cluster

@@ -30,8 +30,9 @@ internal sealed class InMemoryCluster : IDisposable
     {
         Swarm = InMemorySwarm.With(clock, hosts);
         Swarm.RunJob = Answer;
-        Patroni = new InMemoryPatroni(clock, TaskOf, () => Etcd?.HasQuorum == true);
-        Hosts = new InMemoryHosts(Swarm, () => _topology!, Patroni.Starts.Contains);
+        Upgrade = new InMemoryUpgrade(this, clock);
+        Patroni = new InMemoryPatroni(clock, m => Upgrade.Waits(m) ? null : TaskOf(m), () => Etcd?.HasQuorum == true);
+        Hosts = new InMemoryHosts(Swarm, () => _topology!, DataVersion);
         Repository = new InMemoryRepository(Swarm);
         Roles = new InMemoryRoles(Swarm, () => _topology!, () => Patroni.Dynamic);
         Poolers = new InMemoryPoolers(() => Addresses(ServiceNames.PgBouncer));
@@ -50,6 +51,8 @@ internal sealed class InMemoryCluster : IDisposable
     public InMemoryRepository Repository { get; }
 
     public InMemoryRoles Roles { get; }
+
+    public InMemoryUpgrade Upgrade { get; }
 
     /// <summary>The leader of the cluster at the other end of <c>standbyOf</c>.</summary>
     public InMemoryUpstream Upstream { get; } = new();
@@ -126,11 +129,14 @@ internal sealed class InMemoryCluster : IDisposable
         if (members.FirstOrDefault(m => m.Kind == MemberKind.Etcd && TaskOf(m.Name) is not null) is { } founder)
             Etcd!.Found(Variable(founder.Service, "ETCD_INITIAL_CLUSTER"));
         Etcd!.Settle();
-        Patroni.Settle(
-            members.Where(static m => m.Kind == MemberKind.Patroni).Select(static m => m.Name),
-            () => _dynamic!.DeepClone().AsObject()
-        );
+        DeployedMember[] patroni = [.. members.Where(static m => m.Kind == MemberKind.Patroni)];
+        if (Upgrade.Disks.Count == 0)
+            SettlePatroni();
+        else
+            Upgrade.Settle([.. patroni.Where(m => TaskOf(m.Name) is not null)], SettlePatroni);
         Roles.Settle();
+
+        void SettlePatroni() => Patroni.Settle(patroni.Select(static m => m.Name), () => _dynamic!.DeepClone().AsObject());
     }
 
     public void Dispose() => Directory.Delete(_directory, recursive: true);
@@ -178,7 +184,9 @@ internal sealed class InMemoryCluster : IDisposable
             or "aside"
             or "undo"
             or "discard"
-            or "stanza" => Repository.Run(job),
+            or "export" => Repository.Run(job),
+            "stanza" or "first-backup" => Upgrade.BackUp(job),
+            "upgrade" => Upgrade.Run(job),
             "certificates" => new JobAnswer(string.Concat(job.Secrets.Select(static s => $"file {s.Key}\n{s.Value}\n"))),
             "fetch" => Fetch(job),
             "followers" => new JobAnswer(string.Join('\n', Followers)),
@@ -274,6 +282,11 @@ internal sealed class InMemoryCluster : IDisposable
 
     private IReadOnlyList<string> Addresses(string service) =>
         Swarm.AddressesOf($"{_topology!.Name}_{service}", _topology.Networks.Application);
+
+    private int? DataVersion(string member) =>
+        Upgrade.Disks.TryGetValue(member, out InMemoryUpgrade.Disk? disk) ? disk.Version
+        : Patroni.Starts.Contains(member) ? _topology!.Postgres.Version
+        : null;
 
     private string? TaskOf(string member) => Swarm.RunningTasks($"{_topology!.Name}_{member}") is [.., var task] ? task : null;
 

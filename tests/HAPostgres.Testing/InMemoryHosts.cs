@@ -6,8 +6,8 @@ using HAPostgres.Runtime.Swarm;
 namespace HAPostgres.Testing;
 
 /// <summary>What the hosts of an <see cref="InMemorySwarm"/> answer: directories, images, disks, and what containers use.</summary>
-/// <param name="hasData">Whether a member's PostgreSQL has ever run, so that its directory holds a database cluster.</param>
-internal sealed class InMemoryHosts(InMemorySwarm swarm, Func<ClusterTopology> topology, Func<string, bool> hasData)
+/// <param name="dataVersion">The major version of a member's data; null if its directory is empty.</param>
+internal sealed class InMemoryHosts(InMemorySwarm swarm, Func<ClusterTopology> topology, Func<string, int?> dataVersion)
 {
     private readonly Dictionary<(string Node, string Member), string> _prepared = [];
 
@@ -91,8 +91,8 @@ internal sealed class InMemoryHosts(InMemorySwarm swarm, Func<ClusterTopology> t
         return
         [
             $"mark|{entry[1]}|{cluster.Name}|{entry[0]}",
-            hasData(entry[0])
-                ? $"directory|{entry[1]}|postgres|{cluster.Postgres.Version}|{cluster.Name}|7000000000000000001|999:999:700"
+            dataVersion(entry[0]) is { } version
+                ? $"directory|{entry[1]}|postgres|{version}|{cluster.Name}|7000000000000000001|999:999:700"
                 : $"directory|{entry[1]}|empty||||999:999:700",
         ];
     }

@@ -170,6 +170,8 @@ internal sealed class InMemoryPatroni(TimeProvider clock, Func<string, string?> 
             Restart(before);
     }
 
+    public void Stop(string name) => _members[name].Stop();
+
     /// <returns>Whether its PostgreSQL runs again.</returns>
     public bool Restart(string name)
     {
