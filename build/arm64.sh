@@ -16,6 +16,8 @@ work=$(mktemp -d)
 engine=
 registered=no
 export DOCKER_HOST=unix://$work/docker.sock
+# QEMU's default CPU emulates pointer authentication, which makes Debian's programs several times slower.
+export QEMU_CPU=cortex-a72
 
 clean_up() {
   if [[ -n $engine ]] && kill "$engine"; then wait "$engine" || true; fi
@@ -57,8 +59,8 @@ load_base_image() {
   root=$(nice -n 19 build/debian-root.sh trixie arm64)
   hash=$(sha256sum <"$root")
   ln -s "$root" "$work/layer.tar"
-  printf '{"os":"linux","architecture":"arm64","config":{},"history":[{}],"rootfs":{"type":"layers","diff_ids":["sha256:%s"]}}' \
-    "${hash%% *}" >"$work/config.json"
+  printf '{"os":"linux","architecture":"arm64","config":{"Env":["%s"]},"history":[{}],"rootfs":{"type":"layers","diff_ids":["%s"]}}' \
+    "QEMU_CPU=$QEMU_CPU" "sha256:${hash%% *}" >"$work/config.json"
   echo '[{"Config":"config.json","RepoTags":["debian:trixie-slim"],"Layers":["layer.tar"]}]' >"$work/manifest.json"
   tar -C "$work" --dereference -c manifest.json config.json layer.tar | docker load --quiet >&2
 }
