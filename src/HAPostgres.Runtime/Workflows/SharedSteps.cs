@@ -26,7 +26,12 @@ internal sealed class SharedSteps(CommandContext context)
             async cancel =>
             {
                 foreach (var group in members.GroupBy(m => m.Name == leader, static m => m.Service.Spec!.Name!).OrderBy(static g => g.Key))
-                    await StopAsync([.. group], (service, token) => MemberFence.FenceAsync(context, service, token), cancel);
+                {
+                    // Swarm forgets a stopping task at the next update of its service, so the wait must precede the fence.
+                    await StopAsync([.. group], (service, token) => ServiceScale.SetAsync(context, service, 0, token), cancel);
+                    foreach (string service in group)
+                        await MemberFence.FenceAsync(context, service, cancel);
+                }
             }
         );
 
