@@ -27,12 +27,11 @@ public class InterruptedUpgradeTests
             await lab.Swarm.UntilNodeIsDown("node2");
             await lab.SucceedAsync(s_rollback);
             await lab.Swarm.Lab.StartEngine("node2");
-            await RecoverAsync(lab, "15");
+            await RecoverAsync(lab);
             await writer.Stop();
             Assert.Empty(await writer.LostRows(lab.Pool));
         }
 
-        await lab.LeadAsync("node2");
         await lab.KillAtAsync("pause the poolers", s_deploy);
         await lab.KillAtAsync("run pg_upgrade", s_deploy);
         await AssertWritableAsync(lab, "", Hosts);
@@ -42,11 +41,10 @@ public class InterruptedUpgradeTests
         await lab.SqlAsync("node2", "DELETE FROM t1");
         await lab.KillAtAsync("start the members", s_rollback);
         await lab.SucceedAsync(s_rollback);
-        await RecoverAsync(lab, "15");
+        await RecoverAsync(lab);
         Assert.Equal(checksum, await lab.ChecksumAsync("node2"));
 
         // The leader's host returns and repeats pg_upgrade.
-        await lab.LeadAsync("node2");
         await using (MeasuringWriter writer = await MeasuringWriter.Start(lab.Pool))
         {
             await lab.KillAtAsync("wait until", s_deploy, () => CutPowerDuringUpgradeAsync(lab));
@@ -71,13 +69,17 @@ public class InterruptedUpgradeTests
         await lab.Swarm.Lab.KillEngine("node2");
     }
 
-    private static async Task RecoverAsync(UpgradeLab lab, string version)
+    /// <summary>Checks the result of a rollback, and prepares the next attempt.</summary>
+    private static async Task RecoverAsync(UpgradeLab lab)
     {
         ClusterTopology topology = lab.Swarm.Topology;
         LabCluster cluster = new(lab.Swarm.Lab, topology with { Postgres = topology.Postgres with { Version = 15 } });
         await cluster.WaitUntilHostsAreBack(TimeSpan.FromMinutes(4));
         await cluster.WaitUntilHealthy(TimeSpan.FromMinutes(4));
-        await AssertWritableAsync(lab, version, Hosts);
+        await AssertWritableAsync(lab, "15", Hosts);
+        lab.Version = 15;
+        await lab.LeadAsync("node2");
+        lab.Version = 18;
     }
 
     /// <summary>Asks every member's server directly. Exit code 2 of psql means that no server accepts connections.</summary>

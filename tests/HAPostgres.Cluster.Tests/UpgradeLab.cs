@@ -34,7 +34,7 @@ internal sealed class UpgradeLab(ManifestSwarm swarm) : IAsyncDisposable
 
     public ManifestSwarm Swarm => swarm;
 
-    public int Version { get; private set; }
+    public int Version { get; set; }
 
     /// <summary>A connected client waits for as long as the poolers hold it.</summary>
     public string Pool =>

@@ -18,7 +18,7 @@ internal sealed class UpgradePrerequisitesRule : ChangeRule
                 + $"additional members {first}";
         if (deployed.Backup is null)
             yield return $"a major upgrade requires a verified backup. Add a repository to backup.repositories, and deploy {first}";
-        if (!deployed.Patroni.Members.Equals(wanted.Patroni.Members) || change.OldPostgres.Port != change.NewPostgres.Port)
-            yield return $"the members or their port change in the same deployment as the major version. Deploy that change {first}";
+        if (!deployed.Patroni.Members.Equals(wanted.Patroni.Members))
+            yield return $"the members change in the same deployment as the major version. Deploy that change {first}";
     }
 }

@@ -137,8 +137,9 @@ class Members(unittest.TestCase):
         cls.stopped = {'phase': Phase.STOPPED, 'checkpoint': control[CHECKPOINT], 'system_id': control[SYSTEM_ID], 'slots': []}
 
     def setUp(self):
-        self.state = dict(self.stopped)
+        self.state = dict(self.stopped, revision=1)
         self.store = self.enterContext(mock.patch('member.Store')).return_value
+        self.store.configuration_revision.return_value = 1
         self.store.read.return_value = self.state
         self.store.phase.side_effect = lambda: self.state['phase']
         self.store.advance.side_effect = lambda _, phase, *operations, **facts: self.state.update(facts, phase=phase)
@@ -160,14 +161,11 @@ class Members(unittest.TestCase):
             stop()
         self.assertEqual([('new', 'large', upgraded)], [(*row[:2], row[2] != self.stopped['system_id']) for row in rows])
 
-    def interrupt_after_linking(self):
+    def test_an_interrupted_leader_continues_and_only_an_identical_replica_is_relinked(self):
         self.become('a', 'leader')
         with mock.patch('relink.pack', side_effect=Killed), self.assertRaises(Killed):
             member.upgrade(SETTINGS, 'a')
         self.assertFalse((DATA / 'global/pg_control').exists())
-
-    def test_an_interrupted_leader_continues_and_only_an_identical_replica_is_relinked(self):
-        self.interrupt_after_linking()
         member.upgrade(SETTINGS, 'a')
         self.assert_data(upgraded=True)
         configuration = self.store.configure.call_args.args[0]
@@ -194,8 +192,11 @@ class Members(unittest.TestCase):
         member.revert(SETTINGS)
         self.assertEqual((False, True), (DATA.exists(), (HOME / 'data.before-test' / self.table).exists()))
 
-    def test_an_interrupted_leader_reverts_in_place(self):
-        self.interrupt_after_linking()
+    def test_the_leader_reverts_in_place_if_patroni_was_resumed(self):
+        self.become('a', 'leader')
+        self.store.configuration_revision.return_value = 2
+        self.assertRaises(Killed, member.upgrade, SETTINGS, 'a')
+        self.assertEqual((Phase.FAILED, False), (self.state['phase'], (DATA / 'global/pg_control').exists()))
         self.state['phase'] = Phase.ROLLED_BACK
         member.clean(SETTINGS)
         member.revert(SETTINGS)

@@ -23,12 +23,18 @@ internal sealed class UpgradeFinish(CommandContext context, string? confirm) : I
                 $"postgres.version is {context.Topology.Postgres.Version}, but the cluster runs version {record.To}. Nothing was changed.",
                 $"Set it to {record.To} to finish the upgrade, or run 'deploy --rollback'."
             );
-        if (record.Stage == UpgradeStage.Serving && (await ClusterObserver.SeeAsync(context, cancel)).ServingLeader is null)
+        UpgradeState state = await UpgradeState.ReadAsync(context, unfinished, cancel);
+        // Without a leader, the kept member may have the only usable data. If its host is lost too, finishing permits a restore.
+        if (
+            record.Stage == UpgradeStage.Serving
+            && (await new UpgradeJobs(context, state).AvailableAsync(cancel)).Contains(record.Kept)
+            && (await ClusterObserver.SeeAsync(context, cancel)).ServingLeader is null
+        )
             throw DeployException.Failed(
                 $"{Cluster} has no leader from which {record.Kept} could copy the data. Nothing was changed.",
-                "Run 'doctor' to find the cause."
+                "Run 'doctor' to find the cause, or run 'deploy --rollback'."
             );
-        return (await UpgradeState.ReadAsync(context, unfinished, cancel)).At(UpgradeStage.Finishing);
+        return state.At(UpgradeStage.Finishing);
     }
 
     public IEnumerable<Step> Plan(UpgradeState state)

@@ -47,11 +47,11 @@ internal sealed class UpgradeJobs(CommandContext context, UpgradeState state)
         return JsonSerializer.Deserialize<T>(result.Output, s_json)!;
     }
 
-    /// <summary>The members whose hosts are up.</summary>
+    /// <summary>The members whose hosts can run a job.</summary>
     public async Task<string[]> AvailableAsync(CancellationToken cancel)
     {
         var hosts = (await context.Swarm.NodesAsync(cancel))
-            .Where(static n => n.Ready)
+            .Where(static n => n is { Ready: true, Availability: "active" })
             .Select(n => n.Label($"{Topology.LabelPrefix}patroni"));
         return [.. state.Members.Intersect(Topology.Patroni.Members.Where(m => hosts.Contains(m.Host)).Select(static m => m.Name))];
     }

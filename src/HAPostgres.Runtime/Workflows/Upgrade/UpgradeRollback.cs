@@ -53,12 +53,8 @@ internal sealed class UpgradeRollback(CommandContext command, string? confirm) :
         yield return new("start", "members", title, Effect.Nothing, cancel => steps.ApplyAsync(state.Old, state.Members, cancel));
         yield return shared.WaitForLeader(state.Progress.WasCommitted ? record.Kept : "a member", "Run 'logs <member>' to find the cause.");
         yield return new("resume", "poolers", "resume the poolers", Effect.Nothing, cancel => Poolers.ResumeAsync(context, cancel));
-        // No other command updates the stanza, so a failure leaves the rollback unfinished.
         if (state.Progress.WasCommitted)
-            yield return steps.BackUp(state.Old) with
-            {
-                DefersFailure = false,
-            };
+            yield return steps.BackUp(state.Old);
         // A member on an unreachable host reverts its data when it starts.
         if (state.Warnings.Count == 0)
             yield return shared.WaitForReplicas();

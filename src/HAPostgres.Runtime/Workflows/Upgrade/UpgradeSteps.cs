@@ -67,7 +67,8 @@ internal sealed class UpgradeSteps(CommandContext context, UpgradeState state)
             if (!result.Succeeded)
                 throw DeployException.Failed(
                     $"{repository.Name} has no backup of the running version: {BackupProbe.Shortened(result.Error)}.",
-                    $"Check 'logs {repository.Name}', then run the command again."
+                    $"Check 'logs {repository.Name}', then run 'deploy'. If the upgrade is already finished or rolled back, also update the "
+                        + "stanza as described in docs/upgrading.md."
                 );
         }
     }

@@ -68,6 +68,8 @@ def upgrade_leader(settings: Settings, store: Store) -> None:
     if state['phase'] == Phase.STOPPED:
         try:
             control = convert(settings, state)
+            if store.configuration_revision() != state['revision']:
+                raise Failure("Patroni's configuration changed during the pause, so the old version may have accepted writes")
         except (Failure, OSError, sql.Error) as error:
             log(f'{error}')
             store.advance((Phase.STOPPED,), Phase.FAILED, error=str(error))

@@ -106,7 +106,8 @@ def stop(settings: Settings) -> None:
     store = Store(settings)
     if store.phase() == Phase.STOPPED:
         return
-    if not all(is_paused(settings, member) for member in settings.members):
+    revision = store.configuration_revision()
+    if not json.loads(store.patroni('config')).get('pause'):
         raise Failure('maintenance mode was disabled')
     old = old_server(settings, WORK)
     with contextlib.ExitStack() as stack:
@@ -124,4 +125,5 @@ def stop(settings: Settings) -> None:
         if not wait_until(lambda: not (DATA / 'postmaster.pid').exists(), STOP) or (control := old.control())[STATE] != 'shut down':
             raise Failure(f'{settings.leader} did not shut down cleanly within {STOP} s')
         stop_replicas(settings, replicas, control[CHECKPOINT])
-    store.advance((Phase.PAUSED,), Phase.STOPPED, checkpoint=control[CHECKPOINT], system_id=control[SYSTEM_ID], slots=slots, paused=paused)
+    facts = {'checkpoint': control[CHECKPOINT], 'system_id': control[SYSTEM_ID], 'slots': slots, 'paused': paused, 'revision': revision}
+    store.advance((Phase.PAUSED,), Phase.STOPPED, **facts)

@@ -71,6 +71,9 @@ class Store:
         """Returns the value of one of Patroni's keys; empty if the key does not exist."""
         return self._get(f'{self._prefix}/{key}')[0]
 
+    def configuration_revision(self) -> int:
+        return self._get(f'{self._prefix}/config')[1]
+
     def configure(self, changes: dict[str, Any]) -> Operation:
         """Replaces top-level entries of the dynamic configuration. None removes an entry."""
         merged = {**json.loads(self.patroni('config')), **changes}
