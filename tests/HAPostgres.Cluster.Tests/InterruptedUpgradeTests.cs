@@ -15,18 +15,19 @@ public class InterruptedUpgradeTests
         ClusterTests.SkipUnlessLongWanted("needs its own swarm and the images of two PostgreSQL versions");
         await using UpgradeLab lab = await BootAsync();
         await lab.DeployAsync(15, tables: 100, rows: 100);
-        string checksum = await lab.ChecksumAsync("node2");
+        await lab.AvoidFirstHostAsync();
+        string checksum = await lab.ChecksumAsync(lab.Leader);
         await lab.SetVersionAsync(18);
 
         // The leader's host stays down, so the rollback uses the other members.
         await using (MeasuringWriter writer = await MeasuringWriter.Start(lab.Pool))
         {
-            await lab.BackdateTablesAsync("node2");
+            await lab.BackdateTablesAsync();
             await lab.KillAtAsync("wait until", s_deploy, () => CutPowerDuringUpgradeAsync(lab));
-            await AssertWritableAsync(lab, "", "node1", "node3");
-            await lab.Swarm.UntilNodeIsDown("node2");
+            await AssertWritableAsync(lab, "", [.. Hosts.Except([lab.Leader])]);
+            await lab.Swarm.UntilNodeIsDown(lab.Leader);
             await lab.SucceedAsync(s_rollback);
-            await lab.Swarm.Lab.StartEngine("node2");
+            await lab.Swarm.Lab.StartEngine(lab.Leader);
             await RecoverAsync(lab);
             await writer.Stop();
             Assert.Empty(await writer.LostRows(lab.Pool));
@@ -38,35 +39,35 @@ public class InterruptedUpgradeTests
         await lab.KillAtAsync("update the repositories", s_deploy);
         await AssertWritableAsync(lab, "18", Hosts);
         await lab.SucceedAsync(s_deploy);
-        await lab.SqlAsync("node2", "DELETE FROM t1");
+        await lab.SqlAsync(lab.Leader, "DELETE FROM t1");
         await lab.KillAtAsync("start the members", s_rollback);
         await lab.SucceedAsync(s_rollback);
         await RecoverAsync(lab);
-        Assert.Equal(checksum, await lab.ChecksumAsync("node2"));
+        Assert.Equal(checksum, await lab.ChecksumAsync(lab.Leader));
 
         // The leader's host returns and repeats pg_upgrade.
         await using (MeasuringWriter writer = await MeasuringWriter.Start(lab.Pool))
         {
             await lab.KillAtAsync("wait until", s_deploy, () => CutPowerDuringUpgradeAsync(lab));
-            await lab.Swarm.Lab.StartEngine("node2");
+            await lab.Swarm.Lab.StartEngine(lab.Leader);
             await lab.SucceedAsync(s_deploy);
             await AssertWritableAsync(lab, "18", Hosts);
             await writer.Stop();
             Assert.Empty(await writer.LostRows(lab.Pool));
         }
         await lab.KillAtAsync("wait for the replicas", [.. s_deploy, "--finish"]);
-        await lab.FinishAsync(checksum, "node1");
+        await lab.FinishAsync(checksum);
         await lab.SucceedAsync("restore", "--verify");
     }
 
     private static async Task CutPowerDuringUpgradeAsync(UpgradeLab lab)
     {
-        string output = $"{lab.Swarm.Topology.Patroni.Members[1].DataDirectory}/upgrade/new/pg_upgrade_output.d";
+        string output = $"{lab.Swarm.Topology.Patroni.Members.Single(m => m.Host == lab.Leader).DataDirectory}/upgrade/new/pg_upgrade_output.d";
         await LabCluster.Until(
-            async () => (await lab.Swarm.Lab.Exec("node2", "test", "-d", output)).ExitCode == 0,
+            async () => (await lab.Swarm.Lab.Exec(lab.Leader, "test", "-d", output)).ExitCode == 0,
             "pg_upgrade did not start"
         );
-        await lab.Swarm.Lab.KillEngine("node2");
+        await lab.Swarm.Lab.KillEngine(lab.Leader);
     }
 
     /// <summary>Checks the result of a rollback, and prepares the next attempt.</summary>
@@ -78,7 +79,7 @@ public class InterruptedUpgradeTests
         await cluster.WaitUntilHealthy(TimeSpan.FromMinutes(4));
         await AssertWritableAsync(lab, "15", Hosts);
         lab.Version = 15;
-        await lab.LeadAsync("node2");
+        await lab.AvoidFirstHostAsync();
         lab.Version = 18;
     }
 

@@ -36,24 +36,28 @@ internal sealed class UpgradeLab(ManifestSwarm swarm) : IAsyncDisposable
 
     public int Version { get; set; }
 
+    public string Leader { get; private set; } = "";
+
+    /// <summary>The last replica keeps the old version.</summary>
+    public string Relinked => Hosts.First(h => h != Leader);
+
     /// <summary>A connected client waits for as long as the poolers hold it.</summary>
     public string Pool =>
         new NpgsqlConnectionStringBuilder(swarm.ConnectionString(6432, "node1")) { CommandTimeout = 120 }.ConnectionString;
 
     public static async Task<UpgradeLab> BootAsync() => new(await ManifestSwarm.Boot(3));
 
-    /// <summary>node2 becomes the leader, so node1 is relinked and node3 keeps the old version.</summary>
     /// <param name="rows">Per table. A row takes about 1 kB.</param>
     public async Task DeployAsync(int version, int tables, int rows)
     {
         await SetVersionAsync(version);
         await SucceedAsync("up", "--yes");
-        await LeadAsync("node2");
+        Leader = await swarm.LeaderHost(Hosts);
         await LabCluster.Until(async () => (await BackupTests.Backups(swarm, Manifest())).Length > 0, "no first backup was taken");
-        await SqlAsync("node2", Schema);
+        await SqlAsync(Leader, Schema);
         await VerifyBackupAsync();
         await SqlAsync(
-            "node2",
+            Leader,
             $"""
             DO $$ BEGIN FOR n IN 1..{tables} LOOP
               EXECUTE format('CREATE TABLE t%s (id serial PRIMARY KEY, body char(400), more char(550))', n);
@@ -96,25 +100,27 @@ internal sealed class UpgradeLab(ManifestSwarm swarm) : IAsyncDisposable
     /// Debian's PostgreSQL 18.6 cannot read the column versions of 15.20 and 17.12. If the new image is that old, this makes the tables
     /// look as if an earlier minor release had created them. None of them stores a composite value.
     /// </summary>
-    public async Task BackdateTablesAsync(string leader)
+    public async Task BackdateTablesAsync()
     {
         string image = ManifestCompiler.Compile(new("cluster.hapg.json", Manifest())).Topology!.Patroni.Image;
-        ShellResult version = await swarm.Lab.Docker(leader, "run", "--rm", "--network=none", image, "postgres", "--version");
+        ShellResult version = await swarm.Lab.Docker(Leader, "run", "--rm", "--network=none", image, "postgres", "--version");
         if (!version.Succeeded().Output.Contains(" 18.6 ", StringComparison.Ordinal))
             return;
         Measured.Note("the column versions of the source were removed, because the target is PostgreSQL 18.6");
-        foreach (string database in (await SqlAsync(leader, "SELECT datname FROM pg_database WHERE datallowconn")).Split('\n'))
+        foreach (string database in (await SqlAsync(Leader, "SELECT datname FROM pg_database WHERE datallowconn")).Split('\n'))
             await SqlAsync(
-                leader,
+                Leader,
                 "UPDATE pg_attribute SET attoptions = NULL WHERE attrelid >= 16384 AND attoptions IS NOT NULL",
                 database
             );
     }
 
-    public async Task LeadAsync(string host)
+    /// <summary>Moves the leader away from node1, whose engine and pooler the tests use.</summary>
+    public async Task AvoidFirstHostAsync()
     {
-        if (await SqlAsync(host, "SELECT pg_is_in_recovery()") == "t")
-            await SucceedAsync("switchover", "--to", $"patroni-{host}", "--yes");
+        if (await swarm.LeaderHost(Hosts) == "node1")
+            await SucceedAsync("switchover", "--yes");
+        Leader = await swarm.LeaderHost(Hosts);
     }
 
     /// <summary>Kills the program when it prints the progress line of a step.</summary>
@@ -145,8 +151,7 @@ internal sealed class UpgradeLab(ManifestSwarm swarm) : IAsyncDisposable
     public Task<string> ChecksumAsync(string host) => SqlAsync(host, Checksums);
 
     /// <summary>Finishes the upgrade, and checks the data on every member.</summary>
-    /// <param name="relinked">The host of the replica that is promoted.</param>
-    public async Task FinishAsync(string checksum, string relinked)
+    public async Task FinishAsync(string checksum)
     {
         await SucceedAsync(["deploy", "--finish", .. Confirmed]);
         foreach (string host in Hosts)
@@ -154,8 +159,9 @@ internal sealed class UpgradeLab(ManifestSwarm swarm) : IAsyncDisposable
             Assert.StartsWith($"{Version}.", await SqlAsync(host, "SHOW server_version"), StringComparison.Ordinal);
             Assert.Equal(checksum, await ChecksumAsync(host));
         }
-        await LeadAsync(relinked);
-        (await ExecAsync(relinked, "pg_amcheck", "--all", "--install-missing", "--heapallindexed")).Succeeded();
+        Leader = Relinked;
+        await SucceedAsync("switchover", "--to", $"patroni-{Leader}", "--yes");
+        (await ExecAsync(Leader, "pg_amcheck", "--all", "--install-missing", "--heapallindexed")).Succeeded();
         await SucceedAsync("plan");
     }
 

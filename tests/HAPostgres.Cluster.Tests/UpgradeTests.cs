@@ -17,12 +17,12 @@ public class UpgradeTests
         ClusterTests.SkipUnlessLongWanted(Why);
         await using UpgradeLab lab = await BootAsync();
         await lab.DeployAsync(15, tables: 100, rows: 10_500);
-        string checksum = await lab.ChecksumAsync("node2");
+        string checksum = await lab.ChecksumAsync(lab.Leader);
 
-        await UpgradeUnderWritesAsync(lab, 17, leader: "node2", relinked: "node1");
-        await lab.FinishAsync(checksum, "node1");
-        await UpgradeUnderWritesAsync(lab, 18, leader: "node1", relinked: "node2");
-        await lab.FinishAsync(checksum, "node2");
+        await UpgradeUnderWritesAsync(lab, 17);
+        await lab.FinishAsync(checksum);
+        await UpgradeUnderWritesAsync(lab, 18);
+        await lab.FinishAsync(checksum);
 
         await lab.SucceedAsync("verify");
     }
@@ -34,15 +34,15 @@ public class UpgradeTests
         await using UpgradeLab lab = await BootAsync();
         await lab.DeployAsync(17, tables: 5000, rows: 1);
         JsonNode copy = JsonNode.Parse(lab.Manifest())!;
-        await lab.SqlAsync("node2", "CREATE TABLE marks (name text)");
+        await lab.SqlAsync(lab.Leader, "CREATE TABLE marks (name text)");
         string before = await MarkAsync(lab, "before");
-        await UpgradeUnderWritesAsync(lab, 18, leader: "node2", relinked: "node1");
+        await UpgradeUnderWritesAsync(lab, 18);
         await lab.SucceedAsync(["deploy", "--finish", .. Confirmed]);
         string after = await MarkAsync(lab, "after");
         await lab.SucceedAsync("backup", "check");
 
         await lab.SucceedAsync(["restore", "--time", after, .. Confirmed]);
-        Assert.Equal("after", await lab.SqlAsync("node2", "TABLE marks"));
+        Assert.Equal("after", await lab.SqlAsync(lab.Leader, "TABLE marks"));
 
         Assert.Contains(
             "'restore --to'",
@@ -57,8 +57,9 @@ public class UpgradeTests
         Assert.Equal("before", (await lab.Swarm.Lab.Docker("node1", "exec", member, "psql", "-XAtc", "TABLE marks", "app")).Output.Trim());
     }
 
-    private static async Task UpgradeUnderWritesAsync(UpgradeLab lab, int version, string leader, string relinked)
+    private static async Task UpgradeUnderWritesAsync(UpgradeLab lab, int version)
     {
+        (string leader, string relinked) = (lab.Leader, lab.Relinked);
         string facts = await lab.SqlAsync(
             leader,
             "SELECT pg_size_pretty(pg_database_size('app')) || ', ' || count(*) FROM pg_stat_user_tables"
@@ -73,7 +74,7 @@ public class UpgradeTests
             async () => await BackupTests.Ask(lab.Pool, "SELECT count(*) FROM units") != "0",
             "the client did not commit"
         );
-        await lab.BackdateTablesAsync(leader);
+        await lab.BackdateTablesAsync();
         // An automatic analysis would leave unconsumed changes in the slot.
         await lab.SqlAsync(leader, "VACUUM ANALYZE", "feed");
         await lab.SqlAsync(leader, "SELECT pg_replication_slot_advance('changes', pg_current_wal_lsn())", "feed");
@@ -129,9 +130,9 @@ public class UpgradeTests
     /// <returns>A time at which the table contains only this mark.</returns>
     private static async Task<string> MarkAsync(UpgradeLab lab, string name)
     {
-        await lab.SqlAsync("node2", $"INSERT INTO marks VALUES ('{name}')");
-        string time = await lab.SqlAsync("node2", "SELECT now()");
-        await lab.SqlAsync("node2", "DELETE FROM marks");
+        await lab.SqlAsync(lab.Leader, $"INSERT INTO marks VALUES ('{name}')");
+        string time = await lab.SqlAsync(lab.Leader, "SELECT now()");
+        await lab.SqlAsync(lab.Leader, "DELETE FROM marks");
         return time;
     }
 
