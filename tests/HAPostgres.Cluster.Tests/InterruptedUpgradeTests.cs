@@ -62,7 +62,8 @@ public class InterruptedUpgradeTests
 
     private static async Task CutPowerDuringUpgradeAsync(UpgradeLab lab)
     {
-        string output = $"{lab.Swarm.Topology.Patroni.Members.Single(m => m.Host == lab.Leader).DataDirectory}/upgrade/new/pg_upgrade_output.d";
+        string output =
+            $"{lab.Swarm.Topology.Patroni.Members.Single(m => m.Host == lab.Leader).DataDirectory}/upgrade/new/pg_upgrade_output.d";
         await LabCluster.Until(
             async () => (await lab.Swarm.Lab.Exec(lab.Leader, "test", "-d", output)).ExitCode == 0,
             "pg_upgrade did not start"
