@@ -15,7 +15,8 @@ internal sealed class UpgradeLab(ManifestSwarm swarm) : IAsyncDisposable
     private const string Schema = """
         CREATE EXTENSION pg_trgm VERSION '1.5';
         CREATE TABLE notes (id int GENERATED ALWAYS AS IDENTITY PRIMARY KEY, body text, size int GENERATED ALWAYS AS (length(body)) STORED);
-        INSERT INTO notes (body) SELECT string_agg(md5((n * g)::text), ' ') FROM generate_series(1, 20) n, generate_series(1, 200) g GROUP BY n;
+        INSERT INTO notes (body)
+        SELECT string_agg(md5((n * g)::text), ' ') FROM generate_series(1, 20) n, generate_series(1, 200) g GROUP BY n;
         CREATE INDEX ON notes USING gin (body gin_trgm_ops);
         CREATE MATERIALIZED VIEW sizes AS SELECT size FROM notes;
         CREATE TABLE parts (id int) PARTITION BY RANGE (id);
@@ -29,7 +30,8 @@ internal sealed class UpgradeLab(ManifestSwarm swarm) : IAsyncDisposable
     private const string Checksums = """
         SELECT md5(string_agg(query_to_xml(format('SELECT count(*), sum(hashtextextended(t::text, 0)) FROM %s t', oid::regclass),
             false, true, '')::text, '' ORDER BY relname))
-        FROM pg_class WHERE relkind IN ('r', 'm') AND relpersistence = 'p' AND (relnamespace = 'public'::regnamespace OR relname = 'pg_largeobject')
+        FROM pg_class WHERE relkind IN ('r', 'm') AND relpersistence = 'p'
+            AND (relnamespace = 'public'::regnamespace OR relname = 'pg_largeobject')
         """;
 
     public ManifestSwarm Swarm => swarm;

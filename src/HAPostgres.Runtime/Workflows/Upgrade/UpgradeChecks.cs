@@ -197,11 +197,12 @@ internal sealed class UpgradeChecks(CommandContext context)
     {
         UpgradeRecord record = state.Record;
         if (record.TrialSeconds > 0)
-            yield return $"expected pause: about {state.ExpectedPause.TotalSeconds:0} s (pg_upgrade took {record.TrialSeconds:0} s in the trial)";
+            yield return $"expected pause: about {state.ExpectedPause.TotalSeconds:0} s "
+                + $"(pg_upgrade took {record.TrialSeconds:0} s in the trial)";
         if (state.Deployed.PoolsSessions)
             yield return "in session pooling, open connections are closed at the start of the pause";
-        yield return $"{record.Kept} keeps version {record.From} until 'deploy --finish'. Until then, 'deploy --rollback' returns to its data "
-            + "and discards all writes since the pause";
+        yield return $"{record.Kept} keeps version {record.From} until 'deploy --finish'. Until then, 'deploy --rollback' returns to "
+            + "its data and discards all writes since the pause";
         var later = plan.Changes.Where(c =>
             c.Subject is Subject.Role or Subject.Database || (c.Subject == Subject.Service && !IsSwitched(c.Name))
         );

@@ -67,7 +67,7 @@ internal sealed class UpgradeSteps(CommandContext context, UpgradeState state)
             if (!result.Succeeded)
                 throw DeployException.Failed(
                     $"{repository.Name} has no backup of the running version: {BackupProbe.Shortened(result.Error)}.",
-                    $"Check 'logs {repository.Name}', then run 'deploy'. If the upgrade is already finished or rolled back, also update the "
+                    $"Check 'logs {repository.Name}', then run 'deploy'. If the upgrade is finished or rolled back, also update the "
                         + "stanza as described in docs/upgrading.md."
                 );
         }

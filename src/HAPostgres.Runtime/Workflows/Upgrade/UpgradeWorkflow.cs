@@ -76,7 +76,8 @@ internal sealed class UpgradeWorkflow(CommandContext context, string? confirm, b
         UpgradeRecord record = state.Record;
         string warning =
             $"{Cluster} will be upgraded in place from PostgreSQL {record.From} to {record.To}. Reads and writes pause for about "
-            + $"{state.ExpectedPause.TotalSeconds:0} s. Only {record.Kept} keeps the old data, and it stays stopped until 'deploy --finish'.";
+            + $"{state.ExpectedPause.TotalSeconds:0} s. Only {record.Kept} keeps the old data, and it stays stopped "
+            + "until 'deploy --finish'.";
         return record.Stage == UpgradeStage.Switching ? [new(string.Join(' ', [warning, .. state.Warnings]), Cluster, confirm)] : [];
     }
 
