@@ -16,7 +16,7 @@ work=$(mktemp -d)
 engine=
 registered=no
 export DOCKER_HOST=unix://$work/docker.sock
-# QEMU's default CPU emulates pointer authentication, which makes Debian's programs several times slower.
+# QEMU's default CPU emulates pointer authentication, which is expensive.
 export QEMU_CPU=cortex-a72
 
 clean_up() {
