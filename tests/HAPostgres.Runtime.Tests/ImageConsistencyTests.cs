@@ -1,5 +1,6 @@
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Commands;
+using HAPostgres.Runtime.Workflows.Images;
 using HAPostgres.Testing;
 using Xunit;
 using static HAPostgres.Runtime.Tests.ImageSupplyTests;
@@ -29,6 +30,23 @@ public class ImageConsistencyTests
                 cluster.Swarm.Nodes[2].Description!.Platform!.Architecture = "x86_64";
 
                 Assert.Equal(ExitCode.Success, (await DeployAsync(cluster)).ExitCode);
+            }
+        );
+
+    [Fact]
+    public void A_deployed_host_of_another_platform_is_accepted_without_a_running_task() =>
+        Run(
+            static async (cluster, images) =>
+            {
+                await UpAsync(cluster);
+                cluster.Swarm.Nodes[2].Description!.Platform!.Architecture = "x86_64";
+                cluster.Swarm.Nodes[2].Spec!.Availability = "drain";
+                foreach (var key in images.Images.Keys.Where(static k => k is ("c", _)).ToList())
+                    images.Images[key] = images.Images[key] with { Platform = "linux/amd64" };
+                using CommandContext context = cluster.Open(cluster.Manifest);
+
+                Assert.Empty(await ImageSupply.PlanAsync(context, hosts: null, CancellationToken.None));
+                Assert.Empty(cluster.Swarm.RunningTasks("orders_patroni-c"));
             }
         );
 

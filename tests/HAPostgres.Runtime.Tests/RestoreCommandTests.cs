@@ -3,6 +3,7 @@ using HAPostgres.Runtime.Commands;
 using HAPostgres.Runtime.Hosts;
 using HAPostgres.Runtime.Output;
 using HAPostgres.Runtime.Workflows;
+using HAPostgres.Runtime.Workflows.Members;
 using HAPostgres.Runtime.Workflows.Restore;
 using HAPostgres.Testing;
 using Xunit;
@@ -76,6 +77,27 @@ public class RestoreCommandTests
                 ["update orders_patroni-b", "update orders_patroni-c", "update orders_patroni-a"],
                 changes.Where(static c => c.StartsWith("update orders_patroni", StringComparison.Ordinal)).Distinct()
             );
+        });
+
+    /// <summary>Swarm forgets a stopping task at the next update of its service, so a later wait would end too early.</summary>
+    [Fact]
+    public void A_member_is_fenced_only_after_its_container_has_stopped() =>
+        VirtualTime.Run(static async clock =>
+        {
+            using InMemoryCluster cluster = await UpAsync(clock);
+            using CommandContext context = cluster.Open(cluster.Manifest);
+            cluster.Swarm.StopTime = TimeSpan.FromSeconds(40);
+            List<bool> runningAtFence = [];
+            cluster.Swarm.AfterChange = (_, service) =>
+            {
+                if (MemberServices.Of(context.Topology, cluster.Swarm.Inspect(service)) is { IsFenced: true })
+                    runningAtFence.Add(cluster.Swarm.HasContainer(service));
+            };
+            var members = await MemberFence.MembersAsync(context, CancellationToken.None);
+
+            await new SharedSteps(context).StopMembers(members, cluster.Patroni.Leader).Run(CancellationToken.None);
+
+            Assert.Equal([false, false, false], runningAtFence);
         });
 
     /// <summary>That release scaled the members to 0 and recorded nothing.</summary>

@@ -1,3 +1,4 @@
+using HAPostgres.Runtime.Backups;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Workflows;
 using HAPostgres.Runtime.Workflows.Restore;
@@ -198,7 +199,28 @@ public class UpgradeTests
         });
 
     [Fact]
-    public void A_restore_into_an_earlier_version_combines_its_PostgreSQL_with_the_image_of_the_origin() =>
+    public void Without_a_leader_an_upgrade_is_finished_only_after_the_host_of_the_kept_member_is_removed() =>
+        VirtualTime.Run(static async clock =>
+        {
+            using InMemoryCluster cluster = await UpgradedAsync(clock);
+            cluster.Patroni.LeaderlessUntil = DateTimeOffset.MaxValue;
+            cluster.Swarm.Nodes[2].Spec!.Availability = "drain";
+            cluster.Swarm.SetState("c", "ready");
+            await cluster.RefusesAsync(Finish, "has no leader");
+            cluster.Swarm.Nodes[2].Spec!.Availability = "active";
+            cluster.Swarm.SetState("c", "down");
+            await cluster.RefusesAsync(Finish, "docker node rm");
+
+            cluster.Swarm.RemoveNode("c");
+            await cluster.FailsAsync(Finish, "leader");
+
+            using CommandContext context = cluster.Open(cluster.Manifest);
+            Assert.Equal("finished", cluster.Upgrade.Phase);
+            Assert.Empty(await UnfinishedOperation.ReadAsync(context, CancellationToken.None));
+        });
+
+    [Fact]
+    public void A_restore_into_an_earlier_version_requires_a_target_and_combines_its_PostgreSQL_with_the_image_of_the_origin() =>
         VirtualTime.Run(static async clock =>
         {
             using InMemoryCluster cluster = await RestoreCommandTests.UpAsync(clock);
@@ -220,7 +242,13 @@ public class UpgradeTests
             List<JobRequest> jobs = [];
             cluster.Repository.During = jobs.Add;
 
-            await new WorkflowRunner(target).RunAsync(new RestoreWorkflow(target, new("orders"), origin), CancellationToken.None);
+            Task RestoreAsync(RestoreTarget? point) =>
+                new WorkflowRunner(target).RunAsync(new RestoreWorkflow(target, new("orders", point), origin), CancellationToken.None);
+
+            DeployException latest = await Assert.ThrowsAsync<DeployException>(() => RestoreAsync(null));
+            Assert.Contains("only data from before a major upgrade", latest.Message, StringComparison.Ordinal);
+            Assert.Empty(jobs);
+            await RestoreAsync(RestoreTarget.AtName("before"));
 
             Assert.Equal(
                 [("export", 17), ("export", 17), ("restore", 18)],

@@ -117,6 +117,8 @@ internal sealed class InMemorySwarm
             }
         );
 
+    public void RemoveNode(string host) => _nodes.RemoveAll(n => n.Description!.Hostname == host);
+
     /// <summary>A node that the managers no longer hear of, or hear of again.</summary>
     public void SetState(string host, string state)
     {

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.Json.Nodes;
+using HAPostgres.Objects;
 using HAPostgres.Runtime.Cluster;
 
 namespace HAPostgres.Testing;
@@ -166,7 +167,8 @@ internal sealed class InMemoryUpgrade(InMemoryCluster cluster, TimeProvider cloc
             "stage-trial" => image == Old,
             "trial" => image == New && Serving == Old,
             "stop" => Advance("stopped", "paused"),
-            "analyze" or "extensions" => Serving == New,
+            "analyze" => Serving == New,
+            "extensions" => Serving == New && (string?)_settings["extension_check"] == ObjectScript.ExtensionCheck,
             "check-kept" => disk.HasPrograms && disk.AtCheckpoint,
             "roll-back" => Phase == "rolled-back",
             "finish" => Advance("finished", "committed", "prepared"),

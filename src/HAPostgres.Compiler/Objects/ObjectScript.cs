@@ -51,7 +51,7 @@ public sealed class ObjectScript(bool isFirstStart)
         Define("session_settings", _session);
         Define(Outcomes, SqlText.Embedded("outcomes.sql"));
         if (!isFirstStart)
-            Define("prepare_extension", SqlText.Embedded("extension.sql") + OverloadCheck);
+            Define("prepare_extension", ExtensionCheck);
         string? database = null;
         foreach (ObjectStep step in steps)
         {
@@ -69,6 +69,9 @@ public sealed class ObjectScript(bool isFirstStart)
 
     /// <summary>Rejects a script that could call code of another role. The file describes its parameters.</summary>
     internal static string OverloadCheck => SqlText.Embedded("overloads.sql");
+
+    /// <summary>Precedes the creation or update of an extension in the same transaction.</summary>
+    internal static string ExtensionCheck => SqlText.Embedded("extension.sql") + OverloadCheck;
 
     /// <summary>
     /// The search path only selects the default schema: the statement resolves no function or operator, and PostgreSQL sets another path

@@ -50,6 +50,7 @@ BEGIN
   IF objects IS NOT NULL THEN
     RAISE '% runs as the superuser in the database %, and could execute code of another role: %. %',
       current_setting('overload_check.subject'), current_database(), left(objects, 1000),
-      'Review these objects, then drop them, move them to another schema, or make the superuser their owner';
+      'Review these objects, then drop them, move them to another schema, or make the superuser their owner'
+      USING ERRCODE = 'ZH001'; -- A major upgrade recognizes this code.
   END IF;
 END $$;

@@ -1,3 +1,5 @@
+using HAPostgres.Objects;
+
 namespace HAPostgres.Artifacts.Tests.Tools;
 
 [Trait("Category", "Tools")]
@@ -12,7 +14,11 @@ public class UpgradeProgramTests
         (int code, string output) = await ToolImage.Run(
             BackupContainer.Image(17),
             $"PYTHONPATH=/usr/local/lib/upgrade python3 /tests/test.py {group} 2>&1",
-            new Dictionary<string, string> { ["/tests/test.py"] = await File.ReadAllTextAsync(path, TestContext.Current.CancellationToken) }
+            new Dictionary<string, string>
+            {
+                ["/tests/test.py"] = await File.ReadAllTextAsync(path, TestContext.Current.CancellationToken),
+                ["/tests/extension-check.sql"] = ObjectScript.ExtensionCheck,
+            }
         );
         Assert.True(code == 0, output);
     }

@@ -1,10 +1,14 @@
 """The image's upgrade program with real servers. pg_upgrade accepts equal versions, so one image is enough."""
 import dataclasses
+import os
 import shutil
 import unittest
+from collections.abc import Callable
+from pathlib import Path
 from unittest import mock
 
 import checks
+import completion
 import installation
 import member
 import rehearsal
@@ -13,19 +17,22 @@ import sql
 from server import CHECKPOINT, SYSTEM_ID, old_server
 from settings import DATA, HOME, WORK, Settings
 from store import Phase
-from system import remove, run
+from system import Failure, remove, rename, run, write
 
 SETTINGS = Settings(**{
     **{field.name: '' for field in dataclasses.fields(Settings)},
     'id': 'test', 'old_version': 17, 'new_version': 17, 'leader': 'a', 'replicas': ['b'], 'kept': 'c', 'superuser': 'postgres',
     'new_configuration': {'synchronous_mode': 'quorum', 'slots': {}, 'postgresql': {'parameters': {'wal_level': 'logical'}}},
+    'pinned_extensions': {}, 'extension_check': Path(__file__).with_name('extension-check.sql').read_text(),
 })
 SERVER = sql.Endpoint(host='/tmp', user='postgres', options=sql.options(17))
 PROGRAMS = HOME / 'programs'
 ODD_NAME = "a 'b' c=d"
+OUTDATED = 'SELECT name FROM pg_available_extensions WHERE installed_version <> default_version'
 
 
 def setUpModule():
+    os.environ['PGCTLTIMEOUT'] = '300'
     installation.export(17, PROGRAMS)
 
 
@@ -46,7 +53,9 @@ def stop(data=DATA):
 
 def create(*options):
     remove(DATA)
-    run('initdb', '--no-sync', '-c', 'wal_level=logical', *options, DATA)
+    # Without these timers, the servers behave the same on a slow machine.
+    timers = ['--set=autovacuum=off', '--set=wal_sender_timeout=0', '--set=wal_receiver_timeout=0']
+    run('initdb', '--no-sync', '-c', 'wal_level=logical', *timers, *options, DATA)
     start()
 
 
@@ -107,9 +116,43 @@ class Checks(unittest.TestCase):
         named = [part.split()[0] for part in obstacle.split(f'{ODD_NAME}.public.')[1:]]
         self.assertEqual(['by_column', 'by_predicate', 'by_type', 'ranges'], named, obstacle)
 
+    def test_a_noexec_mount_is_rejected(self) -> None:
+        self.assertGreater(installation.usable_space(HOME), 0)
+        # Docker mounts this directory with noexec.
+        self.assertRaisesRegex(Failure, 'noexec', installation.usable_space, Path('/dev/shm'))
 
-class Killed(Exception):
+    def test_an_extension_is_not_updated_if_its_script_could_call_a_function_of_another_role(self) -> None:
+        execute(
+            f"""CREATE ROLE tenant; CREATE SCHEMA "{ODD_NAME}" AUTHORIZATION tenant; SET search_path = "{ODD_NAME}";
+            CREATE EXTENSION pg_buffercache VERSION '1.4'; CREATE EXTENSION pg_prewarm VERSION '1.1';
+            CREATE EXTENSION pg_trgm VERSION '1.5';
+            SET ROLE tenant; CREATE FUNCTION pg_buffercache_evict(text) RETURNS int RETURN 1"""
+        )
+        self.addCleanup(execute, 'DROP OWNED BY tenant CASCADE', 'DROP ROLE tenant')
+        with mock.patch('sql.new_leader', return_value=SERVER), mock.patch('completion.log') as log:
+            completion.update_catalogs(SETTINGS)
+        self.assertEqual([('pg_buffercache',)], execute(OUTDATED))
+        log.assert_called_once()
+        self.assertRegex(log.call_args.args[0], r'pg_buffercache UPDATE.*database postgres.*evict\(text\) \(owner tenant\)')
+
+    def test_an_extension_that_cannot_be_checked_fails_the_step(self) -> None:
+        execute("CREATE EXTENSION pg_prewarm VERSION '1.1'", "BEGIN; PREPARE TRANSACTION 'open'")
+        self.addCleanup(execute, "ROLLBACK PREPARED 'open'", 'DROP EXTENSION pg_prewarm')
+        with mock.patch('sql.new_leader', return_value=SERVER):
+            self.assertRaisesRegex(Failure, 'pg_prewarm.*lock timeout', completion.update_catalogs, SETTINGS)
+        self.assertEqual([('pg_prewarm',)], execute(OUTDATED))
+
+
+class Killed(BaseException):
     pass
+
+
+def killed_after(function: Callable[..., object]) -> Callable[..., None]:
+    def call(*arguments: object) -> None:
+        function(*arguments)
+        raise Killed
+
+    return call
 
 
 class Members(unittest.TestCase):
@@ -191,6 +234,28 @@ class Members(unittest.TestCase):
         self.state['phase'] = Phase.ROLLED_BACK
         member.revert(SETTINGS)
         self.assertEqual((False, True), (DATA.exists(), (HOME / 'data.before-test' / self.table).exists()))
+
+    def test_a_replica_that_is_killed_after_each_step_is_still_relinked(self) -> None:
+        self.become('a', 'leader')
+        member.upgrade(SETTINGS, 'a')
+        shutil.copy(relink.PACKAGE, HOME / 'package')
+        self.become('b', 'replica')
+        inode = (DATA / self.table).stat().st_ino
+        steps = [
+            ('member.write', write, {DATA}),
+            ('os.link', os.link, {DATA, member.NEW}),
+            ('relink.unpack', relink.unpack, {DATA, member.NEW}),
+            ('member.rename', rename, {member.OLD, member.NEW}),
+            ('member.rename', rename, {member.OLD, DATA}),
+            ('member.write', write, {member.OLD, DATA, member.DONE}),
+        ]
+        for name, function, expected in steps:
+            with mock.patch(name, killed_after(function)):
+                self.assertRaises(Killed, member.upgrade, SETTINGS, 'b')
+            self.assertEqual(expected, {path for path in (DATA, member.OLD, member.NEW, member.DONE) if path.exists()}, name)
+        member.upgrade(SETTINGS, 'b')
+        self.assertEqual(inode, (DATA / self.table).stat().st_ino)
+        self.assert_data(upgraded=True)
 
     def test_the_leader_reverts_in_place_if_patroni_was_resumed(self):
         self.become('a', 'leader')

@@ -62,6 +62,12 @@ internal sealed class RestoreWorkflow(CommandContext context, RestoreRequest req
         {
             if (restore is not null && (restore.CanAbandon || (restore.From != Source.Name && request.Target is null)))
                 throw DeployException.Failed($"This restore cannot start: {unfinished}. Nothing was changed.", unfinished!.Remedy);
+            if (target == RestoreTarget.Latest && context.Topology.Postgres.Version < Source.Postgres.Version)
+                throw DeployException.BadUsage(
+                    $"postgres.version is {Source.Postgres.Version} in {Source.Name} and {context.Topology.Postgres.Version} in {Cluster}, "
+                        + "so only data from before a major upgrade can be restored. Nothing was changed.",
+                    $"Select that data with --time, --name, --lsn or --backup. For the latest data, use the same version in {Cluster}."
+                );
             // Members are fenced without a record if the record was deleted manually.
             bool replaces = restore is not null || members.Any(static m => m.IsFenced);
             if (replaces)

@@ -1,4 +1,5 @@
 using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Hosts;
 using HAPostgres.Runtime.Planning;
 
 namespace HAPostgres.Runtime.Workflows.Upgrade;
@@ -24,16 +25,8 @@ internal sealed class UpgradeFinish(CommandContext context, string? confirm) : I
                 $"Set it to {record.To} to finish the upgrade, or run 'deploy --rollback'."
             );
         UpgradeState state = await UpgradeState.ReadAsync(context, unfinished, cancel);
-        // Without a leader, the kept member may have the only usable data. If its host is lost too, finishing permits a restore.
-        if (
-            record.Stage == UpgradeStage.Serving
-            && (await new UpgradeJobs(context, state).AvailableAsync(cancel)).Contains(record.Kept)
-            && (await ClusterObserver.SeeAsync(context, cancel)).ServingLeader is null
-        )
-            throw DeployException.Failed(
-                $"{Cluster} has no leader from which {record.Kept} could copy the data. Nothing was changed.",
-                "Run 'doctor' to find the cause, or run 'deploy --rollback'."
-            );
+        if (record.Stage == UpgradeStage.Serving)
+            await RequireLeaderAsync(state, cancel);
         return state.At(UpgradeStage.Finishing);
     }
 
@@ -72,4 +65,21 @@ internal sealed class UpgradeFinish(CommandContext context, string? confirm) : I
     }
 
     public Checkpoint Checkpoint(UpgradeState state) => state.Record.Checkpoint(Cluster);
+
+    /// <summary>
+    /// Without a leader, the kept member may have the only usable data, even if its host is unreachable. If the operator has removed that
+    /// host from the swarm, finishing permits a restore.
+    /// </summary>
+    private async Task RequireLeaderAsync(UpgradeState state, CancellationToken cancel)
+    {
+        string kept = state.Record.Kept;
+        string host = state.Deployed.Patroni.Members.Single(m => m.Name == kept).Host;
+        if (!(await context.Swarm.NodesAsync(cancel)).Any(n => NodeLabels.IsHost(state.Deployed, host, n)))
+            return;
+        string remedy =
+            $"Run 'doctor' to find the cause, or run 'deploy --rollback'. If the host of {kept} is permanently lost, remove it with "
+            + "'docker node rm' and run 'deploy --finish' again. Then replace the host and restore a backup.";
+        if ((await context.Observer.LookAsync(cancel)).Need("The cluster state", remedy).ServingLeader is null)
+            throw DeployException.Failed($"{Cluster} has no leader from which {kept} could copy the data. Nothing was changed.", remedy);
+    }
 }

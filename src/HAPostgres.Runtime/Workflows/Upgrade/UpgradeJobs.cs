@@ -1,4 +1,5 @@
 using System.Text.Json;
+using HAPostgres.Objects;
 using HAPostgres.Runtime.Backups;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Planning;
@@ -92,6 +93,7 @@ internal sealed class UpgradeJobs(CommandContext context, UpgradeState state)
                     static d => d.Name,
                     static d => d.ExtensionOptions.Where(static e => e.Version is not null).Select(static e => e.Name)
                 ),
+            ObjectScript.ExtensionCheck,
             state.Record.Collations,
             state.Record.TrialSeconds,
             Timeout = context.Options.Timeout.TotalSeconds,

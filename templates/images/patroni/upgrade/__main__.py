@@ -8,7 +8,6 @@
 import fcntl
 import json
 import os
-import shutil
 import sys
 from collections.abc import Callable
 from pathlib import Path
@@ -45,7 +44,7 @@ def stage(settings: Settings) -> None:
 
 def job(command: str, name: str) -> object:
     commands: dict[str, Callable[[Settings], object]] = {
-        'space': lambda _: {'bytes': shutil.disk_usage(HOME).free},
+        'space': lambda _: {'bytes': installation.usable_space(HOME)},
         'stage-trial': lambda s: installation.export(s.old_version, lock_trial() / 'programs'),
         'trial': lambda s: rehearsal.check(s, lock_trial()),
         'stage': stage,

@@ -5,7 +5,7 @@ import time
 import sql
 from settings import Settings
 from store import Phase, Store, Unavailable
-from system import Failure, run, tail, wait_until
+from system import Failure, log, run, tail, wait_until
 
 # The checks have rejected every index that a changed collation would affect.
 REFRESH_COLLATIONS = '''
@@ -15,10 +15,16 @@ UNION ALL SELECT format('ALTER COLLATION %s.%I REFRESH VERSION', collnamespace::
 WHERE CASE WHEN oid >= 16384 THEN collversion <> pg_collation_actual_version(oid) END
 '''
 
+# Returns each update with the parameters of its check.
 UPDATE_EXTENSIONS = '''
-SELECT format('ALTER EXTENSION %%I UPDATE', name) FROM pg_available_extensions JOIN pg_extension e ON extname = name
+SELECT format('ALTER EXTENSION %%I UPDATE', name),
+  format($$SET LOCAL new_extension.name = %%L; SET LOCAL new_extension.schema = %%L; SET LOCAL new_extension.version = '';$$, name, nspname)
+FROM pg_available_extensions JOIN pg_extension e ON extname = name JOIN pg_namespace n ON n.oid = extnamespace
 WHERE installed_version <> default_version AND name <> ALL (%s) ORDER BY e.oid
 '''
+
+# The SQLSTATE with which the check rejects a script that could execute code of another role.
+UNSAFE_SCRIPT = 'ZH001'
 
 
 def wait(settings: Settings) -> None:
@@ -73,10 +79,16 @@ def update_catalogs(settings: Settings) -> None:
         # A statement that waits for a lock blocks later queries on the same object.
         session.rows("SET lock_timeout = '5s'")
         pinned = settings.pinned_extensions.get(database, [])
-        for statement in session.column(REFRESH_COLLATIONS) + session.column(UPDATE_EXTENSIONS, pinned):
+        updates = [(statement, '') for statement in session.column(REFRESH_COLLATIONS)]
+        updates += [(statement, parameters + settings.extension_check) for statement, parameters in session.rows(UPDATE_EXTENSIONS, pinned)]
+        for statement, check in updates:
             try:
-                session.rows(statement)
+                # One query is one transaction, so the check's locks are held during the update.
+                session.rows(f'{check}\n{statement}')
             except sql.Error as error:
-                errors.append(f'{statement} failed in database {database}: {tail(str(error))}')
+                if error.pgcode == UNSAFE_SCRIPT:
+                    log(f"skipped {statement}: {error.diag.message_primary}. Then set the extension's version in the manifest")
+                else:
+                    errors.append(f'{statement} failed in database {database}: {tail(str(error))}')
     if errors:
         raise Failure('; '.join(errors))

@@ -8,11 +8,18 @@ import shutil
 import subprocess
 from pathlib import Path
 
-from system import files, remove, run
+from system import Failure, files, remove, run
 
 
 def programs(version: int, root: Path = Path('/')) -> Path:
     return root / f'usr/lib/postgresql/{version}/bin'
+
+
+def usable_space(directory: Path) -> int:
+    """Returns the free bytes of a file system, which must be able to run the copied programs."""
+    if os.statvfs(directory).f_flag & os.ST_NOEXEC:
+        raise Failure("the member's disk is mounted with noexec, so the old version's programs cannot run from it. Remount it with exec")
+    return shutil.disk_usage(directory).free
 
 
 def export(version: int, root: Path) -> None:

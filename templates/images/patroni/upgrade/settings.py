@@ -38,6 +38,8 @@ class Settings:
     pools_sessions: bool
     pinned_extensions: dict[str, list[str]]
     """By database, the extensions whose version the manifest sets."""
+    extension_check: str
+    """The SQL that a deployment runs before it updates an extension: extension.sql and overloads.sql."""
     collations: str
     """The digest of the collation dependencies that were checked."""
     trial_seconds: float
