@@ -1,3 +1,4 @@
+using HAPostgres.Artifacts.Stack;
 using static System.FormattableString;
 
 namespace HAPostgres.Artifacts;
@@ -24,6 +25,14 @@ internal sealed class PoolerSettings(ClusterTopology topology)
     /// <summary>For each declared database, in order: the setting that limits its server connections, or an empty string.</summary>
     public string[] Databases =>
         [.. topology.Postgres.Databases.Select(d => _limits.Of(d) is int limit ? Invariant($" max_db_connections={limit}") : "")];
+
+    /// <summary>For each declared database, in order: the host name for an imported database, or an empty string.</summary>
+    public string[] Imports =>
+        [
+            .. topology.Postgres.Databases.Select(d =>
+                topology.ImportFrom?.Includes(d.Name) == true ? PgBouncerService.ImportName(topology) : ""
+            ),
+        ];
 
     public int MaxUserConnections => _limits.OfAnyRole;
 

@@ -9,6 +9,9 @@ internal static class PgBouncerService
     /// <summary>As whom a pooler reaches the leader; every member's certificate is valid for it. No name server knows it.</summary>
     public static string LeaderName(ClusterTopology topology) => $"leader.{topology.Domain}";
 
+    /// <summary>The name that a pooler maps to the import service until the cutover, and then to the leader.</summary>
+    public static string ImportName(ClusterTopology topology) => $"{ServiceNames.Import}.{topology.Domain}";
+
     public static ComposeService Of(ClusterTopology topology, ConfigFiles configs)
     {
         PgBouncerTopology pool = topology.PgBouncer;

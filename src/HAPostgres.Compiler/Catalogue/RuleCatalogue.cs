@@ -199,6 +199,7 @@ public static class RuleCatalogue
         new NoRepositoryRule(),
         new EndlessBackupChainRule(),
         new OneFullBackupRule(),
+        new ImportedDatabaseRule(),
         new StandbyWayRule(),
         new StandbyWithoutSlotRule(),
         new StandbyOfItselfRule(),

@@ -67,6 +67,9 @@ internal sealed class Manifest
     )]
     public StandbySettings StandbyOf { get; set; } = new();
 
+    [Setting("Imports databases from another PostgreSQL server (docs/importing.md).")]
+    public ImportSettings ImportFrom { get; set; } = new();
+
     [Setting("Prometheus metrics and alerts.")]
     public MonitoringSettings Monitoring { get; set; } = new();
 

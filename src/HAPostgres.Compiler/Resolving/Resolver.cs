@@ -93,6 +93,7 @@ internal static class Resolver
             },
             Backup = backup,
             StandbyOf = standby,
+            ImportFrom = Import(manifest.ImportFrom),
             Monitoring = monitoring,
             Secrets = SecretFiles.Of(name, manifest.Secrets, roles, backup, standby?.Repository, monitoring),
             ExtraCertificateNames = (manifest.Certificates.ExtraNames ?? []).ToEquatableArray(),
@@ -338,6 +339,14 @@ internal static class Resolver
             Resources = sizes.Backup(backup.Resources),
         };
     }
+
+    private static ImportTopology? Import(ImportSettings import) =>
+        import.Host is null
+            ? null
+            : new(import.Host, import.Port, import.User)
+            {
+                Databases = import.Databases.Select(static d => new ImportedDatabase(d.Name!, d.SourceName ?? d.Name!)).ToEquatableArray(),
+            };
 
     private static StandbyTopology? Standby(StandbySettings standby, HostSizes sizes)
     {

@@ -16,6 +16,7 @@ internal enum OperationKind
     Start,
     Restart,
     Upgrade,
+    Import,
 }
 
 /// <summary>An operation as recorded in the swarm, from before its first step until after its last.</summary>

@@ -8,6 +8,7 @@ using HAPostgres.Runtime.Rollout;
 using HAPostgres.Runtime.Workflows;
 using HAPostgres.Runtime.Workflows.Deploy;
 using HAPostgres.Runtime.Workflows.Images;
+using HAPostgres.Runtime.Workflows.Import;
 using HAPostgres.Runtime.Workflows.Upgrade;
 
 namespace HAPostgres.Runtime.Commands;
@@ -34,7 +35,7 @@ internal static class DeployCommand
     {
         Description =
             "Confirm without a prompt: the member name for --delete-data, the role or database name for --drop, or the cluster "
-            + "name for --unchecked and for a major upgrade. Repeatable.",
+            + "name for --unchecked, a major upgrade and an import. Repeatable.",
         HelpName = "name",
         AllowMultipleArgumentsPerToken = false,
     };
@@ -49,12 +50,12 @@ internal static class DeployCommand
     {
         Description =
             "Roll back to the previous deployment, including its settings, with a rolling update. During a major "
-            + "upgrade, return to the old version.",
+            + "upgrade, return to the old version. During an import, undo the cutover or, before the cutover, abandon the import.",
     };
 
     private static readonly Option<bool> s_finish = new("--finish")
     {
-        Description = "Make a major upgrade permanent: rebuild the member that kept the old version, then apply any remaining changes.",
+        Description = "Make a major upgrade or an import permanent, then apply any remaining changes.",
     };
 
     private static readonly Option<bool> s_rebuild = new("--rebuild")
@@ -68,7 +69,8 @@ internal static class DeployCommand
     {
         Description =
             "Deploy even if the previous deployment or the features that its databases use cannot be read. This skips the safety "
-            + "checks that compare them with the manifest. Prompts for the cluster name.",
+            + "checks that compare them with the manifest. With --finish or --rollback, end an import even if its source cannot be "
+            + "cleaned up. Prompts for the cluster name.",
     };
 
     public static CommandDefinition Definition { get; } =
@@ -140,7 +142,16 @@ internal static class DeployCommand
     )
     {
         List<Step> steps = [];
-        if (await MajorUpgrade.AppliesAsync(context, options, cancel))
+        if (await new DatabaseImport(context).EndingAsync(options, cancel) is { } ending)
+        {
+            OperationResult ended = await ending.RunAsync(cancel);
+            if (!options.Finish || context.Options.DryRun)
+                return ended;
+            context.Report.Good(ended.Subject, ended.Text);
+            steps.AddRange(ended.Steps);
+            options = options with { Unchecked = false };
+        }
+        else if (await MajorUpgrade.AppliesAsync(context, options, cancel))
         {
             if (!options.Finish && (rebuild || options.Drop))
                 throw DeployException.BadUsage(
@@ -158,8 +169,14 @@ internal static class DeployCommand
         // A rollback does not use the manifest's images.
         if (!options.Rollback)
             steps.AddRange(await ImageSupply.RunAsync(context, hosts: null, cancel));
+        ImportWorkflow? import = options.Rollback ? null : await new DatabaseImport(context).PrepareAsync(cancel);
         using DeployWorkflow workflow = new(context, options);
         Outcome<Deployment> outcome = await new WorkflowRunner(context).RunAsync(workflow, cancel);
+        if (import is not null)
+        {
+            OperationResult imported = await import.RunAsync(cancel);
+            return imported with { Steps = [.. steps, .. outcome.Steps, .. imported.Steps] };
+        }
         Plan plan = outcome.State.Plan;
         return new(
             [.. steps, .. outcome.Steps],

@@ -3,6 +3,7 @@ using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Planning;
 using HAPostgres.Runtime.Workflows;
 using HAPostgres.Runtime.Workflows.Deploy;
+using HAPostgres.Runtime.Workflows.Import;
 using HAPostgres.Runtime.Workflows.Upgrade;
 
 namespace HAPostgres.Runtime.Commands;
@@ -45,8 +46,11 @@ internal static class PlanCommand
     public static async Task<Plan> MakeAsync(CommandContext context, CancellationToken cancel) =>
         (await PreviewAsync(context, cancel)).Plan;
 
-    private static async Task<(Plan Plan, IReadOnlyList<Step> Steps)> PreviewAsync(CommandContext context, CancellationToken cancel) =>
-        await MajorUpgrade.AppliesAsync(context, new(), cancel)
-            ? await MajorUpgrade.PreviewAsync(context, cancel)
-            : await Deployment.PreviewAsync(context, cancel);
+    private static async Task<(Plan Plan, IReadOnlyList<Step> Steps)> PreviewAsync(CommandContext context, CancellationToken cancel)
+    {
+        if (await MajorUpgrade.AppliesAsync(context, new(), cancel))
+            return await MajorUpgrade.PreviewAsync(context, cancel);
+        (Plan plan, IReadOnlyList<Step> steps) = await Deployment.PreviewAsync(context, cancel);
+        return await new DatabaseImport(context).PreviewAsync(plan, steps, cancel);
+    }
 }

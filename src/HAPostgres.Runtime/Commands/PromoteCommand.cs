@@ -2,6 +2,7 @@ using System.CommandLine;
 using HAPostgres.Runtime.Cli;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Workflows;
+using HAPostgres.Runtime.Workflows.Import;
 using HAPostgres.Runtime.Workflows.Standby;
 
 namespace HAPostgres.Runtime.Commands;
@@ -10,16 +11,18 @@ internal static class PromoteCommand
 {
     private static readonly Option<string?> s_confirm = new("--confirm")
     {
-        Description = "If the primary cluster is unreachable, confirm possible data loss with that cluster's name instead of a prompt.",
+        Description =
+            "If the primary cluster is unreachable, confirm possible data loss with that cluster's name instead of a prompt. "
+            + "For an import, specify this cluster's name.",
         HelpName = "cluster",
     };
 
     public static CommandDefinition Definition { get; } =
         new(
             "promote",
-            "Promote a standby cluster so that it accepts writes. If the primary cluster is still running, run 'demote' for it first.",
-            static (context, parsed, cancel) =>
-                OperationOutput.RunAsync(context, new PromoteWorkflow(context, parsed.GetValue(s_confirm)), o => Result(context, o), cancel)
+            "Promote a standby cluster so that it accepts writes. If the primary cluster is still running, run 'demote' for it first. "
+                + "During an import, cut over from the source.",
+            static (context, parsed, cancel) => RunAsync(context, parsed.GetValue(s_confirm), cancel)
         )
         {
             Guard = new(true, InMaintenance.Refused, true, "Patroni would not promote a member") { Operation = OperationKind.Promote },
@@ -30,6 +33,14 @@ internal static class PromoteCommand
                 "promote --confirm orders             promote after losing the primary cluster orders",
             ],
         };
+
+    private static async Task<ExitCode> RunAsync(CommandContext context, string? confirm, CancellationToken cancel)
+    {
+        if (await new DatabaseImport(context).CutoverAsync(confirm, cancel) is not { } cutover)
+            return await OperationOutput.RunAsync(context, new PromoteWorkflow(context, confirm), o => Result(context, o), cancel);
+        OperationResult result = await cutover.RunAsync(cancel);
+        return OperationOutput.Write(context, result.Steps, () => (result.Subject, result.Text, new object()));
+    }
 
     private static (string, string, object) Result(CommandContext context, Outcome<PromoteState> outcome)
     {

@@ -102,6 +102,12 @@ internal static class StatusCommand
             report.Warn("stopped", $"{status.Cluster} is stopped; run 'start' to start it");
         foreach (OperationStatus operation in status.Unfinished.IsSeen(out IReadOnlyList<OperationStatus>? all, out _) ? all : [])
             report.Bad(operation.Operation, $"{operation.Description}. {operation.Remedy}");
+        if (status.Import is { } import)
+        {
+            report.Line("import", $"{import}");
+            foreach (string notice in import.Notices)
+                report.Warn("import", notice);
+        }
         report.Table(
             "Nodes",
             status.Nodes,

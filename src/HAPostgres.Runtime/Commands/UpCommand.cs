@@ -37,6 +37,8 @@ internal static class UpCommand
                         $"--restore {restore} does not match the cluster name. Nothing was changed.",
                         $"Use --restore {context.Topology.Name}."
                     );
+                if (restore is not null && await new ImportHistory(context).IsPendingAsync(cancel))
+                    throw DeployException.BadUsage("--restore cannot be combined with an import.", "Remove importFrom from the manifest.");
                 IReadOnlyList<UnfinishedOperation> unfinished = await UnfinishedOperation.ReadAsync(context, cancel);
                 // If the restore of a previous 'up --restore' is unfinished, the cluster is already deployed.
                 if (unfinished.All(static o => o.Kind != OperationKind.Restore))

@@ -17,6 +17,12 @@ internal sealed record DeclaredObjects(IReadOnlyDictionary<ItemKey, string> Foun
     /// <summary>The hashes of the rendered SQL files, by their paths from the manifest.</summary>
     public IReadOnlyDictionary<string, string> Sums { get; init; } = new Dictionary<string, string>();
 
+    /// <summary>Selects the items that wait for the end of an import.</summary>
+    public Predicate<ItemKey>? Deferred { get; init; }
+
+    public static bool IsImported(ClusterTopology topology, ItemKey key) =>
+        key.Kind == ItemKey.Database && topology.ImportFrom?.Includes(key.Name) == true;
+
     /// <exception cref="DeployException">Nobody could be asked.</exception>
     public static async Task<DeclaredObjects> ReadAsync(CommandContext context, CancellationToken cancel)
     {
@@ -28,7 +34,17 @@ internal sealed record DeclaredObjects(IReadOnlyDictionary<ItemKey, string> Foun
         return new(await RunAsync(context, "catalogue", follows ? "any" : "read-write", "", [], cancel), follows)
         {
             Sums = DatabaseFiles.Sums(context),
+            Deferred = await DeferredAsync(context, cancel),
         };
+    }
+
+    /// <summary>An imported database must be empty before the import, and must not be changed during it.</summary>
+    private static async Task<Predicate<ItemKey>?> DeferredAsync(CommandContext context, CancellationToken cancel)
+    {
+        if (!await new ImportHistory(context).IsPendingAsync(cancel))
+            return null;
+        bool started = await UnfinishedOperation.FindAsync(context, OperationKind.Import, cancel) is not null;
+        return key => IsImported(context.Topology, key) && (started || DatabaseFiles.IsFile(key));
     }
 
     /// <summary>Runs SQL on the leader, and looks at what is there then.</summary>
@@ -78,7 +94,7 @@ internal sealed record DeclaredObjects(IReadOnlyDictionary<ItemKey, string> Foun
 
     /// <param name="deployed">What was deployed last.</param>
     public IReadOnlyList<ObjectStep> Steps(ClusterTopology wanted, IEnumerable<ClusterTopology> deployed) =>
-        [.. ObjectSteps.Of(wanted, deployed, Found), .. DatabaseFiles.Due(wanted, Found)];
+        [.. ObjectSteps.Of(wanted, deployed, Found).Concat(DatabaseFiles.Due(wanted, Found)).Where(s => Deferred?.Invoke(s.Key) != true)];
 
     /// <summary>All that is not as the manifest says, each with what to do.</summary>
     public IEnumerable<(string What, string Remedy)> Drift(ClusterTopology wanted) =>

@@ -4,6 +4,7 @@ using HAPostgres.Runtime.Hosts;
 using HAPostgres.Runtime.Planning;
 using HAPostgres.Runtime.Postgres;
 using HAPostgres.Runtime.Swarm;
+using HAPostgres.Runtime.Workflows.Import;
 using Npgsql;
 
 namespace HAPostgres.Runtime.Status;
@@ -44,6 +45,19 @@ internal sealed class StatusCollector(CommandContext context)
             async () => [.. (await UnfinishedOperation.Journal(context).ReadAsync(cancel)).Select(OperationStatus.Of)],
             cancel
         );
+        if (unfinished.IsSeen(out IReadOnlyList<OperationStatus>? all, out _) && all.Any(static o => o.Operation == "import"))
+        {
+            Observation<ImportProgress> import = await ImportProgress.LookAsync(context, cancel);
+            report = import.IsSeen(out ImportProgress? progress, out _)
+                ? report with
+                {
+                    Import = progress,
+                }
+                : report with
+                {
+                    Gaps = [.. report.Gaps, .. import.Unseen(ImportProgress.Subject)],
+                };
+        }
         return report with { Unfinished = unfinished, Gaps = [.. report.Gaps, .. unfinished.Unseen(UnfinishedOperation.Subject)] };
     }
 

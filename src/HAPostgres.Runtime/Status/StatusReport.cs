@@ -3,6 +3,7 @@ using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Hosts;
 using HAPostgres.Runtime.Planning;
 using HAPostgres.Runtime.Swarm;
+using HAPostgres.Runtime.Workflows.Import;
 
 namespace HAPostgres.Runtime.Status;
 
@@ -29,6 +30,7 @@ public sealed record StatusReport
             Cluster,
             Stopped,
             Unfinished = OrNull(Unfinished),
+            Import,
             Nodes,
             Tasks,
             Etcd = OrNull(Etcd),
@@ -51,6 +53,9 @@ public sealed record StatusReport
 
     /// <summary>The operations that are running or were interrupted.</summary>
     public Observation<IReadOnlyList<OperationStatus>> Unfinished { get; init; } = Observation.NotYet<IReadOnlyList<OperationStatus>>();
+
+    /// <summary>Null if no import is unfinished, or if <see cref="Gaps"/> says that its progress could not be read.</summary>
+    internal ImportProgress? Import { get; init; }
 
     public required IReadOnlyList<NodeStatus> Nodes { get; init; }
 

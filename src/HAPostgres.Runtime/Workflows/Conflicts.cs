@@ -10,12 +10,17 @@ internal static class Conflicts
     public static bool IsOffline(UnfinishedOperation operation) =>
         operation is { Kind: OperationKind.Restore or Demote or OperationKind.Upgrade, Serves: false };
 
+    /// <summary>Whether the operation can stay unfinished after its last step, until the user finishes it or rolls it back.</summary>
+    public static bool AwaitsDecision(OperationKind kind) => kind is OperationKind.Upgrade or OperationKind.Import;
+
     public static bool Allows(OperationKind unfinished, OperationKind next) =>
         Replaces(unfinished, next)
         // A deployment may have failed because a role has no password, or because a standby cluster has outdated passwords.
         || (unfinished, next) is (OperationKind.Deploy, OperationKind.Rotation)
         // 'deploy' continues, finishes or rolls back an upgrade.
         || (unfinished, next) is (OperationKind.Upgrade, OperationKind.Deploy)
+        // An import can last for days. A restore would rewind its state, and a rotation would lock its service out.
+        || (unfinished, next) is (OperationKind.Import, OperationKind.Deploy or Promote or Stop or Start or Restart)
         // An emergency cannot wait for a rolling change, which can be resumed afterwards.
         || (IsRolling(unfinished) && next is Stop or Start or OperationKind.Restore or Promote or Demote);
 

@@ -93,8 +93,8 @@ internal sealed class WorkflowRunner(CommandContext context)
             );
             throw;
         }
-        // Only an upgrade outlasts its steps. A rotation has no checkpoint after its last step.
-        string? standing = record is { Kind: OperationKind.Upgrade } ? workflow.Checkpoint(state).Standing : null;
+        // A rotation has no checkpoint after its last step.
+        string? standing = record is not null && Conflicts.AwaitsDecision(record.Kind) ? workflow.Checkpoint(state).Standing : null;
         await RecordAsync(workflow.Kind, standing is null ? [] : [Record(workflow, state, started, standing)], cancel);
         if (deferred.Count > 0)
             ExceptionDispatchInfo.Throw(deferred[0]);

@@ -43,6 +43,10 @@ public sealed record ClusterTopology
     /// <summary>The cluster that this one can follow; null where it leads for itself alone.</summary>
     public StandbyTopology? StandbyOf { get; init; }
 
+    /// <summary>Null if the manifest imports no database.</summary>
+    [AddedLater]
+    public ImportTopology? ImportFrom { get; init; }
+
     /// <summary>Null where the cluster has no endpoints for Prometheus.</summary>
     [AddedLater]
     public MonitoringTopology? Monitoring { get; init; }

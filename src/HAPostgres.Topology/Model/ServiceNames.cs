@@ -43,6 +43,9 @@ public static class ServiceNames
     /// <summary>The service that reads a repository of the cluster that this one follows.</summary>
     public const string Upstream = "upstream";
 
+    /// <summary>The service that runs during an import.</summary>
+    public const string Import = "import";
+
     /// <summary>The network, inside the stack, by which the service of a repository that is away from the swarm reaches it.</summary>
     public const string RepositoryNetwork = "repository-egress";
 

@@ -125,7 +125,8 @@ process.start(); process.join(); sys.exit(process.exitcode)" \
  && HAPG_LOCK_DESCRIPTOR=9 python3 -c "$program" 9</var/lib/postgresql
 
 COPY patroni/upgrade/*.py /usr/local/lib/upgrade/
-RUN chmod 0644 /usr/local/lib/upgrade/*
+COPY patroni/importer/*.py /usr/local/lib/importer/
+RUN chmod 0644 /usr/local/lib/upgrade/* /usr/local/lib/importer/*
 
 ENV LANG=C.UTF-8 \
     PATH=/usr/lib/postgresql/${PG_MAJOR}/bin:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin \

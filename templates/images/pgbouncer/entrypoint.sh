@@ -38,7 +38,8 @@ ulimit -Sn "$(ulimit -Hn)"
 
 # The name by which the configuration knows the leader, and where PgBouncer looks for it.
 leader=$(sed -n 's/^\* = host=\([^ ]*\).*/\1/p' "$config")
-echo "127.0.0.1 $leader" >/run/pgbouncer/hosts
+mapfile -t imports < <(sed -n 's/^[^ ]* = host=\(import\.[^ ]*\).*/\1/p' "$config" | sort -u)
+printf '127.0.0.1 %s\n' "$leader" "${imports[@]}" >/run/pgbouncer/hosts
 # Clients are asked for their passwords; follow-leader, which comes by the socket of this container, is not.
 printf '%s\n' 'local all all trust' 'hostssl all all all scram-sha-256' >/run/pgbouncer/hba.conf
 # By a loop, since PgBouncer takes the place of this process and looks after no other.
@@ -48,7 +49,7 @@ keep_running() {
     sleep 1
   done
 }
-keep_running follow-leader "$leader" &
+keep_running follow-leader "$leader" "${imports[@]}" &
 
 if [[ -n ${HAPG_MAX_SERVER_CONNECTIONS-} ]]; then
   # The initial limits are written first, so that PgBouncer never runs without them.

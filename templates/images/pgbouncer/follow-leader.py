@@ -7,7 +7,7 @@ While nobody leads, PgBouncer is paused: clients wait for the next leader, and u
 answer them with the error of the last login, at the former one. Sessions at a former leader end at once, also where its host is frozen or
 cut off. Where HAProxy says nothing, nothing is changed.
 
-Use: follow-leader NAME
+Use: follow-leader NAME [NAME_FOR_IMPORTED_DATABASES]
 """
 import contextlib
 import os
@@ -18,6 +18,7 @@ import threading
 import time
 from typing import Iterator, NamedTuple, Optional
 
+from import_route import ImportRoute, Route
 from pooler_console import Refusal, Session
 
 STATE = '/run/hapg/state.sock'
@@ -67,9 +68,9 @@ def verdict() -> str:
         return b''.join(iter(lambda: connection.recv(65536), b'')).decode()
 
 
-def end_sessions(console: Session, address: Optional[str]) -> None:
-    """Of clients whose server is not at this address. HAProxy looks after those that read from replicas, by a unix socket."""
-    links = {row['link'] for row in console.run('SHOW SERVERS') if row['link'] and row['addr'] not in (address, 'unix')}
+def end_sessions(console: Session, *addresses: Optional[str]) -> None:
+    """Of clients whose server is not at these addresses. HAProxy looks after those that read from replicas, by a unix socket."""
+    links = {row['link'] for row in console.run('SHOW SERVERS') if row['link'] and row['addr'] not in (*addresses, 'unix')}
     if links:
         for client in console.run('SHOW CLIENTS'):
             if client['ptr'] in links:
@@ -139,40 +140,49 @@ def log_in(console: Session) -> None:
 
 
 class Pooler:
-    def __init__(self, name: str) -> None:
+    def __init__(self, name: str, import_name: str) -> None:
         self.name = name
+        self.import_name = import_name
         self.paused: Optional[Session] = None
 
-    def wait(self) -> None:
+    def pause(self) -> None:
         """PAUSE answers only when the last session has ended, and nobody needs to wait for that."""
         self.paused = Session()
         self.paused.send('PAUSE')
+
+    def wait(self, route: Route) -> None:
+        self.pause()
         with Session() as console:
-            end_sessions(console, None)
+            end_sessions(console, route.relay)
         say('no leader is available; pausing clients')
 
-    def follow(self, leader: Leader) -> None:
+    def follow(self, leader: Leader, route: Route) -> None:
         with open(f'{HOSTS}.new', 'w', encoding='ascii') as file:
             file.write(f'{leader.address} {self.name}\n')
+            if self.import_name:
+                file.write(f'{route.relay or leader.address} {self.import_name}\n')
         os.replace(file.name, HOSTS)
         with Session() as console:
             console.run('RECONNECT')
-            end_sessions(console, leader.address)
+            end_sessions(console, leader.address, route.relay)
             with clients_held():
                 unless(console, 'RESUME', 'not paused')
                 log_in(console)
         if self.paused:
             self.paused.connection.close()
             self.paused = None
-        say(f'routing to leader {leader.member} at {leader.address}')
+        say(f'routing to leader {leader.member} at {leader.address}' + (', and imports to their source' if route.relay else ''))
 
 
 def say(text: str) -> None:
     print(f'follow-leader: {text}', file=sys.stderr, flush=True)
 
 
-def main(name: str) -> None:
-    pooler = Pooler(name)
+def main(name: str, import_name: str = '') -> None:
+    pooler = Pooler(name, import_name)
+    imports = ImportRoute(import_name)
+    if import_name:
+        imports.start()
     leader: Optional[Leader] = None
     done = True
     trouble = ''
@@ -181,12 +191,15 @@ def main(name: str) -> None:
             found = judge(verdict(), leader)
             if found != leader:
                 leader, done = found, False
-            if not done:
-                if leader:
-                    pooler.follow(leader)
+            route = imports.wanted
+            if not done or route != imports.applied:
+                if not leader:
+                    pooler.wait(route)
+                elif route.paused:
+                    pooler.pause()
                 else:
-                    pooler.wait()
-                done = True
+                    pooler.follow(leader, route)
+                done, imports.applied = True, route
             trouble = ''
         except (OSError, ValueError, KeyError) as error:
             if str(error) != trouble:
@@ -194,8 +207,9 @@ def main(name: str) -> None:
                 say(f'could not check or update the route to the leader: {trouble}')
         with open(HEARTBEAT, 'wb'):
             pass
-        time.sleep(PAUSE)
+        imports.changed.wait(PAUSE)
+        imports.changed.clear()
 
 
 if __name__ == '__main__':
-    main(sys.argv[1])
+    main(*sys.argv[1:])

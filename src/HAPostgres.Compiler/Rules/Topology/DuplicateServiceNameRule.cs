@@ -16,6 +16,8 @@ internal sealed class DuplicateServiceNameRule : Rule
             taken.Add(ServiceNames.Grafana);
         if (topology.Monitoring?.StatusPage is not null)
             taken.UnionWith([ServiceNames.Status, ServiceNames.StatusCollector]);
+        if (topology.ImportFrom is not null)
+            taken.Add(ServiceNames.Import);
         if (topology.StandbyOf?.Repository is { } upstream)
             taken.Add(upstream.Source.Name);
         for (int i = 0; i < topology.Etcd.Members.Count; i++)

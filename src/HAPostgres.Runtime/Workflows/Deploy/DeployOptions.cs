@@ -20,7 +20,7 @@ public sealed record DeployOptions
     /// <summary>Whether to return to the stack before, instead of applying the rendered one.</summary>
     public bool Rollback { get; init; }
 
-    /// <summary>Whether to make an unfinished major upgrade permanent. <see cref="Data"/> must have the cluster's name as typed.</summary>
+    /// <summary>Whether to make a major upgrade or an import permanent. <see cref="Data"/> must have the cluster's name as typed.</summary>
     public bool Finish { get; init; }
 
     internal bool Permits(Blocker blocker) =>

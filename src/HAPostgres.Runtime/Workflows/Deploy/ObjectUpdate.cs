@@ -32,11 +32,18 @@ internal static class ObjectUpdate
         );
 
     /// <param name="deployed">What was deployed last.</param>
-    public static async Task RunAsync(CommandContext context, IReadOnlyList<ClusterTopology> deployed, CancellationToken cancel)
+    /// <param name="deferred">Replaces <see cref="DeclaredObjects.Deferred"/> unless it is null.</param>
+    public static async Task RunAsync(
+        CommandContext context,
+        IReadOnlyList<ClusterTopology> deployed,
+        Predicate<ItemKey>? deferred,
+        CancellationToken cancel
+    )
     {
         ClusterTopology topology = context.Topology;
         DeclaredObjects there = await ReadAsync(context, cancel);
-        IReadOnlyList<ObjectStep> steps = there.Steps(topology, deployed);
+        deferred ??= there.Deferred;
+        IReadOnlyList<ObjectStep> steps = (there with { Deferred = deferred }).Steps(topology, deployed);
         if (steps.Count == 0)
             return;
         string? stale = deployed.Count > 0 ? PoolerRestart.Reason(topology, steps, there.Found) : null;
@@ -55,7 +62,7 @@ internal static class ObjectUpdate
         if (kinds[true].Any())
             there = await DeclaredObjects.ReadAsync(context, cancel);
         // Removals are checked too: PostgreSQL only warns if a REVOKE has no effect.
-        if (there.Steps(topology, deployed) is { Count: > 0 } left)
+        if ((there with { Deferred = deferred }).Steps(topology, deployed) is { Count: > 0 } left)
             throw DeployException.Failed(
                 $"The stack is deployed, but the server still differs from the manifest: {ObjectStep.Summary(left)}.",
                 "These changes had no effect, or another session reverted them. Run 'deploy' again. If they remain, apply them with "

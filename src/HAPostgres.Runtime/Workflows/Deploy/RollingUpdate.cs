@@ -240,7 +240,7 @@ internal sealed class RollingUpdate(
             RolloutStepKind.RestartPostgres => Members.RestartAsync(_state.Members!, step.Subject, null, cancel),
             RolloutStepKind.HandOver when step.Phase == RolloutPhase.Members => Members.HandOverAsync(step.Subject, cancel),
             RolloutStepKind.HandOver => _removal.LeadByStayingMemberAsync(cancel),
-            RolloutStepKind.Objects => ObjectUpdate.RunAsync(context, _before.DeployedTopologies, cancel),
+            RolloutStepKind.Objects => ObjectUpdate.RunAsync(context, _before.DeployedTopologies, deferred: null, cancel),
             RolloutStepKind.Remove => context.Swarm.Api.Swarm.RemoveServiceAsync(NameOf(step.Subject), cancel),
             RolloutStepKind.Leave when options.RemoveMembers => _removal.RemoveAsync(step.Subject, cancel),
             _ => throw DeployException.Failed(

@@ -1,0 +1,105 @@
+using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Planning;
+using HAPostgres.Runtime.Rollout;
+
+namespace HAPostgres.Runtime.Workflows.Import;
+
+/// <summary>The parts of <c>plan</c>, <c>deploy</c> and <c>promote</c> that apply if the manifest has importFrom.</summary>
+internal sealed class DatabaseImport(CommandContext context)
+{
+    /// <summary>Adds the import to the preview of a deployment.</summary>
+    public async Task<(Plan Plan, IReadOnlyList<Step> Steps)> PreviewAsync(Plan plan, IReadOnlyList<Step> steps, CancellationToken cancel)
+    {
+        if (await FindAsync(cancel) is { } unfinished)
+        {
+            ImportState state = await ImportState.ReadAsync(context, unfinished, cancel);
+            plan = plan with
+            {
+                Notes = [.. plan.Notes, $"{unfinished}. {unfinished.Remedy}"],
+                Unseen = state.Progress is null ? [.. plan.Unseen, ImportProgress.Subject] : plan.Unseen,
+            };
+            Change change = new(Subject.Service, ImportService.NameOf(context.Topology), "", null, state.Record.Source, Effect.Nothing);
+            return ImportCopy.IsNeeded(state) ? With(new([change], [], [], []), state) : (plan, steps);
+        }
+        return await new ImportHistory(context).IsPendingAsync(cancel)
+            ? With(await new ImportChecks(context).RunAsync(cancel), ImportState.New(context))
+            : (plan, steps);
+
+        (Plan, IReadOnlyList<Step>) With(Plan more, ImportState state) =>
+            (
+                new(
+                    [.. plan.Changes, .. more.Changes],
+                    [.. plan.Blockers, .. more.Blockers],
+                    [.. plan.Notes, .. more.Notes],
+                    [.. plan.Unseen, .. more.Unseen]
+                ),
+                [.. steps, .. new ImportCopy(context, state).Plan(state)]
+            );
+    }
+
+    /// <summary>Checks a new import before the deployment changes anything.</summary>
+    /// <returns>The workflow that follows the deployment; null if there is nothing to do.</returns>
+    public async Task<ImportWorkflow?> PrepareAsync(CancellationToken cancel)
+    {
+        if (await FindAsync(cancel) is { } unfinished)
+        {
+            ImportState state = await ImportState.ReadAsync(context, unfinished, cancel);
+            return ImportCopy.IsNeeded(state) ? new ImportCopy(context, state) : null;
+        }
+        if (!await new ImportHistory(context).IsPendingAsync(cancel))
+            return null;
+        Plan plan = await new ImportChecks(context).RunAsync(cancel);
+        PlanText.Write(context.Report, plan with { Blockers = [] });
+        return plan.Blockers.Count == 0
+            ? new ImportCopy(context, ImportState.New(context))
+            : throw DeployException.Failed(
+                string.Join(Environment.NewLine, plan.Blockers.Select(static b => b.Text)),
+                "Nothing was changed."
+            );
+    }
+
+    /// <returns>The workflow for --finish or --rollback; null if the option does not refer to an import.</returns>
+    public async Task<ImportWorkflow?> EndingAsync(DeployOptions options, CancellationToken cancel)
+    {
+        if (!(options.Finish || options.Rollback) || await FindAsync(cancel) is not { } unfinished)
+            return null;
+        if (options.Rollback && await UnfinishedOperation.FindAsync(context, OperationKind.Deploy, cancel) is not null)
+            return null;
+        string? confirm = options.Data.Typed.FirstOrDefault(name => name.Trim() == context.Topology.Name);
+        ImportState state = await ImportState.ReadAsync(context, unfinished, cancel);
+        if (options.Finish)
+            return state.MayBePromoted
+                ? new ImportEnd(context, state.At(ImportStage.Finishing), confirm, options.Unchecked)
+                : throw unfinished.Rejection("deploy --finish");
+        // A rollback that was interrupted after its switch must not abandon the import.
+        if (!state.MayBePromoted && (state.Record.Stage != ImportStage.Returning || state.Progress?.Phase != "ready"))
+            return new ImportEnd(context, state.At(ImportStage.Abandoning), confirm, options.Unchecked);
+        if (state.Record.Stage == ImportStage.Finishing)
+            throw unfinished.Rejection("deploy --rollback");
+        return state.Progress is { Reversible: false }
+            ? throw DeployException.Failed(
+                "The cutover cannot be rolled back, because the source does not permit replicated writes. Nothing was changed.",
+                "To use the source without the writes since the cutover, run 'deploy --finish' and reopen it (docs/importing.md)."
+            )
+            : new ImportReturn(context, state, confirm);
+    }
+
+    /// <returns>Null if the cluster has no import.</returns>
+    public async Task<ImportWorkflow?> CutoverAsync(string? confirm, CancellationToken cancel)
+    {
+        if (await FindAsync(cancel) is not { } unfinished)
+            return context.Topology.ImportFrom is null
+                ? null
+                : throw DeployException.Failed("No import is in progress. Nothing was changed.", "'plan' shows whether one is pending.");
+        ImportState state = await ImportState.ReadAsync(context, unfinished, cancel);
+        return state is { NeedsService: false, Progress: { Phase: "ready" or "promoted" } or { Frozen: true } }
+            ? new ImportCutover(context, state, confirm)
+            : throw DeployException.Failed(
+                $"The import is not ready for the cutover: {state.Progress?.ToString() ?? "its progress is unknown"}. Nothing was changed.",
+                state.IsEnding ? unfinished.Remedy : "Run 'deploy', which updates the import service and waits for the copy."
+            );
+    }
+
+    private Task<UnfinishedOperation?> FindAsync(CancellationToken cancel) =>
+        UnfinishedOperation.FindAsync(context, OperationKind.Import, cancel);
+}

@@ -1,0 +1,24 @@
+using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Planning;
+
+namespace HAPostgres.Runtime.Workflows.Import;
+
+/// <summary>Starts or repeats the copy. If the copy is complete, it only repairs the import service.</summary>
+internal sealed class ImportCopy(CommandContext context, ImportState observed)
+    : ImportWorkflow(
+        context,
+        Copies(observed) ? observed.At(ImportStage.Copying) : observed,
+        Copies(observed) ? ImportStage.Ready : observed.Record.Stage
+    )
+{
+    public static bool IsNeeded(ImportState state) => !state.IsEnding && (state.NeedsService || Copies(state));
+
+    public override IEnumerable<Step> Plan(ImportState state) =>
+        Copies(state) ? [.. StartService(state), Copy("start", $"copy {state.Record.Source}", Effect.Nothing)] : StartService(state);
+
+    public override IEnumerable<Confirmation> Confirmations(ImportState state) =>
+        state.Progress?.Phase == "copying" ? [] : [new($"Continue with the import of {state.Record.Source}?")];
+
+    private static bool Copies(ImportState state) =>
+        state.Record.Stage == ImportStage.Copying || state.Progress?.Phase is "new" or "copying" or "failed";
+}

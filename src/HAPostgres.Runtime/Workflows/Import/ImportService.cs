@@ -1,0 +1,203 @@
+using System.Security.Cryptography;
+using System.Text.Json;
+using Docker.DotNet.Models;
+using HAPostgres.Artifacts.Shared;
+using HAPostgres.Objects;
+using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Hosts;
+using HAPostgres.Runtime.Output;
+using HAPostgres.Runtime.Postgres;
+using HAPostgres.Runtime.Swarm;
+
+namespace HAPostgres.Runtime.Workflows.Import;
+
+/// <summary>
+/// Runs the image's importer (templates/images/patroni/importer). The service and the source's credentials belong to the operation and not
+/// to the stack, so they are gone when the import ends.
+/// </summary>
+internal sealed class ImportService(CommandContext context)
+{
+    private const string Program = "/usr/local/lib/importer";
+    private const string PasswordVariable = "HAPOSTGRES_IMPORT_PASSWORD";
+
+    private static readonly JsonSerializerOptions s_json = new() { PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower };
+
+    private static readonly (string Parameter, string File)[] s_files =
+    [
+        ("sslrootcert", "import_ca.crt"),
+        ("sslcert", "import_client.crt"),
+        ("sslkey", "import_client.key"),
+    ];
+
+    private ClusterTopology Topology => context.Topology;
+
+    private string Name => NameOf(Topology);
+
+    private string Backend => $"{Topology.Name}_{Topology.Networks.Backend}";
+
+    public static string NameOf(ClusterTopology topology) => $"{topology.Name}-{ServiceNames.Import}";
+
+    /// <param name="deployed">Whether the cluster is running, so that it can be examined too.</param>
+    public async Task<SwarmJobResult> ExamineAsync(bool deployed, CancellationToken cancel)
+    {
+        List<SecretReference> secrets = await SecretsAsync(Credentials(), [], cancel);
+        try
+        {
+            SwarmJob job = new()
+            {
+                Purpose = "examine",
+                Image = Topology.Patroni.Image,
+                IsExactImage = true,
+                NodeId = (await context.ReadyNodesAsync("haproxy", cancel)).FirstOrDefault(static n => n.Availability == "active")?.Id,
+                Script = $"exec python3 {Program} examine",
+                Environment = new Dictionary<string, string> { ["HAPG_IMPORT"] = Settings("", deployed) },
+                Networks = deployed ? [Topology.Networks.Application, Backend] : [Topology.Networks.Application],
+                Secrets = secrets,
+                Limit = context.Options.Timeout,
+            };
+            return await context.Jobs.RunAsync(job, cancel);
+        }
+        finally
+        {
+            await Cleanup.TryAsync(
+                context.Report,
+                $"the secret {secrets[0].SecretName} remains in the swarm",
+                () => context.Swarm.Api.Secrets.DeleteAsync(secrets[0].SecretID!, CancellationToken.None)
+            );
+        }
+    }
+
+    /// <summary>Whether the service exists with the manifest's current members, roles and databases.</summary>
+    public async Task<bool> IsCurrentAsync(string id, CancellationToken cancel) =>
+        (await FindAsync(cancel))?.Spec is { Mode.Replicated.Replicas: 1 } spec
+        && spec.TaskTemplate!.ContainerSpec!.Env!.Contains(Variable(id));
+
+    /// <summary>Creates or replaces the service, with the credentials that this machine has now.</summary>
+    public async Task StartAsync(string id, CancellationToken cancel)
+    {
+        byte[] credentials = Credentials();
+        await RemoveAsync(cancel);
+        ServiceSpec spec = new()
+        {
+            Name = Name,
+            Labels = new Dictionary<string, string> { [StackLabels.Cluster] = Topology.Name },
+            Mode = new() { Replicated = new() { Replicas = 1 } },
+            EndpointSpec = new() { Mode = "dnsrr" },
+            TaskTemplate = new()
+            {
+                RestartPolicy = new() { Condition = "any" },
+                Placement = new() { Constraints = [$"node.labels.{Topology.LabelPrefix}haproxy == true"] },
+                LogDriver = new()
+                {
+                    Name = "json-file",
+                    Options = new Dictionary<string, string> { ["max-size"] = "10m" },
+                },
+                Networks =
+                [
+                    new() { Target = Topology.Networks.Application },
+                    new() { Target = Backend, Aliases = [$"{ServiceNames.Import}.{Topology.Domain}"] },
+                ],
+                ContainerSpec = new()
+                {
+                    Image = await RunningImage.OfAsync(context, ServiceKind.Patroni, cancel) ?? Topology.Patroni.Image,
+                    Command = ["python3", Program, "serve"],
+                    Env = [Variable(id)],
+                    Init = true,
+                    ReadOnly = true,
+                    CapabilityDrop = ["ALL"],
+                    Mounts = [new() { Type = "tmpfs", Target = "/tmp" }],
+                    Secrets = await SecretsAsync(credentials, ["server.crt", "server.crt.key"], cancel),
+                },
+            },
+        };
+        await context.Swarm.CreateServiceAsync(spec, cancel);
+    }
+
+    /// <summary>Also removes the credentials that a killed command has left.</summary>
+    public async Task RemoveAsync(CancellationToken cancel)
+    {
+        if (await FindAsync(cancel) is not null)
+        {
+            await ServiceScale.SetAsync(context, Name, 0, cancel);
+            await ServiceScale.EndedAsync(context, Name, cancel);
+            await context.Swarm.Api.Swarm.RemoveServiceAsync(Name, cancel);
+        }
+        var mounted = (await context.Swarm.AllServicesAsync(cancel)).SelectMany(static s =>
+            s.Spec?.TaskTemplate?.ContainerSpec?.Secrets ?? []
+        );
+        foreach (Secret secret in await context.Swarm.Api.Secrets.ListAsync(cancel))
+        {
+            if (secret.Spec!.Name!.StartsWith($"{Name}.", StringComparison.Ordinal) && mounted.All(m => m.SecretID != secret.ID))
+                await context.Swarm.Api.Secrets.DeleteAsync(secret.ID!, cancel);
+        }
+    }
+
+    private async Task<SwarmService?> FindAsync(CancellationToken cancel) =>
+        (await context.Swarm.AllServicesAsync(cancel)).FirstOrDefault(s => s.Spec?.Name == Name);
+
+    private byte[] Credentials()
+    {
+        Dictionary<string, string> parameters = s_files
+            .Where(f => File.Exists(context.Secrets.TlsFile(f.File)))
+            .ToDictionary(static f => f.Parameter, f => File.ReadAllText(context.Secrets.TlsFile(f.File)));
+        parameters["password"] =
+            context.ReadEnv()[PasswordVariable]
+            ?? throw DeployException.PreconditionMissing(
+                $"The password of {Topology.ImportFrom!.User} at {Topology.ImportFrom.Host} is missing.",
+                $"Set {PasswordVariable} in {context.Secrets.EnvPath} or in the environment."
+            );
+        return JsonSerializer.SerializeToUtf8Bytes(parameters);
+    }
+
+    /// <returns>A new secret with the credentials, followed by the cluster's secrets.</returns>
+    private async Task<List<SecretReference>> SecretsAsync(byte[] credentials, string[] more, CancellationToken cancel)
+    {
+        string[] targets = [.. InternalJob.Superuser, .. more, .. Topology.Postgres.Roles.Select(static r => r.PasswordTarget)];
+        var own = InternalJob.References(context.Credentials, targets, await SwarmSecrets.ReadAsync(context.Swarm, cancel));
+        SwarmSecretSpec spec = new()
+        {
+            Name = $"{Name}.{RandomNumberGenerator.GetHexString(8, lowercase: true)}",
+            Labels = new Dictionary<string, string> { [StackLabels.Cluster] = Topology.Name },
+            Data = credentials,
+        };
+        return [InternalJob.Reference("import", (await context.Swarm.Api.Secrets.CreateAsync(spec, cancel)).ID, spec.Name), .. own];
+    }
+
+    private string Variable(string id) => $"HAPG_IMPORT={GoTemplate.Literal(Settings(id, deployed: true))}";
+
+    /// <summary>The fields of settings.py.</summary>
+    private string Settings(string id, bool deployed)
+    {
+        (ImportTopology source, PostgresTopology postgres) = (Topology.ImportFrom!, Topology.Postgres);
+        var databases =
+            from imported in source.Databases
+            join database in postgres.Databases on imported.Name equals database.Name
+            let encoding = database.Encoding ?? "UTF8"
+            select new
+            {
+                database.Name,
+                imported.SourceName,
+                database.Owner,
+                Encoding = encoding,
+                Locale = database.Locale ?? (encoding == "UTF8" ? "C.UTF-8" : "C"),
+                ConnectionLimit = database.ConnectionLimit ?? -1,
+                Options = DeclaredLocale.Options(database with { Template = "template0" }),
+            };
+        var settings = new
+        {
+            Id = id,
+            source.Host,
+            source.Port,
+            source.User,
+            Databases = databases,
+            postgres.Version,
+            Members = deployed ? Topology.Patroni.Members.Select(m => $"{m.Name}.{Topology.Domain}") : [],
+            MemberPort = postgres.Port,
+            postgres.Superuser,
+            ReservedRoles = RolePassword.Own(Topology).Select(static r => r.Role),
+            DeclaredRoles = postgres.Roles.Select(static r => r.Name),
+            LogicalWal = string.Equals(postgres.FindParameter("wal_level")?.Value, "logical", StringComparison.OrdinalIgnoreCase),
+        };
+        return JsonSerializer.Serialize(settings, s_json);
+    }
+}

@@ -1,0 +1,102 @@
+using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Planning;
+
+namespace HAPostgres.Runtime.Workflows.Import;
+
+/// <summary>What the operations of an import share. Their steps are requests to the import service, and each can be repeated.</summary>
+/// <param name="observed">The state with the stage that is recorded during the steps.</param>
+/// <param name="goal">The stage after the last step.</param>
+internal abstract class ImportWorkflow(CommandContext context, ImportState observed, ImportStage goal) : IWorkflow<ImportState>
+{
+    private readonly HashSet<string> _notices = [];
+
+    public OperationKind Kind => OperationKind.Import;
+
+    protected CommandContext Context => context;
+
+    /// <summary>The last response of the service.</summary>
+    protected ImportProgress? Progress { get; private set; } = observed.Progress;
+
+    public async Task<OperationResult> RunAsync(CancellationToken cancel)
+    {
+        Outcome<ImportState> outcome = await new WorkflowRunner(context).RunAsync(this, cancel);
+        return new(outcome.Steps, "import", Result(outcome.State));
+    }
+
+    public Task<ImportState> ObserveAsync(UnfinishedOperation? unfinished, CancellationToken cancel) => Task.FromResult(observed);
+
+    public abstract IEnumerable<Step> Plan(ImportState state);
+
+    public abstract IEnumerable<Confirmation> Confirmations(ImportState state);
+
+    public Task<ImportState> RefreshAsync(ImportState state, Step? finished, CancellationToken cancel) =>
+        Task.FromResult(finished?.Key == Plan(state).Last().Key ? state.At(goal) : state);
+
+    public virtual Task<bool> UndoAsync(ImportState state) => Task.FromResult(false);
+
+    public Checkpoint Checkpoint(ImportState state)
+    {
+        (string remedy, string? standing) = state.Record.Stage switch
+        {
+            ImportStage.Copying => ("Run 'deploy' to continue, or 'deploy --rollback' to abandon the import.", "the copy was requested"),
+            ImportStage.Ready => ("Run 'promote' to cut over, or 'deploy --rollback' to abandon the import.", "before the cutover"),
+            ImportStage.Promoting => ("Run 'promote' to continue, or 'deploy --rollback' to keep using the source.", "at the cutover"),
+            ImportStage.Promoted => ("Run 'deploy --finish' to end the import and clean up the source.", "after the cutover"),
+            ImportStage.Returning => ("Run 'deploy --rollback' to continue the return to the source.", "at the rollback"),
+            ImportStage.Finishing => ("Run 'deploy --finish' to continue.", null),
+            _ => ("Run 'deploy --rollback' to continue.", null),
+        };
+        return new($"an import of {state.Record.Source}", remedy, state.Record) { Standing = standing };
+    }
+
+    protected virtual string Result(ImportState state) => $"{Progress}. {Checkpoint(state).Remedy}";
+
+    protected IEnumerable<Step> StartService(ImportState state)
+    {
+        if (state.NeedsService)
+            yield return new("start", "import", "start the import service", Effect.Nothing, StartAsync);
+
+        async Task StartAsync(CancellationToken cancel)
+        {
+            await new ImportService(context).StartAsync(state.Record.Id, cancel);
+            await RequestAsync("wait", cancel);
+        }
+    }
+
+    protected Step Request(string request, string title, Effect effect = Effect.Nothing) =>
+        new(request, "import", title, effect, cancel => RequestAsync(request, cancel));
+
+    /// <summary>Requests a copy, and reports its progress until it is complete. The copy continues if this process ends.</summary>
+    protected Step Copy(string request, string title, Effect effect) =>
+        new(
+            "copy",
+            "import",
+            title,
+            effect,
+            async cancel =>
+            {
+                await RequestAsync(request, cancel);
+                for (long worked = context.Clock.GetTimestamp(); Progress!.Phase == "copying"; )
+                {
+                    context.Report.Line("import", $"{Progress}");
+                    var answer = await Observation.OfAsync(() => RequestAsync("wait", cancel), cancel);
+                    if (!answer.IsSeen(out _, out string? reason))
+                        context.Report.Warn("could not read", $"{ImportProgress.Subject}: {reason}");
+                    if ((reason ?? Progress.Problem) is not { } problem)
+                        worked = context.Clock.GetTimestamp();
+                    else if (context.Clock.GetElapsedTime(worked) > context.Options.Timeout)
+                        throw new DeployException(ExitCode.TimedOut, $"The copy is not progressing: {problem}.", "Fix the cause.");
+                }
+                if (Progress.Failure is { } failure)
+                    throw DeployException.Failed($"The copy failed: {failure}.", "Fix the cause, then run 'deploy' to copy again.");
+            }
+        );
+
+    protected async Task<ImportProgress> RequestAsync(string request, CancellationToken cancel)
+    {
+        Progress = await ImportProgress.RequestAsync(context, request, cancel);
+        foreach (string notice in Progress.Notices.Where(_notices.Add))
+            context.Report.Warn("import", notice);
+        return Progress;
+    }
+}

@@ -1,0 +1,109 @@
+"""Imports databases from another server. The settings are in HAPG_IMPORT. docs/contributing/design.md describes the protocol.
+
+  examine   Prints what an import would do as JSON
+  serve     Runs the import service
+"""
+import dataclasses
+import http.server
+import json
+import multiprocessing
+import os
+import socket
+import ssl
+import sys
+import threading
+import time
+from collections.abc import Callable
+from typing import Any
+
+import examination
+import relay
+import sql
+from context import Context
+from poolers import Poolers
+from service import Service
+from settings import SECRETS, Failure, Settings, describe, log, server_tls
+
+CONTROL_PORT = 8440
+POOLER_PORT = 8441
+
+
+class Control(http.server.BaseHTTPRequestHandler):
+    server: Any
+
+    def do_POST(self) -> None:
+        try:
+            result = self.server.request(self.path[1:])
+        except (Failure, sql.Error) as error:
+            log(f'{self.path[1:]} failed: {describe(error)}')
+            result = {'error': describe(error)}
+        body = json.dumps(result).encode()
+        self.send_response_only(200)
+        self.send_header('Content-Length', str(len(body)))
+        self.end_headers()
+        self.wfile.write(body)
+
+
+def listen(address: str, port: int, tls: ssl.SSLContext, handle: Callable[[socket.socket], object]) -> None:
+    def greet(connection: socket.socket) -> None:
+        try:
+            relay.keep_alive(connection)
+            connection.settimeout(30)
+            handle(tls.wrap_socket(connection, server_side=True))
+        except OSError as error:
+            log(f'a connection to port {port} failed: {error}')
+
+    def accept(listener: socket.socket) -> None:
+        while True:
+            threading.Thread(target=greet, args=[listener.accept()[0]], daemon=True).start()
+
+    threading.Thread(target=accept, args=[socket.create_server((address, port))], daemon=True).start()
+
+
+def connect(settings: Settings, source: sql.Server) -> Context:
+    while True:
+        try:
+            return Context(settings, source, sql.cluster_of(settings), Poolers())
+        except (Failure, sql.Error) as error:
+            log(f'waiting for the cluster: {describe(error)}')
+            time.sleep(2)
+
+
+def serve(settings: Settings, source: sql.Server) -> None:
+    context = connect(settings, source)
+    # This is the address on the backend network. Nothing listens on the application network, which only provides egress.
+    address = context.store.session.value('SELECT host(inet_client_addr())')
+    # In its own process, the relay does not compete with the streams for the interpreter lock.
+    relaying = multiprocessing.get_context('spawn').Process(
+        target=relay.run, args=[settings, address, source.parameters['sslrootcert']], daemon=True
+    )
+    relaying.start()
+    service: Any = Service(context)
+    control = server_tls()
+    control.verify_mode = ssl.CERT_REQUIRED
+    control.load_verify_locations(SECRETS / 'ca.crt')
+    listen(address, POOLER_PORT, server_tls(), context.poolers.add)
+    listen(address, CONTROL_PORT, control, lambda connection: Control(connection, ('', 0), service))
+    while relaying.is_alive():
+        service.maintain()
+        time.sleep(1)
+    raise Failure('the relay has exited')
+
+
+def main() -> None:
+    os.umask(0o077)
+    if sys.argv[1:] not in (['examine'], ['serve']):
+        sys.exit(__doc__)
+    settings = Settings.parse(os.environ['HAPG_IMPORT'])
+    source = sql.source_of(settings)
+    if sys.argv[1] == 'serve':
+        serve(settings, source)
+    else:
+        print(json.dumps(dataclasses.asdict(examination.examine(settings, source, sql.cluster_of(settings) if settings.members else None))))
+
+
+if __name__ == '__main__':
+    try:
+        main()
+    except (Failure, sql.Error) as failure:
+        sys.exit(describe(failure))

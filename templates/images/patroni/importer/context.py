@@ -1,0 +1,52 @@
+"""What the operations of the import service share."""
+import threading
+
+import catalog
+from poolers import Poolers
+from settings import Database, Failure, Settings, listed, log
+from sql import Server, Session
+from state import State, Store
+from stream import Stream
+
+
+class Context:
+    def __init__(self, settings: Settings, source: Server, cluster: Server, poolers: Poolers) -> None:
+        self.settings, self.source, self.cluster, self.poolers = settings, source, cluster, poolers
+        self.databases = settings.databases
+        self.store = Store(cluster, settings.id)
+        self.streams: dict[Database, Stream] = {}
+        self.activity: str | None = None
+        self.cancel = threading.Event()
+        # The connections of the streams when the checksums were equal. A new connection might follow a failover that lost changes.
+        self.verified: dict[Stream, int] | None = None
+
+    @property
+    def state(self) -> State:
+        return self.store.state
+
+    @property
+    def direction(self) -> tuple[Server, Server]:
+        """The server that accepts writes, and the other one."""
+        return (self.cluster, self.source) if self.state.is_promoted else (self.source, self.cluster)
+
+    @property
+    def connections(self) -> dict[Stream, int]:
+        return {stream: stream.connections for stream in self.streams.values()}
+
+    def route(self) -> None:
+        self.poolers.route('source' if self.state.routes and not self.state.is_promoted else 'cluster')
+
+    def stop_streams(self) -> None:
+        for stream in self.streams.values():
+            stream.stop()
+        self.streams, self.verified = {}, None
+
+    def notices(self, *added: str) -> list[str]:
+        for notice in added:
+            log(notice)
+        return list(dict.fromkeys([*self.state.notices, *added]))
+
+    def check_schema(self, server: Server, database: Database, session: Session) -> None:
+        before = (self.state.source_schemas if server.is_source else self.state.cluster_schemas)[database.name]
+        if changed := [kind for kind, value in catalog.fingerprint(session).items() if value != before[kind]]:
+            raise Failure(f'the schema of {database.name} has changed in {server} ({listed(changed)})')

@@ -1,0 +1,117 @@
+"""Translates version 1 of PostgreSQL's logical replication protocol into SQL. Values stay in the text form that the server sent."""
+import struct
+
+from catalog import Table
+from publisher import HEARTBEAT
+from settings import Failure
+from sql import quote
+
+NULL = b'NULL'
+# SQL literals by quoted column name. An unchanged TOAST value is not sent, so its column is absent.
+Row = dict[bytes, bytes]
+
+
+class Relation:
+    def __init__(self, table: Table, columns: list[bytes], codec: str) -> None:
+        self.table = table
+        self.name = table.name.encode(codec)
+        self.columns = columns
+        self.key = {name.encode(codec): [part.encode(codec) for part in parts] for name, parts in table.key.items()}
+        self.insert = b'INSERT INTO %b (%b) OVERRIDING SYSTEM VALUE ' % (self.name, b','.join(columns))
+
+    def matching(self, row: Row) -> bytes:
+        if self.key:
+            return b' AND '.join(b'%b %b %b::%b' % (name, equals, row[name], kind) for name, (equals, kind) in self.key.items())
+        # Text is compared because some types have no equality, and others call different values equal. Only one duplicate matches.
+        tests = (
+            b'num_nulls(%b) = 1' % name if value is NULL else b'num_nulls(%b) = 0 AND concat(%b) COLLATE "C" = %b' % (name, name, value)
+            for name, value in row.items()
+        )
+        return b'ctid = (SELECT ctid FROM ONLY %b WHERE %b LIMIT 1)' % (self.name, b' AND '.join(tests))
+
+    def delete(self, old: Row) -> bytes:
+        return b'DELETE FROM ONLY %b WHERE %b' % (self.name, self.matching(old))
+
+    def update(self, old: Row, new: Row) -> bytes:
+        # UPDATE cannot set a column that is GENERATED ALWAYS AS IDENTITY.
+        if self.table.has_fixed_column:
+            values = b','.join(new.get(name, name) for name in self.columns)
+            return b'WITH deleted AS (%b RETURNING *) %b SELECT %b FROM deleted' % (self.delete(old), self.insert, values)
+        assignments = b','.join(b'%b=%b' % (name, new.get(name, name)) for name in self.columns)
+        return b'UPDATE ONLY %b SET %b WHERE %b' % (self.name, assignments, self.matching(old))
+
+
+def read_row(message: bytes, at: int, columns: list[bytes]) -> tuple[Row, int]:
+    """Reads a tuple from its tag byte. Returns it and the offset after it."""
+    row = {}
+    at += 3
+    for column in columns:
+        kind = message[at:at + 1]
+        at += 1
+        if kind == b't':
+            end = at + 4 + int.from_bytes(message[at:at + 4], 'big')
+            row[column] = b"'%b'" % message[at + 4:end].replace(b"'", b"''")
+            at = end
+        elif kind == b'n':
+            row[column] = NULL
+    return row, at
+
+
+class Translator:
+    def __init__(self, tables: list[Table], codec: str, beat: int) -> None:
+        self.beat = beat
+        self.statements = bytearray()
+        self._tables = {table.name: table for table in tables}
+        self._codec = codec
+        self._relations: dict[bytes, Relation] = {}
+        self._heartbeat = b''
+        self._inserting: Relation | None = None
+
+    def take(self) -> bytes:
+        text, self.statements, self._inserting = bytes(self.statements), bytearray(), None
+        return text
+
+    def read(self, message: bytes) -> None:
+        kind, oid = message[:1], message[1:5]
+        if kind == b'R':
+            self._define(oid, message[5:])
+        elif kind == b'T':
+            # TRUNCATE would fail if a table that is not replicated refers to this one.
+            for at in range(6, len(message), 4):
+                self._add(b'DELETE FROM ONLY ' + self._relations[message[at:at + 4]].name)
+        elif kind == b'U' and oid == self._heartbeat:
+            self.beat += 1
+            if read_row(message, 5, [b'id', b'beat'])[0][b'beat'] != b"'%d'" % self.beat:
+                raise Failure('the replication slot skipped changes, which happens if a failover recreates it')
+        elif kind in b'IUD':
+            self._change(kind, self._relations[oid], message)
+
+    def _change(self, kind: bytes, relation: Relation, message: bytes) -> None:
+        row, end = read_row(message, 5, relation.columns)
+        if kind == b'D':
+            self._add(relation.delete(row))
+        elif kind == b'U':
+            self._add(relation.update(row, read_row(message, end, relation.columns)[0] if end < len(message) else row))
+        else:
+            self.statements += b',' if relation is self._inserting else b';%bVALUES' % relation.insert
+            self.statements += b'(%b)' % b','.join(row.values())
+            self._inserting = relation
+
+    def _add(self, statement: bytes) -> None:
+        self.statements += b';' + statement
+        self._inserting = None
+
+    def _define(self, oid: bytes, body: bytes) -> None:
+        schema, relation, rest = body.split(b'\0', 2)
+        name = f'{quote(schema.decode(self._codec))}.{quote(relation.decode(self._codec))}'
+        columns, at = [], 3
+        for _ in range(struct.unpack_from('!h', rest, 1)[0]):
+            end = rest.index(b'\0', at + 1)
+            columns.append(quote(rest[at + 1:end].decode(self._codec)))
+            at = end + 9
+        if name == HEARTBEAT:
+            self._heartbeat = oid
+        elif name in self._tables:
+            self._relations[oid] = Relation(self._tables[name], [column.encode(self._codec) for column in columns], self._codec)
+        else:
+            raise Failure(f'the table {name} was renamed or dropped')

@@ -1,0 +1,140 @@
+"""Creates and removes the objects that the import needs in a database: a schema, a publication, event triggers and a slot."""
+import hashlib
+from typing import NamedTuple
+
+import sql
+from catalog import Table
+from settings import NAME, Database, Failure, wait_until
+from sql import Server, Session
+
+HEARTBEAT = f'"{NAME}"."heartbeat"'
+
+BLOCK_DDL = f"""
+    CREATE FUNCTION {NAME}.block_ddl() RETURNS event_trigger LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
+    BEGIN
+        IF current_setting('application_name') = '{NAME}' OR tg_tag IN ('REFRESH MATERIALIZED VIEW', 'REINDEX') THEN
+            RETURN;
+        ELSIF tg_event = 'sql_drop' THEN
+            PERFORM FROM pg_event_trigger_dropped_objects() WHERE original AND NOT is_temporary;
+        ELSE
+            PERFORM FROM pg_event_trigger_ddl_commands() WHERE coalesce(schema_name, object_identity, '') !~ 'pg_temp';
+        END IF;
+        IF FOUND THEN
+            RAISE 'schema changes are blocked during an import' USING ERRCODE = 'object_not_in_prerequisite_state',
+                HINT = 'Finish or abandon the import first. "hapg status" shows how.';
+        END IF;
+    END $$;
+    CREATE EVENT TRIGGER {NAME}_ddl ON ddl_command_end EXECUTE FUNCTION {NAME}.block_ddl();
+    CREATE EVENT TRIGGER {NAME}_drop ON sql_drop EXECUTE FUNCTION {NAME}.block_ddl()"""
+
+
+class Position(NamedTuple):
+    """A point in the other server's changes. Heartbeats are numbered, so a stream that skips changes is noticed."""
+    lsn: int
+    beat: int
+
+
+def slot_of(database: Database) -> str:
+    return f'{NAME}_{hashlib.sha256(database.source_name.encode()).hexdigest()[:12]}'
+
+
+def is_installed(session: Session) -> bool:
+    return session.value('SELECT to_regnamespace(%s) IS NOT NULL', NAME)
+
+
+def install(session: Session) -> None:
+    session.run(f"""
+        CREATE SCHEMA {NAME};
+        CREATE TABLE {HEARTBEAT} (id int PRIMARY KEY, beat bigint);
+        CREATE TABLE {NAME}.position (id int PRIMARY KEY, lsn numeric, beat bigint);
+        CREATE TABLE {NAME}.undo (relation text PRIMARY KEY, identity text);
+        INSERT INTO {HEARTBEAT} VALUES (1, 0);
+        INSERT INTO {NAME}.position VALUES (1, 0, 0)""")
+
+
+def set_position(session: Session, position: Position) -> None:
+    session.run(f'UPDATE {NAME}.position SET lsn = %s, beat = %s', *position)
+
+
+def current_position(session: Session) -> Position:
+    lsn, beat = session.run(f"SELECT pg_current_wal_insert_lsn() - '0/0', beat FROM {HEARTBEAT}")[0]
+    return Position(int(lsn), beat)
+
+
+def beat(session: Session) -> None:
+    # Only flushed WAL is decoded.
+    session.run(f'SET LOCAL synchronous_commit = local; UPDATE {HEARTBEAT} SET beat = beat + 1')
+
+
+def publish(session: Session, tables: list[Table]) -> None:
+    if session.is_superuser:
+        session.run(BLOCK_DDL)
+    # This must come first: a published table without a replica identity rejects UPDATE and DELETE.
+    for table in tables:
+        if table.lacks_identity:
+            name = session.literal(table.name)
+            session.run(f"""
+                INSERT INTO {NAME}.undo SELECT {name}, CASE relreplident WHEN 'd' THEN 'DEFAULT' ELSE 'NOTHING' END
+                FROM pg_class WHERE oid = {name}::regclass;
+                ALTER TABLE ONLY {table.name} REPLICA IDENTITY FULL""")
+    session.run(f'CREATE PUBLICATION {NAME} FOR TABLE {HEARTBEAT}')
+    names = [f'ONLY {table.name}' for table in tables if table.streamed]
+    for start in range(0, len(names), 200):
+        session.run(f"ALTER PUBLICATION {NAME} ADD TABLE {', '.join(names[start:start + 200])}")
+
+
+def restore_identities(published: Session, session: Session) -> None:
+    for name, identity in published.run(f'TABLE {NAME}.undo'):
+        for table in session.column('SELECT oid::regclass::text FROM pg_class WHERE oid = to_regclass(%s)', name):
+            session.run(f"ALTER TABLE ONLY {table} REPLICA IDENTITY {'DEFAULT' if identity == 'DEFAULT' else 'NOTHING'}")
+
+
+def unpublish(session: Session) -> None:
+    if is_installed(session):
+        session.run(f'DROP PUBLICATION IF EXISTS {NAME}; DROP FUNCTION IF EXISTS {NAME}.block_ddl CASCADE')
+        restore_identities(session, session)
+        session.run(f'DELETE FROM {NAME}.undo')
+
+
+def uninstall(server: Server, database: Database) -> None:
+    with server.connect(database) as session:
+        unpublish(session)
+        session.run(f'DROP SCHEMA IF EXISTS {NAME} CASCADE')
+
+
+def create_slot(replication: Session, database: Database, temporary: bool = False) -> tuple[int, str]:
+    """Returns the slot's first LSN, and a snapshot with exactly the earlier commits. The session must stay open and idle."""
+    replication.run("SET lock_timeout = '60s'")
+    name = f'{slot_of(database)}_{replication.connection.get_backend_pid()} TEMPORARY' if temporary else slot_of(database)
+    try:
+        _, lsn, snapshot, _ = replication.run(f'CREATE_REPLICATION_SLOT {name} LOGICAL pgoutput EXPORT_SNAPSHOT')[0]
+    except sql.Error as error:
+        if error.pgcode == '55P03':
+            raise Failure('a transaction that has been open for more than 60 s prevents the creation of a replication slot') from error
+        raise
+    high, low = lsn.split('/')
+    return int(high, 16) << 32 | int(low, 16), snapshot
+
+
+def release_slot(session: Session, database: Database) -> None:
+    """Ends the connection of an earlier stream, which the server may not have noticed to be broken."""
+    users = 'SELECT pg_terminate_backend(active_pid) FROM pg_replication_slots WHERE slot_name = %s AND active'
+    wait_until(lambda: not session.run(users, slot_of(database)), 10)
+
+
+def drop_slots(server: Server, databases: list[Database]) -> list[str]:
+    """Also drops them on former leaders. Returns the members that could not be reached."""
+    unreachable = []
+    for host in server.parameters['host'].split(','):
+        try:
+            session = server.connect(host=host, target_session_attrs='any')
+        except sql.Error:
+            if server.is_source:
+                raise
+            unreachable.append(host)
+            continue
+        with session:
+            for database in databases:
+                release_slot(session, database)
+                session.run('SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE slot_name = %s', slot_of(database))
+    return unreachable

@@ -1,0 +1,139 @@
+"""Applies the changes of one database on the other server, in either direction.
+
+A subscription would need a network path between the servers and a stored password. It also cannot stop at a given commit, which the
+comparison of checksums requires. The position is committed together with the changes, so each change is applied exactly once.
+"""
+import math
+import select
+import struct
+import threading
+import time
+from typing import Any
+
+import catalog
+import publisher
+import sql
+from pgoutput import Translator
+from publisher import Position
+from settings import NAME, Database, Failure, describe, log, wait_until
+from sql import Server, Session
+
+# Several transactions share one commit, which waits for a synchronous replica.
+COMMIT_SECONDS = 0.2
+BATCH_BYTES = 256 * 1024
+# The start of the protocol's timestamps, in Unix time.
+EPOCH = 946684800
+
+
+class Stream(threading.Thread):
+    def __init__(self, origin: Server, destination: Server, database: Database) -> None:
+        super().__init__(daemon=True)
+        self.origin, self.destination, self.database = origin, destination, database
+        # Why the stream is reconnecting, and why it has ended for good.
+        self.problem: str | None = None
+        self.broken: str | None = None
+        self.lag_bytes: int | None = None
+        self.lag_seconds: float | None = None
+        self.connections = 0
+        # No transaction that commits at or after this LSN is applied.
+        self.limit = math.inf
+        self._waiting_at = 0
+        self._position = Position(0, 0)
+        self._commit_time: float | None = None
+        self._stopping = threading.Event()
+        self.start()
+
+    def reach(self, origin: Session, lsn: int, seconds: float) -> None:
+        """Waits until exactly the transactions before the LSN are applied, and holds the stream there."""
+        self.limit = lsn
+        publisher.beat(origin)
+        wait_until(lambda: self._waiting_at >= lsn or self.broken, seconds)
+        if self._waiting_at < lsn:
+            reason = self.broken or self.problem or f'it is {self.lag_bytes} bytes behind'
+            raise Failure(f'{self.destination} did not catch up with database {self.database.name} within {seconds} s: {reason}')
+
+    def release(self) -> None:
+        self.limit = math.inf
+
+    def stop(self) -> None:
+        self._stopping.set()
+        self.join()
+
+    def run(self) -> None:
+        while not self._stopping.is_set():
+            try:
+                with self.origin.connect(self.database) as origin, self.destination.connect(self.database) as destination:
+                    with self.origin.replicate(self.database) as replication:
+                        self._follow(origin, destination, replication.connection.cursor())
+            except Exception as error:
+                self._waiting_at, self.lag_bytes, self.lag_seconds = 0, None, None
+                self.connections += 1
+                if not sql.is_transient(error):
+                    self.broken = describe(error)
+                    return
+                if describe(error) != self.problem:
+                    log(f'{self.database.name}: {describe(error)}')
+                self.problem = describe(error)
+                self._stopping.wait(1)
+
+    def _follow(self, origin: Session, destination: Session, changes: Any) -> None:
+        destination.run('SET session_replication_role = replica; SET synchronous_commit = on; SET lock_timeout = 0')
+        # The update waits for a commit of the previous connection, and makes that commit durable.
+        lsn, beat = destination.run(f'UPDATE {NAME}.position SET id = id RETURNING lsn, beat')[0]
+        if lsn < self._position.lsn:
+            raise Failure(f'{self.destination} lost applied changes in a failover')
+        if lsn > publisher.current_position(origin).lsn:
+            raise Failure(f'{self.origin} lost replicated changes in a failover')
+        received = self._position = Position(int(lsn), beat)
+        translator = Translator(catalog.tables(destination), destination.codec, beat)
+        publisher.release_slot(origin, self.database)
+        options = {'proto_version': '1', 'publication_names': NAME}
+        changes.start_replication(publisher.slot_of(self.database), start_lsn=received.lsn, options=options, status_interval=1)
+        self.problem = None
+        inside, committed, measured = False, 0.0, 0.0
+
+        def send(ending: bytes = b'') -> list[Any]:
+            is_open = destination.connection.get_transaction_status()
+            return destination.run((b'' if is_open else b'BEGIN') + translator.take() + ending)
+
+        def commit() -> None:
+            if received != self._position:
+                advance = f';UPDATE {NAME}.position SET lsn = {received.lsn}, beat = {received.beat} WHERE lsn = {self._position.lsn}'
+                if not send(f'{advance} RETURNING id'.encode()):
+                    raise sql.Error('another instance of the import service has applied these changes')
+                destination.run('COMMIT')
+                self._position = received
+                changes.send_feedback(flush_lsn=received.lsn)
+
+        while not self._stopping.is_set():
+            now = time.monotonic()
+            if not inside and now - committed > COMMIT_SECONDS:
+                commit()
+                committed = time.monotonic()
+            if now - measured > 1:
+                self._measure(origin)
+                measured = time.monotonic()
+            if (message := changes.read_message()) is None:
+                select.select([changes], [], [], COMMIT_SECONDS)
+            elif (payload := message.payload)[:1] == b'B':
+                inside = True
+                if (final := struct.unpack_from('!Q', payload, 1)[0]) >= self.limit:
+                    commit()
+                    self._waiting_at = final
+                    wait_until(lambda: final < self.limit or self._stopping.is_set(), math.inf)
+                    self._waiting_at = 0
+            elif payload[:1] == b'C':
+                end, moment = struct.unpack_from('!Qq', payload, 10)
+                inside, received, self._commit_time = False, Position(end, translator.beat), EPOCH + moment / 1e6
+            else:
+                translator.read(payload)
+                if len(translator.statements) > BATCH_BYTES:
+                    send()
+
+    def _measure(self, origin: Session) -> None:
+        """The heartbeat also advances the slot while only other databases are written."""
+        lsn, now = origin.run("SELECT pg_current_wal_lsn() - '0/0', extract(epoch FROM clock_timestamp())::float8")[0]
+        self.lag_bytes = max(0, int(lsn) - self._position.lsn)
+        if self._commit_time:
+            self.lag_seconds = round(now - self._commit_time, 1) if self.lag_bytes else 0
+        publisher.beat(origin)

@@ -1,0 +1,202 @@
+"""Two real servers and the import service in one container. SOURCE_BIN selects the programs of another version for the source."""
+import contextlib
+import json
+import os
+import signal
+import ssl
+import subprocess
+import threading
+import time
+import unittest
+import urllib.request
+from pathlib import Path
+
+import psycopg2
+
+SECRETS = Path('/run/secrets')
+PASSWORD = "it's a \\secret: ü"
+PROGRAM = '/usr/local/lib/importer'
+# Runs the service, which exits when it reaches the point with the number in /tmp/crash. Each change of the state has two points.
+CRASHING = f'''
+import os, pathlib, runpy, sys
+sys.path.insert(0, '{PROGRAM}')
+import state
+save, file = state.Store.save, pathlib.Path('/tmp/crash')
+def point():
+    if file.exists():
+        file.write_text(str(left := int(file.read_text()) - 1))
+        if left == 0:
+            file.unlink()
+            os.killpg(0, 9)
+state.Store.save = lambda *arguments, **changes: (point(), save(*arguments, **changes), point())
+runpy.run_path('{PROGRAM}', run_name='__main__')
+'''
+
+
+def run(*command, **options):
+    result = subprocess.run(command, capture_output=True, text=True, **options)
+    assert result.returncode == 0, result.stderr
+    return result.stdout
+
+
+def until(condition):
+    deadline = time.monotonic() + 180
+    while not (result := condition()):
+        assert time.monotonic() < deadline, 'the condition did not become true'
+        time.sleep(0.1)
+    return result
+
+
+class Server:
+    def __init__(self, address, port, programs=''):
+        self.address, self.port, self.programs, self.data = address, port, programs, Path(f'/tmp/{port}')
+
+    def create(self):
+        run(Path(self.programs, 'initdb'), '--no-sync', '--auth-host=scram-sha-256', '--locale=C.UTF-8', self.data)
+        (self.data / 'postgresql.conf').write_text(f"""
+            listen_addresses = '{self.address}'\n port = {self.port}\n unix_socket_directories = '/tmp'\n fsync = off
+            wal_level = logical\n max_prepared_transactions = 1\n password_encryption = 'scram-sha-256'\n shared_buffers = 32MB
+            ssl = on\n ssl_cert_file = '{SECRETS}/server.crt'\n ssl_key_file = '{SECRETS}/server.crt.key'""")
+        self.control('start')
+        self.sql(f'ALTER ROLE postgres PASSWORD $${PASSWORD}$$', database='postgres')
+
+    def control(self, *arguments):
+        run(Path(self.programs, 'pg_ctl'), '-D', self.data, '-l', f'{self.data}.log', '-t', '300', *arguments)
+
+    def connect(self, database='shop', user='postgres'):
+        connection = psycopg2.connect(host='/tmp', port=self.port, dbname=database, user=user, options='-c DateStyle=ISO')
+        connection.autocommit = True
+        return contextlib.closing(connection)
+
+    def sql(self, *statements, **login):
+        with self.connect(**login) as connection, connection.cursor() as cursor:
+            for statement in statements:
+                cursor.execute(statement)
+            return [row[0] for row in cursor] if cursor.description else []
+
+    def dump(self, *options):
+        """The sorted lines of pg_dump, which is independent of the importer's checksums."""
+        lines = run('pg_dump', '-h', '/tmp', '-p', str(self.port), *options, 'shop').splitlines()
+        return sorted(line for line in lines if line and not line.startswith(('--', '\\restrict', '\\unrestrict')) and 'attver' not in line)
+
+    def reset(self, *statements):
+        self.control('restart', '-m', 'fast')
+        self.sql('SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots', 'DROP DATABASE IF EXISTS shop', database='postgres')
+        self.sql('DROP ROLE IF EXISTS shop, mover, report, "Report readers"', *statements, database='postgres')
+
+
+SOURCE, CLUSTER = Server('127.0.0.3', 5433, os.environ.get('SOURCE_BIN', '')), Server('127.0.0.2', 5432)
+
+
+def create():
+    os.umask(0o077)
+    run('openssl', 'req', '-x509', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes', '-subj', '/CN=test', '-addext',
+        'subjectAltName=IP:127.0.0.1,IP:127.0.0.2,IP:127.0.0.3', '-keyout', SECRETS / 'server.crt.key', '-out', SECRETS / 'server.crt')
+    for link, target in ('ca.crt', 'server.crt'), ('internal-client.crt', 'server.crt'), ('internal-client.key', 'server.crt.key'):
+        (SECRETS / link).symlink_to(target)
+    (SECRETS / 'superuser_password').write_text(PASSWORD)
+    SOURCE.create()
+    CLUSTER.create()
+
+
+class Writer(threading.Thread):
+    """Writes to each server that accepts it, so a gap in a fence loses a row."""
+
+    def __init__(self):
+        super().__init__(daemon=True)
+        self.acknowledged, self.stopping = set(), threading.Event()
+        self.start()
+
+    def run(self):
+        token = 0
+        while not self.stopping.wait(0.05):
+            for server in SOURCE, CLUSTER:
+                with contextlib.suppress(psycopg2.Error), server.connect(user='shop') as connection:
+                    for token in range(token + 1, token + 20):
+                        connection.cursor().execute(f'INSERT INTO orders (token) VALUES ({token})')
+                        self.acknowledged.add(token)
+                        time.sleep(0.01)
+
+    def lost(self, server):
+        before = len(self.acknowledged)
+        until(lambda: len(self.acknowledged) > before)
+        self.stopping.set()
+        self.join()
+        return self.acknowledged - set(server.sql('SELECT token FROM orders'))
+
+
+class ImportCase(unittest.TestCase):
+    maxDiff = 3000
+
+    def setUp(self):
+        CLUSTER.reset("CREATE ROLE shop LOGIN PASSWORD 'declared'", 'CREATE DATABASE shop OWNER shop')
+        SOURCE.reset(
+            "CREATE ROLE shop LOGIN PASSWORD 'original'", 'CREATE ROLE "Report readers"', 'CREATE DATABASE shop OWNER shop',
+            """CREATE ROLE report LOGIN PASSWORD 'report' IN ROLE "Report readers" """,
+            f'CREATE ROLE mover LOGIN REPLICATION PASSWORD $${PASSWORD}$$ IN ROLE shop',
+            'ALTER ROLE report IN DATABASE shop SET search_path = "$user", "a, b", public',
+            "ALTER DATABASE shop SET extra_float_digits = -3; ALTER DATABASE shop SET DateStyle = 'SQL, DMY'",
+        )
+        SOURCE.sql(Path('/tests/import-source.sql').read_text())
+        self.credentials = {'password': PASSWORD, 'sslrootcert': (SECRETS / 'ca.crt').read_text()}
+        self.database = {
+            'name': 'shop', 'source_name': 'shop', 'owner': 'shop', 'encoding': 'UTF8', 'locale': 'C.UTF-8', 'connection_limit': -1,
+            'options': 'TEMPLATE template0',
+        }
+        self.settings = {
+            'id': self.id(), 'host': SOURCE.address, 'port': SOURCE.port, 'user': 'postgres', 'databases': [self.database],
+            'version': int((CLUSTER.data / 'PG_VERSION').read_text()), 'members': [CLUSTER.address], 'member_port': CLUSTER.port,
+            'superuser': 'postgres', 'reserved_roles': ['postgres'], 'declared_roles': ['shop'], 'logical_wal': True,
+        }
+        self.service = None
+        self.addCleanup(self.kill)
+
+    def environment(self, **changes):
+        (SECRETS / 'import').write_text(json.dumps(self.credentials))
+        return {**os.environ, 'HAPG_IMPORT': json.dumps({**self.settings, **changes})}
+
+    def examine(self, **changes):
+        return json.loads(run('python3', PROGRAM, 'examine', env=self.environment(**changes)))
+
+    def writer(self):
+        writer = Writer()
+        self.addCleanup(writer.stopping.set)
+        return writer
+
+    def kill(self):
+        if self.service:
+            with contextlib.suppress(ProcessLookupError):
+                os.killpg(self.service.pid, signal.SIGKILL)
+            self.service.wait()
+        self.service = None
+
+    def send(self, request):
+        """Starts the service if necessary."""
+        if not self.service:
+            self.service = subprocess.Popen(['python3', '-c', CRASHING, 'serve'], env=self.environment(), start_new_session=True)
+            until(lambda: self.service.poll() is not None or f':{8440:04X} 00000000:0000 0A' in Path('/proc/net/tcp').read_text())
+        tls = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+        tls.load_verify_locations(SECRETS / 'ca.crt')
+        tls.load_cert_chain(SECRETS / 'server.crt', SECRETS / 'server.crt.key')
+        with urllib.request.urlopen(f'https://127.0.0.1:8440/{request}', b'', 400, context=tls) as response:
+            return json.load(response)
+
+    def request(self, *requests):
+        for request in requests:
+            status = self.send(request)
+            self.assertNotIn('error', status, request)
+            if status['phase'] == 'copying':
+                status = until(lambda: (waited := self.send('wait'))['phase'] != 'copying' and waited)
+            self.assertIsNone(status['failure'], request)
+        return status
+
+    def assert_same_data(self):
+        self.assertEqual(*(server.dump('--data-only', '--exclude-schema=hapostgres_import') for server in (SOURCE, CLUSTER)))
+        self.assertEqual(SOURCE.sql('TABLE doubled'), CLUSTER.sql('TABLE doubled'))
+
+    def assert_clean(self, server):
+        self.assertEqual([], [line for line in server.dump('--schema-only') if 'hapostgres_import' in line or 'IDENTITY FULL' in line])
+        self.assertEqual([], server.sql('SELECT slot_name FROM pg_replication_slots'))
+
+    def assert_closed(self, server):
+        self.assertRaisesRegex(psycopg2.OperationalError, 'permission denied|too many connections', server.sql, 'SELECT', user='shop')
