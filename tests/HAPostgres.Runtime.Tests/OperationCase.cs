@@ -51,6 +51,12 @@ internal sealed record OperationCase(string Line, OperationKind Kind, string Con
                 $"{Rolling} {Rotations} {Repairs} restore resume",
                 static async clock => (await UpgradeRun.UpgradedAsync(clock)).Edit(17)
             ),
+            ["finish an import"] = new(
+                UpgradeRun.Finish,
+                OperationKind.Import,
+                $"drill restore demote {Rotations}",
+                static clock => ImportRun.AfterAsync(clock, "deploy", "promote")
+            ),
         };
 
     /// <summary>Whether the operation creates a CA key, which another machine cannot get from the swarm.</summary>

@@ -31,6 +31,7 @@ internal sealed class InMemoryCluster : IDisposable
         Swarm = InMemorySwarm.With(clock, hosts);
         Swarm.RunJob = Answer;
         Upgrade = new InMemoryUpgrade(this, clock);
+        Import = new InMemoryImport(Swarm, () => _topology!);
         Patroni = new InMemoryPatroni(clock, m => Upgrade.Waits(m) ? null : TaskOf(m), () => Etcd?.HasQuorum == true);
         Hosts = new InMemoryHosts(Swarm, () => _topology!, DataVersion);
         Repository = new InMemoryRepository(Swarm);
@@ -53,6 +54,8 @@ internal sealed class InMemoryCluster : IDisposable
     public InMemoryRoles Roles { get; }
 
     public InMemoryUpgrade Upgrade { get; }
+
+    public InMemoryImport Import { get; }
 
     /// <summary>The leader of the cluster at the other end of <c>standbyOf</c>.</summary>
     public InMemoryUpstream Upstream { get; } = new();
@@ -187,6 +190,9 @@ internal sealed class InMemoryCluster : IDisposable
             or "export" => Repository.Run(job),
             "stanza" or "first-backup" => Upgrade.BackUp(job),
             "upgrade" => Upgrade.Run(job),
+            "examine" => Import.Examine(job),
+            "import" => Import.Request(job),
+            "free-space" => new JobAnswer($"Avail\n{Import.FreeBytes}"),
             "certificates" => new JobAnswer(string.Concat(job.Secrets.Select(static s => $"file {s.Key}\n{s.Value}\n"))),
             "fetch" => Fetch(job),
             "followers" => new JobAnswer(string.Join('\n', Followers)),
@@ -224,7 +230,7 @@ internal sealed class InMemoryCluster : IDisposable
                 '\n',
                 DeclaredItems
                     .Of(_objects!)
-                    .Select(static i => new[] { i.Key.Kind, i.Key.Name, i.Key.What, i.Key.Detail, i.Value })
+                    .Select(i => new[] { i.Key.Kind, i.Key.Name, i.Key.What, i.Key.Detail, Import.Closes(i.Key) ? "0" : i.Value })
                     .Concat(SqlFiles.Select(static f => new[] { ItemKey.Database, f.Database, $"file {f.File}", "", f.Sum }))
                     .Select(static l => JsonSerializer.Serialize(l))
             )

@@ -147,6 +147,8 @@ internal static class DeployCommand
             OperationResult ended = await ending.RunAsync(cancel);
             if (!options.Finish || context.Options.DryRun)
                 return ended;
+            if (await UpgradeChecks.IsWantedAsync(context, cancel))
+                return ended with { Text = $"{ended.Text} Run 'deploy' to start the major upgrade." };
             context.Report.Good(ended.Subject, ended.Text);
             steps.AddRange(ended.Steps);
             options = options with { Unchecked = false };

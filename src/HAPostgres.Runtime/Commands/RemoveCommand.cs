@@ -64,12 +64,6 @@ internal static class RemoveCommand
         // Without the upgrade's record, no manifest could be deployed on the data of two versions.
         if (!options.AllData && await UnfinishedOperation.FindAsync(context, OperationKind.Upgrade, cancel) is { } upgrade)
             throw upgrade.Rejection("remove");
-        // Without the import's record and service, its slots would fill the source's disk.
-        if (
-            (await UnfinishedOperation.LookAsync(context, cancel)).IsSeen(out IReadOnlyList<UnfinishedOperation>? all, out _)
-            && all.FirstOrDefault(static o => o.Kind == OperationKind.Import) is { } import
-        )
-            throw import.Rejection("remove");
         await new ClusterRemoval(context).RunAsync(options, cancel);
         if (options.AllData && topology.Backup is { } backup)
             context.Report.Line(

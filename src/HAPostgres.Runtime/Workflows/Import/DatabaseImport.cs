@@ -15,11 +15,17 @@ internal sealed class DatabaseImport(CommandContext context)
             ImportState state = await ImportState.ReadAsync(context, unfinished, cancel);
             plan = plan with
             {
-                Notes = [.. plan.Notes, $"{unfinished}. {unfinished.Remedy}"],
+                Notes =
+                [
+                    .. plan.Notes,
+                    $"{unfinished}. {unfinished.Remedy}",
+                    "Changes to the imported databases are deferred until the import ends.",
+                ],
                 Unseen = state.Progress is null ? [.. plan.Unseen, ImportProgress.Subject] : plan.Unseen,
             };
             Change change = new(Subject.Service, ImportService.NameOf(context.Topology), "", null, state.Record.Source, Effect.Nothing);
-            return ImportCopy.IsNeeded(state) ? With(new([change], [], [], []), state) : (plan, steps);
+            Change[] changes = state.NeedsService || ImportCopy.Copies(state) ? [change] : [];
+            return ImportCopy.IsNeeded(state) ? With(new(changes, [], [], []), state) : (plan, steps);
         }
         return await new ImportHistory(context).IsPendingAsync(cancel)
             ? With(await new ImportChecks(context).RunAsync(cancel), ImportState.New(context))
@@ -54,7 +60,7 @@ internal sealed class DatabaseImport(CommandContext context)
             ? new ImportCopy(context, ImportState.New(context))
             : throw DeployException.Failed(
                 string.Join(Environment.NewLine, plan.Blockers.Select(static b => b.Text)),
-                "Nothing was changed."
+                "Nothing was changed. If the databases have already been imported, remove importFrom from the manifest."
             );
     }
 
@@ -69,19 +75,33 @@ internal sealed class DatabaseImport(CommandContext context)
         ImportState state = await ImportState.ReadAsync(context, unfinished, cancel);
         if (options.Finish)
             return state.MayBePromoted
-                ? new ImportEnd(context, state.At(ImportStage.Finishing), confirm, options.Unchecked)
+                ? new ImportEnd(context, state, ImportStage.Finishing, confirm, options.Unchecked)
                 : throw unfinished.Rejection("deploy --finish");
         // A rollback that was interrupted after its switch must not abandon the import.
-        if (!state.MayBePromoted && (state.Record.Stage != ImportStage.Returning || state.Progress?.Phase != "ready"))
-            return new ImportEnd(context, state.At(ImportStage.Abandoning), confirm, options.Unchecked);
-        if (state.Record.Stage == ImportStage.Finishing)
-            throw unfinished.Rejection("deploy --rollback");
-        return state.Progress is { Reversible: false }
-            ? throw DeployException.Failed(
-                "The cutover cannot be rolled back, because the source does not permit replicated writes. Nothing was changed.",
-                "To use the source without the writes since the cutover, run 'deploy --finish' and reopen it (docs/importing.md)."
-            )
+        if (!state.MayBePromoted && state.Record.Stage != ImportStage.Returning)
+            return new ImportEnd(context, state, ImportStage.Abandoning, confirm, options.Unchecked);
+        return state.Record.Stage == ImportStage.Finishing
+            ? throw unfinished.Rejection("deploy --rollback")
             : new ImportReturn(context, state, confirm);
+    }
+
+    /// <summary>Refuses to remove a cluster whose import can still be ended, because its slots would fill the source's disk.</summary>
+    /// <returns>Whether the import service must be removed with the cluster.</returns>
+    public async Task<bool> CheckRemovalAsync(bool allData, CancellationToken cancel)
+    {
+        // Only --all-data passes the guard with an unreadable record.
+        if (
+            !(await UnfinishedOperation.LookAsync(context, cancel)).IsSeen(out IReadOnlyList<UnfinishedOperation>? all, out _)
+            || all.FirstOrDefault(static o => o.Kind == OperationKind.Import) is not { } import
+        )
+            return false;
+        if (
+            !allData
+            || ((await ImportProgress.LookAsync(context, cancel)).IsSeen(out ImportProgress? progress, out _) && progress.Problem is null)
+        )
+            throw import.Rejection("remove");
+        context.Report.Warn("import", $"{import}. {ImportEnd.ManualCleanup}");
+        return true;
     }
 
     /// <returns>Null if the cluster has no import.</returns>
@@ -92,6 +112,11 @@ internal sealed class DatabaseImport(CommandContext context)
                 ? null
                 : throw DeployException.Failed("No import is in progress. Nothing was changed.", "'plan' shows whether one is pending.");
         ImportState state = await ImportState.ReadAsync(context, unfinished, cancel);
+        if (state is { NeedsService: true, IsEnding: false, Progress.Problem: null })
+            throw DeployException.Failed(
+                "The manifest was changed after the import service started. Nothing was changed.",
+                "Run 'deploy' to apply the change, or revert it. A major upgrade must wait until the import is finished."
+            );
         return state is { NeedsService: false, Progress: { Phase: "ready" or "promoted" } or { Frozen: true } }
             ? new ImportCutover(context, state, confirm)
             : throw DeployException.Failed(

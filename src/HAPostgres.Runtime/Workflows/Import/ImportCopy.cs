@@ -7,11 +7,12 @@ namespace HAPostgres.Runtime.Workflows.Import;
 internal sealed class ImportCopy(CommandContext context, ImportState observed)
     : ImportWorkflow(
         context,
-        Copies(observed) ? observed.At(ImportStage.Copying) : observed,
+        observed,
+        Copies(observed) ? ImportStage.Copying : observed.Record.Stage,
         Copies(observed) ? ImportStage.Ready : observed.Record.Stage
     )
 {
-    public static bool IsNeeded(ImportState state) => !state.IsEnding && (state.NeedsService || Copies(state));
+    public static bool IsNeeded(ImportState state) => !state.IsEnding && (state.MayNeedService || Copies(state));
 
     public override IEnumerable<Step> Plan(ImportState state) =>
         Copies(state) ? [.. StartService(state), Copy("start", $"copy {state.Record.Source}", Effect.Nothing)] : StartService(state);
@@ -19,6 +20,6 @@ internal sealed class ImportCopy(CommandContext context, ImportState observed)
     public override IEnumerable<Confirmation> Confirmations(ImportState state) =>
         state.Progress?.Phase == "copying" ? [] : [new($"Continue with the import of {state.Record.Source}?")];
 
-    private static bool Copies(ImportState state) =>
+    public static bool Copies(ImportState state) =>
         state.Record.Stage == ImportStage.Copying || state.Progress?.Phase is "new" or "copying" or "failed";
 }

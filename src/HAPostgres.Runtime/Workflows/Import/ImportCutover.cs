@@ -9,7 +9,7 @@ namespace HAPostgres.Runtime.Workflows.Import;
 /// <summary>Moves the writes from the source to the cluster.</summary>
 /// <param name="confirm">The cluster's name; null to prompt for it.</param>
 internal sealed class ImportCutover(CommandContext context, ImportState observed, string? confirm)
-    : ImportWorkflow(context, observed.At(ImportStage.Promoting), ImportStage.Promoted)
+    : ImportWorkflow(context, observed, ImportStage.Promoting, ImportStage.Promoted)
 {
     public override IEnumerable<Step> Plan(ImportState state)
     {

@@ -49,6 +49,8 @@ internal sealed record ImportProgress
 
     public IReadOnlyList<string> Notices { get; init; } = [];
 
+    internal bool IsPromoted => Phase is "promoted" or "finished";
+
     public static Task<Observation<ImportProgress>> LookAsync(CommandContext context, CancellationToken cancel) =>
         Observation.OfAsync(() => RequestAsync(context, "status", cancel), cancel);
 

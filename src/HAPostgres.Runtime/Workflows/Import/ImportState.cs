@@ -24,11 +24,11 @@ internal sealed record ImportRecord(string Id, string Source, ImportStage Stage)
 /// <param name="NeedsService">Whether the service is missing, is outdated, or may need new credentials.</param>
 internal sealed record ImportState(ImportRecord Record, ImportProgress? Progress, bool NeedsService)
 {
-    /// <summary>The service rejects a request that does not suit its phase, so a wrong assumption is harmless.</summary>
+    /// <summary>If the progress is unknown, this is an assumption, which a workflow checks when the service responds.</summary>
     public bool MayBePromoted =>
-        Progress is null
-            ? Record.Stage is not (ImportStage.Copying or ImportStage.Ready or ImportStage.Abandoning)
-            : Progress.Phase is "promoted" or "finished";
+        Progress?.IsPromoted ?? Record.Stage is not (ImportStage.Copying or ImportStage.Ready or ImportStage.Abandoning);
+
+    public bool MayNeedService => NeedsService || Progress is null;
 
     public bool IsEnding => Record.Stage is ImportStage.Finishing or ImportStage.Abandoning;
 

@@ -4,9 +4,10 @@ using HAPostgres.Runtime.Planning;
 namespace HAPostgres.Runtime.Workflows.Import;
 
 /// <summary>What the operations of an import share. Their steps are requests to the import service, and each can be repeated.</summary>
-/// <param name="observed">The state with the stage that is recorded during the steps.</param>
+/// <param name="during">The stage that is recorded once the service has been started.</param>
 /// <param name="goal">The stage after the last step.</param>
-internal abstract class ImportWorkflow(CommandContext context, ImportState observed, ImportStage goal) : IWorkflow<ImportState>
+internal abstract class ImportWorkflow(CommandContext context, ImportState observed, ImportStage during, ImportStage goal)
+    : IWorkflow<ImportState>
 {
     private readonly HashSet<string> _notices = [];
 
@@ -23,14 +24,25 @@ internal abstract class ImportWorkflow(CommandContext context, ImportState obser
         return new(outcome.Steps, "import", Result(outcome.State));
     }
 
-    public Task<ImportState> ObserveAsync(UnfinishedOperation? unfinished, CancellationToken cancel) => Task.FromResult(observed);
+    public Task<ImportState> ObserveAsync(UnfinishedOperation? unfinished, CancellationToken cancel)
+    {
+        if (Progress is not null)
+            Check(Progress);
+        return Task.FromResult(observed);
+    }
 
     public abstract IEnumerable<Step> Plan(ImportState state);
 
     public abstract IEnumerable<Confirmation> Confirmations(ImportState state);
 
-    public Task<ImportState> RefreshAsync(ImportState state, Step? finished, CancellationToken cancel) =>
-        Task.FromResult(finished?.Key == Plan(state).Last().Key ? state.At(goal) : state);
+    public Task<ImportState> RefreshAsync(ImportState state, Step? finished, CancellationToken cancel)
+    {
+        if (finished is null && state.MayNeedService)
+            return Task.FromResult(state);
+        if (finished is { Kind: "start" } && Progress is not null)
+            Check(Progress);
+        return Task.FromResult(state.At(finished?.Key == Plan(state).Last().Key ? goal : during));
+    }
 
     public virtual Task<bool> UndoAsync(ImportState state) => Task.FromResult(false);
 
@@ -40,7 +52,10 @@ internal abstract class ImportWorkflow(CommandContext context, ImportState obser
         {
             ImportStage.Copying => ("Run 'deploy' to continue, or 'deploy --rollback' to abandon the import.", "the copy was requested"),
             ImportStage.Ready => ("Run 'promote' to cut over, or 'deploy --rollback' to abandon the import.", "before the cutover"),
-            ImportStage.Promoting => ("Run 'promote' to continue, or 'deploy --rollback' to keep using the source.", "at the cutover"),
+            ImportStage.Promoting => (
+                "Run 'promote' to continue, or 'deploy --rollback' to abandon the import or undo the cutover.",
+                "at the cutover"
+            ),
             ImportStage.Promoted => ("Run 'deploy --finish' to end the import and clean up the source.", "after the cutover"),
             ImportStage.Returning => ("Run 'deploy --rollback' to continue the return to the source.", "at the rollback"),
             ImportStage.Finishing => ("Run 'deploy --finish' to continue.", null),
@@ -49,15 +64,23 @@ internal abstract class ImportWorkflow(CommandContext context, ImportState obser
         return new($"an import of {state.Record.Source}", remedy, state.Record) { Standing = standing };
     }
 
+    /// <summary>Throws if the operation does not suit the state of the service.</summary>
+    protected virtual void Check(ImportProgress progress) { }
+
     protected virtual string Result(ImportState state) => $"{Progress}. {Checkpoint(state).Remedy}";
 
     protected IEnumerable<Step> StartService(ImportState state)
     {
-        if (state.NeedsService)
-            yield return new("start", "import", "start the import service", Effect.Nothing, StartAsync);
+        // Connections that are routed to the source pass through the service.
+        Effect effect = state.Progress is { Routes: true, IsPromoted: false } ? Effect.Restart : Effect.Nothing;
+        if (state.MayNeedService)
+            yield return new("start", "import", "start the import service", effect, StartAsync);
 
         async Task StartAsync(CancellationToken cancel)
         {
+            // Replacing the service restarts a running copy, so one failed read is not a sufficient reason.
+            if (!state.NeedsService && (await Observation.OfAsync(() => RequestAsync("wait", cancel), cancel)).IsSeen(out _, out _))
+                return;
             await new ImportService(context).StartAsync(state.Record.Id, cancel);
             await RequestAsync("wait", cancel);
         }
@@ -86,6 +109,8 @@ internal abstract class ImportWorkflow(CommandContext context, ImportState obser
                         worked = context.Clock.GetTimestamp();
                     else if (context.Clock.GetElapsedTime(worked) > context.Options.Timeout)
                         throw new DeployException(ExitCode.TimedOut, $"The copy is not progressing: {problem}.", "Fix the cause.");
+                    else
+                        await Task.Delay(TimeSpan.FromSeconds(2), context.Clock, cancel);
                 }
                 if (Progress.Failure is { } failure)
                     throw DeployException.Failed($"The copy failed: {failure}.", "Fix the cause, then run 'deploy' to copy again.");

@@ -4,6 +4,7 @@ using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Hosts;
 using HAPostgres.Runtime.Output;
 using HAPostgres.Runtime.Swarm;
+using HAPostgres.Runtime.Workflows.Import;
 using Spectre.Console;
 
 namespace HAPostgres.Runtime.Workflows.Removal;
@@ -19,6 +20,7 @@ internal sealed class ClusterRemoval(CommandContext context)
         ClusterTopology topology = context.Topology;
         IReadOnlyList<SwarmNode> nodes = await context.Swarm.NodesAsync(cancel);
         IReadOnlyDictionary<string, SwarmNode> hosts = NodeLabels.HostsOf(topology, nodes);
+        bool imports = await new DatabaseImport(context).CheckRemovalAsync(options.AllData, cancel);
         if (options.AllData)
             ConfirmDeletion(options);
         else
@@ -34,6 +36,8 @@ internal sealed class ClusterRemoval(CommandContext context)
                 await context.Report.StepAsync("inspect hosts", "Inspecting hosts", () => HostProbe.AllAsync(context, hosts, cancel))
             );
 
+        if (imports)
+            await new ImportService(context).RemoveAsync(cancel);
         await context.Report.StepAsync("remove services", "Removing services", () => RemoveServicesAsync(cancel));
         await context.Report.StepAsync("remove networks and configs", "Removing networks and configs", () => RemoveObjectsAsync(cancel));
         if (options.EtcdVolumes)

@@ -1,0 +1,166 @@
+using HAPostgres.Testing;
+using Xunit;
+using static HAPostgres.Runtime.Tests.ImportRun;
+using static HAPostgres.Runtime.Tests.UpgradeRun;
+
+namespace HAPostgres.Runtime.Tests;
+
+public class ImportFailureTests
+{
+    /// <summary>Each command is killed after each of its steps in turn, and then completed.</summary>
+    [Theory, InlineData(true), InlineData(false)]
+    public void A_command_that_is_killed_after_any_step_is_resumed(bool online) =>
+        VirtualTime.Run(async clock =>
+        {
+            const string Promote = "promote --confirm orders";
+            using InMemoryCluster cluster = await AfterAsync(clock);
+            cluster.Import.Online = online;
+            // Deploys the poolers, so that all later steps belong to the import.
+            await cluster.RunAsync("deploy");
+            foreach (int step in new[] { 1, 2 })
+            {
+                await ResumeAsync(Rollback, step, "abandoned");
+                await cluster.AssertEndedAsync("abandoned");
+                await ResumeAsync("deploy", step, "ready");
+            }
+            foreach (int step in Enumerable.Range(1, online ? 4 : 5))
+            {
+                await ResumeAsync(Promote, step, "promoted");
+                await ResumeAsync(Rollback, 1 + (step % 2), "ready");
+            }
+            await cluster.RunAsync(Promote);
+            await ResumeAsync(Finish, online ? 1 : 2, "finished");
+            await cluster.AssertEndedAsync("finished");
+
+            async Task ResumeAsync(string line, int step, string phase)
+            {
+                await OperationContractTests.KillAsync(cluster, line, step);
+                await cluster.RunAsync(line);
+                Assert.Equal((line, step, phase, false), (line, step, cluster.Import.Phase, cluster.Import.Frozen));
+            }
+        });
+
+    [Fact]
+    public void A_stalled_or_failed_copy_is_reported_and_repeated() =>
+        VirtualTime.Run(static async clock =>
+        {
+            using InMemoryCluster cluster = await AfterAsync(clock);
+            cluster.Import.Problem = "no route to host";
+            await cluster.FailsAsync("deploy", "The copy is not progressing: no route to host");
+            (cluster.Import.Problem, cluster.Import.CopyFailure) = (null, "disk full");
+            await cluster.RefusesAsync("promote", "copied 512 MB of about 1024 MB");
+            await cluster.FailsAsync("deploy", "The copy failed: disk full");
+            cluster.Import.CopyFailure = null;
+            await cluster.SaysAsync("deploy", "copied in 30.0 s");
+        });
+
+    [Fact]
+    public void Deploy_replaces_an_unresponsive_service_but_not_after_one_failed_read() =>
+        VirtualTime.Run(static async clock =>
+        {
+            using InMemoryCluster cluster = await AfterAsync(clock, "deploy");
+            string? first = cluster.Swarm.Inspect(Service).ID;
+            cluster.Import.Ignores = static request => request == "status";
+            await cluster.RunAsync("deploy");
+            Assert.Equal(first, cluster.Swarm.Inspect(Service).ID);
+
+            cluster.Import.Ignores = _ => cluster.Swarm.Inspect(Service).ID == first;
+            await cluster.RefusesAsync("promote", "its progress is unknown");
+            await cluster.RunAsync("deploy");
+            await cluster.RunAsync("promote");
+            Assert.Equal(["start", "roles", "verify", "promote"], cluster.Import.Done);
+        });
+
+    [Fact]
+    public void An_assumption_about_the_cutover_is_checked_when_the_service_is_back() =>
+        VirtualTime.Run(static async clock =>
+        {
+            using InMemoryCluster cluster = await AfterAsync(clock, "deploy");
+            await OperationContractTests.KillAsync(cluster, "promote", step: 1);
+            await FailsWithoutServiceAsync($"{Finish} --unchecked", "cannot be finished before the cutover");
+            await FailsWithoutServiceAsync(Rollback, "The cutover has not happened");
+            await cluster.RefusesAsync(Finish, "Run 'promote' to continue");
+
+            // The service completes a cutover after the rollback has read its phase.
+            cluster.Import.Ignores = request =>
+            {
+                if (request == "abandon")
+                    cluster.Import.Phase = "promoted";
+                return false;
+            };
+            await cluster.FailsAsync($"{Rollback} --unchecked", "cannot be abandoned");
+            await cluster.RunAsync("promote");
+
+            cluster.Import.Reversible = false;
+            await cluster.RefusesAsync(Rollback, "does not permit replicated writes");
+            await FailsWithoutServiceAsync(Rollback, "does not permit replicated writes");
+            Assert.Equal("promoted", cluster.Import.Phase);
+
+            Task FailsWithoutServiceAsync(string line, string words)
+            {
+                cluster.Swarm.RemoveService(Service);
+                return cluster.FailsAsync(line, words);
+            }
+        });
+
+    [Fact]
+    public void A_rollback_that_is_resumed_after_its_switch_neither_compares_nor_discards_the_copy() =>
+        VirtualTime.Run(static async clock =>
+        {
+            using InMemoryCluster cluster = await AfterAsync(clock, "deploy", "promote");
+            await OperationContractTests.KillAsync(cluster, Rollback, step: 2);
+            cluster.Import.Phase = "failed";
+            cluster.Import.Done.Clear();
+            await cluster.RunAsync(Rollback);
+            Assert.Equal(["return"], cluster.Import.Done);
+        });
+
+    [Fact]
+    public void Without_the_source_an_import_ends_only_with_unchecked() =>
+        VirtualTime.Run(static async clock =>
+        {
+            using InMemoryCluster cluster = await AfterAsync(clock, "deploy");
+            cluster.Import.Problem = "no route to host";
+            await cluster.RefusesAsync(Rollback, "may have the only copy");
+            await cluster.RunAsync($"{Rollback} --unchecked");
+            await cluster.AssertEndedAsync("abandoned");
+
+            cluster.Import.Problem = null;
+            await cluster.RunAsync("deploy");
+            await cluster.RunAsync("promote");
+            cluster.Import.Problem = cluster.Import.Faults["verify"] = cluster.Import.Faults["finish"] = "no route to host";
+            await cluster.FailsAsync(Rollback, "no route to host");
+            await cluster.FailsAsync(Finish, "add --unchecked");
+            await cluster.RefusesAsync(Rollback, "Run 'deploy --finish' to continue");
+            cluster.SetPassword(null);
+            await cluster.SaysAsync($"{Finish} --unchecked", "Clean up manually");
+            await cluster.AssertEndedAsync("promoted");
+            await cluster.AssertNoChangesAsync();
+        });
+
+    [Fact]
+    public void A_rollback_reverts_an_unfinished_deployment_and_keeps_the_import() =>
+        VirtualTime.Run(static async clock =>
+        {
+            using InMemoryCluster cluster = await AfterAsync(clock, "deploy");
+            await cluster.InterruptAsync(
+                ImportManifest(Source + """ "pgbouncer": { "maxUserConnections": 30 }, """),
+                "update orders_pgbouncer"
+            );
+            await cluster.RunAsync(Rollback);
+            Assert.Equal("ready", cluster.Import.Phase);
+            await cluster.Use(ImportManifest()).AssertNoChangesAsync();
+        });
+
+    [Fact]
+    public void A_cluster_whose_import_service_does_not_work_can_be_removed_with_all_data() =>
+        VirtualTime.Run(static async clock =>
+        {
+            using InMemoryCluster cluster = await AfterAsync(clock, "deploy", "stop --confirm orders");
+            cluster.Import.Problem = "the cluster has no leader";
+            await cluster.RefusesAsync("remove", "cannot run: an import");
+            await cluster.RefusesAsync("remove --all-data", "not confirmed");
+            await cluster.RemoveAsync(cluster.Manifest);
+            Assert.Equal(["network host", "network none"], cluster.Swarm.Names);
+        });
+}
