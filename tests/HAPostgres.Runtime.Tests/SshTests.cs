@@ -122,6 +122,27 @@ public sealed class SshTests : IDisposable
         Assert.Equal(policy == "no", prohibited.Task.IsCompleted);
     }
 
+    [Fact]
+    public async Task The_port_of_a_tunnel_is_reserved_during_the_login()
+    {
+        Assert.SkipUnless(OperatingSystem.IsLinux(), "only Linux lets ssh listen on a reserved port");
+        using SshServer server = new();
+        const string TakePort = """
+            import os, re, socket, sys
+            sys.tracebacklimit = 0
+            port = re.search(r'-L127.0.0.1:(\d+)', open(f'/proc/{os.getppid()}/cmdline').read())[1]
+            socket.socket().bind(('127.0.0.1', int(port)))
+            """;
+        await File.WriteAllTextAsync(server.PathOf("take.py"), TakePort, Cancel);
+        await File.AppendAllTextAsync(server.PathOf("ssh_config"), $"ProxyCommand python3 {server.PathOf("take.py")}\n", Cancel);
+
+        DeployException failure = await Assert.ThrowsAsync<DeployException>(() =>
+            SshTunnel.OpenAsync(server.Host, [new("127.0.0.1", TestPorts.Reserve())], static () => { }, Cancel)
+        );
+
+        Assert.Contains("Address already in use", failure.Message, StringComparison.Ordinal);
+    }
+
     // The stream is left open for the client to close.
     private async Task EchoAsync(DockerClient client, byte value)
     {

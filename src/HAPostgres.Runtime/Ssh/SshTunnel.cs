@@ -24,7 +24,11 @@ internal sealed class SshTunnel(SshConnection connection, Dictionary<DnsEndPoint
         CancellationToken cancel
     )
     {
-        Dictionary<DnsEndPoint, int> ports = FreePorts(targets);
+        using Reservations reservations = new();
+        var ports = targets.Distinct().ToDictionary(static t => t, _ => reservations.Add());
+        // Only Linux lets ssh listen on a reserved port. Both sockets have SO_REUSEADDR, and the reservation does not listen.
+        if (!OperatingSystem.IsLinux())
+            reservations.Dispose();
         string[] options = [.. s_options, .. ports.Select(static p => $"-L127.0.0.1:{p.Value}:[{p.Key.Host}]:{p.Key.Port}")];
         SshConnection connection = await SshConnection.OpenAsync(host, options, CancellationToken.None, cancel);
         connection.OnError = line =>
@@ -42,22 +46,19 @@ internal sealed class SshTunnel(SshConnection connection, Dictionary<DnsEndPoint
 
     public void Dispose() => connection.Dispose();
 
-    // ssh cannot choose local ports itself. The sockets stay bound until all ports are chosen, so that the ports differ.
-    private static Dictionary<DnsEndPoint, int> FreePorts(IEnumerable<DnsEndPoint> targets)
+    /// <summary>ssh cannot choose local ports. Bound sockets keep the system from assigning the chosen ones during the login.</summary>
+    private sealed class Reservations : IDisposable
     {
-        var sockets = targets
-            .Distinct()
-            .ToDictionary(static t => t, static _ => new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp));
-        try
+        private readonly List<Socket> _sockets = [];
+
+        public int Add()
         {
-            foreach (Socket socket in sockets.Values)
-                socket.Bind(new IPEndPoint(IPAddress.Loopback, 0));
-            return sockets.ToDictionary(static s => s.Key, static s => ((IPEndPoint)s.Value.LocalEndPoint!).Port);
+            Socket socket = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+            _sockets.Add(socket);
+            socket.Bind(new IPEndPoint(IPAddress.Loopback, 0));
+            return ((IPEndPoint)socket.LocalEndPoint!).Port;
         }
-        finally
-        {
-            foreach (Socket socket in sockets.Values)
-                socket.Dispose();
-        }
+
+        public void Dispose() => _sockets.ForEach(static socket => socket.Dispose());
     }
 }
