@@ -10,15 +10,15 @@ namespace HAPostgres.Client;
 /// </summary>
 internal sealed class ClusterHealthCheck(HAPostgresDataSource database) : IHealthCheck
 {
-    private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(2);
-
     /// <summary>When the first check failed of those that failed last; null after one that succeeded.</summary>
     private long? _failing;
+
+    public TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(2);
 
     public async Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default)
     {
         using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        limit.CancelAfter(s_patience);
+        limit.CancelAfter(Timeout);
         try
         {
             await database.AskAsync(limit.Token).ConfigureAwait(false);

@@ -19,7 +19,7 @@ public sealed class ApplicationTests : IClassFixture<Servers>, IDisposable
     {
         ["HAPostgres:orders:Hosts"] = "127.0.0.1",
         ["HAPostgres:orders:RootCertificate"] = "ca.crt",
-        ["HAPostgres:orders:MaxWait"] = "00:00:10",
+        ["HAPostgres:orders:MaxWait"] = "00:01:00",
         [Password] = "first",
     };
 
@@ -55,7 +55,7 @@ public sealed class ApplicationTests : IClassFixture<Servers>, IDisposable
 
         _server.Sql("ALTER ROLE shop PASSWORD 'second'");
         _configuration[Password] = "second";
-        _server.Sql("SELECT pg_terminate_backend(pid, 10000) FROM pg_stat_activity WHERE usename = 'shop'");
+        _server.Sql("SELECT pg_terminate_backend(pid, 60000) FROM pg_stat_activity WHERE usename = 'shop'");
 
         Assert.Equal(2, await shop.RunAsync("SELECT 2"));
     }
@@ -117,7 +117,7 @@ public sealed class ApplicationTests : IClassFixture<Servers>, IDisposable
         protected override void OnModelCreating(ModelBuilder modelBuilder) => modelBuilder.Entity("note").Property<int>("Id");
     }
 
-    [DbContext(typeof(Notes)), Migration("20260101000000_First")]
+    [DbContext(typeof(Notes)), Migration("20260106000000_First")]
     private sealed class First : Migration
     {
         protected override void Up(MigrationBuilder migrationBuilder) => migrationBuilder.Sql("CREATE TABLE migrated (id int)");

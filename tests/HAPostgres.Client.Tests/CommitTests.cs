@@ -11,13 +11,14 @@ public sealed class CommitTests(Servers servers) : IClassFixture<Servers>
     public async Task A_commit_that_no_replica_has_is_not_taken_for_done(string clientMinMessages)
     {
         HAPostgresOptions options = servers.Options(TimeSpan.FromSeconds(2));
-        options.ConnectionString += $";Options=-c client_min_messages={clientMinMessages}";
-        await using HAPostgresDataSource shop = new(Servers.Shop, options);
+        options.ConnectionString += $"{Servers.LongTimeouts};Options=-c client_min_messages={clientMinMessages}";
+        await using HAPostgresDataSource shop = servers.Connect(),
+            impatient = new(Servers.Shop, options);
         await shop.RunAsync("CREATE TABLE IF NOT EXISTS payments (id int)");
         servers.StopReplication();
 
         CommitOutcomeUnknownException unknown = await Assert.ThrowsAsync<CommitOutcomeUnknownException>(() =>
-            shop.RunAsync("INSERT INTO payments VALUES (1)")
+            impatient.RunAsync("INSERT INTO payments VALUES (1)")
         );
         Assert.Equal("1", servers.LeadingServer.Sql("SELECT count(*) FROM payments", "shop"));
         servers.FailOver();
@@ -96,7 +97,9 @@ public sealed class CommitTests(Servers servers) : IClassFixture<Servers>
     [Fact]
     public async Task A_statement_that_is_too_slow_is_not_repeated()
     {
-        await using HAPostgresDataSource shop = servers.Connect();
+        HAPostgresOptions options = servers.Options();
+        options.ConnectionString += Servers.LongTimeouts;
+        await using HAPostgresDataSource shop = new(Servers.Shop, options);
         int runs = 0;
 
         NpgsqlException slow = await Assert.ThrowsAsync<NpgsqlException>(() =>
@@ -178,7 +181,7 @@ public sealed class CommitTests(Servers servers) : IClassFixture<Servers>
                     await connection.AskAsync("SELECT 1", cancel);
                     servers.LeadingServer.Sql("ALTER ROLE guest NOLOGIN");
                     servers.LeadingServer.Sql(
-                        "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = 'guest' AND state = 'idle'"
+                        "SELECT pg_terminate_backend(pid, 60000) FROM pg_stat_activity WHERE usename = 'guest' AND state = 'idle'"
                     );
                     servers.Lose(Loss.Answer);
                 },
@@ -199,10 +202,7 @@ public sealed class CommitTests(Servers servers) : IClassFixture<Servers>
         servers.LeadingServer.Sql("TRUNCATE hapostgres.outcome", "shop");
 
         for (int i = 0; i < 10; i++)
-        {
-            await shop.RunAsync("SELECT 1");
-            await Task.Delay(2, TestContext.Current.CancellationToken);
-        }
+            await shop.RunAsync("SELECT 1 FROM pg_sleep(0.002)");
 
         Assert.Equal(
             "10|t",

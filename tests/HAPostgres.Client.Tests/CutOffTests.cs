@@ -65,6 +65,7 @@ public sealed class CutOffTests(Servers servers) : IClassFixture<Servers>
     public async Task A_large_write_that_the_server_reads_late_is_not_interrupted()
     {
         HAPostgresOptions options = servers.Options(maxWait: TimeSpan.Zero);
+        options.ConnectionString += $"{Servers.LongTimeouts};Command Timeout=120";
         options.SilenceTimeout = TimeSpan.FromSeconds(1.5);
         await using HAPostgresDataSource shop = new(Servers.Shop, options);
 

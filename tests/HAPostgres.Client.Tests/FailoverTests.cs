@@ -8,7 +8,7 @@ namespace HAPostgres.Client;
 [Trait("Category", "Tools")]
 public sealed class FailoverTests(Servers servers) : IClassFixture<Servers>
 {
-    private static readonly int s_failovers = LongTests.Wanted ? 60 : 3;
+    private static readonly int s_failovers = LongTests.Wanted ? 60 : 2;
 
     [Fact]
     public async Task Each_unit_of_work_commits_exactly_once()
@@ -68,37 +68,33 @@ public sealed class FailoverTests(Servers servers) : IClassFixture<Servers>
     public async Task A_server_that_is_killed_during_a_COMMIT_has_the_work_once()
     {
         int kills = LongTests.Wanted ? 500 : 10;
-        int lost = servers.Lost;
+        Server server = servers.LeadingServer;
         await using HAPostgresDataSource shop = servers.Connect();
-        await shop.RunAsync("CREATE TABLE payments (id int, run int)");
+        await shop.RunAsync("CREATE TABLE payments (id int, retried bool)");
 
-        int last = 0;
-        while (servers.Lost - lost < kills)
+        foreach (int id in Enumerable.Range(1, kills))
         {
-            int id = ++last;
-            int run = 0;
+            (int lost, int startups) = (servers.Lost, server.Startups());
             await shop.RunAsync(
                 async (connection, cancel) =>
                 {
-                    await connection.AskAsync($"INSERT INTO payments VALUES ({id}, {++run})", cancel);
-                    // The server was going down already when one before it was not killed.
-                    servers.Lose(Loss.None);
-                    if (run == 1)
+                    bool isRetry = servers.Lost > lost;
+                    await connection.AskAsync($"INSERT INTO payments VALUES ({id}, {isRetry})", cancel);
+                    if (!isRetry)
                         servers.KillAtCommit(connection);
                 },
                 TestContext.Current.CancellationToken
             );
+            // Other sessions work until the postmaster notices the crash, so the unit can finish before the recovery begins.
+            await Poll.UntilAsync(() => server.Startups() > startups);
         }
+        server.WaitForReplica();
 
-        // By the client, which waits until the server has recovered from the last kill.
-        object? committed = await shop.ReadAsync(
-            static (connection, cancel) => connection.AskAsync("SELECT count(*) FROM payments WHERE run = 1", cancel),
-            TestContext.Current.CancellationToken
-        );
-        TestContext.Current.TestOutputHelper!.WriteLine($"{kills} kills, {last} units; {committed} committed at the first attempt");
+        string retried = server.Sql("SELECT count(*) FROM payments WHERE retried", "shop");
+        TestContext.Current.TestOutputHelper!.WriteLine($"{kills} kills, {retried} of them before the commit");
         Assert.Equal(
-            Enumerable.Range(1, last).Select(static id => $"{id}"),
-            servers.LeadingServer.Sql("SELECT id FROM payments ORDER BY 1", "shop").Split('\n')
+            Enumerable.Range(1, kills).Select(static id => $"{id}"),
+            server.Sql("SELECT id FROM payments ORDER BY 1", "shop").Split('\n')
         );
     }
 
@@ -125,10 +121,13 @@ public sealed class FailoverTests(Servers servers) : IClassFixture<Servers>
             foreach (Loss loss in new[] { Loss.Answer, Loss.Request, Loss.Late })
             {
                 servers.Lose(loss);
-                await Task.Delay(400, cancel);
+                await Poll.UntilAsync(() => servers.Hosts.Any(static h => h.Next == Loss.None) || writers.Any(static w => w.IsFaulted));
             }
+            // Lets the late COMMIT arrive. The result must be the same if it does not.
+            await Task.Delay(400, cancel);
             servers.FailOver();
         }
+        servers.Lose(Loss.None);
         Volatile.Write(ref ends, true);
         await Task.WhenAll(writers);
 

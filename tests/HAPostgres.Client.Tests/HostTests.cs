@@ -52,7 +52,7 @@ public sealed class HostTests(Servers servers) : IClassFixture<Servers>
 
             // The login of one of those, and two by which the client looks whether the host is back.
             Task looked = HoldAsync(mute, connections: 3);
-            await UntilAsync(() => IsLeftOut(shop, stuck));
+            await Poll.UntilAsync(() => IsLeftOut(shop, stuck));
             while (!looked.IsCompleted)
             {
                 Assert.True(IsLeftOut(shop, stuck));
@@ -81,11 +81,11 @@ public sealed class HostTests(Servers servers) : IClassFixture<Servers>
                 static (connection, cancel) => connection.AskAsync("CREATE TABLE scoped ()", cancel),
                 TestContext.Current.CancellationToken
             );
-            await UntilAsync(() => IsLeftOut(shop, lost));
+            await Poll.UntilAsync(() => IsLeftOut(shop, lost));
             // The same session, although other connections now come from a data source without the lost host.
             await PortAsync(shop);
             lost.Return();
-            await UntilAsync(() => !IsLeftOut(shop, lost));
+            await Poll.UntilAsync(() => !IsLeftOut(shop, lost));
             scope.Complete();
         }
 
@@ -96,8 +96,9 @@ public sealed class HostTests(Servers servers) : IClassFixture<Servers>
     public async Task A_failover_is_degraded_and_an_outage_unhealthy()
     {
         HAPostgresOptions options = servers.Options();
+        options.ConnectionString += Servers.LongTimeouts;
         await using HAPostgresDataSource shop = new(Servers.Shop with { LongestFailover = Duration.FromSeconds(1) }, options);
-        ClusterHealthCheck check = new(shop);
+        ClusterHealthCheck check = new(shop) { Timeout = TimeSpan.FromMinutes(1) };
         HealthCheckContext context = new() { Registration = new("postgres", check, HealthStatus.Unhealthy, tags: null) };
         async Task<HealthStatus> Status() => (await check.CheckHealthAsync(context, TestContext.Current.CancellationToken)).Status;
         int leader = servers.LeadingServer.Port;
@@ -105,7 +106,7 @@ public sealed class HostTests(Servers servers) : IClassFixture<Servers>
         Assert.Equal(HealthStatus.Healthy, await Status());
         servers.Lead(0);
         Assert.Equal(HealthStatus.Degraded, await Status());
-        await Task.Delay(1000, TestContext.Current.CancellationToken);
+        await Task.Delay(1100, TestContext.Current.CancellationToken);
         Assert.Equal(HealthStatus.Unhealthy, await Status());
         servers.Lead(leader);
         Assert.Equal(HealthStatus.Healthy, await Status());
@@ -120,13 +121,6 @@ public sealed class HostTests(Servers servers) : IClassFixture<Servers>
         using NpgsqlConnection next = shop.Pool.NewConnection();
         NpgsqlConnectionStringBuilder text = new(next.ConnectionString);
         return !text.LoadBalanceHosts && text.Host!.EndsWith($":{host.Port}", StringComparison.Ordinal);
-    }
-
-    private static async Task UntilAsync(Func<bool> condition)
-    {
-        using CancellationTokenSource hang = new(TimeSpan.FromMinutes(1));
-        while (!condition())
-            await Task.Delay(50, hang.Token);
     }
 
     private static async Task UntilUsedAsync(HAPostgresDataSource shop, Relay host)

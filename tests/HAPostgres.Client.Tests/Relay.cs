@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
+using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using System.Text;
 
@@ -30,6 +31,8 @@ internal sealed class Relay : IDisposable
     private readonly HashSet<TcpClient> _open = [];
     private readonly TcpListener _listener;
     private int _leader;
+    private int _lost;
+    private Loss _next;
 
     /// <param name="port">A reserved port if clients still connect after the relay is disposed.</param>
     public Relay(int port = 0)
@@ -43,13 +46,17 @@ internal sealed class Relay : IDisposable
     public int Port { get; }
 
     /// <summary>What happens to the next COMMIT; once.</summary>
-    public Loss Next { get; set; }
+    public Loss Next
+    {
+        get => _next;
+        set => _next = value;
+    }
 
     /// <summary>The process of PostgreSQL that <see cref="Loss.Server"/> kills.</summary>
     public int Backend { get; set; }
 
     /// <summary>How many were lost.</summary>
-    public int Lost { get; private set; }
+    public int Lost => _lost;
 
     /// <summary>
     /// Receives everything that the server has sent on a connection since its session was last idle, as Latin-1 text. If it returns true,
@@ -66,9 +73,9 @@ internal sealed class Relay : IDisposable
         get => _leader;
         set
         {
-            _leader = value;
             lock (_open)
             {
+                _leader = value;
                 foreach (TcpClient client in _open)
                     client.Dispose();
                 _open.Clear();
@@ -131,11 +138,20 @@ internal sealed class Relay : IDisposable
             client.NoDelay = true;
             try
             {
-                await server.ConnectAsync(IPAddress.Loopback, Leader);
+                int leader;
                 lock (_open)
+                {
+                    leader = _leader;
                     _open.Add(client);
-                Task answers = CopyAsync(server.GetStream(), client.GetStream());
-                await Task.WhenAny(answers, ForwardAsync(client, server));
+                }
+                await server.ConnectAsync(IPAddress.Loopback, leader);
+                StrongBox<bool> isLost = new();
+                Task responses = CopyAsync(server.GetStream(), client.GetStream(), isLost);
+                Task requests = ForwardAsync(client, server, responses, isLost);
+                await Task.WhenAny(responses, requests);
+                // Closing the connection earlier would let the backend exit before it is killed.
+                if (isLost.Value)
+                    await requests;
             }
             catch (Exception e) when (e is IOException or SocketException or ObjectDisposedException or ArgumentOutOfRangeException)
             {
@@ -146,26 +162,34 @@ internal sealed class Relay : IDisposable
         }
     }
 
-    private async Task ForwardAsync(TcpClient client, TcpClient server)
+    private async Task ForwardAsync(TcpClient client, TcpClient server, Task responses, StrongBox<bool> isLost)
     {
         byte[] buffer = new byte[65536];
-        while (await client.GetStream().ReadAsync(buffer) is > 0 and int length)
+        NetworkStream requests = client.GetStream();
+        while (await requests.ReadAsync(buffer) is > 0 and int length)
         {
-            Loss loss = Encoding.ASCII.GetString(buffer, 0, length).Contains("COMMIT\0", StringComparison.Ordinal) ? Next : Loss.None;
+            bool commits = Encoding.ASCII.GetString(buffer, 0, length).Contains("COMMIT\0", StringComparison.Ordinal);
+            Loss loss = commits ? Interlocked.Exchange(ref _next, Loss.None) : Loss.None;
             if (loss != Loss.None)
             {
-                (Next, Lost) = (Loss.None, Lost + 1);
-                client.Client.Close(0);
-                await Task.Delay(loss == Loss.Late ? 300 : 0);
+                isLost.Value = true;
+                Interlocked.Increment(ref _lost);
             }
-            if (loss != Loss.Request)
-                await server.GetStream().WriteAsync(buffer.AsMemory(0, length));
+            if (loss is Loss.Request or Loss.Late)
+            {
+                requests.Socket.Close(0);
+                await Task.Delay(300);
+            }
+            if (loss == Loss.Request)
+                return;
+            await server.GetStream().WriteAsync(buffer.AsMemory(0, length));
             if (loss == Loss.Server)
                 Kill();
             if (loss != Loss.None)
             {
-                // The server must not see the end before the COMMIT.
-                await Task.Delay(200);
+                // A client that noticed the loss earlier could resolve the transaction before its COMMIT runs.
+                await responses;
+                requests.Socket.Close(0);
                 return;
             }
         }
@@ -181,13 +205,13 @@ internal sealed class Relay : IDisposable
         server.Kill();
     }
 
-    private async Task CopyAsync(NetworkStream from, NetworkStream to)
+    private async Task CopyAsync(NetworkStream from, NetworkStream to, StrongBox<bool> isLost)
     {
         try
         {
             byte[] buffer = new byte[65536];
             string sent = "";
-            while (await from.ReadAsync(buffer) is > 0 and int length)
+            while (await from.ReadAsync(buffer) is > 0 and int length && !isLost.Value)
             {
                 if (LosesResponse is not null)
                 {

@@ -35,7 +35,7 @@ public sealed class RetryTests(Servers servers) : IClassFixture<Servers>
     [Theory, MemberData(nameof(Mistakes))]
     public async Task A_programming_error_is_not_retried(string mistake)
     {
-        await using HAPostgresDataSource shop = servers.Connect(TimeSpan.FromSeconds(2));
+        await using HAPostgresDataSource shop = servers.Connect();
         int runs = 0;
 
         Exception error = await Assert.ThrowsAnyAsync<Exception>(() =>
@@ -174,6 +174,7 @@ public sealed class RetryTests(Servers servers) : IClassFixture<Servers>
         await using HAPostgresDataSource first = servers.Connect(),
             shop = new(Servers.Shop, new() { ConnectionString = text });
         await first.RunAsync("SELECT 1");
+        servers.LeadingServer.WaitForReplica();
         await (await shop.Pool.OpenConnectionAsync(Cancel)).DisposeAsync();
 
         host.Route(servers.LeadingServer.Port);

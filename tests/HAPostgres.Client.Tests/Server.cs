@@ -27,7 +27,9 @@ internal sealed class Server(string folder, int port) : IDisposable
             wal_keep_size = 1GB
             wal_retrieve_retry_interval = 100ms
             fsync = off
+            lc_messages = 'C'
             max_connections = 200
+            wal_receiver_status_interval = 1s
 
             """
         );
@@ -57,8 +59,21 @@ internal sealed class Server(string folder, int port) : IDisposable
         Start();
         leader.Sql("ALTER SYSTEM SET synchronous_standby_names = '*'");
         leader.Sql("SELECT pg_reload_conf()");
-        leader.Until("SELECT count(*) FROM pg_stat_replication WHERE sync_state = 'sync'", "1");
+        leader.WaitForReplica();
     }
+
+    /// <summary>Waits until commits are synchronous and the replica has replayed all earlier ones.</summary>
+    public void WaitForReplica()
+    {
+        Until("SELECT count(*) FROM pg_stat_replication WHERE sync_state = 'sync'", "1");
+        // Commits wait for a replica only after the checkpointer has read synchronous_standby_names.
+        string position = Sql("CHECKPOINT; SELECT pg_current_wal_flush_lsn()");
+        Until($"SELECT count(*) FROM pg_stat_replication WHERE replay_lsn >= '{position}'", "1");
+    }
+
+    /// <summary>How often the server has completed a startup, a promotion or a crash recovery.</summary>
+    public int Startups() =>
+        File.ReadLines($"{Data}.log").Count(static line => line.EndsWith("is ready to accept connections", StringComparison.Ordinal));
 
     public void Promote() => Run("pg_ctl", "--pgdata", Data, "--wait", "promote");
 
@@ -115,13 +130,21 @@ internal sealed class Server(string folder, int port) : IDisposable
         // PostgreSQL refuses to run as root.
         if (Environment.UserName == "root")
             command = ["runuser", "--user", "postgres", "--", .. command];
-        ProcessStartInfo start = new(command[0], command[1..]) { RedirectStandardOutput = true, WorkingDirectory = "/" };
+        ProcessStartInfo start = new(command[0], command[1..])
+        {
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+            WorkingDirectory = "/",
+        };
         using Process process = Process.Start(start)!;
+        Task<string> error = process.StandardError.ReadToEndAsync();
         string output = process.StandardOutput.ReadToEnd();
         process.WaitForExit();
         return process.ExitCode == 0
             ? output.Trim()
-            : throw new InvalidOperationException($"{string.Join(' ', command)} ended with {process.ExitCode}: {output}");
+            : throw new InvalidOperationException(
+                $"{program} exited with code {process.ExitCode}: {error.Result}{output}\n{string.Join(' ', command)}"
+            );
     }
 
     public void Dispose()

@@ -5,6 +5,9 @@ namespace HAPostgres.Client;
 /// <summary>A leader, its synchronous replica, and two hosts that lead to the leader.</summary>
 public sealed class Servers : IDisposable
 {
+    /// <summary>Settings for tests in which no host is silent, so that a slow login or cancel request is not a failure.</summary>
+    internal const string LongTimeouts = ";Timeout=60;Cancellation Timeout=20000";
+
     private readonly string _folder = Directory.CreateTempSubdirectory("hapostgres-").FullName;
     private Server _replica;
 
@@ -44,7 +47,7 @@ public sealed class Servers : IDisposable
     }
 
     /// <summary>As an application has it on its own machine.</summary>
-    internal HAPostgresDataSource Connect(TimeSpan? maxWait = null) => new(Shop, Options(maxWait));
+    internal HAPostgresDataSource Connect() => new(Shop, Options());
 
     /// <summary>With the settings that the client derives for a pool mode, but directly to the leader and without TLS.</summary>
     internal HAPostgresDataSource ConnectByManifest(PoolMode mode) =>
@@ -63,7 +66,7 @@ public sealed class Servers : IDisposable
             ConnectionString =
                 $"Host={string.Join(',', Hosts.Select(static h => $"127.0.0.1:{h.Port}"))};Username=shop;Database=shop;SSL "
                 + "Mode=Disable;Maximum Pool Size=20",
-            MaxWait = maxWait,
+            MaxWait = maxWait ?? TimeSpan.FromMinutes(2),
         };
 
     internal static ClusterDatabase Shop { get; } =

@@ -37,8 +37,9 @@ public sealed class UnitOfWorkTests(Servers servers) : IClassFixture<Servers>
     [Fact]
     public async Task A_COMMIT_that_always_ends_its_session_is_given_up()
     {
-        await using HAPostgresDataSource shop = Connect(connections: 2, maxWait: 2);
-        await MakeAsync(shop, "PERFORM pg_terminate_backend(pg_backend_pid()), pg_sleep(60)");
+        await using HAPostgresDataSource setup = Connect(connections: 1),
+            shop = Connect(connections: 2, maxWait: 2);
+        await MakeAsync(setup, "PERFORM pg_terminate_backend(pg_backend_pid()), pg_sleep(60)");
 
         NpgsqlException told = await Assert.ThrowsAsync<NpgsqlException>(() => WriteAsync(shop, entityFramework: false));
 
@@ -105,7 +106,7 @@ public sealed class UnitOfWorkTests(Servers servers) : IClassFixture<Servers>
         Assert.Equal("1 rows, 2 runs", Stored());
     }
 
-    private HAPostgresDataSource Connect(int connections, int maxWait = 20) =>
+    private HAPostgresDataSource Connect(int connections, int maxWait = 50) =>
         new(
             Servers.Shop,
             new()

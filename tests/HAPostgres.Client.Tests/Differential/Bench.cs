@@ -122,7 +122,8 @@ public sealed class Bench : IDisposable
     }
 
     private static string ConnectionString(IEnumerable<int> ports, string settings) =>
-        $"Host={string.Join(',', ports.Select(static p => $"127.0.0.1:{p}"))};Username=shop;Database=shop;SSL Mode=Disable;{settings}";
+        $"Host={string.Join(',', ports.Select(static p => $"127.0.0.1:{p}"))};Username=shop;Database=shop;SSL Mode=Disable"
+        + $"{Servers.LongTimeouts};{settings}";
 
     private NpgsqlConnection Prepare(string database)
     {

@@ -62,7 +62,7 @@ internal static class ConnectionScenarios
             await using var command = app.Pool.CreateCommand("TABLE missing");
             for (int i = 0; i <= Bench.HostCount; i++)
                 await Ignore<PostgresException>(() => command.ExecuteReaderAsync());
-        }) { Settings = "Maximum Pool Size=1;Timeout=1" },
+        }) { Settings = "Maximum Pool Size=1" },
         new("BeginTransaction", Sync(app =>
         {
             using var c = app.Pool.OpenConnection();

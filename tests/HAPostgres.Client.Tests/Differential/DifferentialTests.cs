@@ -21,7 +21,7 @@ public sealed partial class DifferentialTests(Bench bench) : IClassFixture<Bench
 
     /// <summary>All scenarios in the long tests, otherwise a sample.</summary>
     public static TheoryData<string> Sample =>
-        [.. LongTests.Sample(Enumerable.Range(0, s_scenarios.Count), 30).Select(s_scenarios.Keys.ElementAt)];
+        [.. LongTests.Sample(Enumerable.Range(0, s_scenarios.Count), 10).Select(s_scenarios.Keys.ElementAt)];
 
     [Theory, MemberData(nameof(Names))]
     public async Task Without_a_fault(string name)

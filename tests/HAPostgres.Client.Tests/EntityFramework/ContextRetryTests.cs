@@ -74,7 +74,7 @@ public sealed class ContextRetryTests(Servers servers) : StoreTests(servers)
         Sql("CREATE SEQUENCE runs; GRANT ALL ON runs TO shop");
         await using Store store = NewStore();
         store.Database.SetCommandTimeout(1);
-        string sql = firstRow + "SELECT nextval('runs') || pg_sleep(10)::text";
+        string sql = firstRow + "SELECT nextval('runs') || pg_sleep(60)::text";
 
         var error = await Assert.ThrowsAsync<InvalidOperationException>(() => store.Database.SqlQueryRaw<string>(sql).ToListAsync(Cancel));
 
@@ -87,6 +87,7 @@ public sealed class ContextRetryTests(Servers servers) : StoreTests(servers)
     {
         Seed("a");
         using Store store = NewStore();
+        WaitForReplica();
         Cut(_replicaPort);
         Assert.True(store.Database.SqlQueryRaw<bool>("SELECT pg_is_in_recovery()").AsEnumerable().Single());
         for (int i = 0; i < 6; i++)

@@ -40,7 +40,12 @@ public abstract class StoreTests : IDisposable
     private protected string Direct(string database) => $"Host=127.0.0.1:{LeaderPort};Username=shop;Database={database};Pooling=false";
 
     private protected HAPostgresDataSource Connect(string more = "", Action<NpgsqlDataSourceBuilder>? configure = null) =>
-        new(Servers.Shop, new() { ConnectionString = Through("shop") + more, MaxWait = TimeSpan.FromSeconds(20) }, null, configure);
+        new(
+            Servers.Shop,
+            new() { ConnectionString = Through("shop") + Servers.LongTimeouts + more, MaxWait = TimeSpan.FromMinutes(1) },
+            null,
+            configure
+        );
 
     private protected static DbContextOptionsBuilder Options(
         HAPostgresDataSource database,
@@ -53,6 +58,8 @@ public abstract class StoreTests : IDisposable
 
     private protected string Names(string table = "orders", string database = "shop") =>
         Sql($"""SELECT string_agg("Name", ',' ORDER BY "Name") FROM {table}""", database);
+
+    private protected void WaitForReplica() => _servers.LeadingServer.WaitForReplica();
 
     private protected void Seed(params string[] names)
     {
