@@ -55,8 +55,8 @@ internal sealed class DotNet(string directory) : IDisposable
         bool ended = process.WaitForExit(s_limit);
         if (!ended)
             process.Kill(entireProcessTree: true);
-        // Not WaitForExit(): a long-lived node may hold the pipes open.
-        Thread.Sleep(ended ? 100 : 0);
+        // Waits for the end of the output, with a limit because a reused build node can keep the pipes open.
+        process.WaitForExitAsync().Wait(TimeSpan.FromSeconds(30));
         lock (output)
             return new(
                 ended ? process.ExitCode : -1,

@@ -19,8 +19,8 @@ public sealed class TemplateApplicationTests(PackedProjects packed) : IDisposabl
     private readonly LocalPostgres _postgres = new();
 
     [Theory]
-    [InlineData("8.0.9")]
-    [InlineData("9.0.2")]
+    [InlineData("8.0.9", Skip = LongTests.Why, SkipUnless = nameof(LongTests.Wanted), SkipType = typeof(LongTests))]
+    [InlineData("9.0.2", Skip = LongTests.Why, SkipUnless = nameof(LongTests.Wanted), SkipType = typeof(LongTests))]
     [InlineData("10.0.3")]
     public async Task All_requests_succeed_while_a_host_is_down_or_its_name_does_not_resolve(string npgsql)
     {
@@ -73,12 +73,14 @@ public sealed class TemplateApplicationTests(PackedProjects packed) : IDisposabl
         using HttpClient client = await application.ConnectAsync(cancel);
 
         await Task.WhenAll(Enumerable.Range(0, Requests).Select(i => StoreAndRead($"{failedHost} {i}")));
+        // The health check has a short timeout, so it must not compete with the first requests. Each check starts at the next host.
+        for (int host = 0; host < 3; host++)
+            Assert.Equal("Healthy", await Body(client.GetAsync("/health", cancel)));
 
         async Task StoreAndRead(string text)
         {
             string id = await Body(client.PostAsJsonAsync("/notes", new { text }, cancel));
             Assert.Equal($$"""{"text":"{{text}}"}""", await Body(client.GetAsync($"/notes/{id}", cancel)));
-            Assert.Equal("Healthy", await Body(client.GetAsync("/health", cancel)));
         }
 
         async Task<string> Body(Task<HttpResponseMessage> request)

@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Npgsql;
 using Npgsql.Replication;
 using Xunit;
@@ -183,14 +184,12 @@ public sealed class SecurityLoginTests(DeployedCluster cluster) : SecurityTests(
         string own = await LocalAddressAsync();
         await LoginAsync("node1", Primary, Application);
         await LoginAsync("node1", Pool, Application);
-        await Task.Delay(TimeSpan.FromSeconds(1), TestContext.Current.CancellationToken);
 
-        string postgres = await LogAsync(leader, $"patroni-{leader}"),
-            proxy = await LogAsync("node1", "haproxy"),
-            pooler = await LogAsync("node1", "pgbouncer");
+        await Logged(leader, $"patroni-{leader}", $"connection authorized: user={Application} database={Application}");
+        await Logged("node1", "haproxy", $"{Regex.Escape(own)}:[0-9]+ primary-clients -> patroni-");
+        await Logged("node1", "pgbouncer", $"{Application}/{Application}@{Regex.Escape(own)}:[0-9]+ login attempt");
 
-        Assert.Contains($"connection authorized: user={Application} database={Application}", postgres, StringComparison.Ordinal);
-        Assert.Matches($"{own.Replace(".", "\\.", StringComparison.Ordinal)}:[0-9]+ primary-clients -> patroni-", proxy);
-        Assert.Matches($"{Application}/{Application}@{own.Replace(".", "\\.", StringComparison.Ordinal)}:[0-9]+ login attempt", pooler);
+        Task Logged(string host, string service, string pattern) =>
+            LabCluster.Until(async () => Regex.IsMatch(await LogAsync(host, service), pattern), $"{service} did not log '{pattern}'");
     }
 }

@@ -11,11 +11,12 @@ public sealed class StatementClientTests(DeployedCluster cluster)
     public async Task A_connection_that_broke_in_a_rollback_is_replaced()
     {
         ClusterTests.SkipUnlessWanted();
+        await cluster.WaitUntilHealthy(TimeSpan.FromMinutes(3));
         string leader = cluster.ConnectionString(cluster.Topology.HAProxy.PrimaryPort);
         ClientOptions options = new(TimeSpan.FromMilliseconds(10));
         await using StatementClient client = StatementClient.Start(leader, options, ConflictAndBreak);
 
-        await client.WaitFor(1, TimeSpan.FromSeconds(20));
+        await client.WaitFor(1, TimeSpan.FromMinutes(2));
 
         Assert.Equal(PostgresErrorCodes.SerializationFailure, client.Ledger.Failures.Keys.Single());
     }

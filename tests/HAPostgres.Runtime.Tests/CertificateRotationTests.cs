@@ -226,7 +226,9 @@ public class CertificateRotationTests
             Spec = new() { Name = name, Labels = labels ?? new Dictionary<string, string>() },
         };
 
-    [Theory, InlineData(true, false), InlineData(false, false), InlineData(true, true), InlineData(false, true)]
+    [Theory, InlineData(false, false), InlineData(true, true)]
+    [InlineData(true, false, Skip = LongTests.Why, SkipUnless = nameof(LongTests.Wanted), SkipType = typeof(LongTests))]
+    [InlineData(false, true, Skip = LongTests.Why, SkipUnless = nameof(LongTests.Wanted), SkipType = typeof(LongTests))]
     [Trait("Category", "Slow")]
     public void After_every_change_the_next_run_finishes_it(bool killed, bool authority)
     {

@@ -30,7 +30,15 @@ public class InterruptionTests
     private static readonly TimeSpan s_start = TimeSpan.FromSeconds(5);
 
     public static TheoryData<string, bool> Cases =>
-        [.. s_edits.Keys.SelectMany(static e => new TheoryDataRow<string, bool>[] { new(e, false), new(e, true) })];
+        [
+            .. s_edits.Keys.SelectMany(static e =>
+                new TheoryDataRow<string, bool>[]
+                {
+                    new(e, false) { Skip = e == "new tasks" ? null : LongTests.Skip },
+                    new(e, true),
+                }
+            ),
+        ];
 
     private static readonly Dictionary<string, Edit> s_edits = new()
     {

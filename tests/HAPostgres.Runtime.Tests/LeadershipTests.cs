@@ -2,6 +2,7 @@ using System.Text;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Patroni;
 using HAPostgres.Runtime.Swarm;
+using HAPostgres.Testing;
 using Xunit;
 
 namespace HAPostgres.Runtime.Tests;
@@ -111,25 +112,26 @@ public class LeadershipTests
     [InlineData("none led", "Led")]
     [InlineData("unknown none led", "Led")]
     [InlineData("none unknown none", "Leaderless")] // Members that fail come and go.
-    public async Task Nobody_leads_only_after_a_failover_would_be_over_and_by_the_last_look(string looks, string verdict)
-    {
-        Queue<string> left = new(looks.Split(' '));
-        string last = "";
-        Leadership now = await Leadership.WaitAsync(
-            TimeProvider.System,
-            TimeSpan.FromSeconds(2),
-            () =>
-                Task.FromResult<Leadership>(
-                    (last = left.TryDequeue(out string? next) ? next : last) switch
-                    {
-                        "led" => new Leadership.Led("a"),
-                        "none" => new Leadership.Leaderless(""),
-                        _ => new Leadership.NotSeen(""),
-                    }
-                ),
-            TestContext.Current.CancellationToken
-        );
+    public void Nobody_leads_only_after_a_failover_would_be_over_and_by_the_last_look(string looks, string verdict) =>
+        VirtualTime.Run(async clock =>
+        {
+            Queue<string> left = new(looks.Split(' '));
+            string last = "";
+            Leadership now = await Leadership.WaitAsync(
+                clock,
+                TimeSpan.FromSeconds(2),
+                () =>
+                    Task.FromResult<Leadership>(
+                        (last = left.TryDequeue(out string? next) ? next : last) switch
+                        {
+                            "led" => new Leadership.Led("a"),
+                            "none" => new Leadership.Leaderless(""),
+                            _ => new Leadership.NotSeen(""),
+                        }
+                    ),
+                TestContext.Current.CancellationToken
+            );
 
-        Assert.Equal(verdict, now.GetType().Name);
-    }
+            Assert.Equal(verdict, now.GetType().Name);
+        });
 }

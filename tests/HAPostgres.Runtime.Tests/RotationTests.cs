@@ -297,7 +297,9 @@ public class RotationTests
             await cluster.RefusesAsync(ExitCode.PreconditionMissing, "another machine", SecretsCommand.Definition, "rotate", "--yes");
         });
 
-    [Theory, InlineData(true, ""), InlineData(false, ""), InlineData(true, "shop"), InlineData(false, "shop")]
+    [Theory, InlineData(true, ""), InlineData(false, "shop")]
+    [InlineData(false, "", Skip = LongTests.Why, SkipUnless = nameof(LongTests.Wanted), SkipType = typeof(LongTests))]
+    [InlineData(true, "shop", Skip = LongTests.Why, SkipUnless = nameof(LongTests.Wanted), SkipType = typeof(LongTests))]
     [Trait("Category", "Slow")]
     public void After_every_change_the_next_run_finishes_it(bool killed, string name)
     {

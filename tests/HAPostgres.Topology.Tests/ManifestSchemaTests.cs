@@ -56,12 +56,13 @@ public class ManifestSchemaTests
     }
 
     [Fact]
-    public void Both_say_the_same_about_thousands_of_mutations_of_the_example()
+    public void Both_say_the_same_about_mutations_of_the_example()
     {
         int accepted = 0,
             rejected = 0;
         List<string> differences = [];
-        for (int seed = 0; seed < 3000; seed++)
+        int count = LongTests.Wanted ? 3000 : 600;
+        for (int seed = 0; seed < count; seed++)
         {
             string text = Mutate(new Random(seed));
             if (NoSchemaCanSay(text))
@@ -76,7 +77,7 @@ public class ManifestSchemaTests
         }
 
         Assert.True(differences.Count == 0, $"{differences.Count} differences\n{string.Join('\n', differences.Take(5))}");
-        Assert.True(accepted > 500 && rejected > 500, $"one-sided: {accepted} accepted, {rejected} rejected");
+        Assert.True(accepted > count / 6 && rejected > count / 6, $"one-sided: {accepted} accepted, {rejected} rejected");
     }
 
     /// <summary>

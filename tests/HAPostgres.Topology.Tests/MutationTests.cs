@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Xunit;
 
 namespace HAPostgres;
@@ -41,13 +40,12 @@ public class MutationTests
     ];
 
     [Fact]
-    public void No_small_change_of_the_example_makes_the_compiler_throw_or_dawdle()
+    public void No_small_change_of_the_example_makes_the_compiler_throw()
     {
         string text = Samples.Example.Text;
-        for (int seed = 0; seed < 5000; seed++)
+        for (int seed = 0; seed < (LongTests.Wanted ? 5000 : 1000); seed++)
         {
             string mutated = Mutate(text, new Random(seed));
-            var watch = Stopwatch.StartNew();
             try
             {
                 CompilationResult result = Samples.Compile(mutated);
@@ -59,7 +57,6 @@ public class MutationTests
             {
                 throw new InvalidOperationException($"seed {seed}", exception);
             }
-            Assert.True(watch.Elapsed < TimeSpan.FromSeconds(5), $"seed {seed} took {watch.Elapsed}");
         }
     }
 

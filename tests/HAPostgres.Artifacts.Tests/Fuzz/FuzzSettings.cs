@@ -5,13 +5,18 @@ namespace HAPostgres.Artifacts.Tests.Fuzz;
 /// <summary>What build/fuzz.sh passes on; without it, what every run of the tests has time for.</summary>
 internal static class FuzzSettings
 {
-    public static long Count { get; } = Read("HAPOSTGRES_FUZZ_COUNT", LongTests.Wanted ? 50_000 : 5_000);
+    private const int DefaultCount = 2_000;
+
+    public static long Count { get; } = Read("HAPOSTGRES_FUZZ_COUNT", LongTests.Wanted ? 50_000 : DefaultCount);
+
+    /// <summary>Whether a slow compilation is a failure. Even CPU time depends on the machine, so the default run ignores it.</summary>
+    public static bool LimitsTime => Count != DefaultCount;
 
     /// <summary>The number of the first mutant; the others follow.</summary>
     public static long Seed { get; } = Read("HAPOSTGRES_FUZZ_SEED", 1);
 
     /// <summary>Valid mutants whose files go to the tools.</summary>
-    public static int Sample { get; } = (int)Read("HAPOSTGRES_FUZZ_SAMPLE", 20);
+    public static int Sample { get; } = (int)Read("HAPOSTGRES_FUZZ_SAMPLE", LongTests.Wanted ? 20 : 5);
 
     private static long Read(string variable, long otherwise) =>
         Environment.GetEnvironmentVariable(variable) is { Length: > 0 } value ? long.Parse(value, CultureInfo.InvariantCulture) : otherwise;

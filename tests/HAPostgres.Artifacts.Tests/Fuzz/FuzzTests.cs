@@ -25,11 +25,12 @@ public class FuzzTests
         Parallel.For(
             FuzzSettings.Seed,
             FuzzSettings.Seed + FuzzSettings.Count,
+            new ParallelOptions { MaxDegreeOfParallelism = Environment.ProcessorCount },
             (number, loop) =>
             {
                 var verdict = Verdict.Of(FuzzCase.Of(number));
                 Interlocked.Add(ref valid, verdict.Valid ? 1 : 0);
-                if (verdict.Time > s_longest)
+                if (FuzzSettings.LimitsTime && verdict.Time > s_longest)
                     slow[number] = verdict.Time;
                 if (verdict.Fault is not null && faults.TryAdd(number, verdict.Fault) && faults.Count == Findings)
                     loop.Stop();

@@ -145,10 +145,11 @@ public class ArchiveTests
             repository
             within 30 repo stanza-create >>/tmp/repository.log 2>&1 || die "no stanza"
             lock=/var/lib/pgbackrest/lock/orders-archive-1.lock
-            flock "$lock" sleep 10 &
+            exec 9>>"$lock" && flock 9
             sql 'SELECT pg_switch_wal()' >/dev/null
-            sleep 3
+            sleep 10
             (($(waiting) > 0)) || die "it is archived beside another member: this shows nothing"
+            exec 9>&-
             within 20 archived || die "$(waiting) files wait"
             ! grep 'archive command failed' /tmp/postgres.log || die "PostgreSQL hears of it"
             echo done

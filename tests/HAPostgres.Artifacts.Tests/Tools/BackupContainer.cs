@@ -74,7 +74,7 @@ internal static class BackupContainer
         byte() { printf "$3" | dd of="$1" bs=1 seek="$2" conv=notrunc status=none; } # FILE OFFSET VALUE
         # Swarm's secrets are for their user alone, which pgBackRest insists on.
         cp -R /run/secrets /tmp/secrets && chmod -R go= /tmp/secrets
-        initdb -D /var/lib/postgresql/data -U postgres -A trust -k >/dev/null || die initdb
+        initdb -N -D /var/lib/postgresql/data -U postgres -A trust -k >/dev/null || die initdb
         cat >>/var/lib/postgresql/data/postgresql.conf <<'CONF'
         unix_socket_directories = '/run/postgresql'
         listen_addresses = ''

@@ -201,6 +201,7 @@ public class BackupVerificationTests
             17,
             $$"""
             {{s_beating}}
+            within 60 eval "beats 'TABLE public.heartbeat' | grep -q ." || die "no heartbeat"
             sleep 2
             export early=$(now)
             sleep 27

@@ -10,6 +10,8 @@ public class BadBackupTests
     /// </summary>
     private const string Functions = $$"""
         {{BackupScheduleTests.Functions}}
+        # Otherwise pgBackRest waits 15 s before it reads a corrupt file again.
+        export PGBACKREST_JOB_RETRY=0
         home=/var/lib/pgbackrest
         flip() { # FILE
           local at=$(($(stat --format=%s "$1") / 2))

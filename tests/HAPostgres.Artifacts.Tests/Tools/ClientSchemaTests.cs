@@ -9,7 +9,14 @@ public class ClientSchemaTests
     [Theory]
     [InlineData(18, "session")]
     [InlineData(18, "transaction")]
-    [InlineData(17, "session", "unsupported startup parameter in options: search_path")]
+    [InlineData(
+        17,
+        "session",
+        "unsupported startup parameter in options: search_path",
+        Skip = LongTests.Why,
+        SkipUnless = nameof(LongTests.Wanted),
+        SkipType = typeof(LongTests)
+    )]
     [InlineData(17, "transaction", "unsupported startup parameter in options: search_path")]
     public async Task They_get_the_rows_of_that_schema_or_are_refused(int version, string mode, string? refusal = null)
     {

@@ -25,6 +25,7 @@ public class CommitModuleTests
         sql "ALTER SYSTEM SET synchronous_standby_names = '*'"
         pg_ctl reload -s -D /tmp/primary
         await "SELECT sync_state = 'sync' FROM pg_stat_replication"
+        sql CHECKPOINT # Commits wait only after the checkpointer has read the setting.
         receiver=$(PGPORT=5433 sql 'SELECT pid FROM pg_stat_wal_receiver')
 
         waiting="FROM pg_stat_activity WHERE wait_event = 'SyncRep'"

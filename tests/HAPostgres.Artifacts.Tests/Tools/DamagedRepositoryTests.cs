@@ -20,7 +20,7 @@ public class DamagedRepositoryTests
 
         """;
 
-    [Fact]
+    [LongFact]
     public async Task One_flipped_byte_of_a_backup_is_found() =>
         await BackupContainer.Run(
             17,

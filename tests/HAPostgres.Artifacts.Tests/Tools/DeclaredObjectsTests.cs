@@ -330,7 +330,7 @@ public class DeclaredObjectsTests
         );
         Assert.StartsWith(All, await server.Drop("report", "old reports", drop: false), StringComparison.Ordinal);
 
-        await server.Query("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE application_name = 'waits'");
+        await server.Query("SELECT pg_terminate_backend(pid, 60000) FROM pg_stat_activity WHERE application_name = 'waits'");
         await server.Query("DROP OWNED BY report", "app");
         Assert.Equal("", await server.Drop("report", "old reports"));
         Assert.Equal("", await server.Drop("report", "old reports"));

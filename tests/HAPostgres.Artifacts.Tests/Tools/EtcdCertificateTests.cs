@@ -7,7 +7,7 @@ public class EtcdCertificateTests
     private const string Knock = """
         # The status of an answer; 000 where the connection is refused.
         knock() { # CERTIFICATE KEY URL [DATA]
-          curl --silent --http1.1 --output /dev/null --max-time 5 --write-out '%{http_code}' --cacert /run/secrets/ca.crt \
+          curl --silent --http1.1 --output /dev/null --max-time 30 --write-out '%{http_code}' --cacert /run/secrets/ca.crt \
             --cert "/run/secrets/$1" --key "/run/secrets/$2" ${4:+--data "$4"} "$3" || true
         }
         as_client() { knock "$1" "$2" "https://${3-etcd1}.$domain:2379/v3/kv/range" '{"key": "a2V5"}'; }

@@ -108,7 +108,7 @@ public class EtcdMembershipTests
         Run(
             """
             start etcd1
-            for try in {1..50}; do curl -s --max-time 1 http://127.0.0.1:2381/livez >/dev/null && break; sleep 0.2; done
+            for try in {1..300}; do curl -s --max-time 1 http://127.0.0.1:2381/livez >/dev/null && break; sleep 0.2; done
             /usr/local/bin/healthcheck || die "it is not healthy, so nobody could find it by name"
             ! (exec 3<>/dev/tcp/127.0.0.1/2379) 2>/dev/null || die "clients can connect"
             stop etcd1
@@ -117,7 +117,7 @@ public class EtcdMembershipTests
             """
         );
 
-    [Fact]
+    [LongFact]
     public Task A_member_that_was_added_joins_as_a_learner_and_can_be_promoted() =>
         Members(
             """

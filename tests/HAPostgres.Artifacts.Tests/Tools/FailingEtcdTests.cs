@@ -33,6 +33,7 @@ public class FailingEtcdTests
 
             asyncio.run(main())
             PYTHON
+            within 60 curl -sf -o /dev/null http://127.0.0.1:2389/health || die "the relay does not reach etcd"
             PATRONI_ETCD3_HOSTS=127.0.0.1:2389 PATRONI_ETCD3_USE_PROXIES=true member 1
             loops() { grep -c 'no action.*the leader with the lock' /tmp/m1/log; }
             more_than() { (($(loops) > $1)); }

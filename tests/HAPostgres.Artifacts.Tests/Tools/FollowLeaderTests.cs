@@ -15,11 +15,12 @@ public class FollowLeaderTests
         # The address of the server behind the pooler.
         ask() { psql -XAtq "$pool dbname=${1-odoo}" -c 'SELECT host(inet_server_addr())' 2>&1; }
         answers() { [[ $(ask) == "$1" ]]; }
+        sleeps() { psql -XAtq 'host=127.0.0.2 user=odoo' -c 'SELECT wait_event FROM pg_stat_activity' | grep -q PgSleep; }
         leads() { echo "$1" >/tmp/leads; }
         # The replica that may serve.
         reads() { echo "$1" >/tmp/reads; }
 
-        initdb --pgdata=/tmp/a --auth=scram-sha-256 --username=postgres --pwfile=<(echo postgres) >/dev/null
+        initdb -N --pgdata=/tmp/a --auth=scram-sha-256 --username=postgres --pwfile=<(echo postgres) >/dev/null
         cp /run/secrets/server.crt /tmp/a/ && install -m 600 /run/secrets/server.crt.key /tmp/a/server.key
         cat >>/tmp/a/postgresql.conf <<END
         ssl = on
@@ -67,6 +68,7 @@ public class FollowLeaderTests
             # A pool that is in use, one that waits for a query, and one that is used first after the failover.
             psql -XAtq "$pool dbname=odoo" -c 'SELECT pg_sleep(600)' >/tmp/session.log 2>&1 &
             session=$!
+            within sleeps || die "the query did not start"
             mkfifo /tmp/queries
             psql -XAtq "$pool dbname=postgres" </tmp/queries >/tmp/idle.log 2>&1 &
             exec 3>/tmp/queries
@@ -187,6 +189,7 @@ public class FollowLeaderTests
 
             psql -XAtq "$pool dbname=odoo" -c 'SELECT pg_sleep(600)' >/tmp/writer.log 2>&1 &
             writer=$!
+            within sleeps || die "the query did not start"
             ended() { ! kill -0 "$1" 2>/dev/null; }
             leads nobody
             within ended "$writer" || die "nobody has seen that the leader is gone"

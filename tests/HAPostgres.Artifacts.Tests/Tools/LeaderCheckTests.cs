@@ -76,10 +76,13 @@ public class LeaderCheckTests
             $"hapostgres/haproxy:{ProductVersion.Text}",
             """
             haproxy -f /test/haproxy.cfg >/tmp/log 2>&1 &
-            sleep 4
-            exec 3<>/dev/tcp/127.0.0.1/9999 || { cat /tmp/log; exit 1; }
-            echo "show servers state primary" >&3
-            while read -r _ _ _ name _ state _ <&3; do [[ $state != 2 ]] || echo "$name"; done
+            # The name, the state and the result of the last check of each server.
+            servers() { { echo 'show stat -1 4 -1' >&3 && grep ^primary <&3 | cut -d, -f2,18,37; } 3<>/dev/tcp/127.0.0.1/9999; }
+            until servers >/tmp/servers 2>/dev/null && [[ -s /tmp/servers ]] && ! grep -qvE 'L7(OK|STS|RSP)' /tmp/servers; do
+              ((SECONDS < 120)) || { cat /tmp/servers /tmp/log; exit 1; }
+              sleep 0.1
+            done
+            grep ,UP /tmp/servers | cut -d, -f1
             """,
             files,
             patroni.Options

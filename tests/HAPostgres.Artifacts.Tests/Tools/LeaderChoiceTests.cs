@@ -39,6 +39,7 @@ public class LeaderChoiceTests
         """;
 
     private const string Ask = """
+        until (: </dev/tcp/127.0.0.3/8008) 2>/dev/null; do sleep 0.1; done
         haproxy -f /test/haproxy.cfg >/tmp/log 2>&1 &
         ask() {
           local answer=

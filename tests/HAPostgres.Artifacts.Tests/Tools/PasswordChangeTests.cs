@@ -43,7 +43,7 @@ public class PasswordChangeTests
             """
             set -eu
             cp /files/* /run/secrets && chmod 0600 /run/secrets/*
-            initdb --pgdata=/tmp/data --auth=scram-sha-256 --username=postgres --pwfile=/run/secrets/superuser_password >/dev/null
+            initdb -N --pgdata=/tmp/data --auth=scram-sha-256 --username=postgres --pwfile=/run/secrets/superuser_password >/dev/null
             access() { cp "$1" /tmp/data/pg_hba.conf && pg_ctl --pgdata=/tmp/data reload >/dev/null && sleep 1; }
             cp /closed /tmp/data/pg_hba.conf
             pg_ctl --pgdata=/tmp/data --log=/tmp/log --wait start -o "-c listen_addresses=127.0.0.1 -c unix_socket_directories=/tmp \

@@ -40,12 +40,12 @@ public class PatroniCertificateTests
             from patroni.api import RestApiServer
             settings = yaml.safe_load(open('/etc/hapostgres/member.yml'))['restapi']
             RestApiServer(SimpleNamespace(), dict(settings, auth=settings['authentication']['username'] + ':secret')).start()
-            time.sleep(60)
+            time.sleep(600)
             """;
         string script = $$"""
             python3 /etc/hapostgres/serve.py 2>/tmp/log &
             port={{topology.Patroni.RestPort}}
-            for try in {1..100}; do (: </dev/tcp/127.0.0.1/$port) 2>/dev/null && break; sleep 0.1; done
+            for try in {1..600}; do (: </dev/tcp/127.0.0.1/$port) 2>/dev/null && break; sleep 0.1; done
             change() { # CURL'S OPTIONS...
               curl --silent --output /dev/null --max-time 5 --write-out '%{http_code} ' --cacert /run/secrets/ca.crt \
                 --request POST --data '{}' "$@" "https://localhost:$port/reload"

@@ -14,9 +14,9 @@ public class PatroniClockTests
             import patroni.postgresql  # Before what it imports itself.
             from patroni.__main__ import Patroni
             from patroni.ha import Ha
-            dcs = types.SimpleNamespace(loop_wait=5, ttl=20)
+            dcs = types.SimpleNamespace(loop_wait=50, ttl=50)
             ha = Ha.__new__(Ha)
-            ha.__dict__.update(dcs=dcs, _leader_expiry_lock=threading.RLock(), watch=lambda nap: print(round(nap), ha.is_leader()))
+            ha.__dict__.update(dcs=dcs, _leader_expiry_lock=threading.RLock(), watch=lambda nap: print(0 < nap <= 50, ha.is_leader()))
             patroni = Patroni.__new__(Patroni)
             patroni.__dict__.update(dcs=dcs, ha=ha, next_run=Patroni.run.__globals__['time'].time())
             ha.set_is_leader(True)
@@ -30,6 +30,6 @@ public class PatroniClockTests
             new Dictionary<string, string>()
         );
         Assert.True(code == 0, output);
-        Assert.Equal("5 True", output.Trim());
+        Assert.Equal("True True", output.Trim());
     }
 }

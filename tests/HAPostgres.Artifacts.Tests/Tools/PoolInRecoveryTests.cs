@@ -38,7 +38,7 @@ public class PoolInRecoveryTests
               PGPASSWORD=role_odoo timeout 10 psql "host=127.0.0.1 port=6432 user=odoo dbname=odoo sslmode=require connect_timeout=5 $1" \
                 -XAtc "SELECT CASE WHEN pg_is_in_recovery() THEN 'a replaying server' ELSE 'a leader' END" 2>&1 || true
             }
-            initdb --pgdata=/tmp/data --auth=trust --username=postgres >/dev/null
+            initdb -N --pgdata=/tmp/data --auth=trust --username=postgres >/dev/null
             start
             /usr/local/bin/post-bootstrap "host=/tmp user=postgres dbname=postgres"
             pg_ctl --pgdata=/tmp/data --wait stop >/dev/null

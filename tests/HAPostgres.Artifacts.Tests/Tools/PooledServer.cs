@@ -11,10 +11,11 @@ internal static class PooledServer
     /// </summary>
     private const string Server = """
         set -e
-        initdb --pgdata=/tmp/data --auth=trust --username=postgres >/dev/null
+        initdb -N --pgdata=/tmp/data --auth=trust --username=postgres >/dev/null
         cat /test/postgresql.conf >>/tmp/data/postgresql.conf
         pg_ctl --pgdata=/tmp/data --log=/tmp/log --wait start -o "-c listen_addresses=127.0.0.1 -c unix_socket_directories=/tmp" >/dev/null
         /usr/local/bin/post-bootstrap "host=/tmp user=postgres dbname=postgres"
+        until (: </dev/tcp/127.0.0.1/6432) 2>/dev/null; do sleep 0.1; done
         own() { psql -XAtq "host=/tmp user=postgres dbname=$1"; }
         pool="host=127.0.0.1 port=6432 user=app password=secret sslmode=require"
         ask() { psql -XAtq "$pool dbname=$1 ${2-}" 2>&1 || true; }

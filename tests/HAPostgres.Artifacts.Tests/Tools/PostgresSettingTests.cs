@@ -28,7 +28,7 @@ public class PostgresSettingTests
             files[$"/run/secrets/{name}_password"] = "secret";
         string script = $$"""
             set -e
-            initdb --pgdata=/tmp/data --auth=trust --username=postgres >/dev/null
+            initdb -N --pgdata=/tmp/data --auth=trust --username=postgres >/dev/null
             cp /run/secrets/server.crt /run/secrets/server.crt.key /tmp
             chmod 0600 /tmp/server.crt.key
             pg_ctl --pgdata=/tmp/data --log=/tmp/log --wait start -o "-c listen_addresses= -c unix_socket_directories=/tmp -c shared_preload_libraries={{topology.Postgres.FindParameter(
@@ -60,13 +60,13 @@ public class PostgresSettingTests
     public async Task No_statement_timeout_ends_the_wait_of_a_commit(int version)
     {
         const string Script = """
-            initdb --pgdata=/tmp/data --auth=trust --username=postgres >/dev/null
+            initdb -N --pgdata=/tmp/data --auth=trust --username=postgres >/dev/null
             pg_ctl --pgdata=/tmp/data --log=/tmp/log --wait start -o "-c listen_addresses= -c unix_socket_directories=/tmp -c statement_timeout=3s -c synchronous_standby_names=*" >/dev/null || cat /tmp/log
             export PGHOST=/tmp PGUSER=postgres
             psql -c "SELECT pg_sleep(10)" 2>&1
             psql -c "CREATE TABLE t (i int)" 2>&1 &
             export PGOPTIONS="-c statement_timeout=0"
-            for try in {1..100}; do psql -XAtc "SELECT wait_event FROM pg_stat_activity" | grep -q SyncRep && break; sleep 0.1; done
+            for try in {1..600}; do psql -XAtc "SELECT wait_event FROM pg_stat_activity" | grep -q SyncRep && break; sleep 0.1; done
             sleep 4
             psql -XAtc "SELECT 'still: ' || wait_event FROM pg_stat_activity WHERE wait_event = 'SyncRep'"
             """;

@@ -52,8 +52,9 @@ public class RefusedConnectionTests
         (int code, string output) = await ToolImage.Run(
             $"hapostgres/haproxy:{ProductVersion.Text}",
             """
+            until (: </dev/tcp/127.0.0.1/8008) 2>/dev/null; do sleep 0.1; done
             haproxy -f /test/haproxy.cfg >/tmp/log 2>&1 &
-            sleep 1
+            until (: </dev/tcp/127.0.0.1/5002) 2>/dev/null; do sleep 0.1; done
             ask() { timeout 15 bash -c "exec 3<>/dev/tcp/127.0.0.1/$1 && printf x >&3 && cat <&3" 2>/dev/null; }
             for ((i = 0; i < 40; i++)); do
               for port in 5000 5001 5002; do

@@ -26,8 +26,8 @@ public class RestoreTests
             [[ -e /var/lib/postgresql/data/PG_VERSION && ! -e /var/lib/postgresql/data.before-1 ]] || die "something was changed"
 
             # Another container works on the data, such as the member's own of a host that was cut off.
-            flock --no-fork /var/lib/postgresql sleep 60 &
-            sleep 0.5
+            flock --no-fork /var/lib/postgresql sleep 600 &
+            within 20 eval '! flock --nonblock /var/lib/postgresql true' || die "the directory is not locked"
             said=$(HAPG_LOCK_WAIT=1 restore 1 time "$target" 2>&1)
             [[ $? == 75 && $said == *"is in use"* && ! -e /var/lib/postgresql/data.before-1 ]] || die "it does not wait: $said"
             said=$(HAPG_LOCK_WAIT=1 HAPG_ID=1 bash /aside.sh 2>&1)

@@ -33,6 +33,7 @@ public class RolePoolSizeTests
             # The fourth column from the end: seconds for which the first client has waited.
             waited() { console 'SHOW POOLS' | awk -F'|' '$1 == "shop" && $2 == "jobs" { print $(NF - 3) }'; }
             until (($(served jobs) == 4 || $(waited) >= 2)); do sleep 0.1; done
+            until (($(served app) == 4 && $(served jobs) >= 2 || SECONDS > 120)); do sleep 0.1; done
             sessions
             served app
             # Who waited comes next.

@@ -55,6 +55,7 @@ public class SlowLeaderTests
         (int code, string output) = await ToolImage.Run(
             $"hapostgres/haproxy:{ProductVersion.Text}",
             """
+            until (: </dev/tcp/127.0.0.1/8100) 2>/dev/null; do sleep 0.1; done
             timeout 12 haproxy -f /test/haproxy.cfg >/tmp/log 2>&1
             grep -o 'Server primary/[a-z]* is DOWN' /tmp/log || cat /tmp/log
             """,

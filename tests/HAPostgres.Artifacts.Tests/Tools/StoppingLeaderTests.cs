@@ -34,7 +34,8 @@ public class StoppingLeaderTests
 
         string status = await MemberContainers.Ask(
             leader,
-            $"kill -KILL $(head -n 1 /var/lib/postgresql/data/postmaster.pid); sleep 0.2; {Status(1)}"
+            "pid=$(head -n 1 /var/lib/postgresql/data/postmaster.pid); kill -KILL $pid; "
+                + $"while sleep 0.2; [[ -e /proc/$pid ]]; do :; done; {Status(1)} --max-time 60"
         );
 
         Assert.Contains("\"state\": ", status, StringComparison.Ordinal);

@@ -1,9 +1,12 @@
+using System.Collections.Concurrent;
+
 namespace HAPostgres.Artifacts.Tests.Tools;
 
 /// <summary>An image of the product as a tool: so that every file meets the very version that will read it.</summary>
 internal static class ToolImage
 {
     private static readonly Lazy<Task<string>> s_engine = new(Engine);
+    private static readonly ConcurrentDictionary<string, bool> s_found = new();
 
     /// <summary>Runs a bash script in a container without a network, unless the options name one.</summary>
     /// <param name="files">Mounted read-only; paths in the container.</param>
@@ -60,8 +63,11 @@ internal static class ToolImage
     /// <summary>Skips the test where the image is not built.</summary>
     public static async Task Find(string image)
     {
+        if (s_found.ContainsKey(image))
+            return;
         (int found, _) = await Docker("image", "inspect", image);
         Assert.SkipWhen(found != 0, $"The image {image} is not built: build/images.sh");
+        s_found[image] = true;
     }
 
     /// <summary>Runs the docker command at the engine of the images.</summary>

@@ -74,7 +74,7 @@ public class ToolTests
         files["/run/secrets/pgbouncer_password"] = "secret";
         const string Script = """
             /usr/local/bin/entrypoint 2>&1 &
-            for try in {1..100}; do /usr/local/bin/healthcheck 2>/dev/null && exit 0; sleep 0.1; done
+            for try in {1..600}; do /usr/local/bin/healthcheck 2>/dev/null && exit 0; sleep 0.1; done
             exit 1
             """;
         (int code, string output) = await ToolImage.Run(PgBouncerImage, Script, files);
@@ -93,7 +93,7 @@ public class ToolTests
         files["/run/secrets/monitor_password"] = "secret";
         const string Script = """
             /usr/local/bin/entrypoint >/tmp/log 2>&1 &
-            for try in {1..100}; do /usr/local/bin/healthcheck 2>/dev/null && [[ -e /tmp/host.prom ]] && break; sleep 0.1; done
+            for try in {1..600}; do /usr/local/bin/healthcheck 2>/dev/null && [[ -e /tmp/host.prom ]] && break; sleep 0.1; done
             exec perl -MIO::Socket::UNIX -e '
               $proxy = IO::Socket::UNIX->new("/run/hapg/metrics.sock") or die `cat /tmp/log`;
               print $proxy "GET /metrics/host HTTP/1.0\r\n\r\n";
@@ -134,7 +134,7 @@ public class ToolTests
         files["/run/secrets/haproxy_stats_password"] = "secret";
         const string Script = """
             entrypoint >/tmp/log 2>&1 &
-            for try in {1..100}; do healthcheck 2>/dev/null && break; sleep 0.1; done
+            for try in {1..600}; do healthcheck 2>/dev/null && break; sleep 0.1; done
             login=$'Authorization: Basic YWRtaW46c2VjcmV0\r\n'
             ask() { # METHOD PATH HEADER
               exec 3<>/dev/tcp/127.0.0.1/7000
@@ -260,7 +260,7 @@ public class ToolTests
         // The validator asks whether etcd's addresses can be reached, so something has to listen there.
         const string Script = """
             python3 -c 'import socket, time; s = socket.create_server(("127.0.0.1", 2379), backlog=100); time.sleep(600)' &
-            sleep 1
+            until (: </dev/tcp/127.0.0.1/2379) 2>/dev/null; do sleep 0.1; done
             for folder in /etc/patroni/[a-d]; do patroni --validate-config "$folder"; echo "read $folder"; done
             """;
         (int code, string output) = await ToolImage.Run(
@@ -294,7 +294,7 @@ public class ToolTests
         YamlMappingNode environment = (YamlMappingNode)Example.Stack(topology).At("services/etcd1/environment")!;
         const string Script = """
             /usr/local/bin/entrypoint >/tmp/log 2>&1 &
-            for try in {1..100}; do
+            for try in {1..600}; do
               if /usr/local/bin/healthcheck 2>/dev/null && /usr/local/bin/entrypoint etcdctl endpoint health; then exit 0; fi
               sleep 0.2
             done
@@ -318,7 +318,7 @@ public class ToolTests
             files[$"/run/secrets/{name}_password"] = $"topsecret'{name}";
         const string Script = """
             set -e
-            initdb --pgdata=/tmp/data --auth=trust --username=postgres >/dev/null
+            initdb -N --pgdata=/tmp/data --auth=trust --username=postgres >/dev/null
             pg_ctl --pgdata=/tmp/data --log=/tmp/log --wait start >/dev/null \
               -o "-c listen_addresses= -c unix_socket_directories=/tmp -c log_statement=all -c log_min_duration_statement=0"
             /usr/local/bin/post-bootstrap "host=/tmp user=postgres dbname=postgres"

@@ -41,6 +41,7 @@ begin() {
   # What the shell says of processes that were killed belongs before the last line.
   exec 2>&1
   sql 'CREATE TABLE kept (id int)'
+  touch /tmp/acknowledged
   serve
   writes &
   writer=$!
@@ -51,13 +52,14 @@ begin() {
 
 # The fault lasts for as long as a repository needs to be missed.
 during() {
-  local gap from
+  local gap from rows
+  rows=$(wc -l </tmp/acknowledged)
   sleep 12
+  # These rows span two WAL switches.
+  within 12 grep -q "^$((rows + 21)) " /tmp/acknowledged || die "writes wait for the repository"
   kill "$writer"
   wait "$writer"
   gap=$(awk -v last="$since" '$2 > last { if ($2 - last > gap) gap = $2 - last; last = $2 } END { print gap }' /tmp/acknowledged)
-  # Far above what a busy machine needs for a row, and below the fault.
-  ((gap < 10000)) || die "writes stood still for $gap ms"
   ! backed_up || die "the backup ended: it is no fault"
   from=$(milliseconds)
   stop

@@ -116,7 +116,7 @@ class Failure(unittest.TestCase):
         with contextlib.redirect_stderr(said):
             threading.Thread(target=follow_leader.main, args=('leader',), daemon=True).start()
             end = time.monotonic() + 60
-            while 'leads' not in said.getvalue() and time.monotonic() < end:
+            while said.getvalue().count('\n') < 2 and time.monotonic() < end:
                 time.sleep(0.1)
         self.assertRegex(said.getvalue(), r'\Afollow-leader: .*PgBouncer closed.*\nfollow-leader: .* a at 10\.0\.0\.1\n\Z')
 
