@@ -76,7 +76,7 @@ if [[ $what != units ]]; then
   versions=(17) servers=(backup-servers)
   if [[ $what == long ]]; then
     export HAPOSTGRES_LONG_TESTS=1 HAPOSTGRES_CUTS=${HAPOSTGRES_CUTS-20}
-    versions=(15 17 18) servers+=(azurite)
+    versions=(15 17 18) servers+=(azurite redmine)
   fi
   # Beside the build: it waits for packages most of the time.
   build/images.sh "${versions[@]}" "${servers[@]}" >"$images" 2>&1 &

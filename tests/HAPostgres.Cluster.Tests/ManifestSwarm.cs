@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Text.RegularExpressions;
 using Npgsql;
 
 namespace HAPostgres.Cluster;
@@ -40,6 +41,25 @@ internal sealed class ManifestSwarm : IAsyncDisposable
     {
         _variants.Add(new(new ManifestFile("cluster.hapg.json", manifest)));
         return Start(arguments);
+    }
+
+    /// <summary>Kills the program when it prints the progress line of a step.</summary>
+    /// <param name="meanwhile">Runs between that line and the kill.</param>
+    public async Task KillAt(string manifest, string step, string[] arguments, Func<Task>? meanwhile = null)
+    {
+        using Process process = Start(manifest, arguments);
+        List<string> lines = [];
+        try
+        {
+            while (lines is not [.., var last] || !Regex.IsMatch(last, $@"step \d+ of \d+.*{step}"))
+                lines.Add(await process.StandardOutput.ReadLineAsync() ?? throw new InvalidOperationException(string.Join('\n', lines)));
+            await (meanwhile?.Invoke() ?? Task.CompletedTask);
+        }
+        finally
+        {
+            process.Kill();
+        }
+        await process.WaitForExitAsync();
     }
 
     /// <summary>As the monitor role in its own database, over the hosts that are named.</summary>

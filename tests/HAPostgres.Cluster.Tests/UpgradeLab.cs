@@ -1,6 +1,4 @@
-using System.Diagnostics;
 using System.Text.Json.Nodes;
-using System.Text.RegularExpressions;
 using Npgsql;
 using Xunit;
 
@@ -125,24 +123,8 @@ internal sealed class UpgradeLab(ManifestSwarm swarm) : IAsyncDisposable
         Leader = await swarm.LeaderHost(Hosts);
     }
 
-    /// <summary>Kills the program when it prints the progress line of a step.</summary>
-    /// <param name="meanwhile">Runs between that line and the kill.</param>
-    public async Task KillAtAsync(string step, string[] arguments, Func<Task>? meanwhile = null)
-    {
-        using Process process = swarm.Start(Manifest(), arguments);
-        List<string> lines = [];
-        try
-        {
-            while (lines is not [.., var last] || !Regex.IsMatch(last, $@"step \d+ of \d+.*{step}"))
-                lines.Add(await process.StandardOutput.ReadLineAsync() ?? throw new InvalidOperationException(string.Join('\n', lines)));
-            await (meanwhile?.Invoke() ?? Task.CompletedTask);
-        }
-        finally
-        {
-            process.Kill();
-        }
-        await process.WaitForExitAsync();
-    }
+    public Task KillAtAsync(string step, string[] arguments, Func<Task>? meanwhile = null) =>
+        swarm.KillAt(Manifest(), step, arguments, meanwhile);
 
     public async Task<string> SqlAsync(string host, string statement, string database = "app") =>
         (await ExecAsync(host, "psql", "-XAtq", "--dbname", database, "--command", statement)).Succeeded().Output.Trim();

@@ -136,7 +136,7 @@ public class UpgradeTests
         return time;
     }
 
-    private static string SingleMember(JsonNode manifest)
+    internal static string SingleMember(JsonNode manifest)
     {
         (manifest["name"], manifest["hosts"]) = ("copy", new JsonArray("node1"));
         manifest["patroni"]!["dataDirectory"] = "/var/lib/copy";

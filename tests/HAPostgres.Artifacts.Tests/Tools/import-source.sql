@@ -25,9 +25,9 @@ CREATE FUNCTION audit() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN INSERT INTO p
 CREATE TRIGGER audit AFTER UPDATE ON documents FOR EACH ROW EXECUTE FUNCTION audit();
 CREATE SEQUENCE tickets;
 CREATE VIEW indirect AS SELECT 0::bigint AS total;
-CREATE MATERIALIZED VIEW doubled AS SELECT total * 2 AS total FROM indirect;
+CREATE MATERIALIZED VIEW doubled AS SELECT total * 2 AS total FROM indirect, parts;
 CREATE MATERIALIZED VIEW totals AS SELECT count(*) AS total FROM audit;
-CREATE OR REPLACE VIEW indirect AS TABLE totals;
+CREATE OR REPLACE VIEW indirect AS SELECT total FROM totals, parts;
 CREATE UNIQUE INDEX ON totals (total);
 GRANT SELECT ON orders TO "Report readers";
 ALTER DEFAULT PRIVILEGES GRANT SELECT ON TABLES TO "Report readers";

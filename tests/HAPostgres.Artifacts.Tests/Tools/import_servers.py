@@ -74,15 +74,24 @@ class Server:
                 cursor.execute(statement)
             return [row[0] for row in cursor] if cursor.description else []
 
+    @contextlib.contextmanager
+    def opened(self):
+        [allowed] = self.sql("SELECT datallowconn FROM pg_database WHERE datname = 'shop'", database='postgres')
+        self.sql('ALTER DATABASE shop ALLOW_CONNECTIONS true', database='postgres')
+        yield
+        self.sql(f'ALTER DATABASE shop ALLOW_CONNECTIONS {allowed}', database='postgres')
+
     def dump(self, *options):
         """The sorted lines of pg_dump, which is independent of the importer's checksums."""
-        lines = run('pg_dump', '-h', '/tmp', '-p', str(self.port), *options, 'shop').splitlines()
+        with self.opened():
+            lines = run('pg_dump', '-h', '/tmp', '-p', str(self.port), *options, 'shop').splitlines()
         return sorted(line for line in lines if line and not line.startswith(('--', '\\restrict', '\\unrestrict')) and 'attver' not in line)
 
     def reset(self, *statements):
         self.control('restart', '-m', 'fast')
-        self.sql('SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots', 'DROP DATABASE IF EXISTS shop', database='postgres')
-        self.sql('DROP ROLE IF EXISTS shop, mover, report, "Report readers"', *statements, database='postgres')
+        self.sql('SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots', database='postgres')
+        self.sql('DROP DATABASE IF EXISTS shop', 'DROP ROLE IF EXISTS shop, mover, report, "Report readers"', database='postgres')
+        self.sql(*statements, database='postgres')
 
 
 SOURCE, CLUSTER = Server('127.0.0.3', 5433, os.environ.get('SOURCE_BIN', '')), Server('127.0.0.2', 5432)
@@ -188,15 +197,19 @@ class ImportCase(unittest.TestCase):
             if status['phase'] == 'copying':
                 status = until(lambda: (waited := self.send('wait'))['phase'] != 'copying' and waited)
             self.assertIsNone(status['failure'], request)
+            # A stream that connects to the closed source ends the other sessions there.
+            if status['phase'] == 'promoted' and status['streams']:
+                until(lambda: self.send('status')['lagBytes'] is not None)
         return status
 
     def assert_same_data(self):
         self.assertEqual(*(server.dump('--data-only', '--exclude-schema=hapostgres_import') for server in (SOURCE, CLUSTER)))
-        self.assertEqual(SOURCE.sql('TABLE doubled'), CLUSTER.sql('TABLE doubled'))
+        with SOURCE.opened():
+            self.assertEqual(SOURCE.sql('TABLE doubled'), CLUSTER.sql('TABLE doubled'))
 
     def assert_clean(self, server):
         self.assertEqual([], [line for line in server.dump('--schema-only') if 'hapostgres_import' in line or 'IDENTITY FULL' in line])
-        self.assertEqual([], server.sql('SELECT slot_name FROM pg_replication_slots'))
+        self.assertEqual([], server.sql('SELECT slot_name FROM pg_replication_slots', database='postgres'))
 
     def assert_closed(self, server):
-        self.assertRaisesRegex(psycopg2.OperationalError, 'permission denied|too many connections', server.sql, 'SELECT', user='shop')
+        self.assertRaisesRegex(psycopg2.Error, 'permission denied|too many|not currently accept', server.sql, 'SELECT', user='shop')

@@ -33,7 +33,7 @@ class Imports(ImportCase):
         self.assertEqual([], self.request('verify', 'finish')['notices'])
         self.assert_clean(SOURCE)
         self.assertEqual(SOURCE.dump('--schema-only'), CLUSTER.dump('--schema-only'))
-        self.assertRaisesRegex(psycopg2.Error, 'read-only', SOURCE.sql, 'CALL change()')
+        self.assertRaisesRegex(psycopg2.Error, 'not currently accepting', SOURCE.sql, 'SELECT')
         cursor = psycopg2.connect(host=CLUSTER.address, dbname='shop', user='report', password='changed').cursor()
         cursor.execute("SELECT current_setting('search_path'), count(*), length(lo_get(4242)) > 0 FROM orders")
         self.assertEqual(('"$user", "a, b", public', 1, True), cursor.fetchone())
@@ -89,6 +89,9 @@ class Imports(ImportCase):
         self.assertIn('encoding of shop is UTF8', obstacles(databases=[{**self.database, 'encoding': 'LATIN1'}]))
         SOURCE.sql("UPDATE pg_extension SET extname = 'absent' WHERE extname = 'ltree'", 'CREATE TABLE private ()')
         self.assertRegex(obstacles(user='mover'), 'lacks extensions of shop: absent.*cannot read all data of shop: public.private')
+        SOURCE.sql('CREATE PUBLICATION everything FOR ALL TABLES', "ALTER ROLE mover SET TimeZone = 'JST-9'")
+        found = str(self.examine(user='mover', superuser='shop'))
+        self.assertRegex(found, 'TimeZone = .?.JST-9.*run with superuser rights.*public.indirect.*subscribers: everything')
         CLUSTER.sql('CREATE TABLE precious AS SELECT 1', user='shop')
         self.assertIn('not empty in the cluster: public.precious', self.send('start')['error'])
         self.request('abandon')
@@ -115,12 +118,28 @@ class Variants(ImportCase):
             self.assert_same_data()
         change(SOURCE)
 
+    def test_privileges_follow_the_source_but_do_not_reach_the_files(self):
+        SOURCE.sql("""
+            ALTER ROLE shop SUPERUSER BYPASSRLS; SET ROLE shop;
+            CREATE EXTENSION pg_stat_statements VERSION '1.4';
+            GRANT EXECUTE ON FUNCTION pg_stat_statements_reset(), pg_read_file(text) TO report;
+            CREATE FUNCTION log_ddl() RETURNS event_trigger LANGUAGE plpgsql AS 'BEGIN INSERT INTO public.audit DEFAULT VALUES; END';
+            CREATE EVENT TRIGGER log_ddl ON ddl_command_end EXECUTE FUNCTION log_ddl()""")
+        self.assertRegex(' '.join(self.request('start')['notices']), r"pg_stat_statements_reset\(\) does not exist.*server's files")
+        SOURCE.sql('DROP ROLE mover', 'REVOKE "Report readers" FROM report', 'ALTER ROLE report IN DATABASE shop RESET ALL')
+        self.request('roles', 'promote')
+        self.assertEqual([False] * 6, CLUSTER.sql("""VALUES
+            (has_function_privilege('report', 'pg_read_file(text)', 'EXECUTE')), (has_table_privilege('report', 'orders', 'SELECT')),
+            ((SELECT rolcanlogin FROM pg_roles WHERE rolname = 'mover')), (EXISTS (SELECT FROM pg_db_role_setting WHERE setrole <> 0)),
+            ((SELECT rolsuper OR NOT rolbypassrls FROM pg_roles WHERE rolname = 'shop')),
+            (NOT EXISTS (SELECT FROM pg_event_trigger WHERE evtname = 'log_ddl'))"""))
+
     def test_a_renamed_database_without_an_encoding_is_imported_with_a_second_one(self):
         name, options = "Old 'db' a=b", "TEMPLATE template0 ENCODING SQL_ASCII LC_COLLATE 'C' LC_CTYPE 'C'"
         for server, database in (SOURCE, name), (CLUSTER, 'legacy'):
             server.sql(f'CREATE DATABASE "{database}" {options}')
         self.addCleanup(CLUSTER.sql, 'DROP DATABASE legacy (FORCE)')
-        self.settings['databases'].append({**self.database, 'name': 'legacy', 'source_name': name, 'encoding': 'SQL_ASCII', 'options': options})
+        self.settings['databases'].append(dict(self.database, name='legacy', source_name=name, encoding='SQL_ASCII', options=options))
         SOURCE.sql(
             r"""CREATE TABLE "b*g" AS SELECT g AS id, repeat(E'\xff', 1000) AS body FROM generate_series(1, 20000) g""",
             """CREATE TABLE bag AS SELECT *, '{1}'::int[] FROM "b*g"; CREATE TABLE bug AS SELECT 1""", database=name,
@@ -149,6 +168,16 @@ class Faults(ImportCase):
         self.request('promote')
         self.assertEqual(set(), writer.lost(CLUSTER))
 
+    def test_the_source_can_shut_down_while_the_cluster_blocks(self):
+        self.request('start')
+        with CLUSTER.connect() as blocker:
+            blocker.cursor().execute('BEGIN; LOCK documents')
+            change(SOURCE)
+            until(lambda: CLUSTER.sql('SELECT 1 FROM pg_locks WHERE NOT granted'))
+            SOURCE.control('restart')
+        self.request('promote')
+        self.assert_same_data()
+
     def test_a_slot_that_skips_changes_restarts_the_copy(self):
         self.request('start')
         self.kill()
@@ -172,6 +201,8 @@ class Faults(ImportCase):
         self.request('return')
         self.assert_same_data()
 
+
+class Kills(ImportCase):
     def survives(self, request, point):
         """Kills the service at a point of the request. Returns true if the request has fewer points."""
         crash = Path('/tmp/crash')

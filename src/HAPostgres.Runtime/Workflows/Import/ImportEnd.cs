@@ -34,7 +34,7 @@ internal sealed class ImportEnd(CommandContext context, ImportState observed, Im
     public override IEnumerable<Confirmation> Confirmations(ImportState state)
     {
         string warning = _finishes
-            ? "The import cannot be rolled back afterward. The source stays read-only."
+            ? "The import cannot be rolled back afterward. The source stays closed."
             : $"The cluster's copy of {state.Record.Source} will be deleted. Applications that use the poolers must connect to the source "
                 + "directly first, or they will find empty databases.";
         if (_finishes && state is { Progress: null, Record.Stage: ImportStage.Promoting or ImportStage.Returning })

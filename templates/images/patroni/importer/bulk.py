@@ -33,13 +33,42 @@ def recreate(cluster: Session, database: Database) -> None:
     cluster.run(f'REVOKE ALL ON DATABASE {name} FROM PUBLIC')
 
 
+class Archive:
+    """A dump of the schema, whose entries are restored in groups."""
+
+    def __init__(self, directory: Path) -> None:
+        self.path = directory / 'schema'
+        self.entries: list[bytes] = []
+
+    def read(self, without: list[tuple[int, int]]) -> None:
+        omitted = {(b'%d' % catalog, b'%d' % oid) for catalog, oid in without}
+        lines = subprocess.check_output(['pg_restore', '--list', self.path]).splitlines(keepends=True)
+        self.entries = [line for line in lines if tuple(line.split()[1:3]) not in omitted]
+
+    def take(self, pattern: bytes) -> list[bytes]:
+        matches = re.compile(rb'\d+; \d+ \d+ ' + pattern).match
+        taken, self.entries = list(filter(matches, self.entries)), [entry for entry in self.entries if not matches(entry)]
+        return taken
+
+    def restore(self, entries: list[bytes]) -> list[str]:
+        (listing := self.path.with_suffix('.list')).write_bytes(b''.join(entries))
+        return ['pg_restore', '--no-tablespaces', f'--use-list={listing}', str(self.path)]
+
+    def script(self, entries: list[bytes], *options: str) -> str:
+        """Returns an argument for psql."""
+        text = subprocess.check_output([*self.restore(entries), *options, '--file=-'])
+        (script := self.path.with_suffix('.sql')).write_bytes(COLUMN_VERSION.sub(b'', text))
+        return f'--file={script}'
+
+
 class Copy:
     """check() is called while programs run, and ends the copy by raising an exception."""
 
-    def __init__(self, source: Server, cluster: Server, database: Database, check: Callable[[], None]) -> None:
+    def __init__(self, source: Server, cluster: Server, database: Database, check: Callable[[Database], None]) -> None:
         self._source, self._cluster, self._database, self._check = source, cluster, database, check
 
-    def run(self, reader: Session, tables: list[Table], report: Callable[[str], None]) -> None:
+    def run(self, reader: Session, tables: list[Table], report: Callable[[str], None]) -> list[str]:
+        """Returns warnings."""
         snapshot = reader.value('SELECT pg_export_snapshot()')
         dump: list[str | bytes] = ['pg_dump', f'--snapshot={snapshot}', f'--exclude-schema={NAME}', '--no-subscriptions', '--no-sync']
         psql: list[str | bytes] = ['psql', '-Xq', '--set=ON_ERROR_STOP=1', '--set=VERBOSITY=terse']
@@ -48,7 +77,8 @@ class Copy:
         def rows(table: Table | None) -> None:
             if table is None:
                 others = [f'--exclude-table-data={table.name}'.encode(reader.codec) for table in large]
-                return self._pipe((self._source, [*dump, '--data-only', *others]), (self._cluster, psql))
+                self._pipe((self._source, [*dump, '--data-only', *others]), (self._cluster, psql))
+                return
             form = 'binary' if table.binary else 'text'
             begin = ['-c', 'BEGIN ISOLATION LEVEL REPEATABLE READ', '-c', f'SET TRANSACTION SNAPSHOT {reader.literal(snapshot)}']
             read = f'COPY {table.with_columns} TO STDOUT (FORMAT {form})'.encode(reader.codec)
@@ -56,26 +86,35 @@ class Copy:
             self._pipe((self._source, [*psql, *begin, '-c', read]), (self._cluster, [*psql, '-c', write]))
 
         with tempfile.TemporaryDirectory() as directory:
-            archive, entries, script = (Path(directory, name) for name in ('schema', 'entries', 'script'))
-            restore: list[str | bytes] = ['pg_restore', '--no-tablespaces', str(archive)]
+            archive = Archive(Path(directory))
             report('creating the schema')
-            self._pipe((self._source, [*dump, '-Fc', '--section=pre-data', '--section=post-data', '--no-blobs', f'--file={archive}']))
-            lines = subprocess.check_output([*restore, '--list']).splitlines(keepends=True)
-            own = {tuple(b'%d' % oid for oid in row) for row in reader.run(OWN_OBJECTS)}
-            entries.write_bytes(b''.join(line for line in lines if tuple(line.split()[1:3]) not in own))
-            restore.append(f'--use-list={entries}')
-            script.write_bytes(COLUMN_VERSION.sub(b'', subprocess.check_output([*restore, '--section=pre-data', '--file=-'])))
-            self._pipe((self._cluster, [*psql, f'--file={script}']))
+            schema = ['-Fc', '--section=pre-data', '--section=post-data', '--no-blobs', f'--file={archive.path}']
+            self._pipe((self._source, [*dump, *schema]))
+            archive.read(without=reader.run(OWN_OBJECTS))
+            # These would expose the members' secrets.
+            files = archive.take(rb'ACL pg_catalog FUNCTION (pg_read_\w*file|pg_ls_dir|pg_stat_file|lo_import|lo_export)\(')
+            # The default version of an extension can lack functions of the source's version.
+            privileges = archive.take(rb'ACL \S+ FUNCTION ')
+            # Only a superuser can own these.
+            unowned = archive.take(rb'((COMMENT|SECURITY LABEL) - )?EVENT TRIGGER ')
+            self._pipe((self._cluster, [*psql, archive.script(archive.entries, '--section=pre-data')]))
+            missing = self._pipe((self._cluster, ['psql', '-Xq', '--set=VERBOSITY=verbose', archive.script(privileges)]))
+            if unexpected := [error for error in missing if ' 42883: ' not in error]:
+                raise Failure(unexpected[0])
             report('copying the rows')
             in_parallel(rows, [None, *large], JOBS)
             report('building indexes and constraints')
-            self._pipe((self._cluster, [*restore, '--section=post-data', '--exit-on-error', f'--jobs={JOBS}']))
+            self._pipe((self._cluster, [*archive.restore(archive.entries), '--section=post-data', '--exit-on-error', f'--jobs={JOBS}']))
+            self._pipe((self._cluster, [*psql, archive.script(unowned, '--no-owner')]))
+        reasons = [error.split(' 42883: ')[1] for error in missing] + ["it gives access to the server's files"] * bool(files)
+        return [f'A privilege on a function in {self._database.name} was not copied: {reason}.' for reason in reasons]
 
     def analyze(self) -> None:
         self._pipe((self._cluster, ['vacuumdb', '--analyze-only', f'--jobs={JOBS}']))
 
-    def _pipe(self, *commands: Command) -> None:
-        self._check()
+    def _pipe(self, *commands: Command) -> list[str]:
+        """Returns the errors after which the programs continued."""
+        self._check(self._database)
         with tempfile.TemporaryFile() as errors, contextlib.ExitStack() as cleanup:
             processes: list[subprocess.Popen[bytes]] = []
             for server, arguments in commands:
@@ -91,10 +130,13 @@ class Copy:
                     previous.close()
             for process in processes:
                 while process.poll() is None:
-                    self._check()
+                    self._check(self._database)
                     with contextlib.suppress(subprocess.TimeoutExpired):
                         process.wait(0.5)
-            if any(process.returncode for process in processes):
-                errors.seek(0)
-                lines = [line for line in errors.read().decode(errors='replace').splitlines() if re.search('error|ERROR|FATAL', line)]
-                raise Failure(' '.join(lines[:3]) or f'a program exited with code {[process.returncode for process in processes]}')
+            errors.seek(0)
+            lines = [line for line in errors.read().decode(errors='replace').splitlines() if re.search('(error|ERROR|FATAL):', line)]
+        if any(process.returncode for process in processes):
+            text = ' '.join(lines[:3]) or f'the programs exited with the codes {[process.returncode for process in processes]}'
+            hint = '. If a function uses an unqualified name, run ALTER FUNCTION ... SET search_path at the source'
+            raise Failure(text + hint * bool(re.search('(function|operator|relation|type).* does not exist', text)))
+        return lines

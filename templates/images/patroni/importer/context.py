@@ -1,7 +1,10 @@
 """What the operations of the import service share."""
+import contextlib
 import threading
+from collections.abc import Iterator
 
 import catalog
+import fence
 from poolers import Poolers
 from settings import Database, Failure, Settings, listed, log
 from sql import Server, Session
@@ -19,6 +22,8 @@ class Context:
         self.cancel = threading.Event()
         # The connections of the streams when the checksums were equal. A new connection might follow a failover that lost changes.
         self.verified: dict[Stream, int] | None = None
+        self._gate_lock = threading.Lock()
+        source.gate = self._gate
 
     @property
     def state(self) -> State:
@@ -50,3 +55,17 @@ class Context:
         before = (self.state.source_schemas if server.is_source else self.state.cluster_schemas)[database.name]
         if changed := [kind for kind, value in catalog.fingerprint(session).items() if value != before[kind]]:
             raise Failure(f'the schema of {database.name} has changed in {server} ({listed(changed)})')
+
+    @contextlib.contextmanager
+    def _gate(self, database: Database) -> Iterator[None]:
+        """A superuser can override every other fence, so the source rejects all connections after the cutover."""
+        if not self.state.is_promoted:
+            yield
+            return
+        with self._gate_lock, self.source.connect() as session:
+            fence.retire_source(session, database, connectable=True)
+            try:
+                yield
+            finally:
+                fence.allow_connections(session, database, False)
+                fence.disconnect_clients(session, [database.source_name])

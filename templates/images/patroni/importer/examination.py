@@ -23,6 +23,12 @@ REMEDIES = {
     '': "Check importFrom.host and importFrom.port, and that the cluster's hosts can reach the source.",
 }
 
+# Parameters that change the results of queries, with their values in a new cluster.
+PARAMETERS = {
+    'TimeZone': 'UTC', 'DateStyle': 'ISO, MDY', 'IntervalStyle': 'postgres', 'search_path': '"$user", public', 'lc_monetary': 'C.UTF-8',
+    'default_text_search_config': 'pg_catalog.english', 'default_transaction_isolation': 'read committed',
+}
+
 
 @dataclasses.dataclass
 class Findings:
@@ -66,6 +72,7 @@ def examine(settings: Settings, source: Server, cluster: Server | None) -> Findi
             changes += [f'{database.name}.{table}' for table in describe_tables(session, database, found)]
     if cluster:
         check_cluster(cluster, settings, copied, found)
+    compare_parameters(source, cluster, found)
     describe_method(settings, is_superuser, changes, found)
     return found
 
@@ -107,7 +114,7 @@ def check_server(session: Session, source: Server, databases: list[Database], fo
     except sql.Error as error:
         found.offline.append(f'The source rejects replication connections: {describe(error)}.')
     if (limit := session.value("SELECT current_setting('max_slot_wal_keep_size', true)")) not in (None, '-1'):
-        found.notes.append(f'If the source writes more than {limit} of WAL (max_slot_wal_keep_size) during the copy, the copy restarts.')
+        found.notes.append(f'If the source writes more than {limit} of WAL (max_slot_wal_keep_size) during the copy, the copy fails.')
     add(
         found.obstacles, 'The source has prepared transactions that are older than a minute',
         session.column("SELECT gid FROM pg_prepared_xacts WHERE prepared < now() - interval '1 min'"), 'Commit them or roll them back.',
@@ -126,7 +133,7 @@ def check_roles(source: Session, settings: Settings, found: Findings) -> list[ro
     add(found.notes, 'These roles are copied', (role.name for role in copied))
     add(found.notes, 'These roles lose the SUPERUSER and REPLICATION attributes', (role.name for role in copied if role.is_privileged))
     add(found.notes, 'These memberships are not copied', (
-        f'{member} in {group}' for member, group, _ in roles.memberships(source, [role.name for role in copied])
+        f'{member} in {group}' for member, group, *_ in roles.memberships(source, [role.name for role in copied])
         if group in settings.reserved_roles + roles.DANGEROUS
     ))
     add(
@@ -168,6 +175,20 @@ def check_contents(source: Session, settings: Settings, database: Database, foun
         SELECT tgrelid FROM pg_trigger WHERE tgenabled IN ('A', 'R')
         UNION SELECT ev_class FROM pg_rewrite WHERE ev_enabled IN ('A', 'R'))""")
     add(found.offline, f'Triggers or rules of {name} would run again for replicated rows', firing, 'Enable them without ALWAYS or REPLICA.')
+    add(
+        found.offline, f"Publications of {name} would send the import's own tables to their subscribers",
+        source.column('SELECT pubname FROM pg_publication WHERE puballtables'), 'Recreate them without FOR ALL TABLES.',
+    )
+    add(found.obstacles, f'Objects of {name} would run with superuser rights, which their owner lacks at the source', source.column(f"""
+        WITH owner AS (SELECT oid FROM pg_roles WHERE rolname = %s AND NOT rolsuper)
+        SELECT oid::regclass::text FROM ({RELATIONS}) c WHERE relkind IN ('v', 'm') AND relowner IN (TABLE owner)
+        UNION SELECT oid::regprocedure::text FROM pg_proc p
+        WHERE prosecdef AND proowner IN (TABLE owner) AND {catalog.not_of_extension('pg_proc', 'p.oid')}
+        """, settings.superuser), 'Give them another owner.')
+    add(
+        found.notes, f"The cluster's superuser will own event triggers of {name}", source.column('SELECT evtname FROM pg_event_trigger'),
+        'If one writes to a table, disable it until the import is finished.',
+    )
     found.reversible &= not foreign and not firing
     add(
         found.notes, f"The cluster's system roles will own tables of {name}, and applications cannot log in as those",
@@ -222,6 +243,18 @@ def check_cluster(cluster: Server, settings: Settings, copied: list[roles.Role],
             found.obstacles += occupied(cluster, database)
 
 
+def compare_parameters(source: Server, cluster: Server | None, found: Findings) -> None:
+    def read(server: Server) -> dict[str, str]:
+        with server.connect(options='') as session:
+            return {name: session.value(f'SHOW {name}').removeprefix('Etc/') for name in PARAMETERS}
+
+    here = read(cluster) if cluster else PARAMETERS
+    add(
+        found.notes, "The source's server parameters are not copied, and these affect query results",
+        (f"{name} = '{value}'" for name, value in read(source).items() if value != here[name]), 'Set them in postgres.parameters.',
+    )
+
+
 def occupied(cluster: Server, database: Database) -> list[str]:
     obstacles: list[str] = []
     with cluster.connect(database) as session:
@@ -241,7 +274,7 @@ def describe_method(settings: Settings, is_superuser: bool, without_identity: li
             + ('Event triggers block schema changes.' if is_superuser else 'A schema change requires a new copy.')
         )
         add(found.notes, 'At the source, these tables are locked briefly and get REPLICA IDENTITY FULL', without_identity)
-    found.notes.append("'promote' disconnects the source's clients, revokes CONNECT and makes the source's databases read-only.")
+    found.notes.append("'promote' disconnects the clients of these databases at the source, which then rejects all connections to them.")
     found.notes.append(
         'Until the cutover, the poolers route these databases to the source.' if found.routes
         else 'Applications can connect to the cluster only after the cutover, because no password verifier can be copied.'

@@ -29,15 +29,15 @@ def allow_connections(source: Session, database: Database, allow: bool) -> None:
     source.run(f'ALTER DATABASE {quote(database.source_name)} ALLOW_CONNECTIONS {allow}')
 
 
-def retire_source(source: Session, database: Database) -> None:
-    """Afterward, only superusers and the import's role can connect, and their transactions are read-only by default."""
+def retire_source(source: Session, database: Database, connectable: bool) -> None:
+    """While connections are allowed, only superusers and the import's role can connect, with read-only transactions by default."""
     name = quote(database.source_name)
     roles = ['PUBLIC', *(quote(role) for role, _, _ in read_access(source, database)['grants'] if role)]
     source.run(f"""
         REVOKE CONNECT ON DATABASE {name} FROM {', '.join(roles)} CASCADE;
         GRANT CONNECT ON DATABASE {name} TO CURRENT_USER;
         ALTER DATABASE {name} SET {READ_ONLY} = on;
-        ALTER DATABASE {name} ALLOW_CONNECTIONS true""")
+        ALTER DATABASE {name} ALLOW_CONNECTIONS {connectable}""")
 
 
 def open_source(source: Session, database: Database, access: Access) -> None:

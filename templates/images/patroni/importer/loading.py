@@ -37,11 +37,12 @@ def restart(context: Context, reason: str) -> None:
 
 def copy_roles(context: Context) -> None:
     with context.source.connect() as source, context.cluster.connect() as cluster:
-        roles.copy(source, cluster, context.settings)
+        copy = roles.Copy(source, cluster, context.settings)
+        copy.roles()
         for database in context.databases:
-            access = context.state.access.get(database.name) or fence.read_access(source, database)
-            if warnings := roles.copy_access(source, cluster, context.settings, database, access):
-                context.store.save(notices=context.notices(*warnings))
+            copy.access(database, context.state.access.get(database.name) or fence.read_access(source, database))
+        copy.revert_removed(context.state.reversals)
+        context.store.save(reversals=copy.reversals, notices=context.notices(*copy.warnings))
 
 
 def load(context: Context) -> None:
@@ -61,11 +62,13 @@ def load(context: Context) -> None:
 
 
 def copy_all(context: Context, source: Session) -> None:
-    def check() -> None:
+    def check(database: Database) -> None:
         if context.cancel.is_set():
             raise Failure('the copy was canceled')
-        source.run('SELECT 1')
         context.store.session.run('SELECT 1')
+        slot = source.column('SELECT restart_lsn FROM pg_replication_slots WHERE slot_name = %s', publisher.slot_of(database))
+        if context.state.online and not any(slot):
+            raise Failure("the source has discarded the replication slot. Raise its max_slot_wal_keep_size, or set Patroni's ignore_slots")
 
     started = time.monotonic()
     clean_source(context)
@@ -101,7 +104,8 @@ def copy_database(context: Context, database: Database, copy: bulk.Copy) -> dict
         published = reader.column('SELECT prrelid FROM pg_publication_rel, pg_publication p WHERE p.oid = prpubid AND pubname = %s', NAME)
         if context.state.online and {table.oid for table in tables if table.streamed} - set(published):
             raise Failure(f'a table was created in {database.name} while the copy started')
-        copy.run(reader, tables, report)
+        if warnings := copy.run(reader, tables, report):
+            context.store.save(notices=context.notices(*warnings))
         if context.state.online:
             publisher.restore_identities(reader, writer)
             publisher.install(writer)

@@ -9,24 +9,27 @@ from sql import quote
 NULL = b'NULL'
 # SQL literals by quoted column name. An unchanged TOAST value is not sent, so its column is absent.
 Row = dict[bytes, bytes]
+# The OIDs of bigint, smallint, integer, text, varchar, date, timestamp, timestamptz and uuid.
+INDEXABLE = (20, 21, 23, 25, 1043, 1082, 1114, 1184, 2950)
 
 
 class Relation:
-    def __init__(self, table: Table, columns: list[bytes], codec: str) -> None:
+    def __init__(self, table: Table, types: dict[bytes, int], codec: str) -> None:
         self.table = table
         self.name = table.name.encode(codec)
-        self.columns = columns
+        self.columns = list(types)
+        self.indexable = [name for name, oid in types.items() if oid in INDEXABLE]
         self.key = {name.encode(codec): [part.encode(codec) for part in parts] for name, parts in table.key.items()}
-        self.insert = b'INSERT INTO %b (%b) OVERRIDING SYSTEM VALUE ' % (self.name, b','.join(columns))
+        self.insert = b'INSERT INTO %b (%b) OVERRIDING SYSTEM VALUE ' % (self.name, b','.join(types))
 
     def matching(self, row: Row) -> bytes:
         if self.key:
             return b' AND '.join(b'%b %b %b::%b' % (name, equals, row[name], kind) for name, (equals, kind) in self.key.items())
         # Text is compared because some types have no equality, and others call different values equal. Only one duplicate matches.
-        tests = (
+        tests = [b'%b = %b' % (name, row[name]) for name in self.indexable if row.get(name, NULL) is not NULL] + [
             b'num_nulls(%b) = 1' % name if value is NULL else b'num_nulls(%b) = 0 AND concat(%b) COLLATE "C" = %b' % (name, name, value)
             for name, value in row.items()
-        )
+        ]
         return b'ctid = (SELECT ctid FROM ONLY %b WHERE %b LIMIT 1)' % (self.name, b' AND '.join(tests))
 
     def delete(self, old: Row) -> bytes:
@@ -104,14 +107,14 @@ class Translator:
     def _define(self, oid: bytes, body: bytes) -> None:
         schema, relation, rest = body.split(b'\0', 2)
         name = f'{quote(schema.decode(self._codec))}.{quote(relation.decode(self._codec))}'
-        columns, at = [], 3
+        types, at = {}, 3
         for _ in range(struct.unpack_from('!h', rest, 1)[0]):
             end = rest.index(b'\0', at + 1)
-            columns.append(quote(rest[at + 1:end].decode(self._codec)))
+            types[quote(rest[at + 1:end].decode(self._codec)).encode(self._codec)] = struct.unpack_from('!I', rest, end + 1)[0]
             at = end + 9
         if name == HEARTBEAT:
             self._heartbeat = oid
         elif name in self._tables:
-            self._relations[oid] = Relation(self._tables[name], [column.encode(self._codec) for column in columns], self._codec)
+            self._relations[oid] = Relation(self._tables[name], types, self._codec)
         else:
             raise Failure(f'the table {name} was renamed or dropped')

@@ -1,5 +1,6 @@
 """Creates and removes the objects that the import needs in a database: a schema, a publication, event triggers and a slot."""
 import hashlib
+import time
 from typing import NamedTuple
 
 import sql
@@ -66,6 +67,20 @@ def beat(session: Session) -> None:
     session.run(f'SET LOCAL synchronous_commit = local; UPDATE {HEARTBEAT} SET beat = beat + 1')
 
 
+def alter(session: Session, statements: str) -> None:
+    """Queries queue behind a request for an exclusive lock, so it waits only long enough to cancel an autovacuum, and then backs off."""
+    for remaining in 2, 1, 0:
+        try:
+            session.run(f"SET LOCAL lock_timeout = '1200ms'; {statements}")
+            return
+        except sql.Error as error:
+            if error.pgcode != '55P03':
+                raise
+            time.sleep(15)
+            if not remaining:
+                raise Failure(f'a long-running transaction blocks {statements.splitlines()[-1]}') from error
+
+
 def publish(session: Session, tables: list[Table]) -> None:
     if session.is_superuser:
         session.run(BLOCK_DDL)
@@ -73,7 +88,7 @@ def publish(session: Session, tables: list[Table]) -> None:
     for table in tables:
         if table.lacks_identity:
             name = session.literal(table.name)
-            session.run(f"""
+            alter(session, f"""
                 INSERT INTO {NAME}.undo SELECT {name}, CASE relreplident WHEN 'd' THEN 'DEFAULT' ELSE 'NOTHING' END
                 FROM pg_class WHERE oid = {name}::regclass;
                 ALTER TABLE ONLY {table.name} REPLICA IDENTITY FULL""")
@@ -85,8 +100,8 @@ def publish(session: Session, tables: list[Table]) -> None:
 
 def restore_identities(published: Session, session: Session) -> None:
     for name, identity in published.run(f'TABLE {NAME}.undo'):
-        for table in session.column('SELECT oid::regclass::text FROM pg_class WHERE oid = to_regclass(%s)', name):
-            session.run(f"ALTER TABLE ONLY {table} REPLICA IDENTITY {'DEFAULT' if identity == 'DEFAULT' else 'NOTHING'}")
+        for table in session.column("SELECT oid::regclass::text FROM pg_class WHERE oid = to_regclass(%s) AND relreplident = 'f'", name):
+            alter(session, f"ALTER TABLE ONLY {table} REPLICA IDENTITY {'DEFAULT' if identity == 'DEFAULT' else 'NOTHING'}")
 
 
 def unpublish(session: Session) -> None:

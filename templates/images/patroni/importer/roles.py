@@ -1,4 +1,4 @@
-"""Copies roles, and their settings and privileges for the imported databases. The attributes of a declared role stay as they are."""
+"""Copies roles, and their settings and privileges for the imported databases. The manifest's attributes of a role are kept."""
 import base64
 import csv
 import hashlib
@@ -24,7 +24,9 @@ class Role(NamedTuple):
     is_privileged: bool
     # None if it cannot be read or is not a SCRAM verifier.
     verifier: str | None
+    # The attributes that a manifest can set, and the others.
     attributes: str
+    behavior: str
 
 
 def can_read_passwords(source: Session) -> bool:
@@ -34,10 +36,10 @@ def can_read_passwords(source: Session) -> bool:
 def read(source: Session, settings: Settings) -> list[Role]:
     return [Role(*row) for row in source.run(f"""
         SELECT rolname, rolcanlogin, rolsuper OR rolreplication, CASE WHEN rolpassword ~ '^SCRAM-' THEN rolpassword END, concat_ws(' ',
-            CASE WHEN rolcanlogin THEN 'LOGIN' ELSE 'NOLOGIN' END, CASE WHEN rolinherit THEN 'INHERIT' ELSE 'NOINHERIT' END,
-            CASE WHEN rolcreatedb THEN 'CREATEDB' ELSE 'NOCREATEDB' END, CASE WHEN rolbypassrls THEN 'BYPASSRLS' ELSE 'NOBYPASSRLS' END,
+            CASE WHEN rolcanlogin THEN 'LOGIN' ELSE 'NOLOGIN' END, CASE WHEN rolcreatedb THEN 'CREATEDB' ELSE 'NOCREATEDB' END,
             CASE WHEN rolcreaterole AND NOT rolsuper THEN 'CREATEROLE' ELSE 'NOCREATEROLE' END,
-            'CONNECTION LIMIT', rolconnlimit, 'VALID UNTIL ' || quote_literal(rolvaliduntil))
+            'CONNECTION LIMIT', rolconnlimit, 'VALID UNTIL ' || quote_literal(rolvaliduntil)),
+            CASE WHEN rolinherit THEN 'INHERIT' ELSE 'NOINHERIT' END || CASE WHEN rolbypassrls THEN ' BYPASSRLS' ELSE ' NOBYPASSRLS' END
         FROM {'pg_authid' if can_read_passwords(source) else 'pg_roles'}
         WHERE rolname !~ '^pg_' AND rolname <> ALL (%s) ORDER BY rolname""", settings.reserved_roles)]
 
@@ -53,53 +55,70 @@ def matches_secret(role: Role) -> bool:
     return secret == role.verifier or hmac.digest(salted, b'Server Key', 'sha256') == base64.b64decode(server_key)
 
 
-def memberships(source: Session, names: list[str]) -> list[tuple[str, str, dict[str, bool]]]:
+def memberships(source: Session, names: list[str]) -> list[tuple[str, str, bool, bool | None, bool | None]]:
+    """Since version 16, each grantor has a row, with two more options."""
     return source.run("""
-        SELECT pg_get_userbyid(member), pg_get_userbyid(roleid), to_jsonb(m) FROM pg_auth_members m
-        WHERE pg_get_userbyid(member) = ANY (%s)""", names)
+        SELECT pg_get_userbyid(member), pg_get_userbyid(roleid), bool_or(admin_option),
+            bool_or((to_jsonb(m) ->> 'inherit_option')::bool), bool_or((to_jsonb(m) ->> 'set_option')::bool)
+        FROM pg_auth_members m WHERE pg_get_userbyid(member) = ANY (%s) GROUP BY 1, 2""", names)
 
 
-def copy(source: Session, cluster: Session, settings: Settings) -> None:
-    roles = read(source, settings)
-    names = [role.name for role in roles]
-    existing = cluster.column('SELECT rolname FROM pg_roles')
-    cluster.run(NO_LOGGING)
-    for role in roles:
-        clauses = '' if role.name in settings.declared_roles else role.attributes
-        password = f'PASSWORD {cluster.literal(role.verifier)}' if role.verifier else ''
-        cluster.run(f"{'ALTER' if role.name in existing else 'CREATE'} ROLE {quote(role.name)} {clauses} {password}")
-    for member, group, options in memberships(source, names):
-        if group not in settings.reserved_roles + DANGEROUS:
-            clause = 'WITH ADMIN OPTION' if options['admin_option'] else ''
-            if 'set_option' in options:
-                clause = f"WITH ADMIN {options['admin_option']}, INHERIT {options['inherit_option']}, SET {options['set_option']}"
-            cluster.run(f'GRANT {quote(group)} TO {quote(member)} {clause}')
+class Copy:
+    def __init__(self, source: Session, cluster: Session, settings: Settings) -> None:
+        self._source, self._cluster, self._settings = source, cluster, settings
+        self._roles = read(source, settings)
+        self._names = [role.name for role in self._roles]
+        self.warnings: list[str] = []
+        # For everything that was copied, the statement that reverts it. None of them contains a verifier or the value of a setting.
+        self.reversals: list[str] = []
 
+    def roles(self) -> None:
+        existing = self._cluster.column('SELECT rolname FROM pg_roles')
+        self._cluster.run(NO_LOGGING)
+        for role in self._roles:
+            name, clauses = f'ROLE {quote(role.name)}', role.behavior
+            if role.name not in self._settings.declared_roles:
+                clauses += f' {role.attributes}'
+                self.reversals.append(f'ALTER {name} NOLOGIN')
+            if role.verifier:
+                clauses += f' PASSWORD {self._cluster.literal(role.verifier)}'
+                self.reversals.append(f'ALTER {name} PASSWORD NULL')
+            self._cluster.run(f"{'ALTER' if role.name in existing else 'CREATE'} {name} {clauses}")
+        for member, group, admin, inherits, sets in memberships(self._source, self._names):
+            if group not in self._settings.reserved_roles + DANGEROUS:
+                options = 'WITH ADMIN OPTION' * admin if sets is None else f'WITH ADMIN {admin}, INHERIT {inherits}, SET {sets}'
+                self._cluster.run(f'GRANT {quote(group)} TO {quote(member)} {options}')
+                self.reversals.append(f'REVOKE {quote(group)} FROM {quote(member)}')
 
-def copy_access(source: Session, cluster: Session, settings: Settings, database: Database, access: fence.Access) -> list[str]:
-    """Returns a warning for each setting that the cluster rejects."""
-    roles = read(source, settings)
-    names = [role.name for role in roles]
-    target = f'DATABASE {quote(database.name)}'
-    for grantee, privilege, grantable in access['grants']:
-        # A deployment revokes the privileges of PUBLIC on a database.
-        for role in roles:
-            if role.name == grantee or (grantee is None and role.can_login):
-                cluster.run(fence.grant(privilege, target, role.name, grantable))
-    assignments = [(target, setting) for setting in access['settings']] + [
-        (f'ROLE {quote(role)}' + (f' IN {target}' if specific else ''), setting) for role, specific, setting in source.run("""
-            SELECT pg_get_userbyid(setrole), setdatabase <> 0, unnest(setconfig) FROM pg_db_role_setting
-            WHERE pg_get_userbyid(setrole) = ANY (%s) AND setdatabase IN (0, (SELECT oid FROM pg_database WHERE datname = %s))
-            """, names, database.source_name)
-    ]
-    warnings = []
-    for subject, setting in assignments:
-        name, value = setting.split('=', 1)
-        values = next(csv.reader([value], skipinitialspace=True)) if value and name in LIST_SETTINGS else [value]
+    def access(self, database: Database, access: fence.Access) -> None:
+        target = f'DATABASE {quote(database.name)}'
+        for grantee, privilege, grantable in access['grants']:
+            # A deployment revokes the privileges of PUBLIC on a database.
+            for role in self._roles:
+                if role.name != database.owner and (role.name == grantee or (grantee is None and role.can_login)):
+                    self._cluster.run(fence.grant(privilege, target, role.name, grantable))
+                    self.reversals.append(f'REVOKE {privilege} ON {target} FROM {quote(role.name)}')
+        assignments = [(target, setting) for setting in access['settings']] + [
+            (f'ROLE {quote(role)}' + (f' IN {target}' if specific else ''), setting) for role, specific, setting in self._source.run("""
+                SELECT pg_get_userbyid(setrole), setdatabase <> 0, unnest(setconfig) FROM pg_db_role_setting
+                WHERE pg_get_userbyid(setrole) = ANY (%s) AND setdatabase IN (0, (SELECT oid FROM pg_database WHERE datname = %s))
+                """, self._names, database.source_name)
+        ]
+        for subject, setting in assignments:
+            name, value = setting.split('=', 1)
+            values = next(csv.reader([value], skipinitialspace=True)) if value and name in LIST_SETTINGS else [value]
+            statement = f"ALTER {subject} SET {quote(name)} = {', '.join(map(self._cluster.literal, values))}"
+            self._attempt(statement, f'The setting {name} of {subject} was not copied')
+            self.reversals.append(f'ALTER {subject} RESET {quote(name)}')
+
+    def revert_removed(self, earlier: list[str]) -> None:
+        for statement in sorted(set(earlier) - set(self.reversals)):
+            self._attempt(statement, f'{statement} failed')
+
+    def _attempt(self, statement: str, warning: str) -> None:
         try:
-            cluster.run(f"ALTER {subject} SET {quote(name)} = {', '.join(map(cluster.literal, values))}")
+            self._cluster.run(statement)
         except sql.Error as error:
             if sql.is_transient(error):
                 raise
-            warnings.append(f'The setting {name} of {subject} was not copied: {describe(error)}.')
-    return warnings
+            self.warnings.append(f'{warning}: {describe(error)}.')

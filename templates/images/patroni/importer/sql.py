@@ -1,6 +1,9 @@
 """Sessions on the source and on the cluster. Both print and parse values in the same way."""
+import contextlib
 import json
 import os
+import socket
+from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
@@ -16,7 +19,7 @@ OPTIONS = {
         'search_path=pg_catalog,pg_temp', 'role=none', 'row_security=off', 'local_preload_libraries=', 'jit=off',
         'default_transaction_read_only=off', r'default_transaction_isolation=read\ committed', 'client_min_messages=error',
         'statement_timeout=0', 'lock_timeout=5s', 'idle_in_transaction_session_timeout=0', 'standard_conforming_strings=on',
-        'DateStyle=ISO,MDY', 'IntervalStyle=postgres', 'TimeZone=UTC', 'extra_float_digits=3', 'bytea_output=hex', 'lc_monetary=C',
+        'DateStyle=ISO,MDY', 'IntervalStyle=postgres', 'TimeZone=GMT', 'extra_float_digits=3', 'bytea_output=hex', 'lc_monetary=C',
         'xmloption=content', 'array_nulls=on', 'quote_all_identifiers=off',
         'tcp_keepalives_idle=5', 'tcp_keepalives_interval=3', 'tcp_keepalives_count=5', 'tcp_user_timeout=0',
         # If a keepalive arrives in the middle of a transaction, psycopg2 can confirm earlier transactions that are not applied yet.
@@ -70,6 +73,10 @@ class Session:
         self.run('BEGIN ISOLATION LEVEL REPEATABLE READ')
         self.run(f'SET TRANSACTION SNAPSHOT {self.literal(exported)}' if exported else 'SELECT 1')
 
+    def duplicate_socket(self) -> socket.socket:
+        """Another thread can shut this socket down to interrupt a statement, even if the server does not respond."""
+        return socket.socket(fileno=os.dup(self.connection.fileno()))
+
     @property
     def is_superuser(self) -> bool:
         return self.value('SHOW is_superuser') == 'on'
@@ -82,6 +89,8 @@ class Server:
         self.is_source = is_source
         self.parameters = {'application_name': NAME, 'dbname': maintenance, 'sslmode': 'verify-full', **TIMEOUTS, **parameters}
         self._version = 0
+        # Opens a fenced database while the import connects to it.
+        self.gate: Callable[[Database], contextlib.AbstractContextManager[Any]] = contextlib.nullcontext
 
     def __str__(self) -> str:
         return 'the source' if self.is_source else 'the cluster'
@@ -98,7 +107,9 @@ class Server:
 
     def connect(self, database: Database | None = None, **overrides: Any) -> Session:
         """Without a database, connects to one that is not imported."""
-        return Session(**{**self._parameters(database), **overrides})
+        with self.gate(database) if database else contextlib.nullcontext():
+            session = Session(**{**self._parameters(database), **overrides})
+        return session
 
     def replicate(self, database: Database) -> Session:
         return self.connect(database, connection_factory=psycopg2.extras.LogicalReplicationConnection)
@@ -111,6 +122,8 @@ class Server:
 
     def _parameters(self, database: Database | None) -> dict[str, str]:
         options = ' '.join(f'-c {option}' for since, group in OPTIONS.items() if self.version >= since for option in group)
+        # Triggers of the imported schema must not react to the import.
+        options += '' if self.is_source else ' -c session_replication_role=replica'
         if database is None:
             return {**self.parameters, 'options': options, 'client_encoding': 'UTF8'}
         # Text is never converted. LATIN1 accepts every byte of a database without an encoding.

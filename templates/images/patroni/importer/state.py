@@ -38,6 +38,8 @@ class State:
     restarts: int = 0
     error: str | None = None
     notices: list[str] = dataclasses.field(default_factory=list)
+    # See roles.Copy.
+    reversals: list[str] = dataclasses.field(default_factory=list)
     # By database. The access is saved before the source is fenced, and cleared after it has been reopened.
     access: dict[str, Access] = dataclasses.field(default_factory=dict)
     source_schemas: dict[str, dict[str, str]] = dataclasses.field(default_factory=dict)

@@ -3,11 +3,14 @@
 A subscription would need a network path between the servers and a stored password. It also cannot stop at a given commit, which the
 comparison of checksums requires. The position is committed together with the changes, so each change is applied exactly once.
 """
+import contextlib
 import math
 import select
+import socket
 import struct
 import threading
 import time
+from collections.abc import Iterator
 from typing import Any
 
 import catalog
@@ -41,6 +44,7 @@ class Stream(threading.Thread):
         self._position = Position(0, 0)
         self._commit_time: float | None = None
         self._stopping = threading.Event()
+        self._disconnecting = threading.Event()
         self.start()
 
     def reach(self, origin: Session, lsn: int, seconds: float) -> None:
@@ -49,7 +53,7 @@ class Stream(threading.Thread):
         publisher.beat(origin)
         wait_until(lambda: self._waiting_at >= lsn or self.broken, seconds)
         if self._waiting_at < lsn:
-            reason = self.broken or self.problem or f'it is {self.lag_bytes} bytes behind'
+            reason = self.broken or self.problem or 'changes are still being applied'
             raise Failure(f'{self.destination} did not catch up with database {self.database.name} within {seconds} s: {reason}')
 
     def release(self) -> None:
@@ -57,15 +61,18 @@ class Stream(threading.Thread):
 
     def stop(self) -> None:
         self._stopping.set()
+        self._disconnecting.set()
         self.join()
 
     def run(self) -> None:
         while not self._stopping.is_set():
             try:
                 with self.origin.connect(self.database) as origin, self.destination.connect(self.database) as destination:
-                    with self.origin.replicate(self.database) as replication:
+                    with self.origin.replicate(self.database) as replication, self._watched(origin, destination, replication):
                         self._follow(origin, destination, replication.connection.cursor())
             except Exception as error:
+                if self._stopping.is_set():
+                    return
                 self._waiting_at, self.lag_bytes, self.lag_seconds = 0, None, None
                 self.connections += 1
                 if not sql.is_transient(error):
@@ -90,7 +97,7 @@ class Stream(threading.Thread):
         options = {'proto_version': '1', 'publication_names': NAME}
         changes.start_replication(publisher.slot_of(self.database), start_lsn=received.lsn, options=options, status_interval=1)
         self.problem = None
-        inside, committed, measured = False, 0.0, 0.0
+        inside, committed = False, 0.0
 
         def send(ending: bytes = b'') -> list[Any]:
             is_open = destination.connection.get_transaction_status()
@@ -106,13 +113,9 @@ class Stream(threading.Thread):
                 changes.send_feedback(flush_lsn=received.lsn)
 
         while not self._stopping.is_set():
-            now = time.monotonic()
-            if not inside and now - committed > COMMIT_SECONDS:
+            if not inside and time.monotonic() - committed > COMMIT_SECONDS:
                 commit()
                 committed = time.monotonic()
-            if now - measured > 1:
-                self._measure(origin)
-                measured = time.monotonic()
             if (message := changes.read_message()) is None:
                 select.select([changes], [], [], COMMIT_SECONDS)
             elif (payload := message.payload)[:1] == b'B':
@@ -120,7 +123,9 @@ class Stream(threading.Thread):
                 if (final := struct.unpack_from('!Q', payload, 1)[0]) >= self.limit:
                     commit()
                     self._waiting_at = final
-                    wait_until(lambda: final < self.limit or self._stopping.is_set(), math.inf)
+                    wait_until(lambda: final < self.limit or self._disconnecting.is_set(), math.inf)
+                    if self._disconnecting.is_set():
+                        raise sql.Error(f'the connection to {self.origin} was lost')
                     self._waiting_at = 0
             elif payload[:1] == b'C':
                 end, moment = struct.unpack_from('!Qq', payload, 10)
@@ -130,10 +135,33 @@ class Stream(threading.Thread):
                 if len(translator.statements) > BATCH_BYTES:
                     send()
 
+    @contextlib.contextmanager
+    def _watched(self, origin: Session, destination: Session, replication: Session) -> Iterator[None]:
+        """A server that shuts down waits for its streams. This disconnects them even while the destination blocks."""
+        sockets = [destination.duplicate_socket(), replication.duplicate_socket()]
+
+        def watch() -> None:
+            with contextlib.suppress(sql.Error):
+                while not self._stopping.is_set() and not self._disconnecting.wait(1):
+                    self._measure(origin)
+            self._disconnecting.set()
+            for connection in sockets:
+                with connection, contextlib.suppress(OSError):
+                    connection.shutdown(socket.SHUT_RDWR)
+
+        self._disconnecting.clear()
+        watcher = threading.Thread(target=watch, daemon=True)
+        watcher.start()
+        try:
+            yield
+        finally:
+            self._disconnecting.set()
+            watcher.join()
+
     def _measure(self, origin: Session) -> None:
         """The heartbeat also advances the slot while only other databases are written."""
         lsn, now = origin.run("SELECT pg_current_wal_lsn() - '0/0', extract(epoch FROM clock_timestamp())::float8")[0]
-        self.lag_bytes = max(0, int(lsn) - self._position.lsn)
         if self._commit_time:
+            self.lag_bytes = max(0, int(lsn) - self._position.lsn)
             self.lag_seconds = round(now - self._commit_time, 1) if self.lag_bytes else 0
         publisher.beat(origin)

@@ -33,6 +33,7 @@ class Transfer:
         omitted = [table for table in tables if not (table.streamed and (self._stream or context.state.frozen))]
         self._remainder = Remainder(self._origin, self._destination, omitted, source)
         self._remainder.copy()
+        self.approach()
         self._remainder.refresh_views()
         if streams_back:
             if not context.state.is_promoted:
@@ -71,7 +72,7 @@ def close_source(context: Context, source: Session) -> None:
 def restore_source(context: Context, source: Session) -> None:
     for database in context.databases if context.state.access else []:
         if context.state.is_promoted or context.state.frozen:
-            fence.retire_source(source, database)
+            fence.retire_source(source, database, connectable=context.state.frozen)
         else:
             fence.open_source(source, database, context.state.access[database.name])
 
@@ -137,14 +138,15 @@ def settle(context: Context) -> None:
     if state.is_promoted:
         context.store.session.run(fence.limit_cluster(context.databases, is_open=True))
         context.route()
+        if not state.streams:
+            publisher.drop_slots(context.cluster, context.databases)
     with context.source.connect() as source:
         restore_source(context, source)
     context.route()
     if state.phase == Phase.FAILED:
         loading.clean_source(context)
     elif state.online:
-        for server in context.direction[1:] if state.streams else context.direction:
-            publisher.drop_slots(server, context.databases)
+        publisher.drop_slots(context.direction[1], context.databases)
         for database in context.databases if state.phase == Phase.READY else []:
             with context.cluster.connect(database) as session:
                 publisher.unpublish(session)
