@@ -5,10 +5,11 @@ using static HAPostgres.Runtime.Tests.UpgradeRun;
 
 namespace HAPostgres.Runtime.Tests;
 
+[Trait("Category", "Slow")]
 public class ImportFailureTests
 {
     /// <summary>Each command is killed after each of its steps in turn, and then completed.</summary>
-    [Theory, InlineData(true), InlineData(false)]
+    [LongTheory, InlineData(true), InlineData(false)]
     public void A_command_that_is_killed_after_any_step_is_resumed(bool online) =>
         VirtualTime.Run(async clock =>
         {
