@@ -117,7 +117,7 @@ public sealed class ApplicationTests : IClassFixture<Servers>, IDisposable
         protected override void OnModelCreating(ModelBuilder modelBuilder) => modelBuilder.Entity("note").Property<int>("Id");
     }
 
-    [DbContext(typeof(Notes)), Migration("20260106000000_First")]
+    [DbContext(typeof(Notes)), Migration("20260101000000_First")]
     private sealed class First : Migration
     {
         protected override void Up(MigrationBuilder migrationBuilder) => migrationBuilder.Sql("CREATE TABLE migrated (id int)");

@@ -24,15 +24,9 @@ public class InterruptedImportTests
             $"{lab.Manifest}",
             "copy shop",
             ["deploy", "--yes"],
-            async () =>
-            {
-                await LabCluster.Until(
-                    async () => await lab.SourceAsync("postgres", "TABLE pg_replication_slots") != "",
-                    "no copy started"
-                );
-                await FailOverAsync(lab);
-            }
+            () => LabCluster.Until(async () => await lab.SourceAsync("postgres", "TABLE pg_replication_slots") != "", "no copy started")
         );
+        await FailOverAsync(lab);
         Assert.Contains("The copy was restarted (1)", await lab.SucceedAsync("deploy", "--yes"), StringComparison.Ordinal);
 
         await UseRedmineAsync(lab, 6432, "1,2");

@@ -13,7 +13,8 @@ login = { 'Authorization' => ActionController::HttpAuthentication::Basic.encode_
 issue = { project_id: 'shop', subject: "Größe #{Issue.count + 1}" }
 raise client.response.body unless client.post('/issues.json', params: { issue: issue }, headers: login, as: :json) == 201
 
+subjects = Issue.order(:id).pluck(:subject).map { |subject| subject.delete_prefix('Gr') }
 ['/issues', '/activity', '/search?q=Gr'].each do |page|
-  raise "#{page}: #{client.status}" unless client.get(page) == 200 && Issue.ids.all? { |id| client.response.body.include?("öße #{id}") }
+  raise "#{page}: #{client.status}" unless client.get(page) == 200 && subjects.all? { |subject| client.response.body.include?(subject) }
 end
-puts "issues: #{Issue.ids.sort.join(',')}"
+puts "issues: #{subjects.map { |subject| subject.split.last }.join(',')}"

@@ -63,7 +63,7 @@ internal sealed class ImportEnd(CommandContext context, ImportState observed, Im
             throw DeployException.Failed(
                 $"The cluster may have the only copy of the data, because the import service reports an error: {problem}.",
                 "Fix the cause, then run 'deploy'. If the source is lost, save the copy with pg_dump as the superuser. "
-                    + "To delete the copy anyway, add --unchecked."
+                    + "To abandon the import anyway, add --unchecked."
             );
     }
 

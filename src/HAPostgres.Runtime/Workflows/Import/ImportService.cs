@@ -127,7 +127,11 @@ internal sealed class ImportService(CommandContext context)
         );
         foreach (Secret secret in await context.Swarm.Api.Secrets.ListAsync(cancel))
         {
-            if (secret.Spec!.Name!.StartsWith($"{Name}.", StringComparison.Ordinal) && mounted.All(m => m.SecretID != secret.ID))
+            if (
+                secret.Spec!.Labels?.Contains(new(StackLabels.Cluster, Topology.Name)) == true
+                && secret.Spec.Name!.StartsWith($"{Name}.", StringComparison.Ordinal)
+                && mounted.All(m => m.SecretID != secret.ID)
+            )
                 await context.Swarm.Api.Secrets.DeleteAsync(secret.ID!, cancel);
         }
     }

@@ -219,11 +219,11 @@ class Service:
         if context.state.phase not in (Phase.NEW, Phase.ABANDONED):
             loading.fail(context, 'the import is being abandoned')
             self._drop_cluster_slots()
+            # This fails if the source is gone, in which case the copy may be all that remains.
+            self._resume()
             for database in context.databases:
                 bulk.recreate(context.store.session, database)
         context.store.save(fence.limit_cluster(context.databases, is_open=True), phase=Phase.ABANDONED)
-        self._resume()
-        loading.clean_source(context)
 
     def _drop_cluster_slots(self) -> None:
         context = self._context
