@@ -172,6 +172,17 @@ class Faults(ImportCase):
         self.request('promote')
         self.assertEqual(set(), writer.lost(CLUSTER))
 
+    def test_a_lagging_replica_is_not_asked_for_a_new_database(self):
+        replica = import_servers.Server(SOURCE.address, 'replica')
+        CLUSTER.sql('DROP DATABASE shop', database='postgres')
+        import_servers.run('pg_basebackup', '-h', '/tmp', '--checkpoint=fast', '--no-sync', '-D', replica.data)
+        (replica.data / 'standby.signal').touch()
+        replica.control('start', '-o', f'-h {replica.address} -k ""')
+        self.addCleanup(replica.control, 'stop')
+        CLUSTER.sql('CREATE DATABASE shop', database='postgres')
+        self.settings['members'].insert(0, replica.address)
+        self.assertEqual('promoted', self.request('start', 'promote')['phase'])
+
     def test_the_source_can_shut_down_while_the_cluster_blocks(self):
         self.request('start')
         with CLUSTER.connect() as blocker:

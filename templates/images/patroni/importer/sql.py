@@ -89,6 +89,8 @@ class Server:
         self.is_source = is_source
         self.parameters = {'application_name': NAME, 'dbname': maintenance, 'sslmode': 'verify-full', **TIMEOUTS, **parameters}
         self._version = 0
+        # Of several hosts, libpq may try a replica first, and gives up if the replica does not have a new database yet.
+        self._primary = parameters['host']
         # Opens a fenced database while the import connects to it.
         self.gate: Callable[[Database], contextlib.AbstractContextManager[Any]] = contextlib.nullcontext
 
@@ -109,6 +111,8 @@ class Server:
         """Without a database, connects to one that is not imported."""
         with self.gate(database) if database else contextlib.nullcontext():
             session = Session(**{**self._parameters(database), **overrides})
+        if not database and not overrides:
+            self._primary = session.connection.info.host
         return session
 
     def replicate(self, database: Database) -> Session:
@@ -128,7 +132,7 @@ class Server:
             return {**self.parameters, 'options': options, 'client_encoding': 'UTF8'}
         # Text is never converted. LATIN1 accepts every byte of a database without an encoding.
         encoding = 'LATIN1' if database.encoding == 'SQL_ASCII' else database.encoding
-        return {**self.parameters, 'options': options, 'client_encoding': encoding, 'dbname': self.name_of(database)}
+        return {**self.parameters, 'options': options, 'client_encoding': encoding, 'dbname': self.name_of(database), 'host': self._primary}
 
 
 def source_of(settings: Settings) -> Server:
