@@ -2,6 +2,7 @@
 import contextlib
 import io
 import os
+import socket
 import socketserver
 import tempfile
 import threading
@@ -10,6 +11,7 @@ import unittest
 from unittest import mock
 
 import follow_leader
+import import_route
 import pooler_console
 from follow_leader import Leader, judge
 
@@ -119,6 +121,33 @@ class Failure(unittest.TestCase):
             while said.getvalue().count('\n') < 2 and time.monotonic() < end:
                 time.sleep(0.1)
         self.assertRegex(said.getvalue(), r'\Afollow-leader: .*PgBouncer closed.*\nfollow-leader: .* a at 10\.0\.0\.1\n\Z')
+
+
+class Import(unittest.TestCase):
+    def ask(self, word, *pools):
+        """Returns the route, and the reply that the service gets before it gives up."""
+        route = import_route.ImportRoute('import')
+        route.changed = mock.Mock(set=lambda: setattr(route, 'applied', route.wanted))
+        tables = {
+            'SHOW DATABASES': [{'name': 'shop', 'host': 'import'}, {'name': 'other', 'host': 'leader'}],
+            'SHOW POOLS': [{'database': database, 'pool_mode': mode, 'sv_active': '1', 'sv_login': '0'} for database, mode in pools],
+        }
+        with socket.create_server(('127.0.0.1', 0)) as listener, mock.patch('import_route.Session') as session:
+            session().__enter__().run = tables.get
+            with socket.create_connection(listener.getsockname()) as pooler, listener.accept()[0] as service:
+                service.sendall(word)
+                service.shutdown(socket.SHUT_WR)
+                route._obey(pooler)
+                pooler.close()
+                return route.wanted, service.recv(64)
+
+    def test_the_route_follows_the_service(self):
+        self.assertEqual((('127.0.0.1', False), b'source'), self.ask(b'source'))
+        self.assertEqual(((None, False), b'cluster'), self.ask(b'cluster'))
+
+    def test_a_pause_waits_only_for_transactions_in_imported_databases(self):
+        self.assertEqual(((None, True), b'pause'), self.ask(b'pause', ('shop', 'session'), ('other', 'transaction')))
+        self.assertEqual(((None, True), b''), self.ask(b'pause', ('shop', 'transaction')))
 
 
 if __name__ == '__main__':

@@ -94,7 +94,7 @@ class Imports(ImportCase):
         SOURCE.sql("UPDATE pg_extension SET extname = 'absent' WHERE extname = 'ltree'", 'CREATE TABLE private ()')
         self.assertRegex(obstacles(user='mover'), 'lacks extensions of shop: absent.*cannot read all data of shop: public.private')
         SOURCE.sql('CREATE PUBLICATION everything FOR ALL TABLES', "ALTER ROLE mover SET TimeZone = 'JST-9'")
-        found = str(self.examine(user='mover', superuser='shop'))
+        found = str(self.examine(user='mover', superuser='shop', members=[]))
         self.assertRegex(found, 'TimeZone = .?.JST-9.*run with superuser rights.*public.indirect.*subscribers: everything')
         CLUSTER.sql('CREATE TABLE precious AS SELECT 1', user='shop')
         self.assertIn('not empty in the cluster: public.precious', self.send('start')['error'])
