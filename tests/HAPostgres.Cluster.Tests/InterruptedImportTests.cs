@@ -13,6 +13,8 @@ public class InterruptedImportTests
         ClusterTests.SkipUnlessLongWanted("needs its own swarm, Redmine and the image of PostgreSQL 18");
         await using ImportLab lab = new(await ManifestSwarm.Boot(3));
         await lab.SetUpAsync("shop", "redmine");
+        // The limits of port 5000 derive from this, and the second import needs ten connections.
+        lab.Manifest["postgres"]!["parameters"]!["max_connections"] = 150;
         await lab.FillAsync("shop", rows: 30_000);
         await UseRedmineAsync(lab, SourcePort, "1");
         await lab.SucceedAsync("up", "--yes");

@@ -96,6 +96,8 @@ class Imports(ImportCase):
         SOURCE.sql('CREATE PUBLICATION everything FOR ALL TABLES', "ALTER ROLE mover SET TimeZone = 'JST-9'")
         found = str(self.examine(user='mover', superuser='shop', members=[]))
         self.assertRegex(found, 'TimeZone = .?.JST-9.*run with superuser rights.*public.indirect.*subscribers: everything')
+        SOURCE.sql('ALTER ROLE mover CONNECTION LIMIT 6')
+        self.assertIn('needs 7 connections', obstacles(user='mover'))
         CLUSTER.sql('CREATE TABLE precious AS SELECT 1', user='shop')
         self.assertIn('not empty in the cluster: public.precious', self.send('start')['error'])
         self.request('abandon')

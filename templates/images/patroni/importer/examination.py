@@ -1,4 +1,5 @@
 """Finds out what an import would do, and what prevents it. Changes nothing."""
+import contextlib
 import dataclasses
 import re
 from collections.abc import Iterable
@@ -73,6 +74,7 @@ def examine(settings: Settings, source: Server, cluster: Server | None) -> Findi
     if cluster:
         check_cluster(cluster, settings, copied, found)
     compare_parameters(source, cluster, found)
+    check_connections(source, len(settings.databases), found)
     describe_method(settings, is_superuser, changes, found)
     return found
 
@@ -125,6 +127,20 @@ def check_server(session: Session, source: Server, databases: list[Database], fo
     except sql.Error as error:
         if error.pgcode != '42501':
             raise
+
+
+def check_connections(source: Server, databases: int, found: Findings) -> None:
+    """A proxy's limit cannot be read, so the connections of a cutover are opened once."""
+    needed = 3 * databases + 4
+    with contextlib.ExitStack() as sessions:
+        try:
+            for _ in range(needed):
+                sessions.enter_context(source.connect())
+        except sql.Error as error:
+            found.obstacles.append(
+                f'The import needs {needed} connections to the source: {describe(error)}. Raise the limit of the role, the server or its '
+                'proxy. For HAPostgres, raise haproxy.maxConnectionsPerSource and haproxy.maxDirectConnections.'
+            )
 
 
 def check_roles(source: Session, settings: Settings, found: Findings) -> list[roles.Role]:
