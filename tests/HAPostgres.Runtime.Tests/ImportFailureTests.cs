@@ -18,7 +18,7 @@ public class ImportFailureTests
             cluster.Import.Online = online;
             // Deploys the poolers, so that all later steps belong to the import.
             await cluster.RunAsync("deploy");
-            foreach (int step in new[] { 1, 2 })
+            foreach (int step in Enumerable.Range(1, 2))
             {
                 await ResumeAsync(Rollback, step, "abandoned");
                 await cluster.AssertEndedAsync("abandoned");
