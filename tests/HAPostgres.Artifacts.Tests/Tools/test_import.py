@@ -124,6 +124,14 @@ class Variants(ImportCase):
             self.assert_same_data()
         change(SOURCE)
 
+    def test_an_offline_cutover_keeps_a_late_write_and_refreshes_views_in_the_database_time_zone(self):
+        SOURCE.sql('CREATE PUBLICATION everything FOR ALL TABLES', "ALTER DATABASE shop SET TimeZone = 'JST-9'")
+        SOURCE.sql("CREATE MATERIALIZED VIEW days AS SELECT date_part('day', timestamptz '2020-01-01 20:00+00')")
+        self.request('start', 'freeze', 'verify')
+        SOURCE.sql('BEGIN READ WRITE', 'INSERT INTO orders (token) VALUES (7)', 'COMMIT')
+        self.request('promote')
+        self.assertEqual([7, 2], CLUSTER.sql('SELECT max(token) FROM orders UNION ALL TABLE days'))
+
     def test_privileges_follow_the_source_but_do_not_reach_the_files(self):
         SOURCE.sql("""
             ALTER ROLE shop SUPERUSER BYPASSRLS; SET ROLE shop;

@@ -39,7 +39,7 @@ internal sealed class ImportCutover(CommandContext context, ImportState observed
         ];
     }
 
-    /// <summary>Reopens the source of an offline import. The service reverts a failed online cutover by itself.</summary>
+    /// <summary>Reopens the source of an offline import. The service reverts a failed online cutover automatically.</summary>
     public override async Task<bool> UndoAsync(ImportState state)
     {
         if (!state.Progress!.Online)

@@ -9,6 +9,7 @@ from settings import in_parallel
 from sql import Session, quote
 
 CHUNK = 8 << 20
+VIEW_SETTINGS = ['TimeZone', 'IntervalStyle', 'lc_monetary', 'extra_float_digits', 'bytea_output', 'row_security']
 
 LARGE_OBJECTS = f"""
     SELECT m.oid, pg_get_userbyid(lomowner), obj_description(m.oid, 'pg_largeobject'), (
@@ -65,9 +66,11 @@ class Remainder:
         self._origin.run('COMMIT')
         self._copied = current
 
-    def refresh_views(self) -> None:
+    def refresh_views(self, ordinary: Session) -> None:
+        """Uses the settings of an ordinary session, because those of the import would change the results."""
+        settings = ''.join(f"SET LOCAL {name} = {ordinary.literal(ordinary.value(f'SHOW {name}'))};" for name in VIEW_SETTINGS)
         for view in self._origin.column(MATERIALIZED_VIEWS):
-            self._destination.run(f'SET LOCAL row_security = on; REFRESH MATERIALIZED VIEW {view}')
+            self._destination.run(f'{settings} REFRESH MATERIALIZED VIEW {view}')
 
     def _read(self, session: Session) -> tuple[set[Any], list[Any], dict[int, Any]]:
         sequences = set()

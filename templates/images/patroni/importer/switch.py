@@ -30,11 +30,13 @@ class Transfer:
         source = self._destination if context.state.is_promoted else self._origin
         context.check_schema(context.source, database, source)
         tables = catalog.tables(source)
-        omitted = [table for table in tables if not (table.streamed and (self._stream or context.state.frozen))]
+        # Without a stream, every table is compared after the fence, because a superuser can write during the final copy.
+        omitted = [table for table in tables if not (table.streamed and self._stream)]
         self._remainder = Remainder(self._origin, self._destination, omitted, source)
         self._remainder.copy()
         self.approach()
-        self._remainder.refresh_views()
+        with context.direction[1].connect(database, options='') as ordinary:
+            self._remainder.refresh_views(ordinary)
         if streams_back:
             if not context.state.is_promoted:
                 names = {table.name for table in tables if table.streamed}
