@@ -1,7 +1,7 @@
+using HAPostgres.InMemory;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Commands;
 using HAPostgres.Runtime.Tests;
-using HAPostgres.Testing;
 using Microsoft.Playwright;
 using Xunit;
 

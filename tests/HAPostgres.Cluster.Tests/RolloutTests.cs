@@ -1,5 +1,5 @@
+using HAPostgres.InMemory;
 using HAPostgres.Runtime.Swarm;
-using HAPostgres.Testing;
 using Npgsql;
 using Xunit;
 

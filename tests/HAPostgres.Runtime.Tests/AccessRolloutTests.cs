@@ -1,5 +1,5 @@
 using System.Text.Json.Nodes;
-using HAPostgres.Testing;
+using HAPostgres.InMemory;
 using Xunit;
 
 namespace HAPostgres.Runtime.Tests;

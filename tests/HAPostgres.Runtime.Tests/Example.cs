@@ -1,8 +1,8 @@
+using HAPostgres.InMemory;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Output;
 using HAPostgres.Runtime.Secrets;
 using HAPostgres.Runtime.Swarm;
-using HAPostgres.Testing;
 
 namespace HAPostgres.Runtime.Tests;
 

@@ -1,7 +1,7 @@
+using HAPostgres.InMemory;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Commands;
 using HAPostgres.Runtime.Workflows.Images;
-using HAPostgres.Testing;
 using Xunit;
 using static HAPostgres.Runtime.Tests.ImageSupplyTests;
 

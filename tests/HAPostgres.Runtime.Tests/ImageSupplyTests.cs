@@ -1,7 +1,7 @@
 using System.Text.RegularExpressions;
+using HAPostgres.InMemory;
 using HAPostgres.Runtime.Commands;
 using HAPostgres.Runtime.Swarm;
-using HAPostgres.Testing;
 using Xunit;
 
 namespace HAPostgres.Runtime.Tests;

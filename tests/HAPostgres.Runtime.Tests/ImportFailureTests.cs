@@ -1,4 +1,4 @@
-using HAPostgres.Testing;
+using HAPostgres.InMemory;
 using Xunit;
 using static HAPostgres.Runtime.Tests.ImportRun;
 using static HAPostgres.Runtime.Tests.UpgradeRun;

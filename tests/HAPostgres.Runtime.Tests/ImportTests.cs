@@ -1,9 +1,9 @@
 using System.Text;
 using System.Text.Json;
+using HAPostgres.InMemory;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Commands;
 using HAPostgres.Runtime.Output;
-using HAPostgres.Testing;
 using Xunit;
 using static HAPostgres.Runtime.Tests.ImportRun;
 using static HAPostgres.Runtime.Tests.UpgradeRun;

@@ -1,8 +1,8 @@
 using System.Diagnostics;
+using HAPostgres.InMemory;
 using HAPostgres.Resolving;
 using HAPostgres.Runtime.Swarm;
 using HAPostgres.Runtime.Workflows.Images;
-using HAPostgres.Testing;
 
 namespace HAPostgres.Runtime.Tests;
 

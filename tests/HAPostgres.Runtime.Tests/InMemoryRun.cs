@@ -1,3 +1,4 @@
+using HAPostgres.InMemory;
 using HAPostgres.Runtime.Cli;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Commands;
@@ -8,7 +9,6 @@ using HAPostgres.Runtime.Workflows.Lifecycle;
 using HAPostgres.Runtime.Workflows.Removal;
 using HAPostgres.Runtime.Workflows.Rotation;
 using HAPostgres.Runtime.Workflows.Setup;
-using HAPostgres.Testing;
 using Xunit;
 
 namespace HAPostgres.Runtime.Tests;

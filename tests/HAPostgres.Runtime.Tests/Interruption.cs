@@ -1,4 +1,4 @@
-using HAPostgres.Testing;
+using HAPostgres.InMemory;
 
 namespace HAPostgres.Runtime.Tests;
 

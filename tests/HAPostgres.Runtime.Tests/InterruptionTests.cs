@@ -1,8 +1,8 @@
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using Docker.DotNet.Models;
+using HAPostgres.InMemory;
 using HAPostgres.Runtime.Rollout;
-using HAPostgres.Testing;
 using Xunit;
 
 namespace HAPostgres.Runtime.Tests;

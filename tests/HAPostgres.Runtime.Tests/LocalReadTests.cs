@@ -1,10 +1,10 @@
 using System.Net;
 using Docker.DotNet;
+using HAPostgres.InMemory;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Etcd;
 using HAPostgres.Runtime.Patroni;
 using HAPostgres.Runtime.Postgres;
-using HAPostgres.Testing;
 using Xunit;
 
 namespace HAPostgres.Runtime.Tests;

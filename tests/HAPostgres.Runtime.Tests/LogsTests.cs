@@ -1,6 +1,6 @@
+using HAPostgres.InMemory;
 using HAPostgres.Runtime.Commands;
 using HAPostgres.Runtime.Status.Logs;
-using HAPostgres.Testing;
 using Xunit;
 
 namespace HAPostgres.Runtime.Tests;

@@ -1,6 +1,6 @@
+using HAPostgres.InMemory;
 using HAPostgres.Runtime.Membership;
 using HAPostgres.Runtime.Rollout;
-using HAPostgres.Testing;
 using Xunit;
 
 namespace HAPostgres.Runtime.Tests;

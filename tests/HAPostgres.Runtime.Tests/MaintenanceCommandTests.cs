@@ -1,5 +1,5 @@
+using HAPostgres.InMemory;
 using HAPostgres.Runtime.Commands;
-using HAPostgres.Testing;
 using Xunit;
 
 namespace HAPostgres.Runtime.Tests;

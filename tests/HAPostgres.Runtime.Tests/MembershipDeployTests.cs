@@ -1,7 +1,7 @@
 using Docker.DotNet.Models;
+using HAPostgres.InMemory;
 using HAPostgres.Runtime.Membership;
 using HAPostgres.Runtime.Rollout;
-using HAPostgres.Testing;
 using Xunit;
 
 namespace HAPostgres.Runtime.Tests;

@@ -1,4 +1,5 @@
 using Docker.DotNet.Models;
+using HAPostgres.InMemory;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Commands;
 using HAPostgres.Runtime.Etcd;
@@ -7,7 +8,6 @@ using HAPostgres.Runtime.Output;
 using HAPostgres.Runtime.Proxies;
 using HAPostgres.Runtime.Status;
 using HAPostgres.Runtime.Swarm;
-using HAPostgres.Testing;
 using Xunit;
 using SwarmTaskStatus = Docker.DotNet.Models.TaskStatus;
 

@@ -1,6 +1,6 @@
+using HAPostgres.InMemory;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Commands;
-using HAPostgres.Testing;
 
 namespace HAPostgres.Runtime.Tests;
 

@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
+using HAPostgres.InMemory;
 using HAPostgres.Runtime.Status.Page;
-using HAPostgres.Testing;
 using Xunit;
 
 namespace HAPostgres.Runtime.Tests;

@@ -1,5 +1,5 @@
+using HAPostgres.InMemory;
 using HAPostgres.Runtime.Proxies;
-using HAPostgres.Testing;
 using Xunit;
 
 namespace HAPostgres.Runtime.Tests;

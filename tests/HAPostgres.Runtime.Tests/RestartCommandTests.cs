@@ -1,6 +1,6 @@
 using System.Text.Json.Nodes;
+using HAPostgres.InMemory;
 using HAPostgres.Runtime.Commands;
-using HAPostgres.Testing;
 using Xunit;
 
 namespace HAPostgres.Runtime.Tests;

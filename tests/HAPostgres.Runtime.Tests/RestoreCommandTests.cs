@@ -1,3 +1,4 @@
+using HAPostgres.InMemory;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Commands;
 using HAPostgres.Runtime.Hosts;
@@ -5,7 +6,6 @@ using HAPostgres.Runtime.Output;
 using HAPostgres.Runtime.Workflows;
 using HAPostgres.Runtime.Workflows.Members;
 using HAPostgres.Runtime.Workflows.Restore;
-using HAPostgres.Testing;
 using Xunit;
 
 namespace HAPostgres.Runtime.Tests;

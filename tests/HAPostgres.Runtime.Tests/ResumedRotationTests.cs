@@ -1,7 +1,7 @@
+using HAPostgres.InMemory;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Commands;
 using HAPostgres.Runtime.Postgres;
-using HAPostgres.Testing;
 using Xunit;
 
 namespace HAPostgres.Runtime.Tests;

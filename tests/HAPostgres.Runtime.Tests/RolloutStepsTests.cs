@@ -1,7 +1,7 @@
 using System.Globalization;
+using HAPostgres.InMemory;
 using HAPostgres.Runtime.Commands;
 using HAPostgres.Runtime.Rollout;
-using HAPostgres.Testing;
 using Xunit;
 
 namespace HAPostgres.Runtime.Tests;

@@ -1,4 +1,4 @@
-using HAPostgres.Testing;
+using HAPostgres.InMemory;
 using Xunit;
 
 namespace HAPostgres.Runtime.Tests;

@@ -1,7 +1,7 @@
+using HAPostgres.InMemory;
 using HAPostgres.Runtime.Cli;
 using HAPostgres.Runtime.Output;
 using HAPostgres.Runtime.Rollout;
-using HAPostgres.Testing;
 using Xunit;
 
 namespace HAPostgres.Runtime.Tests;

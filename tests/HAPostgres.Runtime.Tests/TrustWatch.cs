@@ -1,8 +1,8 @@
 using System.Security.Cryptography.X509Certificates;
 using Docker.DotNet.Models;
+using HAPostgres.InMemory;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Swarm;
-using HAPostgres.Testing;
 using Xunit;
 
 namespace HAPostgres.Runtime.Tests;

@@ -1,11 +1,11 @@
 using System.Text.Json;
+using HAPostgres.InMemory;
 using HAPostgres.Runtime.Cli;
 using HAPostgres.Runtime.Client;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Commands;
 using HAPostgres.Runtime.Output;
 using HAPostgres.Runtime.Workflows.Restore;
-using HAPostgres.Testing;
 using Xunit;
 
 namespace HAPostgres.Runtime.Tests;

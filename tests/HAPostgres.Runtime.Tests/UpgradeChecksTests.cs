@@ -1,5 +1,5 @@
+using HAPostgres.InMemory;
 using HAPostgres.Runtime.Planning;
-using HAPostgres.Testing;
 using Xunit;
 using static HAPostgres.Runtime.Tests.UpgradeRun;
 

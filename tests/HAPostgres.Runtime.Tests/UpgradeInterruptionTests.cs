@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
+using HAPostgres.InMemory;
 using HAPostgres.Runtime.Commands;
-using HAPostgres.Testing;
 using Xunit;
 using static HAPostgres.Runtime.Tests.UpgradeRun;
 

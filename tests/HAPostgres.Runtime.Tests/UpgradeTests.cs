@@ -1,8 +1,8 @@
+using HAPostgres.InMemory;
 using HAPostgres.Runtime.Backups;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Workflows;
 using HAPostgres.Runtime.Workflows.Restore;
-using HAPostgres.Testing;
 using Xunit;
 using static HAPostgres.Runtime.Tests.UpgradeRun;
 

@@ -1,10 +1,10 @@
+using HAPostgres.InMemory;
 using HAPostgres.Runtime.Cli;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Commands;
 using HAPostgres.Runtime.Output;
 using HAPostgres.Runtime.Planning;
 using HAPostgres.Runtime.Workflows;
-using HAPostgres.Testing;
 using Spectre.Console;
 using Spectre.Console.Rendering;
 using Xunit;

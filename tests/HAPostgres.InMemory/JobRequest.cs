@@ -1,4 +1,4 @@
-namespace HAPostgres.Testing;
+namespace HAPostgres.InMemory;
 
 /// <summary>A one-shot service that somebody created.</summary>
 /// <param name="NodeId">Where it has to run; null for anywhere.</param>

@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 
-namespace HAPostgres.Testing;
+namespace HAPostgres.InMemory;
 
 /// <summary>
 /// What runs on other threads than that of <see cref="VirtualTime"/>: connections to ports of the loopback interface, which nobody serves.

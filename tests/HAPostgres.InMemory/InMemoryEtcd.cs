@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 
-namespace HAPostgres.Testing;
+namespace HAPostgres.InMemory;
 
 /// <summary>etcd's list of members, and who of them runs.</summary>
 /// <param name="runs">Whether a container of a member's service runs.</param>

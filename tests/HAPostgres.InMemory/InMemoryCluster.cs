@@ -9,7 +9,7 @@ using HAPostgres.Runtime.Output;
 using HAPostgres.Runtime.Secrets;
 using HAPostgres.Runtime.Swarm;
 
-namespace HAPostgres.Testing;
+namespace HAPostgres.InMemory;
 
 /// <summary>
 /// A cluster on an <see cref="InMemorySwarm"/>: what its hosts, its etcd, its Patroni and its poolers answer to the one-shot services that

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 
-namespace HAPostgres.Testing;
+namespace HAPostgres.InMemory;
 
 /// <summary>
 /// A clock that jumps to the next timer when nothing else is left to do, and the one thread on which all code runs that goes by it:

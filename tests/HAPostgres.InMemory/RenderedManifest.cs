@@ -5,7 +5,7 @@ using HAPostgres.Artifacts.Writing;
 using HAPostgres.Runtime.Planning;
 using HAPostgres.Runtime.Swarm;
 
-namespace HAPostgres.Testing;
+namespace HAPostgres.InMemory;
 
 /// <summary>The artifacts of a manifest, rendered once for all tests of a run.</summary>
 internal sealed record RenderedManifest(ClusterTopology Topology, ArtifactsDirectory Artifacts, JsonObject Dynamic)

@@ -4,7 +4,7 @@ using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Postgres;
 using HAPostgres.Runtime.Swarm;
 
-namespace HAPostgres.Testing;
+namespace HAPostgres.InMemory;
 
 /// <summary>Passwords of roles in PostgreSQL, and who gets in with what a container has.</summary>
 internal sealed class InMemoryRoles(InMemorySwarm swarm, Func<ClusterTopology> topology, Func<JsonObject> dynamic)

@@ -2,7 +2,7 @@ using System.Net;
 using System.Text;
 using System.Text.Json.Nodes;
 
-namespace HAPostgres.Testing;
+namespace HAPostgres.InMemory;
 
 /// <summary>The REST API of the members of an <see cref="InMemoryPatroni"/>, with Patroni's own statuses and words.</summary>
 internal sealed class InMemoryPatroniApi(InMemoryPatroni patroni)

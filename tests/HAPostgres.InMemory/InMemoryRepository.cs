@@ -1,4 +1,4 @@
-namespace HAPostgres.Testing;
+namespace HAPostgres.InMemory;
 
 /// <summary>A backup repository: what it holds, and what one-shot services did with it.</summary>
 internal sealed class InMemoryRepository(InMemorySwarm swarm)

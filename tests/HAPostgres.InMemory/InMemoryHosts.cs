@@ -3,7 +3,7 @@ using System.Text.Json.Nodes;
 using Docker.DotNet.Models;
 using HAPostgres.Runtime.Swarm;
 
-namespace HAPostgres.Testing;
+namespace HAPostgres.InMemory;
 
 /// <summary>What the hosts of an <see cref="InMemorySwarm"/> answer: directories, images, disks, and what containers use.</summary>
 /// <param name="dataVersion">The major version of a member's data; null if its directory is empty.</param>

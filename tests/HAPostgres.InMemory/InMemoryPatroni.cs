@@ -1,7 +1,7 @@
 using System.Text;
 using System.Text.Json.Nodes;
 
-namespace HAPostgres.Testing;
+namespace HAPostgres.InMemory;
 
 /// <summary>
 /// Patroni and PostgreSQL as far as the commands see them: who leads, who streams, which settings a member runs with and which wait for its

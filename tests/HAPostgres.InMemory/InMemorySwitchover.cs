@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Net;
 
-namespace HAPostgres.Testing;
+namespace HAPostgres.InMemory;
 
 /// <summary>What the script of a switchover does and writes, on a cluster in memory.</summary>
 /// <param name="proxies">Addresses of the proxies that run.</param>

@@ -2,7 +2,7 @@ using System.Net;
 using System.Text.Json;
 using Docker.DotNet;
 
-namespace HAPostgres.Testing;
+namespace HAPostgres.InMemory;
 
 /// <summary>What the engine answers where it refuses a call.</summary>
 internal static class EngineRefusals

@@ -1,8 +1,8 @@
 using System.Text;
 using Docker.DotNet.Models;
-using static HAPostgres.Testing.EngineRefusals;
+using static HAPostgres.InMemory.EngineRefusals;
 
-namespace HAPostgres.Testing;
+namespace HAPostgres.InMemory;
 
 /// <summary>Configs, secrets and networks of an <see cref="InMemorySwarm"/>.</summary>
 internal sealed class InMemoryObjects(InMemorySwarm swarm)

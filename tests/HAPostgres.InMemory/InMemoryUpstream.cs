@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace HAPostgres.Testing;
+namespace HAPostgres.InMemory;
 
 /// <summary>The leader of another cluster, which follows this one or is followed by it, and how far the WAL of both reaches.</summary>
 internal sealed class InMemoryUpstream

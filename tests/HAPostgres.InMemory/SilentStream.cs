@@ -1,4 +1,4 @@
-namespace HAPostgres.Testing;
+namespace HAPostgres.InMemory;
 
 /// <summary>A connection on which nothing comes.</summary>
 internal sealed class SilentStream : Stream

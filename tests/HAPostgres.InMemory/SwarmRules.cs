@@ -6,7 +6,7 @@ using HAPostgres.Runtime;
 using HAPostgres.Runtime.Swarm;
 using SwarmPlacement = Docker.DotNet.Models.Placement;
 
-namespace HAPostgres.Testing;
+namespace HAPostgres.InMemory;
 
 /// <summary>
 /// The engine's rules that the product goes by, tried on a swarm: what it answers, line by line. The real one and the one in memory give

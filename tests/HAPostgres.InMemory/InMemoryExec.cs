@@ -1,7 +1,7 @@
 using Docker.DotNet;
 using Docker.DotNet.Models;
 
-namespace HAPostgres.Testing;
+namespace HAPostgres.InMemory;
 
 /// <summary>Simulates <c>docker exec</c> of local-read.sh.</summary>
 /// <param name="run">Returns the script's result, or null if it hangs.</param>

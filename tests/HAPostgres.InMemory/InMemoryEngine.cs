@@ -3,7 +3,7 @@ using System.Reflection;
 using Docker.DotNet;
 using Docker.DotNet.Models;
 
-namespace HAPostgres.Testing;
+namespace HAPostgres.InMemory;
 
 /// <summary>
 /// The engine's API of a manager of an <see cref="InMemorySwarm"/>: the calls that the product makes; any other fails the test.

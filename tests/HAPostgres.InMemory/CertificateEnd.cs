@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 
-namespace HAPostgres.Testing;
+namespace HAPostgres.InMemory;
 
 internal static class CertificateEnd
 {

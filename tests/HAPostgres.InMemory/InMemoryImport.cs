@@ -2,7 +2,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using HAPostgres.Objects;
 
-namespace HAPostgres.Testing;
+namespace HAPostgres.InMemory;
 
 /// <summary>Models the requests and phases of templates/images/patroni/importer/service.py. The state outlasts the service.</summary>
 internal sealed class InMemoryImport(InMemorySwarm swarm, Func<ClusterTopology> topology)

@@ -1,4 +1,4 @@
-namespace HAPostgres.Testing;
+namespace HAPostgres.InMemory;
 
 /// <summary>The engine's filters by label; any other fails the test.</summary>
 internal static class LabelFilters

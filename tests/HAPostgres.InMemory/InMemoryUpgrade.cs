@@ -3,7 +3,7 @@ using System.Text.Json.Nodes;
 using HAPostgres.Objects;
 using HAPostgres.Runtime.Cluster;
 
-namespace HAPostgres.Testing;
+namespace HAPostgres.InMemory;
 
 /// <summary>
 /// Models templates/images/patroni/upgrade: its jobs, the phase in etcd, and the hook in a member's entrypoint. It omits Patroni's check

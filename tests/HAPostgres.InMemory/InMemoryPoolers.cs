@@ -1,4 +1,4 @@
-namespace HAPostgres.Testing;
+namespace HAPostgres.InMemory;
 
 /// <summary>The poolers of a cluster in memory, by their addresses in the application network.</summary>
 /// <param name="addresses">Those of the containers that run.</param>

@@ -3,10 +3,10 @@ using System.Text.Json;
 using Docker.DotNet;
 using Docker.DotNet.Models;
 using HAPostgres.Runtime.Swarm;
-using static HAPostgres.Testing.EngineRefusals;
+using static HAPostgres.InMemory.EngineRefusals;
 using ObjectVersion = Docker.DotNet.Models.Version;
 
-namespace HAPostgres.Testing;
+namespace HAPostgres.InMemory;
 
 /// <summary>
 /// A swarm with the engine's rules for names, versions, objects in use and placement. What a container would do is told by

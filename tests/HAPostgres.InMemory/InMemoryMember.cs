@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 
-namespace HAPostgres.Testing;
+namespace HAPostgres.InMemory;
 
 /// <summary>A member of an <see cref="InMemoryPatroni"/> whose container runs, and the settings that its PostgreSQL runs with.</summary>
 /// <param name="task">The task that runs its container.</param>

@@ -6,7 +6,7 @@ using Docker.DotNet.Models;
 using HAPostgres.Runtime.Swarm;
 using SwarmTaskStatus = Docker.DotNet.Models.TaskStatus;
 
-namespace HAPostgres.Testing;
+namespace HAPostgres.InMemory;
 
 /// <summary>Tasks of the services of an <see cref="InMemorySwarm"/>: where they are placed, and what becomes of them.</summary>
 internal sealed class InMemoryTasks(InMemorySwarm swarm)
