@@ -49,7 +49,7 @@ internal sealed class Endpoints(ClusterDatabase database, HAPostgresOptions opti
                 NpgsqlConnectionStringBuilder text = FromManifest(
                     ServiceNames.PgBouncer,
                     pool.Unpublished ? null : pool.Hosts,
-                    pool.Port,
+                    options.PoolPort ?? pool.Port,
                     ContainerPorts.Pool
                 );
                 text.MaxPoolSize = Cluster.ClientPoolSizeOf(database.Role.Name);
@@ -59,9 +59,9 @@ internal sealed class Endpoints(ClusterDatabase database, HAPostgresOptions opti
             }
         );
 
-    public HostsDataSource Leader(Log log) => Proxy(log, Cluster.HAProxy.PrimaryPort, ContainerPorts.Primary);
+    public HostsDataSource Leader(Log log) => Proxy(log, options.LeaderPort ?? Cluster.HAProxy.PrimaryPort, ContainerPorts.Primary);
 
-    public HostsDataSource Replicas(Log log) => Proxy(log, Cluster.HAProxy.ReplicasPort, ContainerPorts.Replicas);
+    public HostsDataSource Replicas(Log log) => Proxy(log, options.ReplicasPort ?? Cluster.HAProxy.ReplicasPort, ContainerPorts.Replicas);
 
     private HostsDataSource Proxy(Log log, int published, int inside) =>
         Source(
@@ -107,7 +107,7 @@ internal sealed class Endpoints(ClusterDatabase database, HAPostgresOptions opti
         {
             Host = inSwarm ? name : _hosts ?? string.Join(',', hosts!),
             Port = inSwarm ? inside : published,
-            Database = database.Name,
+            Database = IsTenant ? database.Name : options.DatabaseName ?? database.Name,
             Username = database.Role.Name,
             SslMode = SslMode.VerifyFull,
             RootCertificate = _secrets.RootCertificate,

@@ -11,6 +11,18 @@ public sealed class HAPostgresOptions
     /// <summary>Hosts that replace the manifest's, such as "a,b,c", for another cluster that was deployed from the same manifest.</summary>
     public string? Hosts { get; set; }
 
+    /// <summary>The pooler's published port, if it differs from the manifest, as in a development cluster.</summary>
+    public int? PoolPort { get; set; }
+
+    /// <summary>The proxy's published port for the leader, if it differs from the manifest.</summary>
+    public int? LeaderPort { get; set; }
+
+    /// <summary>The proxy's published port for the replicas, if it differs from the manifest.</summary>
+    public int? ReplicasPort { get; set; }
+
+    /// <summary>A database that replaces the manifest's, such as a test database. <see cref="ConnectionString"/> overrides it.</summary>
+    public string? DatabaseName { get; set; }
+
     /// <summary>An Npgsql connection string that replaces the manifest's settings, for example for a local server.</summary>
     public string? ConnectionString { get; set; }
 

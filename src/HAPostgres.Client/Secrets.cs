@@ -39,7 +39,8 @@ internal sealed class Secrets(ClusterDatabase database, HAPostgresOptions option
         string section = $"HAPostgres:{database.Cluster.Name}";
         InvalidOperationException error = new(
             $"Cannot connect to cluster '{database.Cluster.Name}': {string.Join(" or ", Files(target))} does not exist. "
-                + $"Mount the secret, or set {section}:{setting} to another file. For a local server, set {section}:ConnectionString."
+                + $"Mount the secret, or set {section}:{setting} to another file. For a local server, set {section}:ConnectionString "
+                + "or run 'hapg dev up'."
         )
         {
             Data = { [Folder] = target },

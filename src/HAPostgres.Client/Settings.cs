@@ -33,12 +33,19 @@ internal sealed class Settings
         {
             Hosts = target?[nameof(HAPostgresOptions.Hosts)],
             ConnectionString = target?[nameof(HAPostgresOptions.ConnectionString)],
+            PoolPort = Port(nameof(HAPostgresOptions.PoolPort)),
+            LeaderPort = Port(nameof(HAPostgresOptions.LeaderPort)),
+            ReplicasPort = Port(nameof(HAPostgresOptions.ReplicasPort)),
+            // A shared section would redirect all databases to one.
+            DatabaseName = _sections[0][nameof(HAPostgresOptions.DatabaseName)] ?? _sections[1][nameof(HAPostgresOptions.DatabaseName)],
             PasswordSection = Password,
             PasswordFile = Password()?[nameof(HAPostgresOptions.PasswordFile)],
             RootCertificate = With(nameof(HAPostgresOptions.RootCertificate))?[nameof(HAPostgresOptions.RootCertificate)],
             MaxWait = Duration(nameof(HAPostgresOptions.MaxWait)),
             SilenceTimeout = Duration(nameof(HAPostgresOptions.SilenceTimeout)),
         };
+        if (options is { ConnectionString: "", Hosts: not null })
+            options.ConnectionString = null;
         if (options.ConnectionString is { } shared)
             options.ConnectionString = Adapt(new(shared), target!, Password(), registered);
         return options;
@@ -70,6 +77,15 @@ internal sealed class Settings
 
     private IConfigurationSection? With(params string[] keys) =>
         Array.Find(_sections, section => keys.Any(key => section[key] is not null));
+
+    private int? Port(string key)
+    {
+        if (With(key)?.GetSection(key) is not { } setting)
+            return null;
+        return ushort.TryParse(setting.Value, CultureInfo.InvariantCulture, out ushort port) && port > 0
+            ? port
+            : throw new FormatException($"{setting.Path} is '{setting.Value}', which is not a port. Use a number from 1 to 65535.");
+    }
 
     private TimeSpan? Duration(string key)
     {

@@ -14,6 +14,7 @@ public sealed class PackedProjects : ICollectionFixture<PackedProjects>, IDispos
             "HAPostgres.Build",
             "HAPostgres.Client",
             "HAPostgres.Client.EntityFrameworkCore",
+            "HAPostgres.Testing",
             "HAPostgres.Templates"
         );
         Folder.UseOwnPackages();

@@ -35,28 +35,14 @@ public sealed class TemplateApplicationTests(PackedProjects packed) : IDisposabl
         await ServeRequests(project, $"127.0.0.1:{TestPorts.Reserve()}");
         await ServeRequests(project, $"{s_unresolvable}:{_postgres.Port}");
 
-        Assert.Equal($"{2 * Requests}|{2 * Requests}", _postgres.Sql("SELECT count(*), count(DISTINCT text) FROM notes"));
-    }
-
-    [LongFact]
-    public void The_included_test_passes_with_the_development_settings()
-    {
-        string project = Create("development");
-        string settings = $"{project}/appsettings.Development.json";
-        _folder.Write(settings, _folder.Read(settings).Replace("=localhost;", $"=localhost:{_postgres.Port};", StringComparison.Ordinal));
-        Assert.Contains($":{_postgres.Port};", _folder.Read(settings), StringComparison.Ordinal);
-        Build($"{project}/tests");
-
-        Outcome tests = _folder.Run("run", "--no-build", "--project", $"{project}/tests").Succeeded();
-
-        Assert.True(_postgres.Sql("SELECT text FROM notes") == "tea", tests.Output);
+        Assert.Equal($"{2 * Requests}|{2 * Requests}", _postgres.Sql("SELECT count(*), count(DISTINCT item) FROM orders"));
     }
 
     private string Create(string folder)
     {
         _folder.Write($"{folder}/deploy/cluster.hapg.json", ThrowAwayFolder.Shop);
-        packed.New("hapg-app", "--output", $"{folder}/notes");
-        return $"{folder}/notes";
+        packed.New("hapg-app", "--output", $"{folder}/shop");
+        return $"{folder}/shop";
     }
 
     private void Build(string project) =>
@@ -67,7 +53,7 @@ public sealed class TemplateApplicationTests(PackedProjects packed) : IDisposabl
     {
         CancellationToken cancel = TestContext.Current.CancellationToken;
         using WebProcess application = new(
-            _folder.PathOf($"{project}/bin/Debug/net10.0/notes.dll"),
+            _folder.PathOf($"{project}/bin/Debug/net10.0/shop.dll"),
             $"--HAPostgres:orders:ConnectionString={_postgres.ConnectionString(failedHost)}"
         );
         using HttpClient client = await application.ConnectAsync(cancel);
@@ -77,10 +63,10 @@ public sealed class TemplateApplicationTests(PackedProjects packed) : IDisposabl
         for (int host = 0; host < 3; host++)
             Assert.Equal("Healthy", await Body(client.GetAsync("/health", cancel)));
 
-        async Task StoreAndRead(string text)
+        async Task StoreAndRead(string item)
         {
-            string id = await Body(client.PostAsJsonAsync("/notes", new { text }, cancel));
-            Assert.Equal($$"""{"text":"{{text}}"}""", await Body(client.GetAsync($"/notes/{id}", cancel)));
+            string id = await Body(client.PostAsJsonAsync("/orders", new { item }, cancel));
+            Assert.Equal($$"""{"item":"{{item}}"}""", await Body(client.GetAsync($"/orders/{id}", cancel)));
         }
 
         async Task<string> Body(Task<HttpResponseMessage> request)

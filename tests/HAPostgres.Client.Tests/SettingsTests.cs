@@ -51,6 +51,43 @@ public sealed class SettingsTests
         Assert.Equal(("role", null, true, null, 1), Read(s_report));
     }
 
+    [Fact]
+    public void Ports_and_the_name_of_one_database_can_be_replaced()
+    {
+        using ServiceProvider services = Register(
+            ("Hosts", "127.0.0.1"),
+            ("ConnectionString", ""),
+            ("PoolPort", "1"),
+            ("LeaderPort", "2"),
+            ("ReplicasPort", "3"),
+            ("Databases:shop:DatabaseName", "copy")
+        );
+        var shop = services.GetRequiredService<HAPostgresDataSource>();
+        HostsDataSource[] sources =
+        [
+            shop.Pool,
+            shop.Leader,
+            shop.Replicas,
+            shop.ForDatabase("tenant").Pool,
+            services.GetRequiredKeyedService<HAPostgresDataSource>("billing").Pool,
+        ];
+
+        Assert.Equal(
+            ["1 copy", "2 copy", "3 copy", "1 tenant", "1 billing"],
+            sources
+                .Select(static s => new NpgsqlConnectionStringBuilder(s.ConnectionString))
+                .Select(static text => $"{text.Port} {text.Database}")
+        );
+    }
+
+    [Theory, InlineData("0"), InlineData("65536"), InlineData("pool")]
+    public void An_invalid_port_is_reported_with_its_key(string value)
+    {
+        var error = Assert.Throws<FormatException>(() => new Settings(Configure(("PoolPort", value)), s_shop).Read([s_shop]));
+
+        Assert.StartsWith($"HAPostgres:orders:PoolPort is '{value}'", error.Message, StringComparison.Ordinal);
+    }
+
     [Theory, InlineData("40 s"), InlineData("forever")]
     public void An_invalid_duration_is_reported_with_its_key(string value)
     {

@@ -55,6 +55,7 @@ public class LayerTests
                 "Workflows",
                 "Status",
                 "Cli",
+                "Dev",
                 "Commands",
                 "Client",
                 // The program, which begins everything.

@@ -30,6 +30,8 @@ public partial class CommandExampleTests
                 Assert.False(example.Groups["program"].Success, $"{page}: there is no command '{words[0]}'");
                 continue;
             }
+            if (words is ["dev", var shared, ..])
+                help += s_sections.GetValueOrDefault(shared);
             foreach (string option in words.Where(static w => w.StartsWith("--", StringComparison.Ordinal)))
                 Assert.True(
                     (help + s_sections[Everywhere]).Contains($"`{option}", StringComparison.Ordinal),

@@ -103,6 +103,14 @@ internal static class CommandsPage
             page.Append('\n');
         if (command.Options.Count > 0)
             Options(page, command.Options);
+        foreach (Command subcommand in command.Subcommands)
+        {
+            page.Append($"\n### {command.Name} {subcommand.Name}\n\n");
+            if (CommandLine.Commands.Any(c => c.Description == subcommand.Description))
+                page.Append($"See [`{subcommand.Name}`](#{subcommand.Name}). It also accepts `--manifest` and `--environment`.\n");
+            else
+                Options(page.Append($"{subcommand.Description}\n\n"), subcommand.Options);
+        }
     }
 
     private static void Options(StringBuilder page, IEnumerable<Option> options)

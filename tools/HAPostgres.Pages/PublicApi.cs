@@ -24,6 +24,7 @@ internal static class PublicApi
             typeof(ManifestCompiler),
             typeof(ArtifactRenderer),
             typeof(DeployProgram),
+            typeof(Testing.DevCluster),
             typeof(HAPostgresDataSource),
             typeof(HAPostgresDbContextExtensions),
         }

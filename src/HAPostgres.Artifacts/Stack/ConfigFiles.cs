@@ -23,9 +23,9 @@ internal sealed class ConfigFiles
         _members = topology.Patroni.Members.ToDictionary(
             static m => m.Name,
             m => new ConfigFile(
-                $"patroni_member_{m.Host}",
+                $"patroni_member_{KeyOf(topology, m)}",
                 "/etc/patroni/20-member.yml",
-                Artifact.From($"patroni/members/{m.Host}.yml", MemberConfiguration.Render(topology, m))
+                Artifact.From($"patroni/members/{KeyOf(topology, m)}.yml", MemberConfiguration.Render(topology, m))
             )
         );
         if (topology.Backup is { } backup)
@@ -139,6 +139,9 @@ internal sealed class ConfigFiles
 
     /// <summary>pgBackRest's of a repository.</summary>
     public ConfigFile Repository(BackupRepository repository) => _repositories[repository.Name];
+
+    /// <summary>Only the members of a development cluster share a host.</summary>
+    private static string KeyOf(ClusterTopology topology, PatroniMember member) => topology.IsDevelopment ? member.Name : member.Host;
 
     /// <summary>Where a repository is, in pgBackRest's options.</summary>
     private static string Location(TemplateRenderer text, BackupRepository repository, int number, bool encrypted) =>

@@ -35,7 +35,7 @@ internal static class HAProxyService
                         ServiceParts.Port(ContainerPorts.Primary, proxy.PrimaryPort),
                         ServiceParts.Port(ContainerPorts.Replicas, proxy.ReplicasPort),
                     ],
-                ServiceParts.Port(ContainerPorts.Stats, proxy.StatsPort),
+                .. topology.IsDevelopment ? [] : new[] { ServiceParts.Port(ContainerPorts.Stats, proxy.StatsPort) },
             ],
             Configs = [ServiceParts.Mount(configs.HAProxy)],
             Secrets = ServiceParts.Secrets(topology, ServiceRole.HAProxy),

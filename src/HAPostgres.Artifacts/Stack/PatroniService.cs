@@ -24,7 +24,9 @@ internal static class PatroniService
             Secrets = ServiceParts.Secrets(topology, ServiceRole.Patroni),
             Volumes =
             [
-                ComposeMount.Bind(member.DataDirectory, "/var/lib/postgresql"),
+                topology.IsDevelopment
+                    ? ComposeMount.Volume(ServiceNames.DevelopmentVolume(member.Name), "/var/lib/postgresql")
+                    : ComposeMount.Bind(member.DataDirectory, "/var/lib/postgresql"),
                 ComposeMount.Memory("/dev/shm", patroni.SharedMemory.Bytes),
                 // The file with the replication password is here.
                 ServiceParts.Scratch("/run/postgresql"),

@@ -50,6 +50,9 @@ internal static class StackFile
             ]),
             Volumes = Ordered([
                 .. topology.Etcd.Members.Select(static m => (m.Volume, s_local)),
+                .. topology.IsDevelopment
+                    ? topology.Patroni.Members.Select(static m => (ServiceNames.DevelopmentVolume(m.Name), s_local))
+                    : [],
                 (ServiceNames.ProxySocketVolume, s_local),
                 .. topology.Monitoring?.StatusCollector is not null
                     ? [(ServiceNames.StatusVolume, s_local)]

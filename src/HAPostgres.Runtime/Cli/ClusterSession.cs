@@ -24,6 +24,11 @@ internal static class ClusterSession
             ? ArtifactsDirectory.FindAny(run.Artifacts)
             : ArtifactsDirectory.Find(run.Artifacts, compiled.Name);
         ClusterTopology topology = compiled ?? artifacts.ReadTopology();
+        if (topology.IsDevelopment)
+            throw DeployException.BadUsage(
+                $"{artifacts.FullPath} belongs to the development cluster {topology.Name}.",
+                "Use the 'dev' commands in the manifest's directory."
+            );
         if (needsStack)
             artifacts.Check(topology, report);
         if (needsStack && compiled is null && ManifestEdits.Find(artifacts.FullPath, topology) is { } manifest)

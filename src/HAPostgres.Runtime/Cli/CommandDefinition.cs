@@ -48,7 +48,13 @@ internal sealed record CommandDefinition(
     public GuardRequest Request(ParseResult parsed) => GuardOptions.Read(LesserGuard(parsed) ?? Guard, Name, parsed);
 
     /// <param name="compiled">The cluster that the program was compiled for; null for one that reads the rendered files of any.</param>
-    public Command Build(ClusterTopology? compiled)
+    public Command Build(ClusterTopology? compiled) =>
+        Build(
+            (parsed, run, report, cancel) =>
+                ClusterSession.OpenAsync(compiled, run, report, ofThisSwarm: parsed.GetResult(NewSwarm) is null, NeedsStack, cancel)
+        );
+
+    public Command Build(OpenSession open)
     {
         DetailedCommand command = new(Name, Description, Details());
         foreach (Argument argument in Arguments)
@@ -57,9 +63,9 @@ internal sealed record CommandDefinition(
             command.Options.Add(option);
         // What awaits is cancelled by Ctrl-C; what blocks gets it itself.
         if (OwnsTerminal)
-            command.SetAction(parsed => RunAsync(compiled, parsed, CancellationToken.None).GetAwaiter().GetResult());
+            command.SetAction(parsed => RunAsync(open, parsed, CancellationToken.None).GetAwaiter().GetResult());
         else
-            command.SetAction((parsed, cancel) => RunAsync(compiled, parsed, cancel));
+            command.SetAction((parsed, cancel) => RunAsync(open, parsed, cancel));
         return command;
     }
 
@@ -84,7 +90,7 @@ internal sealed record CommandDefinition(
             ExitCodes.Length == 0 ? "" : $"\n{ExitCodes}"
         );
 
-    private Task<int> RunAsync(ClusterTopology? compiled, ParseResult parsed, CancellationToken cancel)
+    private Task<int> RunAsync(OpenSession open, ParseResult parsed, CancellationToken cancel)
     {
         RunOptions run = GlobalOptions.Read(parsed);
         Reporter report = new(run.Json) { Verbose = run.Verbose };
@@ -94,8 +100,7 @@ internal sealed record CommandDefinition(
             run.Verbose,
             async () =>
             {
-                bool ofThisSwarm = parsed.GetResult(NewSwarm) is null;
-                using CommandContext context = await ClusterSession.OpenAsync(compiled, run, report, ofThisSwarm, NeedsStack, cancel);
+                using CommandContext context = await open(parsed, run, report, cancel);
                 using SwarmClient swarm = context.Swarm;
                 Activity.Current?.SetTag("hapostgres.cluster", context.Topology.Name);
                 return await RunAsync(context, parsed, cancel);
@@ -104,3 +109,6 @@ internal sealed record CommandDefinition(
         );
     }
 }
+
+/// <summary>Connects to the cluster that a command operates on.</summary>
+internal delegate Task<CommandContext> OpenSession(ParseResult parsed, RunOptions run, Reporter report, CancellationToken cancel);

@@ -37,6 +37,8 @@ internal sealed class PortForward(CommandContext context) : IDisposable
     /// <exception cref="DeployException">The manager cannot forward the port.</exception>
     public async Task<(string Address, int Port)> ToAsync(string address, int port, CancellationToken cancel)
     {
+        if (Topology.IsDevelopment)
+            return ("127.0.0.1", port);
         if (Unpublished(port) is not var (service, inside))
             return SshHost.HasScheme(context.Swarm.Endpoint)
                 ? ("127.0.0.1", await TunnelAsync(new(address, port), cancel))

@@ -73,6 +73,7 @@ internal static class CommandLine
             root.Options.Add(option);
         foreach (CommandDefinition command in Commands)
             root.Subcommands.Add(command.Build(compiled));
+        root.Subcommands.Add(new DevCommand(compiled).Build());
         root.Subcommands.Add(CheckCommand.Build(compiled));
         root.Subcommands.Add(CompletionCommand.Build());
         ProgramName.TellApart(root);

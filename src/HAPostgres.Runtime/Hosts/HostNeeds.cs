@@ -38,7 +38,9 @@ internal static class HostNeeds
     /// <summary>What is deleted with a cluster: never its backups.</summary>
     public static IReadOnlyList<MemberDirectory> DataDirectories(ClusterTopology topology, string host) =>
         [
-            .. topology.Patroni.Members.Where(m => m.Host == host).Select(static m => new MemberDirectory(m.Name, m.DataDirectory)),
+            .. topology
+                .Patroni.Members.Where(m => m.Host == host && !topology.IsDevelopment)
+                .Select(static m => new MemberDirectory(m.Name, m.DataDirectory)),
             .. topology.Monitoring?.Prometheus is { } prometheus && prometheus.Host == host
                 ? [new MemberDirectory(ServiceNames.Prometheus, prometheus.Directory)]
                 : Array.Empty<MemberDirectory>(),

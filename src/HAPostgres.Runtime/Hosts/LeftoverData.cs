@@ -44,7 +44,7 @@ internal static class LeftoverData
         [
             .. hosts.Where(static h => h.Value.Volumes.Count > 0).Select(static h => $"{string.Join(", ", h.Value.Volumes)} on {h.Key}"),
         ];
-        if (!deployed && found.Count == 0 && volumes.Count > 0)
+        if (!deployed && !topology.IsDevelopment && found.Count == 0 && volumes.Count > 0)
         {
             throw DeployException.PreconditionMissing(
                 $"Found etcd volumes from a previous cluster ({string.Join("; ", volumes)}), but no host has its PostgreSQL data. "

@@ -58,6 +58,9 @@ internal sealed class Reporter
     /// <summary>Whether <c>--verbose</c> was passed.</summary>
     public bool Verbose { get; init; }
 
+    /// <summary>Applied to each message before it is shown.</summary>
+    public Func<string, string> Translate { get; set; } = static text => text;
+
     public IReadOnlyList<StepResult> Steps => _steps;
 
     public TimeSpan Elapsed => _clock.Elapsed;
@@ -81,7 +84,7 @@ internal sealed class Reporter
     public void Plain(string text, string colour)
     {
         lock (_lock)
-            Console.MarkupLine($"[{colour}]{Markup.Escape(text)}[/]");
+            Console.MarkupLine($"[{colour}]{Markup.Escape(Translate(text))}[/]");
     }
 
     /// <summary>Prints that a step starts, such as "Stopping all members".</summary>
@@ -208,6 +211,7 @@ internal sealed class Reporter
     /// <param name="remedy">What to do; empty where the message says it all.</param>
     public void Error(ExitCode exitCode, string message, string remedy)
     {
+        (message, remedy) = (Translate(message), Translate(remedy));
         lock (_lock)
         {
             _error.WriteLine($"error: {message}");
@@ -266,6 +270,7 @@ internal sealed class Reporter
 
     private void Write(ProgressKind kind, string subject, string text, bool showSubject = true)
     {
+        text = Translate(text);
         if (_progress is not null)
         {
             _progress.Report(new ProgressLine(kind, subject, text));

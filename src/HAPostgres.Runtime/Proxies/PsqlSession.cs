@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using System.Diagnostics;
+using Docker.DotNet.Models;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Secrets;
 using HAPostgres.Runtime.Swarm;
@@ -29,8 +30,10 @@ internal static class PsqlSession
         // On standard error, because standard output belongs to psql.
         if (Caution(topology, user, database) is { } caution)
             await Console.Error.WriteLineAsync(caution);
-        string connection = ConnectionString(Files(topology, context.Secrets, user), ways, user, database);
-        ProcessStartInfo start = new("psql", [connection, .. request.Arguments]);
+        ProcessStartInfo start =
+            topology.IsDevelopment && !IsInstalled
+                ? await InContainerAsync(context, request, user, database, cancel)
+                : new("psql", [ConnectionString(Files(topology, context.Secrets, user), ways, user, database), .. request.Arguments]);
         // In the environment, which only this user can read; a command line everybody can. Without one psql asks.
         if (Variable(topology, user) is { } variable && env[variable] is { } password && !ScramVerifier.Is(password))
             start.Environment["PGPASSWORD"] = password;
@@ -49,6 +52,38 @@ internal static class PsqlSession
                 "Install it (on Debian: apt-get install postgresql-client), or run psql inside a member's container."
             );
         }
+    }
+
+    private static bool IsInstalled =>
+        (Environment.GetEnvironmentVariable("PATH") ?? "")
+            .Split(Path.PathSeparator)
+            .Any(static d => File.Exists(Path.Combine(d, OperatingSystem.IsWindows() ? "psql.exe" : "psql")));
+
+    /// <summary>The psql of a member, whose container is on the local engine.</summary>
+    private static async Task<ProcessStartInfo> InContainerAsync(
+        CommandContext context,
+        PsqlRequest request,
+        string user,
+        string database,
+        CancellationToken cancel
+    )
+    {
+        string container =
+            (await RunningImage.TasksAsync(context, ServiceKind.Patroni, cancel))
+                .FirstOrDefault(static t => t.Status?.State == TaskState.Running)
+                ?.Status?.ContainerStatus?.ContainerID
+            ?? throw DeployException.PreconditionMissing($"No member of {context.Topology.Name} is running.", "Run 'dev up'.");
+        string connection = ConnectionString(
+            [
+                .. Files(context.Topology, context.Secrets, user)
+                    .Select(static f => (f.Parameter, $"/run/secrets/{Path.GetFileName(f.Path)}")),
+            ],
+            [(ServiceNames.HAProxy, request.Replica ? ContainerPorts.Replicas : ContainerPorts.Primary)],
+            user,
+            database
+        );
+        string[] options = [context.Report.Interactive ? "-it" : "-i", "--env=PGPASSWORD", "--env=HOME=/tmp"];
+        return new("docker", ["--host", context.Swarm.Endpoint, "exec", .. options, container, "psql", connection, .. request.Arguments]);
     }
 
     /// <summary>The session keeps the database's search path, on which the operator's statements rely.</summary>

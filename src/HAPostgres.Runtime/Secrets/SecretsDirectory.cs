@@ -147,7 +147,8 @@ internal sealed class SecretsDirectory
 
     private static string WithSeparator(string path) => Path.TrimEndingDirectorySeparator(path) + Path.DirectorySeparatorChar;
 
-    private static string Home(Func<string, string?> variable)
+    /// <summary>The directory of the user's configuration files.</summary>
+    public static string Home(Func<string, string?> variable)
     {
         if (OperatingSystem.IsWindows())
             return Environment.GetFolderPath(Environment.SpecialFolder.ApplicationData);

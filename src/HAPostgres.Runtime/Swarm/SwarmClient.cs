@@ -38,8 +38,7 @@ internal sealed class SwarmClient(IDockerClient api, string endpoint, TimeProvid
     /// <exception cref="DeployException">The engine does not answer, has no swarm, or is a worker.</exception>
     public static async Task<SwarmClient> ConnectAsync(string? host, CancellationToken cancel)
     {
-        (IDockerClient api, string endpoint) = EngineEndpoint.Open(host);
-        SwarmClient client = new(api, endpoint, TimeProvider.System) { Host = host };
+        SwarmClient client = Open(host);
         try
         {
             await client.CheckManagerAsync(cancel);
@@ -50,6 +49,13 @@ internal sealed class SwarmClient(IDockerClient api, string endpoint, TimeProvid
             client.Dispose();
             throw;
         }
+    }
+
+    /// <summary>Selects the engine without connecting to it.</summary>
+    public static SwarmClient Open(string? host)
+    {
+        (IDockerClient api, string endpoint) = EngineEndpoint.Open(host);
+        return new(api, endpoint, TimeProvider.System) { Host = host };
     }
 
     public async Task<IReadOnlyList<SwarmNode>> NodesAsync(CancellationToken cancel) =>
@@ -165,14 +171,13 @@ internal sealed class SwarmClient(IDockerClient api, string endpoint, TimeProvid
 
     public void Dispose() => Api.Dispose();
 
-    private async Task CheckManagerAsync(CancellationToken cancel)
+    public async Task<SystemInfoResponse> InfoAsync(CancellationToken cancel)
     {
-        SystemInfoResponse info;
         using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         limit.CancelAfter(s_connectTimeout);
         try
         {
-            info = await Api.System.GetSystemInfoAsync(limit.Token);
+            return await Api.System.GetSystemInfoAsync(limit.Token);
         }
         catch (Exception e) when (!cancel.IsCancellationRequested && (EngineFailure.IsConnection(e) || EngineFailure.IsFile(e)))
         {
@@ -196,6 +201,11 @@ internal sealed class SwarmClient(IDockerClient api, string endpoint, TimeProvid
                     + "Alternatively, use a Docker context with these certificates."
             );
         }
+    }
+
+    public async Task CheckManagerAsync(CancellationToken cancel)
+    {
+        SystemInfoResponse info = await InfoAsync(cancel);
         string state = info.Swarm?.LocalNodeState.ToString() ?? "";
         if (state.Equals("locked", StringComparison.OrdinalIgnoreCase))
         {

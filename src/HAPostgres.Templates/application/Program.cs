@@ -11,7 +11,7 @@ await database.RunAsync(
     static async (connection, cancel) =>
     {
         await using NpgsqlCommand command = new(
-            "CREATE TABLE IF NOT EXISTS notes (id bigserial PRIMARY KEY, text text NOT NULL)",
+            "CREATE TABLE IF NOT EXISTS orders (id bigserial PRIMARY KEY, item text NOT NULL)",
             connection
         );
         await command.ExecuteNonQueryAsync(cancel);
@@ -22,13 +22,13 @@ app.MapHealthChecks("/health");
 
 // RunAsync commits exactly once. After a failover the lambda can run again, so it must change only the database.
 app.MapPost(
-    "/notes",
-    (Note note, CancellationToken cancel) =>
+    "/orders",
+    (OrderDetails order, CancellationToken cancel) =>
         database.RunAsync(
             async (connection, cancel) =>
             {
-                await using NpgsqlCommand command = new("INSERT INTO notes (text) VALUES ($1) RETURNING id", connection);
-                command.Parameters.AddWithValue(note.Text);
+                await using NpgsqlCommand command = new("INSERT INTO orders (item) VALUES ($1) RETURNING id", connection);
+                command.Parameters.AddWithValue(order.Item);
                 return (long)(await command.ExecuteScalarAsync(cancel))!;
             },
             cancel
@@ -37,18 +37,18 @@ app.MapPost(
 
 // ReadAsync repeats the query after a failover.
 app.MapGet(
-    "/notes/{id:long}",
+    "/orders/{id:long}",
     (long id, CancellationToken cancel) =>
         database.ReadAsync(
             async (connection, cancel) =>
             {
-                await using NpgsqlCommand command = new("SELECT text FROM notes WHERE id = $1", connection);
+                await using NpgsqlCommand command = new("SELECT item FROM orders WHERE id = $1", connection);
                 command.Parameters.AddWithValue(id);
-                return await command.ExecuteScalarAsync(cancel) is string text ? Results.Ok(new Note(text)) : Results.NotFound();
+                return await command.ExecuteScalarAsync(cancel) is string item ? Results.Ok(new OrderDetails(item)) : Results.NotFound();
             },
             cancel
         )
 );
 app.Run();
 
-internal sealed record Note(string Text);
+internal sealed record OrderDetails(string Item);

@@ -9,6 +9,10 @@ public sealed record ClusterTopology
     /// <summary>The cluster's name; also the name of its Swarm stack.</summary>
     public required string Name { get; init; }
 
+    /// <summary>Whether <c>dev up</c> derived the topology. Its data is in volumes, and its services publish no ports.</summary>
+    [AddedLater]
+    public bool IsDevelopment { get; init; }
+
     /// <summary>The swarm that it runs in: hosts of the same name in different swarms are different machines.</summary>
     public required string Swarm { get; init; }
 

@@ -60,6 +60,9 @@ public static class ServiceNames
     /// </summary>
     public const string SwarmVariable = "HAPG_SWARM";
 
+    /// <summary>The volume that holds the data of a member in a development cluster.</summary>
+    public static string DevelopmentVolume(string member) => $"{member}-devdata";
+
     /// <summary>A host's name as part of a service's: it may hold dots and capitals, a service's may not.</summary>
     internal static string PartOf(string host) => host.ToLowerInvariant().Replace('.', '-');
 }

@@ -16,8 +16,10 @@ internal static class ManifestOptions
     {
         Description = "Apply the overlay of this environment. Default: the HAPostgresEnvironment environment variable.",
         HelpName = "name",
-        DefaultValueFactory = static _ => Environment.GetEnvironmentVariable("HAPostgresEnvironment") ?? "",
+        DefaultValueFactory = static _ => DefaultEnvironment,
     };
+
+    public static string DefaultEnvironment => Environment.GetEnvironmentVariable("HAPostgresEnvironment") ?? "";
 
     public static IReadOnlyList<Option> All => [s_manifest, s_environment];
 

@@ -15,7 +15,8 @@ internal static class Diagnosis
             // First, because it explains why members are down.
             .. unfinished.Select(static o => Finding.Problem(o.Operation, o.Description, o.Remedy)),
             .. new SwarmFindings(topology, cluster, facts).All(),
-            .. HostFindings.Of(facts),
+            // The advice is for dedicated database hosts.
+            .. HostFindings.Of(facts).Where(f => !topology.IsDevelopment || f.Severity != Severity.Advice),
             .. ClusterFindings.Of(topology, cluster),
             .. DurabilityFindings.Of(topology, cluster),
             .. BackupFindings.Of(topology, cluster, facts.At),

@@ -52,7 +52,7 @@ internal sealed class SwarmFindings(ClusterTopology topology, ClusterState clust
                     + $"{string.Join(", ", cluster.Nodes.Select(static n => $"{n.Hostname} {n.EngineVersion}"))}",
                 "Update the hosts to the same version, one at a time."
             );
-        if (facts.Heartbeat is { } heartbeat && SwarmHeartbeat.Advice(heartbeat) is { } advice)
+        if (!topology.IsDevelopment && facts.Heartbeat is { } heartbeat && SwarmHeartbeat.Advice(heartbeat) is { } advice)
             yield return Finding.Advice("swarm", advice.What, advice.Remedy);
         if (TaskHistory.Advice(facts.TaskHistory) is { } history)
             yield return Finding.Warning("swarm", history.What, history.Remedy);

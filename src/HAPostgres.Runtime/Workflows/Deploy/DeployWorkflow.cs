@@ -82,6 +82,8 @@ internal sealed class DeployWorkflow(CommandContext command, DeployOptions optio
 
     public Checkpoint Checkpoint(Deployment state)
     {
+        if (command.Topology.IsDevelopment)
+            return new($"a deployment of {Cluster}", "Run 'dev up' to finish it.");
         string flags =
             (options.RemoveMembers ? " --remove-members" : "")
             + (options.Data.Wanted ? " --delete-data" : "")

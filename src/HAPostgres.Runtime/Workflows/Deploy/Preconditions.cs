@@ -11,7 +11,7 @@ namespace HAPostgres.Runtime.Workflows.Deploy;
 internal static class Preconditions
 {
     /// <summary>The first whose health checks know start_interval (release notes of Engine 25.0).</summary>
-    private const int OldestEngine = 25;
+    public const int OldestEngine = 25;
 
     /// <param name="setup">The setup that the deployment performs first; null for none.</param>
     public static async Task CheckAsync(CommandContext context, SetupPlan? setup, CancellationToken cancel)
@@ -47,7 +47,8 @@ internal static class Preconditions
             );
         IReadOnlyList<SwarmService> all = await context.Swarm.AllServicesAsync(cancel);
         CheckPorts(topology, nodes, all);
-        if (!all.Any(s => s.Spec?.Name == $"{topology.Name}_{ServiceNames.PgBouncer}"))
+        // A development cluster has no directories, and its gateway already holds the ports.
+        if (!topology.IsDevelopment && !all.Any(s => s.Spec?.Name == $"{topology.Name}_{ServiceNames.PgBouncer}"))
             await CheckHostsAsync(
                 context,
                 nodes,

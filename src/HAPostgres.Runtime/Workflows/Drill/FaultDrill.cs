@@ -127,7 +127,7 @@ internal sealed class FaultDrill(CommandContext context)
             _ => KillMemberAsync(view.Leader!, fault, cancel),
         };
 
-    private async Task KillMemberAsync(MemberView member, string fault, CancellationToken cancel)
+    public async Task KillMemberAsync(MemberView member, string fault, CancellationToken cancel)
     {
         ClusterTopology topology = context.Topology;
         string host = topology.Patroni.Members.First(m => m.Name == member.Name).Host;

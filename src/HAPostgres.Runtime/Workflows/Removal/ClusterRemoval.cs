@@ -135,7 +135,7 @@ internal sealed class ClusterRemoval(CommandContext context)
             );
     }
 
-    private async Task RemoveObjectsAsync(CancellationToken cancel)
+    public async Task RemoveObjectsAsync(CancellationToken cancel)
     {
         IDockerClient api = context.Swarm.Api;
         string stack = context.Topology.Name;
@@ -175,7 +175,7 @@ internal sealed class ClusterRemoval(CommandContext context)
             context.Report.Warn("network", $"{name} could not be removed: {reason}");
     }
 
-    private async Task RemoveSharedAsync(CancellationToken cancel)
+    public async Task RemoveSharedAsync(CancellationToken cancel)
     {
         IDockerClient api = context.Swarm.Api;
         HashSet<string> names = [.. context.Topology.Secrets.Select(static s => s.Name)];
@@ -189,7 +189,7 @@ internal sealed class ClusterRemoval(CommandContext context)
             await RemoveNetworkAsync(network.ID!, network.Name!, cancel);
     }
 
-    private async Task RemoveLabelsAsync(IReadOnlyList<SwarmNode> nodes, CancellationToken cancel)
+    public async Task RemoveLabelsAsync(IReadOnlyList<SwarmNode> nodes, CancellationToken cancel)
     {
         ClusterTopology topology = context.Topology;
         HashSet<string> hosts = [.. topology.Hosts.Select(static h => h.Name), "true"];

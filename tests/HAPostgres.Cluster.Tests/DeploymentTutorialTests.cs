@@ -5,11 +5,11 @@ using Xunit;
 namespace HAPostgres.Cluster;
 
 /// <summary>
-/// Runs the commands of the installation page and the quick start in a new home directory. dotnet runs as an unprivileged user, the hosts
+/// Runs the commands of the installation page and the tutorial in a new home directory. dotnet runs as an unprivileged user, the hosts
 /// have no images, and they accept only SSH until the application starts.
 /// </summary>
 [Trait("Category", "Cluster")]
-public partial class GettingStartedTests
+public partial class DeploymentTutorialTests
 {
     private const string Application = "http://127.0.0.1:5080";
 
@@ -59,7 +59,7 @@ public partial class GettingStartedTests
             Assert.Contains("step 1 of 4: build images", run.Output, StringComparison.Ordinal);
             Assert.Contains("step 4 of 4: copy images to node3", run.Output, StringComparison.Ordinal);
             Assert.Contains("1 | tea", run.Output, StringComparison.Ordinal);
-            Assert.Contains("""{"text":"tea"}""", run.Output, StringComparison.Ordinal);
+            Assert.Contains("""{"item":"tea"}""", run.Output, StringComparison.Ordinal);
             TestContext.Current.TestOutputHelper?.WriteLine(run.Output);
         }
         finally
@@ -84,7 +84,7 @@ public partial class GettingStartedTests
 
             """
         );
-        foreach (Match part in Part().Matches(Page("installation.md") + Page("getting-started.md")))
+        foreach (Match part in Part().Matches(Page("installation.md") + Page("first-deployment.md")))
         {
             (string file, string text) = (part.Groups["file"].Value, part.Groups["text"].Value);
             script.AppendJoin(
@@ -133,7 +133,7 @@ public partial class GettingStartedTests
             [_, _, _, _, "--", "plan", ..] => $"code=0; {command} || code=$?; test $code = 2",
             [_, _, _, _, "--", "drill", ..] => $$"""
                 while [ ! -e drilled ]; do
-                  curl --silent --show-error --fail --json '{ "text": "coffee" }' --output /dev/null {{Application}}/notes
+                  curl --silent --show-error --fail --json '{ "item": "coffee" }' --output /dev/null {{Application}}/orders
                   sleep 0.05
                 done &
                 {{command}}

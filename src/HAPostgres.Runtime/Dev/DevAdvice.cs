@@ -1,0 +1,23 @@
+using System.Text.RegularExpressions;
+
+namespace HAPostgres.Runtime.Dev;
+
+/// <summary>Replaces the commands that shared messages recommend, because without <c>dev</c> they operate on production.</summary>
+internal static partial class DevAdvice
+{
+    public static string Translate(string message) =>
+        Command()
+            .Replace(
+                message,
+                static m =>
+                    m.Groups["shared"].Success ? $"'dev {m.Value[1..]}"
+                    : m.Value is "'deploy'" or "'setup'" or "'plan'" or "'start'" ? "'dev up'"
+                    : "'dev down' and 'dev up'"
+            );
+
+    [GeneratedRegex(
+        "'((?<shared>status|psql|switchover|drill|restart|logs|doctor)|deploy|setup|plan|start|remove|reinit|failover|resume|secrets|certs)( [^']*)?'",
+        RegexOptions.NonBacktracking
+    )]
+    private static partial Regex Command();
+}

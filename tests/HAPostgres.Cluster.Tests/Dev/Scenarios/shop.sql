@@ -1,0 +1,2 @@
+CREATE TABLE sales.products (name citext);
+INSERT INTO sales.products VALUES ('Tea');
