@@ -1,4 +1,6 @@
 using HAPostgres.InMemory;
+using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Workflows.Deploy;
 using Xunit;
 using static HAPostgres.Runtime.Tests.ImportRun;
 using static HAPostgres.Runtime.Tests.UpgradeRun;
@@ -151,6 +153,54 @@ public class ImportFailureTests
             await cluster.RunAsync(Rollback);
             Assert.Equal("ready", cluster.Import.Phase);
             await cluster.Use(ImportManifest()).AssertNoChangesAsync();
+        });
+
+    [Fact]
+    public void A_removal_from_an_imported_database_is_refused_until_the_import_is_finished() =>
+        VirtualTime.Run(static async clock =>
+        {
+            using InMemoryCluster cluster = await AfterAsync(clock, "deploy", "promote");
+            using CommandContext before = cluster.Open(cluster.Manifest);
+            using CommandContext after = cluster.Open(
+                ImportManifest().Replace(""", "connectionLimit": 120""", "", StringComparison.Ordinal)
+            );
+            await cluster.RefusesAsync("deploy", "cannot be removed from a database during its import");
+            await Assert.ThrowsAsync<DeployException>(() => ObjectUpdate.PendingAsync(after, [before.Topology], CancellationToken.None));
+            await cluster.RunAsync(Finish);
+            Assert.Empty(await ObjectUpdate.PendingAsync(after, [before.Topology], CancellationToken.None));
+        });
+
+    [Fact]
+    public void The_credentials_of_a_killed_plan_are_removed_with_its_job() =>
+        VirtualTime.Run(static async clock =>
+        {
+            using InMemoryCluster cluster = await AfterAsync(clock);
+            List<string> changes = cluster.Record();
+            cluster.Swarm.BeforeChange = (_, _) =>
+            {
+                if (changes.Exists(static c => c.StartsWith("create orders-examine-", StringComparison.Ordinal)))
+                    throw new HttpRequestException("Connection refused");
+            };
+            await Assert.ThrowsAsync<HttpRequestException>(() => PlanAsync(cluster));
+            cluster.Swarm.BeforeChange = static (_, _) => { };
+            Assert.Contains(cluster.Swarm.Names, static n => n.Contains(Service, StringComparison.Ordinal));
+
+            await Task.Delay(TimeSpan.FromHours(1), clock, CancellationToken.None);
+            await cluster.Use(ImportManifest(source: "")).RunAsync("deploy");
+            await cluster.AssertEndedAsync("new");
+        });
+
+    [Fact]
+    public void Remove_finds_the_import_service_if_the_journal_is_unreadable() =>
+        VirtualTime.Run(static async clock =>
+        {
+            using InMemoryCluster cluster = await AfterAsync(clock, "deploy");
+            using CommandContext context = cluster.Open(cluster.Manifest);
+            await new StoredList<object>(context, "journal").ChangeAsync(static _ => ["corrupt"], CancellationToken.None);
+            await cluster.FailsAsync("remove --all-data", "The import service is running");
+            await new StoredList<object>(context, "journal").ChangeAsync(static _ => [], CancellationToken.None);
+            await cluster.RemoveAsync(cluster.Manifest);
+            Assert.Equal(["network host", "network none"], cluster.Swarm.Names);
         });
 
     [Fact]

@@ -199,6 +199,25 @@ public class UpgradeTests
         });
 
     [Fact]
+    public void A_resumed_finish_requires_a_leader_until_the_kept_member_has_started() =>
+        VirtualTime.Run(static async clock =>
+        {
+            using InMemoryCluster cluster = await UpgradedAsync(clock);
+            cluster.Upgrade.Faults["finish"] = "etcd did not respond";
+            await cluster.FailsAsync(Finish, "etcd did not respond");
+            cluster.Upgrade.Faults.Clear();
+            cluster.Patroni.LeaderlessUntil = DateTimeOffset.MaxValue;
+            await cluster.RefusesAsync(Finish, "has no leader");
+
+            cluster.Patroni.LeaderlessUntil = default;
+            await OperationContractTests.KillAsync(cluster, Finish, step: 1);
+            cluster.Patroni.LeaderlessUntil = DateTimeOffset.MaxValue;
+            await cluster.FailsAsync(Finish, "leader");
+            using CommandContext context = cluster.Open(cluster.Manifest);
+            Assert.Empty(await UnfinishedOperation.ReadAsync(context, CancellationToken.None));
+        });
+
+    [Fact]
     public void Without_a_leader_an_upgrade_is_finished_only_after_the_host_of_the_kept_member_is_removed() =>
         VirtualTime.Run(static async clock =>
         {

@@ -7,6 +7,7 @@ using HAPostgres.Runtime.Planning;
 using HAPostgres.Runtime.Proxies;
 using HAPostgres.Runtime.Swarm;
 using HAPostgres.Runtime.Workflows;
+using HAPostgres.Runtime.Workflows.Import;
 
 namespace HAPostgres.Runtime.Cli;
 
@@ -73,6 +74,12 @@ internal static class ClusterGuard
     {
         await AwaitSwitchoverAsync(context, cancel);
         int left = await context.Jobs.RemoveLeftoversAsync(deadOwner, cancel);
+        if (left > 0)
+            await Cleanup.TryAsync(
+                context.Report,
+                "the credentials of an import may remain in the swarm",
+                () => new ImportService(context).RemoveUnusedCredentialsAsync(cancel)
+            );
         bool online = await CheckAsync(context, request, cancel);
         // A switchover that was killed may have left poolers paused. What is refused in maintenance mode needs a cluster that works.
         bool killed = left > 0 || deadOwner is not null;

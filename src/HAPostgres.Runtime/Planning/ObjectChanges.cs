@@ -16,6 +16,13 @@ internal static class ObjectChanges
                 .Concat(there.Others(topology))
             : [];
 
+    public static IEnumerable<Blocker> Blockers(ClusterTopology topology, ClusterState basis) =>
+        !basis.KeepsObjects
+        && basis.Objects.IsSeen(out DeclaredObjects? there, out _)
+        && there.DeferredRemoval(topology, basis.DeployedTopologies) is { } error
+            ? [new($"{error.Message} {error.Remedy}", null)]
+            : [];
+
     public static IEnumerable<Change> Of(ClusterTopology topology, ClusterState basis) =>
         !basis.KeepsObjects && basis.Objects.IsSeen(out DeclaredObjects? there, out _) && !there.Follows
             ? ObjectStep

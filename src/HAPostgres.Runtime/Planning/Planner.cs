@@ -46,6 +46,7 @@ internal static class Planner
                 .. basis.IsStopped ? [new Blocker($"{topology.Name} is stopped. Run 'start' first.", null)] : Array.Empty<Blocker>(),
                 .. Uncompared(basis, marked),
                 .. Rotating(topology, basis),
+                .. ObjectChanges.Blockers(topology, basis),
                 .. LostPackages.Blockers(topology, basis),
                 .. Blockers(desired, basis, marked),
             ],

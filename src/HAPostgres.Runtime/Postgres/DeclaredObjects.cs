@@ -96,6 +96,25 @@ internal sealed record DeclaredObjects(IReadOnlyDictionary<ItemKey, string> Foun
     public IReadOnlyList<ObjectStep> Steps(ClusterTopology wanted, IEnumerable<ClusterTopology> deployed) =>
         [.. ObjectSteps.Of(wanted, deployed, Found).Concat(DatabaseFiles.Due(wanted, Found)).Where(s => Deferred?.Invoke(s.Key) != true)];
 
+    /// <summary>Only the previous manifest shows what was removed, so a removal cannot be deferred to a later deployment.</summary>
+    /// <returns>Null if no removal would be deferred.</returns>
+    public DeployException? DeferredRemoval(ClusterTopology wanted, IEnumerable<ClusterTopology> deployed)
+    {
+        if (Deferred is null)
+            return null;
+        var declared = DeclaredItems.Of(wanted).Select(static i => i.Key);
+        ObjectStep[] removals =
+        [
+            .. ObjectSteps.Of(wanted, deployed, Found).ExceptBy(declared, static s => s.Key).Where(s => Deferred(s.Key)),
+        ];
+        return removals.Length == 0
+            ? null
+            : DeployException.Failed(
+                $"Grants and settings cannot be removed from a database during its import: {ObjectStep.Summary(removals)}.",
+                "Keep them in the manifest until you run 'deploy --finish'."
+            );
+    }
+
     /// <summary>All that is not as the manifest says, each with what to do.</summary>
     public IEnumerable<(string What, string Remedy)> Drift(ClusterTopology wanted) =>
         Steps(wanted, []) is { Count: > 0 } steps

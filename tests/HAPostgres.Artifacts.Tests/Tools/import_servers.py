@@ -31,6 +31,14 @@ def point():
 state.Store.save = lambda *arguments, **changes: (point(), save(*arguments, **changes), point())
 runpy.run_path('{PROGRAM}', run_name='__main__')
 '''
+# Runs the importer with replication connections that go to a closed port.
+WITHOUT_REPLICATION = f'''
+import runpy, sys
+sys.path.insert(0, '{PROGRAM}')
+import sql
+sql.Server.replicate = lambda server, database: server.connect(database, port=5499)
+runpy.run_path('{PROGRAM}', run_name='__main__')
+'''
 
 
 def run(*command, **options):
@@ -164,8 +172,8 @@ class ImportCase(unittest.TestCase):
         (SECRETS / 'import').write_text(json.dumps(self.credentials))
         return {**os.environ, 'HAPG_IMPORT': json.dumps({**self.settings, **changes})}
 
-    def examine(self, **changes):
-        return json.loads(run('python3', PROGRAM, 'examine', env=self.environment(**changes)))
+    def examine(self, program=(PROGRAM,), **changes):
+        return json.loads(run('python3', *program, 'examine', env=self.environment(**changes)))
 
     def writer(self):
         writer = Writer()

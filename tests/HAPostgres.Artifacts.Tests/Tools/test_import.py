@@ -61,7 +61,7 @@ class Imports(ImportCase):
         before = SOURCE.dump('--schema-only', '--create')
         self.request('start', 'verify')
         CLUSTER.sql("UPDATE child SET note = 'different'")
-        self.assertRegex(self.send('verify')['error'], 'differ: "public"."child"')
+        self.assertRegex(self.send('verify')['error'], 'differ: "public"."child".*deploy --rollback')
         self.assertIn('differ', self.send('promote')['error'])
         CLUSTER.sql("UPDATE child SET note = 'child'")
         self.request('verify')
@@ -89,6 +89,7 @@ class Imports(ImportCase):
         self.assertEqual(before, SOURCE.dump())
         self.assertRegex(obstacles(user='shop'), 'password authentication failed.*HAPOSTGRES_IMPORT_PASSWORD')
         self.assertRegex(obstacles(port=5499), 'Connection refused.*importFrom.port')
+        self.assertIn('replication connection to the source failed', obstacles(program=['-c', import_servers.WITHOUT_REPLICATION]))
         self.assertIn('no database other', obstacles(databases=[{**self.database, 'source_name': 'other'}]))
         self.assertIn('encoding of shop is UTF8', obstacles(databases=[{**self.database, 'encoding': 'LATIN1'}]))
         SOURCE.sql("UPDATE pg_extension SET extname = 'absent' WHERE extname = 'ltree'", 'CREATE TABLE private ()')
@@ -96,10 +97,16 @@ class Imports(ImportCase):
         SOURCE.sql('CREATE PUBLICATION everything FOR ALL TABLES', "ALTER ROLE mover SET TimeZone = 'JST-9'")
         found = str(self.examine(user='mover', superuser='shop', members=[]))
         self.assertRegex(found, 'TimeZone = .?.JST-9.*run with superuser rights.*public.indirect.*subscribers: everything')
-        SOURCE.sql('ALTER ROLE mover CONNECTION LIMIT 6')
-        self.assertIn('needs 7 connections', obstacles(user='mover'))
+        SOURCE.sql('ALTER ROLE mover CONNECTION LIMIT 6 NOREPLICATION')
+        self.assertRegex(str(self.examine(user='mover')), "needs 7 connections.*'offline': .*rejects replication connections")
+        CLUSTER.sql("""
+            CREATE TYPE mood AS ENUM (); CREATE TYPE pair AS (a int); CREATE EXTENSION dblink;
+            CREATE TABLE jobs AS SELECT 1 AS id; CREATE TABLE builtin AS TABLE jobs;
+            ALTER EXTENSION dblink ADD TABLE jobs; ALTER EXTENSION dblink ADD TABLE builtin;
+            UPDATE pg_extension SET extconfig = '{jobs,builtin}'::regclass[], extcondition = '{"",WHERE id > 1}'
+            WHERE extname = 'dblink'""")
         CLUSTER.sql('CREATE TABLE precious AS SELECT 1', user='shop')
-        self.assertIn('not empty in the cluster: public.precious', self.send('start')['error'])
+        self.assertIn('not empty in the cluster: public.jobs, public.mood, public.pair, public.precious.', self.send('start')['error'])
         self.request('abandon')
         self.assertEqual([1], CLUSTER.sql('TABLE precious', user='shop'))
         del self.credentials['sslrootcert']
@@ -124,9 +131,9 @@ class Variants(ImportCase):
             self.assert_same_data()
         change(SOURCE)
 
-    def test_an_offline_cutover_keeps_a_late_write_and_refreshes_views_in_the_database_time_zone(self):
+    def test_an_offline_cutover_keeps_a_late_write_and_refreshes_views_with_the_database_settings(self):
         SOURCE.sql('CREATE PUBLICATION everything FOR ALL TABLES', "ALTER DATABASE shop SET TimeZone = 'JST-9'")
-        SOURCE.sql("CREATE MATERIALIZED VIEW days AS SELECT date_part('day', timestamptz '2020-01-01 20:00+00')")
+        SOURCE.sql("CREATE MATERIALIZED VIEW days AS SELECT left(timestamptz '2020-01-01 20:00+00'::text, 2)::int")
         self.request('start', 'freeze', 'verify')
         SOURCE.sql('BEGIN READ WRITE', 'INSERT INTO orders (token) VALUES (7)', 'COMMIT')
         self.request('promote')
@@ -148,7 +155,7 @@ class Variants(ImportCase):
             ((SELECT rolsuper OR NOT rolbypassrls FROM pg_roles WHERE rolname = 'shop')),
             (NOT EXISTS (SELECT FROM pg_event_trigger WHERE evtname = 'log_ddl'))"""))
 
-    def test_a_renamed_database_without_an_encoding_is_imported_with_a_second_one(self):
+    def test_a_renamed_database_without_an_encoding_is_imported_with_a_second_one_and_the_roles_of_a_third_are_kept(self):
         name, options = "Old 'db' a=b", "TEMPLATE template0 ENCODING SQL_ASCII LC_COLLATE 'C' LC_CTYPE 'C'"
         for server, database in (SOURCE, name), (CLUSTER, 'legacy'):
             server.sql(f'CREATE DATABASE "{database}" {options}')
@@ -158,14 +165,28 @@ class Variants(ImportCase):
             r"""CREATE TABLE "b*g" AS SELECT g AS id, repeat(E'\xff', 1000) AS body FROM generate_series(1, 20000) g""",
             """CREATE TABLE bag AS SELECT *, '{1}'::int[] FROM "b*g"; CREATE TABLE bug AS SELECT 1""", database=name,
         )
-        self.request('start')
+        CLUSTER.sql('CREATE DATABASE other OWNER shop', 'REVOKE ALL ON DATABASE other FROM PUBLIC')
+        self.addCleanup(CLUSTER.sql, 'DROP DATABASE other (FORCE)')
+        SOURCE.sql("""
+            ALTER ROLE shop BYPASSRLS; GRANT "Report readers" TO shop; GRANT pg_monitor TO report;
+            ALTER ROLE shop SET work_mem = '7MB'""")
+        self.assertRegex(str(self.examine()), 'other databases: mover in shop.*different passwords at the source: shop')
+        (secret := SECRETS / 'role_shop_password').write_text('original')
+        self.addCleanup(secret.unlink)
+        self.assertIn('mover in shop, report in pg_monitor, shop in Report readers.', self.request('start')['notices'][1])
         SOURCE.sql(r"UPDATE bag SET body = E'\xfe' WHERE id = 1", "SELECT lo_from_bytea(7, repeat('x', 16 << 20)::bytea)", database=name)
         relay = {'host': '127.0.0.1', 'user': 'shop', 'password': 'original', 'sslmode': 'verify-full', 'sslrootcert': SECRETS / 'ca.crt'}
         cursor = psycopg2.connect(dbname='legacy', **relay).cursor()
         cursor.execute('SELECT current_database()')
         self.assertEqual((name,), cursor.fetchone())
         self.assertRaises(psycopg2.OperationalError, psycopg2.connect, dbname='postgres', **relay)
-        self.request('promote', 'finish')
+        verifier = "SELECT rolpassword FROM pg_authid WHERE rolname = 'shop'"
+        original = SOURCE.sql(verifier)
+        SOURCE.sql("ALTER ROLE shop PASSWORD 'changed'")
+        self.request('roles', 'promote', 'finish')
+        self.assertEqual(original, CLUSTER.sql(verifier))
+        self.assertEqual(['postgres'], CLUSTER.sql('SELECT rolname FROM pg_roles WHERE rolbypassrls'))
+        self.assertEqual(['report'], CLUSTER.sql('SELECT member::regrole FROM pg_auth_members WHERE member >= 16384'))
         query = 'SELECT ARRAY[ascii(body), length(lo_get(7)), (SELECT count(*) FROM "b*g"), (TABLE bug)] FROM bag WHERE id = 1'
         self.assertEqual([[254, 16 << 20, 20000, 1]], CLUSTER.sql(query, database='legacy'))
         self.assert_same_data()

@@ -16,6 +16,9 @@ internal static class ObjectUpdate
     public static async Task<string> PendingAsync(CommandContext context, IReadOnlyList<ClusterTopology> deployed, CancellationToken cancel)
     {
         DeclaredObjects there = await ReadAsync(context, cancel);
+        // The plan has no blocker for this if it could not read the objects.
+        if (there.DeferredRemoval(context.Topology, deployed) is { } error)
+            throw error;
         string pending = there.Steps(context.Topology, deployed) is { Count: > 0 } steps ? ObjectStep.Summary(steps) : "";
         if (there.Follows && pending.Length > 0)
             context.Report.Warn(

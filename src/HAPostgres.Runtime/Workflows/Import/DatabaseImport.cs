@@ -90,18 +90,26 @@ internal sealed class DatabaseImport(CommandContext context)
     public async Task<bool> CheckRemovalAsync(bool allData, CancellationToken cancel)
     {
         // Only --all-data passes the guard with an unreadable record.
-        if (
-            !(await UnfinishedOperation.LookAsync(context, cancel)).IsSeen(out IReadOnlyList<UnfinishedOperation>? all, out _)
-            || all.FirstOrDefault(static o => o.Kind == OperationKind.Import) is not { } import
-        )
-            return false;
-        if (
-            !allData
-            || ((await ImportProgress.LookAsync(context, cancel)).IsSeen(out ImportProgress? progress, out _) && progress.Problem is null)
-        )
+        bool isKnown = (await UnfinishedOperation.LookAsync(context, cancel)).IsSeen(
+            out IReadOnlyList<UnfinishedOperation>? all,
+            out string? reason
+        );
+        UnfinishedOperation? import = all?.FirstOrDefault(static o => o.Kind == OperationKind.Import);
+        bool hasService = await new ImportService(context).ExistsAsync(cancel);
+        if (import is not null && (!allData || await WorksAsync()))
             throw import.Rejection("remove");
-        context.Report.Warn("import", $"{import}. {ImportEnd.ManualCleanup}");
+        if (!isKnown && hasService && await WorksAsync())
+            throw DeployException.PreconditionMissing(
+                $"The import service is running, but {UnfinishedOperation.Subject} could not be read: {reason}. Nothing was removed.",
+                "Run the command again. If the config is corrupt, delete it with 'docker config rm' first."
+            );
+        if (import is null && !hasService && (isKnown || context.Topology.ImportFrom is null))
+            return false;
+        context.Report.Warn("import", $"{import?.ToString() ?? "an import may be unfinished"}. {ImportEnd.ManualCleanup}");
         return true;
+
+        async Task<bool> WorksAsync() =>
+            (await ImportProgress.LookAsync(context, cancel)).IsSeen(out ImportProgress? progress, out _) && progress.Problem is null;
     }
 
     /// <returns>Null if the cluster has no import.</returns>

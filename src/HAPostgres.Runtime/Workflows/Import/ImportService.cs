@@ -67,6 +67,8 @@ internal sealed class ImportService(CommandContext context)
         }
     }
 
+    public async Task<bool> ExistsAsync(CancellationToken cancel) => await FindAsync(cancel) is not null;
+
     /// <summary>Whether the service exists with the manifest's current members, roles and databases.</summary>
     public async Task<bool> IsCurrentAsync(string id, CancellationToken cancel) =>
         (await FindAsync(cancel))?.Spec is { Mode.Replicated.Replicas: 1 } spec
@@ -113,15 +115,20 @@ internal sealed class ImportService(CommandContext context)
         await context.Swarm.CreateServiceAsync(spec, cancel);
     }
 
-    /// <summary>Also removes the credentials that a killed command has left.</summary>
     public async Task RemoveAsync(CancellationToken cancel)
     {
-        if (await FindAsync(cancel) is not null)
+        if (await ExistsAsync(cancel))
         {
             await ServiceScale.SetAsync(context, Name, 0, cancel);
             await ServiceScale.EndedAsync(context, Name, cancel);
             await context.Swarm.Api.Swarm.RemoveServiceAsync(Name, cancel);
         }
+        await RemoveUnusedCredentialsAsync(cancel);
+    }
+
+    /// <summary>These include the credentials that a killed command has left.</summary>
+    public async Task RemoveUnusedCredentialsAsync(CancellationToken cancel)
+    {
         var mounted = (await context.Swarm.AllServicesAsync(cancel)).SelectMany(static s =>
             s.Spec?.TaskTemplate?.ContainerSpec?.Secrets ?? []
         );
@@ -137,7 +144,9 @@ internal sealed class ImportService(CommandContext context)
     }
 
     private async Task<SwarmService?> FindAsync(CancellationToken cancel) =>
-        (await context.Swarm.AllServicesAsync(cancel)).FirstOrDefault(s => s.Spec?.Name == Name);
+        (await context.Swarm.AllServicesAsync(cancel)).FirstOrDefault(s =>
+            s.Spec?.Name == Name && s.Spec.Labels?.Contains(new(StackLabels.Cluster, Topology.Name)) == true
+        );
 
     private byte[] Credentials()
     {

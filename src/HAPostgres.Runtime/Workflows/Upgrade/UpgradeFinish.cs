@@ -25,7 +25,7 @@ internal sealed class UpgradeFinish(CommandContext context, string? confirm) : I
                 $"Set it to {record.To} to finish the upgrade, or run 'deploy --rollback'."
             );
         UpgradeState state = await UpgradeState.ReadAsync(context, unfinished, cancel);
-        if (record.Stage == UpgradeStage.Serving)
+        if (record.Stage == UpgradeStage.Serving || await IsStoppedAsync(record.Kept, cancel))
             await RequireLeaderAsync(state, cancel);
         return state.At(UpgradeStage.Finishing);
     }
@@ -66,6 +66,12 @@ internal sealed class UpgradeFinish(CommandContext context, string? confirm) : I
 
     public Checkpoint Checkpoint(UpgradeState state) => state.Record.Checkpoint(Cluster);
 
+    /// <summary>The kept member deletes its old data when it starts.</summary>
+    private async Task<bool> IsStoppedAsync(string kept, CancellationToken cancel) =>
+        (await context.Swarm.ServicesAsync(Cluster, cancel)).Any(s =>
+            s.Spec is { Mode.Replicated.Replicas: 0 } spec && spec.Name == $"{Cluster}_{kept}"
+        );
+
     /// <summary>
     /// Without a leader, the kept member may have the only usable data, even if its host is unreachable. If the operator has removed that
     /// host from the swarm, finishing permits a restore.
@@ -76,8 +82,9 @@ internal sealed class UpgradeFinish(CommandContext context, string? confirm) : I
         string host = state.Deployed.Patroni.Members.Single(m => m.Name == kept).Host;
         if (!(await context.Swarm.NodesAsync(cancel)).Any(n => NodeLabels.IsHost(state.Deployed, host, n)))
             return;
+        string rollback = state.Record.Stage == UpgradeStage.Serving ? ", or run 'deploy --rollback'" : "";
         string remedy =
-            $"Run 'doctor' to find the cause, or run 'deploy --rollback'. If the host of {kept} is permanently lost, remove it with "
+            $"Run 'doctor' to find the cause{rollback}. If the host of {kept} is permanently lost, remove it with "
             + "'docker node rm' and run 'deploy --finish' again. Then replace the host and restore a backup.";
         if ((await context.Observer.LookAsync(cancel)).Need("The cluster state", remedy).ServingLeader is null)
             throw DeployException.Failed($"{Cluster} has no leader from which {kept} could copy the data. Nothing was changed.", remedy);

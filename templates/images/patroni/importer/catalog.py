@@ -136,11 +136,16 @@ def fingerprint(session: Session) -> dict[str, str]:
 
 
 def contents(session: Session) -> list[str]:
-    """The objects that a deployment has not created."""
-    return session.column(f"""
+    """The objects and rows that a deployment has not created."""
+    of_extensions = session.run(f"SELECT oid::regclass::text, condition FROM ({RELATIONS}) c WHERE relkind = 'r' AND condition IS NOT NULL")
+    filled = [name for name, condition in of_extensions if session.value(f'SELECT EXISTS (SELECT FROM ONLY {name} {condition})')]
+    return filled + session.column(f"""
         SELECT oid::regclass::text FROM pg_class c
         WHERE relnamespace IN ({SCHEMAS}) AND relkind NOT IN ('i', 'I', 'c') AND {not_of_extension('pg_class', 'c.oid')}
             AND relnamespace::regnamespace::text <> 'hapostgres'
         UNION ALL SELECT oid::regprocedure::text FROM pg_proc p
         WHERE pronamespace IN ({SCHEMAS}) AND {not_of_extension('pg_proc', 'p.oid')} AND pronamespace::regnamespace::text <> 'hapostgres'
+        UNION ALL SELECT oid::regtype::text FROM pg_type t
+        WHERE typnamespace IN ({SCHEMAS}) AND {not_of_extension('pg_type', 't.oid')}
+            AND (typtype IN ('d', 'e', 'r') OR typrelid IN (SELECT oid FROM pg_class WHERE relkind = 'c'))
         UNION ALL SELECT 'large objects' WHERE EXISTS (SELECT FROM pg_largeobject_metadata)""")

@@ -72,7 +72,7 @@ def examine(settings: Settings, source: Server, cluster: Server | None) -> Findi
             check_contents(session, settings, database, found)
             changes += [f'{database.name}.{table}' for table in describe_tables(session, database, found)]
     if cluster:
-        check_cluster(cluster, settings, copied, found)
+        check_cluster(source, cluster, settings, copied, found)
     compare_parameters(source, cluster, found)
     check_connections(source, len(settings.databases), found)
     describe_method(settings, is_superuser, changes, found)
@@ -114,7 +114,14 @@ def check_server(session: Session, source: Server, databases: list[Database], fo
         for database in databases:
             source.replicate(database).connection.close()
     except sql.Error as error:
-        found.offline.append(f'The source rejects replication connections: {describe(error)}.')
+        # A connection error has no SQLSTATE, so it counts as permanent only if the source's configuration explains it.
+        if found.offline or not session.value('SELECT rolsuper OR rolreplication FROM pg_roles WHERE rolname = current_user'):
+            found.offline.append(f'The source rejects replication connections: {describe(error)}.')
+        else:
+            found.obstacles.append(
+                f'A replication connection to the source failed: {describe(error)}. Run the command again. '
+                'For an offline import, use a role without SUPERUSER and REPLICATION.'
+            )
     if (limit := session.value("SELECT current_setting('max_slot_wal_keep_size', true)")) not in (None, '-1'):
         found.notes.append(f'If the source writes more than {limit} of WAL (max_slot_wal_keep_size) during the copy, the copy fails.')
     add(
@@ -242,15 +249,14 @@ def describe_tables(source: Session, database: Database, found: Findings) -> lis
     return [table.name for table in tables if table.lacks_identity]
 
 
-def check_cluster(cluster: Server, settings: Settings, copied: list[roles.Role], found: Findings) -> None:
-    with cluster.connect() as session:
+def check_cluster(source: Server, cluster: Server, settings: Settings, copied: list[roles.Role], found: Findings) -> None:
+    with source.connect() as origin, cluster.connect() as session:
         existing = session.column('SELECT datname FROM pg_database')
-        in_use = dict(session.run("""
-            SELECT rolname, rolpassword FROM pg_authid r WHERE rolpassword IS NOT NULL AND EXISTS (
-                SELECT FROM pg_database d WHERE d.oid >= 16384 AND datname <> ALL (%s) AND has_database_privilege(r.oid, d.oid, 'CONNECT'))
-            """, [database.name for database in settings.databases]))
+        shared = roles.read_shared(session, settings)
+        found.notes += roles.describe_shared(origin, session, [role.name for role in copied], shared)
+        in_use = dict(session.run("SELECT rolname, rolpassword FROM pg_authid WHERE rolpassword <> '' AND rolname = ANY (%s)", shared))
     add(
-        found.obstacles, "The import would change the passwords of roles that use the cluster's other databases",
+        found.obstacles, "Roles that use the cluster's other databases have different passwords at the source",
         (r.name for r in copied if r.verifier and in_use.get(r.name, r.verifier) != r.verifier and not roles.matches_secret(r)),
         'Rename them, or give them the same password on both sides.',
     )

@@ -37,7 +37,7 @@ def restart(context: Context, reason: str) -> None:
 
 def copy_roles(context: Context) -> None:
     with context.source.connect() as source, context.cluster.connect() as cluster:
-        copy = roles.Copy(source, cluster, context.settings)
+        copy = roles.Copy(source, cluster, context.settings, context.state.shared_roles)
         copy.roles()
         for database in context.databases:
             copy.access(database, context.state.access.get(database.name) or fence.read_access(source, database))

@@ -9,7 +9,7 @@ from settings import in_parallel
 from sql import Session, quote
 
 CHUNK = 8 << 20
-VIEW_SETTINGS = ['TimeZone', 'IntervalStyle', 'lc_monetary', 'extra_float_digits', 'bytea_output', 'row_security']
+VIEW_SETTINGS = ['TimeZone', 'DateStyle', 'IntervalStyle', 'lc_monetary', 'extra_float_digits', 'bytea_output', 'row_security']
 
 LARGE_OBJECTS = f"""
     SELECT m.oid, pg_get_userbyid(lomowner), obj_description(m.oid, 'pg_largeobject'), (
@@ -68,7 +68,9 @@ class Remainder:
 
     def refresh_views(self, ordinary: Session) -> None:
         """Uses the settings of an ordinary session, because those of the import would change the results."""
-        settings = ''.join(f"SET LOCAL {name} = {ordinary.literal(ordinary.value(f'SHOW {name}'))};" for name in VIEW_SETTINGS)
+        # SHOW would return the DateStyle that psycopg2 sets when it connects.
+        defaults = ordinary.run('SELECT name, reset_val FROM pg_catalog.pg_settings')
+        settings = ''.join(f'SET LOCAL {name} = {ordinary.literal(value)};' for name, value in defaults if name in VIEW_SETTINGS)
         for view in self._origin.column(MATERIALIZED_VIEWS):
             self._destination.run(f'{settings} REFRESH MATERIALIZED VIEW {view}')
 

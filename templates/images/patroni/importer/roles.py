@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 import fence
 import sql
-from settings import SECRETS, Database, Settings, describe
+from settings import SECRETS, Database, Settings, describe, listed
 from sql import Session, quote
 
 # These would give access to the members' files, including their secrets.
@@ -63,12 +63,38 @@ def memberships(source: Session, names: list[str]) -> list[tuple[str, str, bool,
         FROM pg_auth_members m WHERE pg_get_userbyid(member) = ANY (%s) GROUP BY 1, 2""", names)
 
 
+def read_shared(cluster: Session, settings: Settings) -> list[str]:
+    """The roles that affect the cluster's other databases: their users, the members and groups of those, and the predefined roles."""
+    # The monitoring role has a database of the same name.
+    return cluster.column("""
+        WITH others AS (SELECT oid FROM pg_database WHERE oid >= 16384 AND datname <> ALL (%s)), users AS MATERIALIZED (
+            SELECT r.oid FROM pg_roles r, others d WHERE has_database_privilege(r.oid, d.oid, 'CONNECT')
+            UNION SELECT refobjid FROM pg_shdepend WHERE refclassid = 'pg_authid'::regclass AND dbid IN (TABLE others)
+            EXCEPT SELECT oid FROM pg_roles WHERE rolsuper)
+        SELECT rolname FROM pg_roles r WHERE EXISTS (TABLE others) AND (rolname ~ '^pg_' OR rolsuper
+            OR EXISTS (SELECT FROM users u WHERE pg_has_role(r.oid, u.oid, 'MEMBER') OR pg_has_role(u.oid, r.oid, 'MEMBER')))
+        """, [database.name for database in settings.databases] + settings.reserved_roles)
+
+
+def describe_shared(source: Session, cluster: Session, names: list[str], shared: list[str]) -> list[str]:
+    wanted, present = ({row[:2] for row in memberships(session, names)} for session in (source, cluster))
+    notes = []
+    if kept := listed(name for name in names if name in shared):
+        notes.append(f"These roles keep their attributes and passwords, because they use the cluster's other databases: {kept}.")
+    if omitted := listed(f'{member} in {group}' for member, group in wanted - present if member in shared or group in shared):
+        notes.append(
+            f"These memberships are not copied, because they would affect the cluster's other databases: {omitted}. "
+            'If applications need them, grant them before the cutover.'
+        )
+    return notes
+
+
 class Copy:
-    def __init__(self, source: Session, cluster: Session, settings: Settings) -> None:
-        self._source, self._cluster, self._settings = source, cluster, settings
+    def __init__(self, source: Session, cluster: Session, settings: Settings, shared: list[str]) -> None:
+        self._source, self._cluster, self._settings, self._shared = source, cluster, settings, shared
         self._roles = read(source, settings)
         self._names = [role.name for role in self._roles]
-        self.warnings: list[str] = []
+        self.warnings = describe_shared(source, cluster, self._names, shared)
         # For everything that was copied, the statement that reverts it. None of them contains a verifier or the value of a setting.
         self.reversals: list[str] = []
 
@@ -77,6 +103,11 @@ class Copy:
         self._cluster.run(NO_LOGGING)
         for role in self._roles:
             name, clauses = f'ROLE {quote(role.name)}', role.behavior
+            if role.name in self._shared:
+                # The password stays the same, but the poolers can log in to the source only with its salt.
+                if matches_secret(role):
+                    self._cluster.run(f'ALTER {name} PASSWORD {self._cluster.literal(role.verifier)}')
+                continue
             if role.name not in self._settings.declared_roles:
                 clauses += f' {role.attributes}'
                 self.reversals.append(f'ALTER {name} NOLOGIN')
@@ -85,7 +116,7 @@ class Copy:
                 self.reversals.append(f'ALTER {name} PASSWORD NULL')
             self._cluster.run(f"{'ALTER' if role.name in existing else 'CREATE'} {name} {clauses}")
         for member, group, admin, inherits, sets in memberships(self._source, self._names):
-            if group not in self._settings.reserved_roles + DANGEROUS:
+            if member not in self._shared and group not in self._settings.reserved_roles + DANGEROUS + self._shared:
                 options = 'WITH ADMIN OPTION' * admin if sets is None else f'WITH ADMIN {admin}, INHERIT {inherits}, SET {sets}'
                 self._cluster.run(f'GRANT {quote(group)} TO {quote(member)} {options}')
                 self.reversals.append(f'REVOKE {quote(group)} FROM {quote(member)}')
@@ -99,10 +130,11 @@ class Copy:
                     self._cluster.run(fence.grant(privilege, target, role.name, grantable))
                     self.reversals.append(f'REVOKE {privilege} ON {target} FROM {quote(role.name)}')
         assignments = [(target, setting) for setting in access['settings']] + [
-            (f'ROLE {quote(role)}' + (f' IN {target}' if specific else ''), setting) for role, specific, setting in self._source.run("""
+            (f'ROLE {quote(role)}' + (f' IN {target}' if specific or role in self._shared else ''), setting)
+            for role, specific, setting in self._source.run("""
                 SELECT pg_get_userbyid(setrole), setdatabase <> 0, unnest(setconfig) FROM pg_db_role_setting
                 WHERE pg_get_userbyid(setrole) = ANY (%s) AND setdatabase IN (0, (SELECT oid FROM pg_database WHERE datname = %s))
-                """, self._names, database.source_name)
+                ORDER BY setdatabase""", self._names, database.source_name)
         ]
         for subject, setting in assignments:
             name, value = setting.split('=', 1)

@@ -9,6 +9,7 @@ import examination
 import fence
 import loading
 import publisher
+import roles
 import sql
 import switch
 import verification
@@ -159,6 +160,7 @@ class Service:
         context.store.save(
             phase=Phase.COPYING, online=not found.offline, routes=found.routes, reversible=found.reversible, bytes=found.bytes,
             error=None, restarts=0, notices=[],
+            shared_roles=roles.read_shared(context.store.session, context.settings) if is_new else context.state.shared_roles,
         )
 
     def _freeze(self) -> None:

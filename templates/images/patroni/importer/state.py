@@ -38,6 +38,8 @@ class State:
     restarts: int = 0
     error: str | None = None
     notices: list[str] = dataclasses.field(default_factory=list)
+    # See roles.read_shared. They are read before the first copy, so they never include a role that this import created.
+    shared_roles: list[str] = dataclasses.field(default_factory=list)
     # See roles.Copy.
     reversals: list[str] = dataclasses.field(default_factory=list)
     # By database. The access is saved before the source is fenced, and cleared after it has been reopened.

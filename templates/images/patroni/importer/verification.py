@@ -32,8 +32,12 @@ def compare(context: Context) -> None:
                 continue
             sums = in_parallel(lambda session: [catalog.checksum(session, table) for table in tables], [first, second])
             if different := [table.name for table, one, other in zip(tables, *sums) if one != other]:
+                remedy = (
+                    "Run 'deploy --finish' to keep using the cluster"
+                    if context.state.is_promoted else "To copy again, run 'deploy --rollback' and then 'deploy'"
+                )
                 raise Failure(
                     f'the checksums of tables in {database.name} differ: {listed(different)}. '
-                    'Unless these tables were truncated during the comparison, the copy is not usable'
+                    f'Unless these tables were truncated during the comparison, the copy is not usable. {remedy}'
                 )
     context.verified = verified
