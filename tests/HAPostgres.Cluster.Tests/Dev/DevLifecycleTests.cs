@@ -36,7 +36,9 @@ public sealed class DevLifecycleTests(Workstation machine)
     {
         await Begin();
         string address = machine.Lab.AddressOf(Workstation.Host);
-        await machine.Succeed($"docker swarm init --advertise-addr {address}; echo x | docker secret create orders-dev_ca.crt_v1 -");
+        await machine.Succeed(
+            $"docker swarm init --advertise-addr {address}; echo x | docker secret create --label hapostgres.cluster=orders-dev own -"
+        );
         string before = await machine.Succeed(SwarmContents);
 
         await Fails(Up, ExitCode.PreconditionMissing, "'dev up' did not create");
