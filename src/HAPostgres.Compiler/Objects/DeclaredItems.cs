@@ -122,7 +122,7 @@ internal static class DeclaredItems
                 $"CREATE SCHEMA IF NOT EXISTS {Name(s.Name)};\nALTER SCHEMA {Name(s.Name)} OWNER TO {Name(s.Owner)};"
             ))
             .Concat(database.Extensions.SelectMany(e => OfExtension(database, e)))
-            .Append(new(key with { What = "table hapostgres.outcome" }, "", OutcomesOf(database.Owner)))
+            .Append(new(key with { What = "table hapostgres.outcome" }, "", OutcomesOf(database)))
             .Concat(database.Grants.SelectMany(g => DeclaredGrants.Of(postgres, database, g)))
             .GroupBy(static i => i.Key)
             .Select(g => g.First() with { Database = database.Name });
@@ -143,7 +143,14 @@ internal static class DeclaredItems
         ItemKey Key(string part) => new(ItemKey.Database, database.Name, $"extension {extension}{part}");
     }
 
-    private static string OutcomesOf(string owner) => $"SET ROLE {Name(owner)};\nBEGIN;\n:{ObjectScript.Outcomes}\nCOMMIT;\nRESET ROLE;";
+    private static string OutcomesOf(DatabaseTopology database)
+    {
+        string create = $"SET ROLE {Name(database.Owner)};\nBEGIN;\n:{ObjectScript.Outcomes}\nCOMMIT;\nRESET ROLE;";
+        // A copy may already have the table, which then belongs to the owner of the template.
+        return database.Template is null
+            ? create
+            : $"SELECT to_regclass('hapostgres.outcome') IS NULL AS lacks_outcomes \\gset\n\\if :lacks_outcomes\n{create}\n\\endif";
+    }
 
     private static string YesNo(bool value) => value ? "yes" : "no";
 }

@@ -63,9 +63,10 @@ public class DeclaredObjectsTests
     public async Task Databases_are_made_with_their_encoding_and_locale_and_as_copies()
     {
         const string Databases = """
+            "roles": ["app", "other"],
             "databases": [
               { "name": "model", "extensions": ["citext"], "schemas": ["sales"], "localeProvider": "icu", "locale": "de-DE-u-ks-level2-co-phonebk" },
-              { "name": "copy", "template": "model", "extensions": ["citext", "hstore"] },
+              { "name": "copy", "owner": "other", "template": "model", "extensions": ["citext", "hstore"] },
               { "name": "old", "encoding": "LATIN1" },
               { "name": "sorted", "locale": "C" },
               { "name": "plain" }]
