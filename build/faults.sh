@@ -30,8 +30,8 @@ for ((i = 1; i <= $#; i++)); do
   [[ ${!i} != --hand-written ]] || images+=(hand-written)
 done
 
-dotnet build tests/HAPostgres.Faults --verbosity quiet --nologo --consoleloggerparameters:NoSummary >&2
-program=tests/HAPostgres.Faults/bin/Debug/net10.0/HAPostgres.Faults.dll
+dotnet build tools/HAPostgres.Faults --verbosity quiet --nologo --consoleloggerparameters:NoSummary >&2
+program=tools/HAPostgres.Faults/bin/Debug/net10.0/HAPostgres.Faults.dll
 # Wrong arguments are told before anything is started.
 if [[ ${1-} == --list || ${1-} == --page ]]; then
   exec dotnet "$program" "$1"

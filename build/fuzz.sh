@@ -28,9 +28,7 @@ while (($#)); do
   esac
 done
 
-dotnet build tests/HAPostgres.Artifacts.Tests --configuration Release --verbosity quiet
 export HAPOSTGRES_FUZZ_COUNT=$count HAPOSTGRES_FUZZ_SEED=$seed HAPOSTGRES_FUZZ_SAMPLE=$sample
-classes=(-class HAPostgres.Artifacts.Tests.Fuzz.FuzzTests)
-((sample == 0)) || classes+=(-class HAPostgres.Artifacts.Tests.Fuzz.FuzzToolTests)
 # Not by dotnet test, which keeps to itself what a test that passes has printed.
-exec tests/HAPostgres.Artifacts.Tests/bin/Release/net10.0/HAPostgres.Artifacts.Tests -noColor "${classes[@]}"
+dotnet run --project tests/HAPostgres.Artifacts.Tests --configuration Release -- -noColor -class '*.FuzzTests'
+((sample == 0)) || dotnet run --project tests/HAPostgres.Images.Container.Tests --configuration Release -- -noColor -class '*.FuzzToolTests'

@@ -28,7 +28,8 @@ suite_of() { # MAJOR
 # Tests of single images find those that were made last under one tag.
 build() { # ARGUMENT of templates/images/build.sh...
   local built name repository version
-  built=$("$here/../templates/images/build.sh" "$@" | tee >(cat >&2))
+  built=$("$here/../templates/images/build.sh" "$@")
+  echo "$built"
   while read -r name _; do
     version=
     [[ $name != *-pg* ]] || version=-pg${name##*-pg}
@@ -42,7 +43,7 @@ for what in "${@:-17}"; do
   if [[ $what == cli ]]; then
     dotnet build --verbosity quiet --nologo "$here/../src/HAPostgres.Cli"
     program=$here/../src/HAPostgres.Cli/bin/Debug/net10.0
-    # "HAPostgres 0.1.261223.154402"
+    # "HAPostgres 0.2.0.1500"
     HAPG_VERSION=$(dotnet "$program/hapg.dll" --version | grep -o '[0-9][^ ,]*' | head -n 1)
     export HAPG_VERSION
     build --program "$program" cli

@@ -19,7 +19,7 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
 case $#,${1-} in
   1,hops | 1,ways | 1,commits | 1,archiving | 1,monitoring | 1,backups | 1,crowd | 1,logins | 1,reads) ;;
-  1,units | 1,lost-host) exec dotnet run --configuration Release --project tests/HAPostgres.Load -- "$1" ;;
+  1,units | 1,lost-host) exec dotnet run --configuration Release --project tools/HAPostgres.Load -- "$1" ;;
   *)
     echo "load.sh: specify a benchmark: hops, ways, commits, archiving, monitoring, backups, crowd, logins, reads, lost-host or units" >&2
     exit 1
@@ -46,4 +46,4 @@ trap clean_up EXIT
 engine=$(build/engine.sh up)
 eval "$engine"
 build/images.sh 17 >&2
-dotnet run --project tests/HAPostgres.Load -- "$@"
+dotnet run --project tools/HAPostgres.Load -- "$@"

@@ -2,7 +2,8 @@
 # Passes the tests, on a Debian machine that has only the .NET SDK.
 #
 #   build/test.sh            all but the long ones: units, generated code, packages, tools, and a real three-host swarm
-#   build/test.sh long       those too that take too long for every run, with 20 cuts of a host and every version of PostgreSQL
+#   build/test.sh long PART  one part of build/test-parts.txt, including the tests that take too long for every run
+#   build/test.sh long       all parts
 #   build/test.sh units      only what needs neither an engine, nor a build in a throw-away folder, nor a minute of its own
 #
 # Installs what is missing and says so. The last line counts: "123 passed, 0 failed, 2 skipped".
@@ -15,8 +16,11 @@ command -v dotnet >/dev/null || {
 }
 
 what=${1-everything}
-if [[ $# -gt 1 || ! $what =~ ^(everything|long|units)$ ]]; then
-  echo "test.sh: unknown argument '$*'. Use long, units, or no argument for the default tests." >&2
+mapfile -t parts < <(awk '/^[a-z]/ && !seen[$1]++ { print $1 }' build/test-parts.txt)
+if [[ $# == 2 && $what == long ]] && grep --quiet --line-regexp --fixed-strings -- "$2" <(printf '%s\n' "${parts[@]}"); then
+  parts=("$2")
+elif [[ $# -gt 1 || ! $what =~ ^(everything|long|units)$ ]]; then
+  echo "test.sh: unknown argument '$*'. Use no argument, units, long, or long with one of: ${parts[*]}" >&2
   exit 1
 fi
 # Compilers and tests are over before profile-guided optimization has paid for itself.
@@ -55,6 +59,37 @@ run() { # DOTNET-TEST-ARGUMENTS...
   dotnet test --no-build --ignore-exit-code 8 "$@" 2>&1 | tee "$log" || status=1
   passed=$((passed + $(count succeeded))) failed=$((failed + $(count failed))) skipped=$((skipped + $(count skipped)))
   failures >>"$failures"
+}
+
+classes_of() { # PROJECT [PART]: the class patterns of that part, or of all parts
+  awk -v project="$1" -v part="${2-}" '$2 == project && (part == "" || $1 == part) { for (i = 3; i <= NF; i++) print "*." $i }' build/test-parts.txt
+}
+
+run_part() { # PART
+  local start=$SECONDS before=$failed projects project classes filter provider
+  echo "== part $1"
+  mapfile -t projects < <(awk -v part="$1" '$1 == part && !seen[$2]++ { print $2 }' build/test-parts.txt)
+  for project in "${projects[@]}"; do
+    mapfile -t classes < <(classes_of "$project" "$1")
+    filter=--filter-class
+    if ((${#classes[@]} == 0)); then
+      mapfile -t classes < <(classes_of "$project")
+      filter=--filter-not-class
+    fi
+    if [[ $project == Browser ]]; then
+      # It is not in the solution, because the browser's driver takes 900 MB.
+      build/packages.sh --why "to test the status page" chromium
+      dotnet build tests/HAPostgres.Browser.Tests
+    fi
+    HAPOSTGRES_CLUSTER_TESTS=1 run --project "tests/HAPostgres.$project.Tests" ${classes[0]+"$filter"} "${classes[@]}"
+    [[ $project == Client ]] || continue
+    for provider in 9.0.4 10.0.3; do
+      echo "== the client with Npgsql's Entity Framework provider $provider"
+      dotnet build tests/HAPostgres.Client.Tests -p:Provider=$provider
+      run --project tests/HAPostgres.Client.Tests
+    done
+  done
+  echo "== part $1: $((failed - before)) failed in $((SECONDS - start)) s"
 }
 
 echo "== format"
@@ -101,25 +136,16 @@ else
   build/images.sh cli
 
   rm -f TestResults/measured.txt
-  echo "== everything that needs no swarm"
-  run --solution HAPostgres.sln --filter-not-trait Category=Cluster
-
   if [[ $what == long ]]; then
-    for provider in 9.0.4 10.0.3; do
-      echo "== the client with Npgsql's provider $provider of Entity Framework"
-      dotnet build tests/HAPostgres.Client.Tests -p:Provider=$provider
-      run --project tests/HAPostgres.Client.Tests
+    for part in "${parts[@]}"; do
+      run_part "$part"
     done
-
-    # No part of the solution: the driver of the browser takes 900 MB.
-    echo "== the status page in a browser"
-    build/packages.sh --why "to test the status page" chromium
-    dotnet build tests/HAPostgres.Browser.Tests
-    HAPOSTGRES_CLUSTER_TESTS=1 run --project tests/HAPostgres.Browser.Tests
+  else
+    echo "== everything that needs no swarm"
+    run --solution HAPostgres.sln --filter-not-trait Category=Cluster
+    echo "== a real swarm"
+    HAPOSTGRES_CLUSTER_TESTS=1 run --project tests/HAPostgres.Runtime.Swarm.Tests
   fi
-
-  echo "== a real swarm of three hosts"
-  HAPOSTGRES_CLUSTER_TESTS=1 run --project tests/HAPostgres.Cluster.Tests
   if [[ -e TestResults/measured.txt ]]; then
     echo "== measurements on this machine (informational)"
     cat TestResults/measured.txt

@@ -1,6 +1,5 @@
 using System.Security.Cryptography;
 using System.Text;
-using HAPostgres.Artifacts.Tests.Tools;
 using YamlDotNet.RepresentationModel;
 
 namespace HAPostgres.Artifacts.Tests;
@@ -134,7 +133,14 @@ public class StackTests
     [Fact]
     public void A_cluster_that_follows_an_archive_reads_it_by_one_service_which_alone_has_the_credentials()
     {
-        ClusterTopology topology = BackupContainer.Follower;
+        ClusterTopology topology = Example.Compile(
+            """
+            {
+              "name": "copy", "hosts": ["a", "b", "c"],
+              "standbyOf": { "cluster": "orders", "repository": { "s3": { "bucket": "orders", "endpoint": "s3.example" } } }
+            }
+            """
+        );
         Assert.Equal(
             [ServiceNames.Upstream],
             Example.Services(topology).Where(static s => s.Service.At("networks/repository-egress") is not null).Select(static s => s.Name)

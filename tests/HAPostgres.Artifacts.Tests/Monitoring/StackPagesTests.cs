@@ -6,14 +6,7 @@ namespace HAPostgres.Artifacts.Tests.Monitoring;
 /// <summary>The status page and Grafana as services of the stack.</summary>
 public class StackPagesTests
 {
-    public const string Manifest = """
-        {
-          "name": "orders", "hosts": ["a", "b", "c"],
-          "monitoring": { "statusPage": true, "prometheus": { "host": "c", "grafana": "grafana/grafana:12.2.0" } }
-        }
-        """;
-
-    private static readonly ClusterTopology s_topology = Example.Compile(Manifest);
+    private static readonly ClusterTopology s_topology = Example.Compile(SharedManifests.StatusPages);
 
     [Fact]
     public void No_service_but_the_status_collector_has_an_engines_socket_and_only_where_it_is_asked_for()
@@ -25,7 +18,9 @@ public class StackPagesTests
                 .Where(static s => Targets(s.Service, "volumes").Contains("/run/docker.sock"))
                 .Select(static s => s.Name)
         );
-        ClusterTopology without = Example.Compile(Manifest.Replace("\"statusPage\": true,", "", StringComparison.Ordinal));
+        ClusterTopology without = Example.Compile(
+            SharedManifests.StatusPages.Replace("\"statusPage\": true,", "", StringComparison.Ordinal)
+        );
         Assert.DoesNotContain("docker.sock", Example.Text("docker-compose.infra.yml", without), StringComparison.Ordinal);
         Assert.DoesNotContain("hapostgres_deployment", Example.Text("monitoring/rules.yml", without), StringComparison.Ordinal);
     }

@@ -1,0 +1,60 @@
+using System.Text.RegularExpressions;
+using Xunit;
+
+namespace HAPostgres;
+
+/// <summary>Directory.Build.props has the release line; what people copy has to follow.</summary>
+public partial class VersionTests
+{
+    [Theory]
+    [InlineData("src/HAPostgres.Build/README.md")]
+    public void Documents_name_the_packages_of_this_version(string document)
+    {
+        string[] versions =
+        [
+            .. Reference().Matches(File.ReadAllText(Path.Combine(Samples.Root, document))).Select(static m => m.Groups[1].Value),
+        ];
+        Assert.NotEmpty(versions);
+        // "0.2.*" takes the newest build of the line.
+        Assert.All(versions, static version => Assert.Contains(version, new[] { ProductVersion.Text, $"{ProductVersion.Text[..^2]}.*" }));
+    }
+
+    [Fact]
+    public void The_version_sorts_above_earlier_releases_and_is_stable_without_tags()
+    {
+        Assert.True(Version.Parse(ProductVersion.Full.Split('-')[0]) >= new Version(0, 2), ProductVersion.Full);
+        Assert.DoesNotContain($"{ProductVersion.Text}-alpha", ProductVersion.Full, StringComparison.Ordinal);
+        Assert.EndsWith($"/cli:{ProductVersion.Full}", Samples.Compile(Samples.Example.Text).Topology!.CliImage, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("etcd", "")]
+    [InlineData("patroni", "-pg17")]
+    [InlineData("pgbouncer", "")]
+    [InlineData("haproxy", "")]
+    public void An_image_is_named_by_what_it_is_made_of(string kind, string suffix)
+    {
+        // As images/build.sh finds the name, with sha256sum.
+        string folder = Path.Combine(Samples.Root, "templates", "images");
+        bool shares = File.ReadAllText(Path.Combine(folder, kind, "Dockerfile")).Contains("COPY shared/", StringComparison.Ordinal);
+        string list = string.Concat(
+            new[] { kind, shares ? "shared" : kind }
+                .Distinct()
+                .SelectMany(f => Directory.GetFiles(Path.Combine(folder, f), "*", SearchOption.AllDirectories))
+                .Select(f => (Name: Path.GetRelativePath(folder, f).Replace('\\', '/'), Hash: Sha256(File.ReadAllBytes(f))))
+                .OrderBy(static f => f.Name, StringComparer.Ordinal)
+                .Select(static f => $"{f.Hash}  {f.Name}\n")
+        );
+        ClusterTopology topology = Samples.Compile("""{ "name": "orders", "hosts": ["a", "b", "c"] }""").Topology!;
+
+        Assert.Contains(
+            $"127.0.0.1:1/hapostgres/{kind}:{Sha256(System.Text.Encoding.UTF8.GetBytes(list))[..12]}{suffix}",
+            new[] { topology.Etcd.Image, topology.Patroni.Image, topology.PgBouncer.Image, topology.HAProxy.Image }
+        );
+    }
+
+    private static string Sha256(byte[] data) => Convert.ToHexStringLower(System.Security.Cryptography.SHA256.HashData(data));
+
+    [GeneratedRegex("<PackageReference Include=\"HAPostgres[^\"]*\" Version=\"([^\"]*)\"")]
+    private static partial Regex Reference();
+}

@@ -1,0 +1,20 @@
+namespace HAPostgres.Artifacts.Tests.Tools;
+
+/// <summary>Runs Python unit tests against the scripts of the PgBouncer image.</summary>
+internal static class PoolerScripts
+{
+    public static async Task Test(string file)
+    {
+        Dictionary<string, string> files = Directory
+            .GetFiles(Path.Combine(Example.Root, "templates/images/pgbouncer"), "*.py")
+            .ToDictionary(static path => $"/program/{Path.GetFileName(path).Replace('-', '_')}", File.ReadAllText);
+        files[$"/tests/{file}"] = await File.ReadAllTextAsync(Path.Combine(Example.Root, "tests/HAPostgres.Images.Container.Tests", file));
+        // The PgBouncer image has no unittest module.
+        (int code, string output) = await ToolImage.Run(
+            $"hapostgres/patroni:{ProductVersion.Text}-pg17",
+            $"PYTHONPATH=/program python3 -B /tests/{file} 2>&1",
+            files
+        );
+        Assert.True(code == 0 && output.TrimEnd().EndsWith("OK", StringComparison.Ordinal), output);
+    }
+}
