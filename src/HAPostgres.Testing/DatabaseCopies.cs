@@ -126,7 +126,8 @@ internal sealed class DatabaseCopies(CommandContext context, DevConnections conn
             SslCertificate = context.Secrets.TlsFile($"{ServiceNames.InternalClient}.crt"),
             SslKey = context.Secrets.TlsFile($"{ServiceNames.InternalClient}.key"),
             Options =
-                "-c statement_timeout=0 -c lock_timeout=0 -c idle_session_timeout=0 -c default_transaction_read_only=off -c synchronous_commit=on",
+                "-c statement_timeout=0 -c lock_timeout=0 -c idle_session_timeout=0 "
+                + "-c default_transaction_read_only=off -c synchronous_commit=on",
             CommandTimeout = (int)context.Options.Timeout.TotalSeconds,
             Pooling = false,
         };

@@ -48,7 +48,8 @@ public sealed class DevCluster : IDisposable
         DatabaseTopology declared =
             topology.Postgres.Databases.FirstOrDefault(d => d.Name == database)
             ?? throw new ArgumentException(
-                $"The manifest has no database '{database}'. Use one of: {string.Join(", ", topology.Postgres.Databases.Select(static d => d.Name))}.",
+                $"The manifest has no database '{database}'. "
+                    + $"Use one of: {string.Join(", ", topology.Postgres.Databases.Select(static d => d.Name))}.",
                 nameof(database)
             );
         string name = await InTurnAsync(cancel => _copies.CreateAsync(declared, cancel), cancellationToken);

@@ -89,6 +89,7 @@ public sealed class DevTopologyTests
     [InlineData("Run 'deploy --drop'.", "Run 'dev down' and 'dev up'.")]
     [InlineData("Check 'logs patroni-1', then 'deploy'.", "Check 'dev logs patroni-1', then 'dev up'.")]
     [InlineData("The member's 'dev status' and 'statuses'", "The member's 'dev status' and 'statuses'")]
+    [InlineData("The manifest 'deploy' cannot be read", "The manifest 'deploy' cannot be read")]
     public void Messages_recommend_no_production_command(string message, string expected) =>
         Assert.Equal(expected, DevAdvice.Translate(message));
 

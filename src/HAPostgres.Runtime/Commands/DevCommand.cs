@@ -61,7 +61,7 @@ internal sealed class DevCommand(ClusterTopology? compiled)
         return dev;
     }
 
-    private static Command Subcommand(
+    private static DetailedCommand Subcommand(
         string name,
         string description,
         Option own,

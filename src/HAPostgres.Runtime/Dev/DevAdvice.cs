@@ -10,13 +10,16 @@ internal static partial class DevAdvice
             .Replace(
                 message,
                 static m =>
-                    m.Groups["shared"].Success ? $"'dev {m.Value[1..]}"
+                    m.Groups["name"].Success ? m.Value
+                    : m.Groups["shared"].Success ? $"'dev {m.Value[1..]}"
                     : m.Value is "'deploy'" or "'setup'" or "'plan'" or "'start'" ? "'dev up'"
                     : "'dev down' and 'dev up'"
             );
 
     [GeneratedRegex(
-        "'((?<shared>status|psql|switchover|drill|restart|logs|doctor)|deploy|setup|plan|start|remove|reinit|failover|resume|secrets|certs)( [^']*)?'",
+        "(?<name>(manifest|service|database|role|member|host|cluster) )?"
+            + "'((?<shared>status|psql|switchover|drill|restart|logs|doctor)"
+            + "|deploy|setup|plan|start|remove|reinit|failover|resume|secrets|certs)( [^']*)?'",
         RegexOptions.NonBacktracking
     )]
     private static partial Regex Command();

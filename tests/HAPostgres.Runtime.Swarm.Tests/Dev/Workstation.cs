@@ -18,6 +18,9 @@ public sealed class Workstation : IAsyncLifetime, ICollectionFixture<Workstation
 
     private readonly ExampleSwarm _example = new();
 
+    internal static string PackageCache =>
+        Environment.GetEnvironmentVariable("NUGET_PACKAGES") ?? $"{Environment.GetEnvironmentVariable("HOME")}/.nuget/packages";
+
     internal Lab Lab => _example.Lab;
 
     internal string Home { get; } = Path.Combine(Path.GetTempPath(), $"hapostgres-home-{Guid.NewGuid():N}");
@@ -56,7 +59,8 @@ public sealed class Workstation : IAsyncLifetime, ICollectionFixture<Workstation
                 find "$1" -ignore_readdir_race -user root -exec chown --no-dereference nobody {} +
                 cd "$1"
                 exec nsenter --net="$2" setpriv --reuid nobody --regid nogroup --groups "$(stat -c %g "${3#unix://}")" \
-                  env -i --default-signal HOME="$1" DOCKER_HOST="$3" PATH="$1/.dotnet/tools:$PATH" DOTNET_NOLOGO=1 DOTNET_CLI_TELEMETRY_OPTOUT=1 \
+                  env -i --default-signal HOME="$1" DOCKER_HOST="$3" PATH="$1/.dotnet/tools:$PATH" \
+                  DOTNET_NOLOGO=1 DOTNET_CLI_TELEMETRY_OPTOUT=1 \
                   DOTNET_ROOT="$(dirname "$(readlink -f "$(command -v dotnet)")")" bash -eo pipefail -c "$4" 2>&1
                 """,
                 "bash",
@@ -78,7 +82,7 @@ public sealed class Workstation : IAsyncLifetime, ICollectionFixture<Workstation
             "-warnaserror",
             $"-p:RestoreAdditionalProjectSources={Home}/hapostgres-packages",
             $"-p:RestorePackagesPath={Home}/packages",
-            $"-p:RestoreAdditionalProjectFallbackFolders={Environment.GetEnvironmentVariable("NUGET_PACKAGES") ?? $"{Environment.GetEnvironmentVariable("HOME")}/.nuget/packages"}"
+            $"-p:RestoreAdditionalProjectFallbackFolders={PackageCache}"
         );
 
     /// <summary>Everything that a development cluster can leave behind.</summary>

@@ -107,7 +107,8 @@ public sealed class FixtureScenarios(ITestOutputHelper output)
             times.Add(clock.Elapsed.TotalSeconds);
         }
         output.WriteLine(
-            $"reuse {start.TotalSeconds:0.0} s; fresh database and first query: median {times.Order().ElementAt(100):0.00} s, maximum {times.Max():0.00} s"
+            $"reuse {start.TotalSeconds:0.0} s; fresh database and first query: "
+                + $"median {times.Order().ElementAt(100):0.00} s, maximum {times.Max():0.00} s"
         );
     }
 
