@@ -134,7 +134,7 @@ public sealed class EndpointTests
 
         Assert.Equal(
             "Cannot connect to cluster 'orders': /run/secrets/ca.crt or /run/secrets/orders_ca.crt_v1 does not exist. Mount the secret, "
-                + "or set HAPostgres:orders:RootCertificate to another file. For a local server, set HAPostgres:orders:ConnectionString.",
+                + "or set HAPostgres:orders:RootCertificate to another file. For a local server, set HAPostgres:orders:ConnectionString or run 'hapg dev up'.",
             missing.Message
         );
     }
