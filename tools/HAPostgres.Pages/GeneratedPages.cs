@@ -14,6 +14,5 @@ internal static class GeneratedPages
             new("docs/commands.md", CommandsPage.Write()),
             new("docs/rules/README.md", RuleIndexPage.Write(root)),
             new(AnalyzerReleases.Unshipped, AnalyzerReleases.Write(root)),
-            .. PublicApi.Pages(),
         ];
 }
