@@ -66,7 +66,7 @@ classes_of() { # PROJECT [PART]: the class patterns of that part, or of all part
 }
 
 run_part() { # PART
-  local start=$SECONDS before=$failed projects project classes filter provider
+  local start=$SECONDS before=$failed projects project classes filter folder
   echo "== part $1"
   mapfile -t projects < <(awk -v part="$1" '$1 == part && !seen[$2]++ { print $2 }' build/test-parts.txt)
   for project in "${projects[@]}"; do
@@ -76,18 +76,15 @@ run_part() { # PART
       mapfile -t classes < <(classes_of "$project")
       filter=--filter-not-class
     fi
+    folder=tests/HAPostgres.${project%:*}.Tests
     if [[ $project == Browser ]]; then
       # It is not in the solution, because the browser's driver takes 900 MB.
       build/packages.sh --why "to test the status page" chromium
-      dotnet build tests/HAPostgres.Browser.Tests
+      dotnet build "$folder"
+    elif [[ $project == *:* ]]; then
+      dotnet build "$folder" -p:Provider="${project#*:}"
     fi
-    HAPOSTGRES_CLUSTER_TESTS=1 run --project "tests/HAPostgres.$project.Tests" ${classes[0]+"$filter"} "${classes[@]}"
-    [[ $project == Client ]] || continue
-    for provider in 9.0.4 10.0.3; do
-      echo "== the client with Npgsql's Entity Framework provider $provider"
-      dotnet build tests/HAPostgres.Client.Tests -p:Provider=$provider
-      run --project tests/HAPostgres.Client.Tests
-    done
+    HAPOSTGRES_CLUSTER_TESTS=1 run --project "$folder" ${classes[0]+"$filter"} "${classes[@]}"
   done
   echo "== part $1: $((failed - before)) failed in $((SECONDS - start)) s"
 }
@@ -122,7 +119,7 @@ echo "== build"
 dotnet build HAPostgres.sln
 
 if [[ $what == units ]]; then
-  run --solution HAPostgres.sln --filter-not-trait Category=Cluster --filter-not-trait Category=Tools --filter-not-trait Category=Build --filter-not-trait Category=Slow
+  run --solution HAPostgres.sln --filter-not-trait Category={Swarm,Container,LocalServer,Build,Slow}
 else
   echo "== scripts and images"
   git ls-files -z '*.sh' .ci/run | xargs -0 shellcheck
@@ -142,7 +139,7 @@ else
     done
   else
     echo "== everything that needs no swarm"
-    run --solution HAPostgres.sln --filter-not-trait Category=Cluster
+    run --solution HAPostgres.sln --filter-not-trait Category=Swarm
     echo "== a real swarm"
     HAPOSTGRES_CLUSTER_TESTS=1 run --project tests/HAPostgres.Runtime.Swarm.Tests
   fi

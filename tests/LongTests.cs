@@ -1,4 +1,7 @@
+using System.Reflection;
 using System.Runtime.CompilerServices;
+using Xunit.Sdk;
+using Xunit.v3;
 
 namespace HAPostgres;
 
@@ -30,4 +33,13 @@ internal sealed class LongTheoryAttribute : Xunit.TheoryAttribute
 {
     public LongTheoryAttribute([CallerFilePath] string? sourceFilePath = null, [CallerLineNumber] int sourceLineNumber = -1)
         : base(sourceFilePath, sourceLineNumber) => Skip = LongTests.Skip;
+}
+
+/// <summary>A row of a theory that only the long tests run.</summary>
+internal sealed class LongDataAttribute(params object?[] data) : DataAttribute
+{
+    public override ValueTask<IReadOnlyCollection<Xunit.ITheoryDataRow>> GetData(MethodInfo testMethod, DisposalTracker disposalTracker) =>
+        new([new Xunit.TheoryDataRow(data) { Skip = LongTests.Skip }]);
+
+    public override bool SupportsDiscoveryEnumeration() => true;
 }

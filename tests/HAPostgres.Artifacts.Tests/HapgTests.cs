@@ -1,5 +1,4 @@
 using System.Text.Json;
-using HAPostgres.Artifacts.Tests.Tools;
 
 namespace HAPostgres.Artifacts.Tests;
 

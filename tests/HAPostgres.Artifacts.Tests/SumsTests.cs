@@ -1,4 +1,3 @@
-using HAPostgres.Artifacts.Tests.Tools;
 using HAPostgres.Artifacts.Writing;
 
 namespace HAPostgres.Artifacts.Tests;

@@ -1,6 +1,6 @@
 using System.Diagnostics;
 
-namespace HAPostgres.Artifacts.Tests.Tools;
+namespace HAPostgres.Artifacts.Tests;
 
 /// <summary>Runs programs of the machine.</summary>
 internal static class Tool

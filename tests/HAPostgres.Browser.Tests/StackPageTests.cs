@@ -8,7 +8,7 @@ using static Microsoft.Playwright.Assertions;
 namespace HAPostgres.Browser;
 
 /// <summary>The status page of the stack in ten browsers, on a real swarm.</summary>
-[Trait("Category", "Cluster")]
+[Trait("Category", "Swarm")]
 [Collection(MonitoredSwarm.Name)]
 public sealed class StackPageTests(MonitoredSwarm swarm)
 {
@@ -18,7 +18,7 @@ public sealed class StackPageTests(MonitoredSwarm swarm)
 
     private LabCluster Cluster => new(swarm.Swarm.Lab, MonitoredSwarm.Topology);
 
-    [Fact]
+    [LongFact]
     public async Task Half_an_hour_of_writes_and_a_deployment_fire_no_alert_and_the_loss_of_a_host_is_shown()
     {
         await swarm.Ready();

@@ -21,8 +21,8 @@ public class ConsumerProjectTests
     }
 
     [Theory]
-    [InlineData(";net10.0", Skip = LongTests.Why, SkipUnless = nameof(LongTests.Wanted), SkipType = typeof(LongTests))]
-    [InlineData(" net10.0 ", Skip = LongTests.Why, SkipUnless = nameof(LongTests.Wanted), SkipType = typeof(LongTests))]
+    [LongData(";net10.0")]
+    [LongData(" net10.0 ")]
     [InlineData("\n      net10.0;\n    ")]
     public void A_list_of_frameworks_is_rendered_however_it_is_written(string frameworks)
     {

@@ -89,14 +89,7 @@ public class IncrementalBuildTests
     [Theory]
     [InlineData("clusters/cluster.hapg.json", "", "app/bin/Debug/net10.0")]
     [InlineData("app/cluster.hapg.json", "-p:HAPostgresArtifactsPath=../rendered", "app/bin/Debug/net10.0")]
-    [InlineData(
-        "app/cluster.hapg.json",
-        "-p:OutDir=../out/",
-        "out",
-        Skip = LongTests.Why,
-        SkipUnless = nameof(LongTests.Wanted),
-        SkipType = typeof(LongTests)
-    )]
+    [LongData("app/cluster.hapg.json", "-p:OutDir=../out/", "out")]
     [InlineData("app/cluster.hapg.json", "-p:OutDir=bin/../../out/", "out")]
     public void A_program_has_the_files_beside_itself_wherever_else_they_are(string manifest, string setting, string program)
     {
@@ -114,13 +107,7 @@ public class IncrementalBuildTests
 
     [Theory]
     [InlineData("", "")]
-    [InlineData(
-        "-p:HAPostgresArtifactsPath=../deployment",
-        "deployment/orders",
-        Skip = LongTests.Why,
-        SkipUnless = nameof(LongTests.Wanted),
-        SkipType = typeof(LongTests)
-    )]
+    [LongData("-p:HAPostgresArtifactsPath=../deployment", "deployment/orders")]
     public void A_rendered_file_that_was_edited_is_named_and_written_again_though_nothing_else_is_to_do(string setting, string folder)
     {
         using ThrowAwayProject project = new();
@@ -173,20 +160,8 @@ public class IncrementalBuildTests
     /// <summary>Where an older version kept them; setup moves them away.</summary>
     [Theory]
     [InlineData("artifacts", "")]
-    [InlineData(
-        "bin/artifacts",
-        "-p:HAPostgresArtifactsPath=bin/artifacts",
-        Skip = LongTests.Why,
-        SkipUnless = nameof(LongTests.Wanted),
-        SkipType = typeof(LongTests)
-    )]
-    [InlineData(
-        "deployment",
-        "-p:HAPostgresArtifactsPath=deployment",
-        Skip = LongTests.Why,
-        SkipUnless = nameof(LongTests.Wanted),
-        SkipType = typeof(LongTests)
-    )]
+    [LongData("bin/artifacts", "-p:HAPostgresArtifactsPath=bin/artifacts")]
+    [LongData("deployment", "-p:HAPostgresArtifactsPath=deployment")]
     public void Stale_files_go_and_older_secrets_stay_and_never_become_committable(string folder, string setting)
     {
         using ThrowAwayProject project = new();

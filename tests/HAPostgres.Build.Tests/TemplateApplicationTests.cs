@@ -19,8 +19,8 @@ public sealed class TemplateApplicationTests(PackedProjects packed) : IDisposabl
     private readonly LocalPostgres _postgres = new();
 
     [Theory]
-    [InlineData("8.0.9", Skip = LongTests.Why, SkipUnless = nameof(LongTests.Wanted), SkipType = typeof(LongTests))]
-    [InlineData("9.0.2", Skip = LongTests.Why, SkipUnless = nameof(LongTests.Wanted), SkipType = typeof(LongTests))]
+    [LongData("8.0.9")]
+    [LongData("9.0.2")]
     [InlineData("10.0.3")]
     public async Task All_requests_succeed_while_a_host_is_down_or_its_name_does_not_resolve(string npgsql)
     {

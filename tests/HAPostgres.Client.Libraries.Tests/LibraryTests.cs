@@ -12,7 +12,7 @@ using Npgsql;
 namespace HAPostgres.Client;
 
 /// <summary>Libraries that receive their connections from the services of <c>AddHAPostgres</c>.</summary>
-[Trait("Category", "Tools")]
+[Trait("Category", "LocalServer")]
 public sealed class LibraryTests(Servers servers) : IClassFixture<Servers>, IDisposable
 {
     private readonly Relay[] _hosts =

@@ -8,7 +8,7 @@ using Npgsql;
 namespace HAPostgres.Client;
 
 /// <summary>The services of an application, on a server that asks for the password.</summary>
-[Trait("Category", "Tools")]
+[Trait("Category", "LocalServer")]
 public sealed class ApplicationTests : IClassFixture<Servers>, IDisposable
 {
     private const string Password = "HAPostgres:orders:Password";

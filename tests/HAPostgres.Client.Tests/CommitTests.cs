@@ -3,7 +3,7 @@ using Npgsql;
 namespace HAPostgres.Client;
 
 /// <summary>What a unit of work is told of its COMMIT, and who may write the table of outcomes.</summary>
-[Trait("Category", "Tools")]
+[Trait("Category", "LocalServer")]
 public sealed class CommitTests(Servers servers) : IClassFixture<Servers>
 {
     /// <summary>PostgreSQL answers such a COMMIT with success and a warning, and a failover loses it.</summary>

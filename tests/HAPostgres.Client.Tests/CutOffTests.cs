@@ -4,7 +4,7 @@ using Npgsql;
 namespace HAPostgres.Client;
 
 /// <summary>A host that drops all packets, while connections to it are in use and in Npgsql's pool. No command has a time-out.</summary>
-[Trait("Category", "Tools")]
+[Trait("Category", "LocalServer")]
 public sealed class CutOffTests(Servers servers) : IClassFixture<Servers>
 {
     /// <summary>After it the connections were lost anyhow.</summary>

@@ -5,7 +5,7 @@ using Npgsql;
 namespace HAPostgres.Client;
 
 /// <summary>Writers on two real servers, of which one takes over from the other, while answers to COMMIT get lost.</summary>
-[Trait("Category", "Tools")]
+[Trait("Category", "LocalServer")]
 public sealed class FailoverTests(Servers servers) : IClassFixture<Servers>
 {
     private static readonly int s_failovers = LongTests.Wanted ? 60 : 2;

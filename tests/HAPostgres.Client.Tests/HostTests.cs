@@ -7,7 +7,7 @@ using Npgsql;
 namespace HAPostgres.Client;
 
 /// <summary>Hosts that are lost while the others go on.</summary>
-[Trait("Category", "Tools")]
+[Trait("Category", "LocalServer")]
 public sealed class HostTests(Servers servers) : IClassFixture<Servers>
 {
     [Fact]

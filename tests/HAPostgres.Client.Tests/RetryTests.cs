@@ -6,7 +6,7 @@ using IsolationLevel = System.Data.IsolationLevel;
 namespace HAPostgres.Client;
 
 /// <summary>A unit of work is retried only if the retry can succeed and cannot repeat a commit.</summary>
-[Trait("Category", "Tools")]
+[Trait("Category", "LocalServer")]
 public sealed class RetryTests(Servers servers) : IClassFixture<Servers>
 {
     private const string Terminate = "SELECT pg_terminate_backend(pg_backend_pid())";

@@ -6,7 +6,7 @@ using Npgsql;
 namespace HAPostgres.Client;
 
 /// <summary>A unit of work ends, and needs one connection at a time: under load each connection of the pool is some unit's.</summary>
-[Trait("Category", "Tools")]
+[Trait("Category", "LocalServer")]
 public sealed class UnitOfWorkTests(Servers servers) : IClassFixture<Servers>
 {
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;

@@ -17,7 +17,11 @@ internal sealed class Flood : IAsyncDisposable
 
     private readonly CancellationTokenSource _end = new();
     private readonly List<Task> _sources = [];
+    private readonly List<Task> _firstRounds = [];
     private int _attempts;
+
+    /// <summary>Completes when every source has opened as many connections as it can.</summary>
+    public Task Established => Task.WhenAll(_firstRounds);
 
     /// <summary>How many connections were tried so far.</summary>
     public int Attempts => _attempts;
@@ -31,7 +35,11 @@ internal sealed class Flood : IAsyncDisposable
         foreach (IPAddress source in from)
         {
             foreach (IPEndPoint port in to)
-                flood._sources.Add(Task.Run(() => flood.HoldAsync(source, port, count, halfOpen)));
+            {
+                TaskCompletionSource firstRound = new(TaskCreationOptions.RunContinuationsAsynchronously);
+                flood._sources.Add(Task.Run(() => flood.HoldAsync(source, port, count, halfOpen, firstRound)));
+                flood._firstRounds.Add(Task.WhenAny(firstRound.Task, flood._sources[^1]).Unwrap());
+            }
         }
         return flood;
     }
@@ -80,7 +88,7 @@ internal sealed class Flood : IAsyncDisposable
         _end.Dispose();
     }
 
-    private async Task HoldAsync(IPAddress source, IPEndPoint port, int count, bool halfOpen)
+    private async Task HoldAsync(IPAddress source, IPEndPoint port, int count, bool halfOpen, TaskCompletionSource firstRound)
     {
         List<Socket> open = [];
         try
@@ -100,6 +108,7 @@ internal sealed class Flood : IAsyncDisposable
                         break;
                     open.Add(socket);
                 }
+                firstRound.TrySetResult();
                 await Task.Delay(TimeSpan.FromSeconds(1), _end.Token);
             }
         }

@@ -1,7 +1,6 @@
-namespace HAPostgres.Artifacts.Tests.Tools;
+namespace HAPostgres.Images.Tests;
 
 /// <summary>From a real cause to Alertmanager, by the rendered files: Prometheus of the stack beside a proxy of the cluster.</summary>
-[Trait("Category", "Tools")]
 public sealed class AlertDeliveryTests : IAsyncDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("hapostgres-").FullName;

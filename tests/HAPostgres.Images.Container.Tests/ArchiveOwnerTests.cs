@@ -1,7 +1,6 @@
-namespace HAPostgres.Artifacts.Tests.Tools;
+namespace HAPostgres.Images.Tests;
 
 /// <summary>Two clusters with one system id, as after a restore in another swarm, and one repository that both reach.</summary>
-[Trait("Category", "Tools")]
 public class ArchiveOwnerTests
 {
     [Fact]

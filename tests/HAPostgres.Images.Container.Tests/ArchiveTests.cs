@@ -1,13 +1,12 @@
-namespace HAPostgres.Artifacts.Tests.Tools;
+namespace HAPostgres.Images.Tests;
 
 /// <summary>WAL on its way from a member to its repository.</summary>
-[Trait("Category", "Tools")]
 public class ArchiveTests
 {
     [Theory]
     [InlineData("refuses")]
     [InlineData("never answers")]
-    public async Task A_stop_does_not_wait_for_a_repository_that_(string fault) =>
+    public async Task A_stop_does_not_wait_for_an_unavailable_repository(string fault) =>
         await BackupContainer.Run(
             17,
             $$"""
@@ -16,7 +15,7 @@ public class ArchiveTests
             fi
             sql 'CREATE TABLE t AS SELECT g FROM generate_series(1, 1000) g'
             sql 'SELECT pg_switch_wal()' >/dev/null
-            sleep 1
+            within 30 archiving || die "PostgreSQL does not archive"
             stop
             (($(waiting) > 0)) || die "WAL is taken for archived"
             echo done
@@ -25,9 +24,9 @@ public class ArchiveTests
 
     /// <summary>Before that, Swarm gives a repository no name, and no member finds it.</summary>
     [Theory]
-    [InlineData(15)]
+    [LongData(15)]
     [InlineData(17)]
-    [InlineData(18)]
+    [LongData(18)]
     public async Task A_server_that_answers_is_healthy(int version) =>
         await BackupContainer.Run(
             version,
@@ -51,7 +50,7 @@ public class ArchiveTests
             within 30 repo stanza-create >>/tmp/repository.log 2>&1 || die "no stanza"
             kill $repository
             for i in 1 2 3; do sql "CREATE TABLE t$i AS SELECT 1"; sql 'SELECT pg_switch_wal()' >/dev/null; done
-            sleep 1
+            within 30 archiving || die "PostgreSQL does not archive"
             stop
             (($(waiting) >= 3)) || die "WAL is taken for archived"
             repository
@@ -147,7 +146,9 @@ public class ArchiveTests
             lock=/var/lib/pgbackrest/lock/orders-archive-1.lock
             exec 9>>"$lock" && flock 9
             sql 'SELECT pg_switch_wal()' >/dev/null
-            sleep 10
+            within 30 grep -rqs LockAcquireError /var/spool/pgbackrest || die "the repository does not refuse the file"
+            # PostgreSQL would try three times in this interval.
+            sleep 4
             (($(waiting) > 0)) || die "it is archived beside another member: this shows nothing"
             exec 9>&-
             within 20 archived || die "$(waiting) files wait"

@@ -1,7 +1,6 @@
-namespace HAPostgres.Artifacts.Tests.Tools;
+namespace HAPostgres.Images.Tests;
 
 /// <summary>The arm64 images, under emulation.</summary>
-[Trait("Category", "Tools")]
 public class Arm64Tests
 {
     [LongTheory]

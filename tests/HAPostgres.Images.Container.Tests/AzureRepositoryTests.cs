@@ -1,7 +1,6 @@
-namespace HAPostgres.Artifacts.Tests.Tools;
+namespace HAPostgres.Images.Tests;
 
 /// <summary>The rendered configuration and the image's scripts against Azurite, with the host-style URLs that Azure uses.</summary>
-[Trait("Category", "Tools")]
 public class AzureRepositoryTests
 {
     private const string Repository = """

@@ -3,7 +3,7 @@ using HAPostgres.Runtime.Workflows.Members;
 using HAPostgres.Runtime.Workflows.Restore;
 using YamlDotNet.RepresentationModel;
 
-namespace HAPostgres.Artifacts.Tests.Tools;
+namespace HAPostgres.Images.Tests;
 
 /// <summary>A member and its repository in one container, with the rendered configuration and the image's own scripts.</summary>
 internal static class BackupContainer
@@ -66,6 +66,7 @@ internal static class BackupContainer
         stop() { timeout 25 pg_ctl -D /var/lib/postgresql/data -m fast -w stop >/dev/null || die "no stop"; }
         waiting() { find /var/lib/postgresql/data/pg_wal/archive_status -name '*.ready' | wc -l; }
         archived() { [[ $(waiting) == 0 ]]; }
+        archiving() { pgrep --full 'pgbackrest-pus[h] pg_wal' >/dev/null; }
         # Archives a file as another member would: each remembers for itself what it has sent.
         another_member() { # FILE
           touch "pg_wal/archive_status/${1##*/}.ready"

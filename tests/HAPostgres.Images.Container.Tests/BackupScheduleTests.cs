@@ -1,9 +1,8 @@
 using HAPostgres.Runtime.Swarm;
 
-namespace HAPostgres.Artifacts.Tests.Tools;
+namespace HAPostgres.Images.Tests;
 
 /// <summary>When backups are taken, and for how long they are kept: by tables, by random histories, and with real repositories.</summary>
-[Trait("Category", "Tools")]
 public class BackupScheduleTests
 {
     /// <summary>

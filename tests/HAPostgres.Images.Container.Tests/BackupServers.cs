@@ -1,4 +1,4 @@
-namespace HAPostgres.Artifacts.Tests.Tools;
+namespace HAPostgres.Images.Tests;
 
 /// <summary>An S3 server and an SSH server beside a container that they share a loopback interface with.</summary>
 internal sealed class BackupServers : IAsyncDisposable

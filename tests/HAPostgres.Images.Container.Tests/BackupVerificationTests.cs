@@ -1,7 +1,6 @@
-namespace HAPostgres.Artifacts.Tests.Tools;
+namespace HAPostgres.Images.Tests;
 
 /// <summary>Backups that are restored beside their repository, and held against the heartbeats of their cluster.</summary>
-[Trait("Category", "Tools")]
 public class BackupVerificationTests
 {
     [LongTheory]
@@ -27,6 +26,13 @@ public class BackupVerificationTests
         monitor={{Example.Topology.Postgres.MonitorUser}}
         now() { sql "SELECT to_char(clock_timestamp() AT TIME ZONE 'UTC', 'YYYY-MM-DD HH24:MI:SS.US') || '+00'"; }
         beats() { PGUSER=$monitor PGDATABASE=$monitor sql "$1"; }
+        # The random time is at least 5 s after the backup and 1 s before the last commit.
+        until_a_heartbeat_follows() {
+          local first
+          first=$(sql "SELECT now() + interval '7 s'")
+          follows() { [[ $(beats "SELECT max(at) > '$first' FROM public.heartbeat") == t ]]; }
+          within 30 follows || die "no heartbeat"
+        }
         proof() {
           sql 'SELECT pg_switch_wal()' >/dev/null
           within 60 archived || die "not archived"
@@ -64,7 +70,7 @@ public class BackupVerificationTests
             sql 'ALTER SYSTEM SET max_connections = 130'
             stop
             up
-            sleep 32
+            until_a_heartbeat_follows
             proof || die "not verified: $(cat /tmp/verify.log)"
             grep -Eq '"ok": true, .*"target": "20[^"]*", "heartbeats": [1-9]' /var/lib/pgbackrest/verified.json ||
               die "$(cat /var/lib/pgbackrest/verified.json)"
@@ -90,7 +96,7 @@ public class BackupVerificationTests
             repo --type=full --no-expire-auto backup >>/tmp/repository.log 2>&1 || die "no second backup"
             sql 'ALTER DATABASE postgres SET lock_timeout = 1'
             sql 'ALTER ROLE postgres SET statement_timeout = 1'
-            sleep 22
+            until_a_heartbeat_follows
             sql 'SELECT pg_switch_wal()' >/dev/null
             within 60 archived || die "not archived"
             unset PGOPTIONS
@@ -137,7 +143,7 @@ public class BackupVerificationTests
             asleep() { [[ $(sql "SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'PgSleep'") == 1 ]]; }
             within 30 asleep || die "no transaction"
             repo --type=full --no-expire-auto backup >>/tmp/repository.log 2>&1 || die "no second backup"
-            sleep 24
+            until_a_heartbeat_follows
             # From the end of the recovery to the first connection; a slow disk needs it for the checkpoint.
             mkdir /tmp/bin
             cat >/tmp/bin/postgres <<'BASH'
@@ -204,9 +210,10 @@ public class BackupVerificationTests
             within 60 eval "beats 'TABLE public.heartbeat' | grep -q ." || die "no heartbeat"
             sleep 2
             export early=$(now)
-            sleep 27
+            missed() { (($(beats "SELECT count(*) FROM public.heartbeat WHERE at BETWEEN '$early' AND now() - interval '5 s'") >= 2)); }
+            within 60 missed || die "no heartbeats"
             export late=$(now)
-            sleep 11
+            sql 'CREATE TABLE last ()'
             # The time at random is $late, and PostgreSQL recovers to $early.
             not_at_random
             cat >/tmp/bin/postgres <<'BASH'

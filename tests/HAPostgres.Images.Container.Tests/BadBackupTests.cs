@@ -1,7 +1,6 @@
-namespace HAPostgres.Artifacts.Tests.Tools;
+namespace HAPostgres.Images.Tests;
 
 /// <summary>Corrupt backups and WAL in a real repository: what verification records, and what retention and restores do with it.</summary>
-[Trait("Category", "Tools")]
 public class BadBackupTests
 {
     /// <summary>

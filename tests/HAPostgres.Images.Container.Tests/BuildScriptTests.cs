@@ -1,9 +1,8 @@
 using HAPostgres.Resolving;
 
-namespace HAPostgres.Artifacts.Tests.Tools;
+namespace HAPostgres.Images.Tests;
 
 /// <summary>The docker commands that images/build.sh runs.</summary>
-[Trait("Category", "Tools")]
 public class BuildScriptTests
 {
     [Theory]

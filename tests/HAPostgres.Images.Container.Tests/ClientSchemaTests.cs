@@ -1,22 +1,14 @@
-namespace HAPostgres.Artifacts.Tests.Tools;
+namespace HAPostgres.Images.Tests;
 
 /// <summary>
 /// Clients that name a schema in their connection string, as Npgsql's <c>Search Path</c> and JDBC's <c>currentSchema</c> do.
 /// </summary>
-[Trait("Category", "Tools")]
 public class ClientSchemaTests
 {
     [Theory]
     [InlineData(18, "session")]
     [InlineData(18, "transaction")]
-    [InlineData(
-        17,
-        "session",
-        "unsupported startup parameter in options: search_path",
-        Skip = LongTests.Why,
-        SkipUnless = nameof(LongTests.Wanted),
-        SkipType = typeof(LongTests)
-    )]
+    [LongData(17, "session", "unsupported startup parameter in options: search_path")]
     [InlineData(17, "transaction", "unsupported startup parameter in options: search_path")]
     public async Task They_get_the_rows_of_that_schema_or_are_refused(int version, string mode, string? refusal = null)
     {

@@ -1,7 +1,6 @@
-namespace HAPostgres.Artifacts.Tests.Tools;
+namespace HAPostgres.Images.Tests;
 
 /// <summary>Cancelled commits on a real primary whose synchronous standby is frozen.</summary>
-[Trait("Category", "Tools")]
 public class CommitModuleTests
 {
     private const string Servers = """

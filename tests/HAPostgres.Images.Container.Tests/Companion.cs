@@ -1,4 +1,4 @@
-namespace HAPostgres.Artifacts.Tests.Tools;
+namespace HAPostgres.Images.Tests;
 
 /// <summary>A container that runs one program beside that of a test. Both share a loopback interface and reach nothing else.</summary>
 internal sealed class Companion : IAsyncDisposable

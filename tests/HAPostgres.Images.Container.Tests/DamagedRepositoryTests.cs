@@ -1,10 +1,9 @@
 using HAPostgres.Runtime.Repositories;
 using HAPostgres.Runtime.Swarm;
 
-namespace HAPostgres.Artifacts.Tests.Tools;
+namespace HAPostgres.Images.Tests;
 
 /// <summary>A repository that is there and cannot be restored from: the verification and the restore say why, and change nothing.</summary>
-[Trait("Category", "Tools")]
 public class DamagedRepositoryTests
 {
     private const string Restore = """

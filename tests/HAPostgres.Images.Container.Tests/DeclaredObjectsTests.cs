@@ -1,10 +1,9 @@
 using HAPostgres.Objects;
 using HAPostgres.Runtime.Postgres;
 
-namespace HAPostgres.Artifacts.Tests.Tools;
+namespace HAPostgres.Images.Tests;
 
 /// <summary>Roles and databases on a real server, as the first start makes them and as <c>deploy</c> changes them.</summary>
-[Trait("Category", "Tools")]
 public class DeclaredObjectsTests
 {
     private const int Edits = 25;

@@ -1,7 +1,6 @@
-namespace HAPostgres.Artifacts.Tests.Tools;
+namespace HAPostgres.Images.Tests;
 
 /// <summary>Whom real members of etcd let in, with the certificates that setup signs.</summary>
-[Trait("Category", "Tools")]
 public class EtcdCertificateTests
 {
     private const string Knock = """

@@ -1,6 +1,6 @@
 using YamlDotNet.RepresentationModel;
 
-namespace HAPostgres.Artifacts.Tests.Tools;
+namespace HAPostgres.Images.Tests;
 
 /// <summary>
 /// Real members of etcd by their image's entrypoint, in one container: each has a loopback address, a second one for its host, and its data

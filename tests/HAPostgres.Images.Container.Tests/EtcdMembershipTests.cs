@@ -1,9 +1,8 @@
-namespace HAPostgres.Artifacts.Tests.Tools;
+namespace HAPostgres.Images.Tests;
 
 /// <summary>
 /// The entrypoint of etcd's image with real members. Only etcd1 to etcd3 are members at first.
 /// </summary>
-[Trait("Category", "Tools")]
 public class EtcdMembershipTests
 {
     private static readonly ClusterTopology s_three = Example.Topology;
@@ -31,7 +30,7 @@ public class EtcdMembershipTests
         Run(
             """
             start etcd1
-            sleep 5
+            says etcd1 'waiting for: '
             start etcd2 etcd3
             healthy etcd1 etcd2 etcd3
             [[ $(voters) == 3 ]] || die "$(ctl etcd1 member list)"
@@ -93,7 +92,7 @@ public class EtcdMembershipTests
             wait
             rm -rf /tmp/etcd3
             start etcd3
-            sleep 6
+            says etcd3 'waiting for: '
             kill -0 "$(pid etcd3)" || die "etcd3 ended"
             [[ ! -e /tmp/etcd3/member ]] || die "it founded a cluster"
             start etcd1 etcd2
@@ -218,7 +217,7 @@ public class EtcdMembershipTests
             kill -KILL "$(pid etcd1)" "$(pid etcd2)" "$(pid etcd3)"
             wait
             start etcd2
-            sleep 3
+            says etcd2 'starting local member'
             kill -0 "$(pid etcd2)" || die "etcd2 ended"
             start etcd1 etcd3
             healthy etcd1 etcd2 etcd3
@@ -232,7 +231,7 @@ public class EtcdMembershipTests
             """
             kill -STOP "$(pid etcd1)" "$(pid etcd2)" "$(pid etcd3)"
             start etcd4
-            sleep 12
+            says etcd4 'waiting for: '
             kill -0 "$(pid etcd4)" || die "etcd4 ended"
             [[ ! -e /tmp/etcd4/member ]] || die "it founded a cluster"
             kill -CONT "$(pid etcd1)" "$(pid etcd2)" "$(pid etcd3)"

@@ -2,10 +2,9 @@ using HAPostgres.Artifacts.Writing;
 using HAPostgres.Objects;
 using HAPostgres.Parameters;
 
-namespace HAPostgres.Artifacts.Tests.Tools;
+namespace HAPostgres.Images.Tests;
 
 /// <summary>The image of a cluster has its manifest's extensions, and PostgreSQL creates them with what the compiler derives.</summary>
-[Trait("Category", "Tools")]
 public class ExtensionImageTests
 {
     [LongFact]

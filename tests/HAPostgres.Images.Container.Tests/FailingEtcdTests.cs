@@ -1,7 +1,6 @@
-namespace HAPostgres.Artifacts.Tests.Tools;
+namespace HAPostgres.Images.Tests;
 
 /// <summary>A member of etcd that ends while it has a request of the leader.</summary>
-[Trait("Category", "Tools")]
 public class FailingEtcdTests
 {
     /// <summary>A relay gives the answers, the first as etcd gave it on a swarm: the moment is too short to be met on purpose.</summary>

@@ -1,10 +1,9 @@
 using System.Globalization;
 using HAPostgres.Runtime.Swarm;
 
-namespace HAPostgres.Artifacts.Tests.Tools;
+namespace HAPostgres.Images.Tests;
 
 /// <summary>What a switchover writes beforehand, so that few zeros have to reach the replicas while clients wait.</summary>
-[Trait("Category", "Tools")]
 public class FillWalTests
 {
     private const long Megabyte = 1 << 20;

@@ -1,7 +1,6 @@
-namespace HAPostgres.Artifacts.Tests.Tools;
+namespace HAPostgres.Images.Tests;
 
 /// <summary>The firewall rules of the manual, in a network namespace of their own.</summary>
-[Trait("Category", "Tools")]
 public class FirewallTests
 {
     /// <summary>

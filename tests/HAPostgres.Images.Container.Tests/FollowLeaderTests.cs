@@ -1,9 +1,8 @@
 using System.Text.RegularExpressions;
 
-namespace HAPostgres.Artifacts.Tests.Tools;
+namespace HAPostgres.Images.Tests;
 
 /// <summary>The images' PgBouncer and HAProxy before two real servers; only what Patroni would answer is played.</summary>
-[Trait("Category", "Tools")]
 public class FollowLeaderTests
 {
     private const string Servers = """

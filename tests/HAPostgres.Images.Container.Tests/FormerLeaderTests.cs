@@ -1,11 +1,10 @@
-namespace HAPostgres.Artifacts.Tests.Tools;
+namespace HAPostgres.Images.Tests;
 
 /// <summary>
 /// Which member stands for the leader's lock. A leader was cut off and wrote on to position 200; its successor began timeline 2 before
 /// that, and was lost at position 100. With Patroni's own comparison the former leader was chosen, and what the successor had committed was
 /// gone.
 /// </summary>
-[Trait("Category", "Tools")]
 public class FormerLeaderTests
 {
     private const string Choice = """

@@ -1,10 +1,9 @@
-using HAPostgres.Artifacts.Tests.Tools;
+using HAPostgres.Artifacts.Tests.Fuzz;
 using HAPostgres.Artifacts.Writing;
 
-namespace HAPostgres.Artifacts.Tests.Fuzz;
+namespace HAPostgres.Images.Tests;
 
 /// <summary>What the compiler accepts, the tools accept: asked for a sample, since each of them takes a second.</summary>
-[Trait("Category", "Tools")]
 public class FuzzToolTests
 {
     private static readonly Lazy<IReadOnlyList<ClusterTopology>> s_clusters = new(Valid);
@@ -71,7 +70,7 @@ public class FuzzToolTests
             $"hapostgres/patroni:{ProductVersion.Text}-pg{version}",
             """
             python3 -c 'import socket, time; s = socket.create_server(("127.0.0.1", 2379), backlog=1000); time.sleep(600)' &
-            sleep 1
+            until (: </dev/tcp/127.0.0.1/2379) 2>/dev/null; do sleep 0.1; done
             # Its validator knows true and false only (validator.py of 4.0.7), though Patroni itself reads "quorum" (global_config.py).
             known='bootstrap.dcs.synchronous_mode quorum is not a boolean'
             for folder in /etc/patroni/[0-9]*; do

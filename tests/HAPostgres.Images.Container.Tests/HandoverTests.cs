@@ -1,7 +1,6 @@
-namespace HAPostgres.Artifacts.Tests.Tools;
+namespace HAPostgres.Images.Tests;
 
 /// <summary>What the image's Patroni waits for when a leader hands over: what it needs, and no fixed time.</summary>
-[Trait("Category", "Tools")]
 public class HandoverTests
 {
     [Theory]

@@ -1,6 +1,5 @@
-namespace HAPostgres.Artifacts.Tests.Tools;
+namespace HAPostgres.Images.Tests;
 
-[Trait("Category", "Tools")]
 public class IdleDatabaseTests
 {
     [Fact]

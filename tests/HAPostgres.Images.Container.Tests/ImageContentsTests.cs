@@ -1,10 +1,9 @@
 using HAPostgres.Runtime.Hosts;
 using HAPostgres.Runtime.Swarm;
 
-namespace HAPostgres.Artifacts.Tests.Tools;
+namespace HAPostgres.Images.Tests;
 
 /// <summary>What the script that <c>setup</c> runs in an image finds in real ones.</summary>
-[Trait("Category", "Tools")]
 public class ImageContentsTests
 {
     private static readonly string s_patroni = BackupContainer.Image(17);

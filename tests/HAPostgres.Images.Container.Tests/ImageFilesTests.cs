@@ -1,7 +1,6 @@
-namespace HAPostgres.Artifacts.Tests.Tools;
+namespace HAPostgres.Images.Tests;
 
 /// <summary>The files in the images, independent of the machine that builds them.</summary>
-[Trait("Category", "Tools")]
 public class ImageFilesTests
 {
     [Theory]

@@ -1,7 +1,6 @@
-namespace HAPostgres.Artifacts.Tests.Tools;
+namespace HAPostgres.Images.Tests;
 
 /// <summary>images/build.sh says which images lack security updates.</summary>
-[Trait("Category", "Tools")]
 public class ImageUpdateTests
 {
     /// <summary>Stands in for apt-get in a container: what it answers depends on the day.</summary>

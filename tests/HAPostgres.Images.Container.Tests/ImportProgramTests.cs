@@ -1,6 +1,5 @@
-namespace HAPostgres.Artifacts.Tests.Tools;
+namespace HAPostgres.Images.Tests;
 
-[Trait("Category", "Tools")]
 public class ImportProgramTests
 {
     private static readonly string[] s_files = ["test_import.py", "import_servers.py", "import-source.sql"];
@@ -8,13 +7,12 @@ public class ImportProgramTests
     [Theory]
     [InlineData("Imports", 17)]
     [InlineData("Variants", 17)]
-    [InlineData("Faults", 17)]
-    [InlineData("Kills", 17)]
-    [InlineData("Imports", 15)]
-    [InlineData("Imports", 18)]
+    [LongData("Faults", 17)]
+    [LongData("Kills", 17)]
+    [LongData("Imports", 15)]
+    [LongData("Imports", 18)]
     public async Task The_importer_passes_its_tests_with_real_servers(string group, int version)
     {
-        Assert.SkipUnless(LongTests.Wanted || (group is "Imports" or "Variants" && version == 17), LongTests.Why);
         string folder = Path.Combine(Example.Root, "tests/HAPostgres.Images.Container.Tests");
         (int code, string output) = await ToolImage.Run(
             BackupContainer.Image(version),

@@ -1,7 +1,6 @@
-namespace HAPostgres.Artifacts.Tests.Tools;
+namespace HAPostgres.Images.Tests;
 
 /// <summary>Which answers of Patroni lead clients to a member: the rendered check, made by the image's HAProxy.</summary>
-[Trait("Category", "Tools")]
 public class LeaderCheckTests
 {
     /// <summary>

@@ -1,9 +1,8 @@
 using System.Text.RegularExpressions;
 
-namespace HAPostgres.Artifacts.Tests.Tools;
+namespace HAPostgres.Images.Tests;
 
 /// <summary>Which member a proxy leads a new client to while more than one counts as the leader.</summary>
-[Trait("Category", "Tools")]
 public class LeaderChoiceTests
 {
     /// <summary>

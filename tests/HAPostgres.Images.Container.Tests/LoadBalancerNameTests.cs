@@ -1,7 +1,6 @@
-namespace HAPostgres.Artifacts.Tests.Tools;
+namespace HAPostgres.Images.Tests;
 
 /// <summary>libpq verifies the issued certificates against the names in certificates.extraNames.</summary>
-[Trait("Category", "Tools")]
 public class LoadBalancerNameTests
 {
     [Fact]

@@ -1,11 +1,10 @@
 using System.Text.RegularExpressions;
 
-namespace HAPostgres.Artifacts.Tests.Tools;
+namespace HAPostgres.Images.Tests;
 
 /// <summary>
 /// After hosts have lost each other for seconds, Swarm's DNS lacks the names of the others' containers for up to a minute.
 /// </summary>
-[Trait("Category", "Tools")]
 public class LostNameTests
 {
     /// <summary>A DNS that knows every name for three seconds from the first question on, and says then that there is none.</summary>

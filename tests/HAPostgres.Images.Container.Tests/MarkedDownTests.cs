@@ -1,9 +1,8 @@
 using System.Text.RegularExpressions;
 
-namespace HAPostgres.Artifacts.Tests.Tools;
+namespace HAPostgres.Images.Tests;
 
 /// <summary>Without a data filter, HAProxy 3.0.11 freezes sessions that are connecting when their server is marked down.</summary>
-[Trait("Category", "Tools")]
 public class MarkedDownTests
 {
     private static readonly string[] s_backends = ["primary", "pool", "replicas"];

@@ -1,6 +1,6 @@
 using YamlDotNet.RepresentationModel;
 
-namespace HAPostgres.Artifacts.Tests.Tools;
+namespace HAPostgres.Images.Tests;
 
 /// <summary>
 /// Containers of etcd and Patroni that run the rendered configuration, as many of one member as a test wants, all on loopback. What

@@ -1,7 +1,6 @@
-namespace HAPostgres.Artifacts.Tests.Tools;
+namespace HAPostgres.Images.Tests;
 
 /// <summary>Prepared statements in transaction pooling, when a table's columns change.</summary>
-[Trait("Category", "Tools")]
 public class MigrationTests
 {
     /// <summary>

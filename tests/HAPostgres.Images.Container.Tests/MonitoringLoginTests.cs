@@ -1,7 +1,6 @@
-namespace HAPostgres.Artifacts.Tests.Tools;
+namespace HAPostgres.Images.Tests;
 
 /// <summary>The passwords that the proxy accepts on its status port, and the alerts that leave Prometheus.</summary>
-[Trait("Category", "Tools")]
 public class MonitoringLoginTests
 {
     /// <summary>No backend is running, so the proxy answers a request that it passes on with 503.</summary>

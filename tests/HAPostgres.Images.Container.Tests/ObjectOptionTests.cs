@@ -1,7 +1,6 @@
-namespace HAPostgres.Artifacts.Tests.Tools;
+namespace HAPostgres.Images.Tests;
 
 /// <summary>Attributes of roles, and versions and schemas of extensions, on a real server.</summary>
-[Trait("Category", "Tools")]
 public class ObjectOptionTests
 {
     [Fact]

@@ -4,7 +4,7 @@ using HAPostgres.Runtime.Postgres;
 using HAPostgres.Runtime.Swarm;
 using HAPostgres.Runtime.Workflows.Deploy;
 
-namespace HAPostgres.Artifacts.Tests.Tools;
+namespace HAPostgres.Images.Tests;
 
 /// <summary>A server that Patroni has just made, on which <c>deploy</c> runs what it runs on the leader.</summary>
 internal sealed class ObjectsServer : IAsyncDisposable

@@ -1,7 +1,6 @@
-namespace HAPostgres.Artifacts.Tests.Tools;
+namespace HAPostgres.Images.Tests;
 
 /// <summary>At most one container works on a data directory, whatever Swarm starts and whatever of the earlier one was killed.</summary>
-[Trait("Category", "Tools")]
 public class OneWriterTests
 {
     /// <summary>Prints each process of a program that does not hold the directory, and fails where the program does not run.</summary>

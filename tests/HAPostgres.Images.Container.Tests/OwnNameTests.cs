@@ -1,9 +1,8 @@
-namespace HAPostgres.Artifacts.Tests.Tools;
+namespace HAPostgres.Images.Tests;
 
 /// <summary>
 /// What health checks make of the answers to their own name. The answers are made up; those of a swarm are in NamelessTaskTests.
 /// </summary>
-[Trait("Category", "Tools")]
 public class OwnNameTests
 {
     private const string Own = "echo '10.0.3.6        STREAM member'";

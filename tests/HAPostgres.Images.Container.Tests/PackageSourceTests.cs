@@ -1,7 +1,6 @@
-namespace HAPostgres.Artifacts.Tests.Tools;
+namespace HAPostgres.Images.Tests;
 
 /// <summary>Where the images get their packages, and which versions they accept.</summary>
-[Trait("Category", "Tools")]
 public class PackageSourceTests
 {
     [LongFact]

@@ -2,10 +2,9 @@ using System.Text.Json.Nodes;
 using HAPostgres.Runtime.Postgres;
 using HAPostgres.Runtime.Swarm;
 
-namespace HAPostgres.Artifacts.Tests.Tools;
+namespace HAPostgres.Images.Tests;
 
 /// <summary>What PostgreSQL and PgBouncer let in while passwords change.</summary>
-[Trait("Category", "Tools")]
 public class PasswordChangeTests
 {
     /// <summary>Otherwise the server of the pool trusts its loopback interface.</summary>
@@ -23,7 +22,7 @@ public class PasswordChangeTests
         {
             ["postgresql"] = new JsonObject
             {
-                ["pg_hba"] = new JsonArray([.. Patroni.HostAccess.Lines(topology).Select(static l => JsonValue.Create(l))]),
+                ["pg_hba"] = new JsonArray([.. Artifacts.Patroni.HostAccess.Lines(topology).Select(static l => JsonValue.Create(l))]),
             },
         };
         Dictionary<string, string> files = new()

@@ -1,7 +1,6 @@
-namespace HAPostgres.Artifacts.Tests.Tools;
+namespace HAPostgres.Images.Tests;
 
 /// <summary>Where the image's Patroni looks for others: a task that Swarm replaced has another address under the same name.</summary>
-[Trait("Category", "Tools")]
 public class PatroniAddressTests
 {
     /// <summary>Patroni's way to connect, once it has made its client of etcd.</summary>

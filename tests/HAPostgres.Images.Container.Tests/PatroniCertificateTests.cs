@@ -1,7 +1,6 @@
-namespace HAPostgres.Artifacts.Tests.Tools;
+namespace HAPostgres.Images.Tests;
 
 /// <summary>Whom Patroni's own REST server lets in, with the rendered configuration and the certificates that setup signs.</summary>
-[Trait("Category", "Tools")]
 public class PatroniCertificateTests
 {
     [Fact]
@@ -24,7 +23,7 @@ public class PatroniCertificateTests
     /// <summary>Patroni 4.1, that of the image for 18, serves as many at once as it has workers: five where it is not told.</summary>
     [Theory]
     [InlineData(17)]
-    [InlineData(18)]
+    [LongData(18)]
     public async Task Connections_that_say_nothing_do_not_hold_up_the_next_one(int version) =>
         Assert.Equal("403", await Serve(version, "for i in {1..12}; do exec {held}<>/dev/tcp/127.0.0.1/$port; done\nchange"));
 

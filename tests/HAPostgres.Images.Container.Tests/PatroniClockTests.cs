@@ -1,7 +1,6 @@
-namespace HAPostgres.Artifacts.Tests.Tools;
+namespace HAPostgres.Images.Tests;
 
 /// <summary>The host's clock is set while Patroni runs: by hand, by NTP, or because the virtual machine was moved.</summary>
-[Trait("Category", "Tools")]
 public class PatroniClockTests
 {
     [Theory]

@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
 
-namespace HAPostgres.Artifacts.Tests.Tools;
+namespace HAPostgres.Images.Tests;
 
 /// <summary>
 /// The product's Patroni beside a real etcd, in two containers that share a loopback interface and reach nothing else. A script runs what

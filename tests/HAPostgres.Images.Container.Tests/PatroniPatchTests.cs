@@ -1,7 +1,6 @@
-namespace HAPostgres.Artifacts.Tests.Tools;
+namespace HAPostgres.Images.Tests;
 
 /// <summary>The changes to Patroni, also on the versions of it whose images are not built for every run of the tests.</summary>
-[Trait("Category", "Tools")]
 public class PatroniPatchTests
 {
     [Fact]

@@ -1,7 +1,6 @@
-namespace HAPostgres.Artifacts.Tests.Tools;
+namespace HAPostgres.Images.Tests;
 
 /// <summary>The image's PgBouncer with the rendered configuration, before a PostgreSQL that still replays.</summary>
-[Trait("Category", "Tools")]
 public class PoolInRecoveryTests
 {
     /// <summary>

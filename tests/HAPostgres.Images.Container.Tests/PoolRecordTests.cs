@@ -1,7 +1,6 @@
-namespace HAPostgres.Artifacts.Tests.Tools;
+namespace HAPostgres.Images.Tests;
 
 /// <summary>In what pieces a large result leaves the pooler.</summary>
-[Trait("Category", "Tools")]
 public class PoolRecordTests
 {
     [Fact]

@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
 
-namespace HAPostgres.Artifacts.Tests.Tools;
+namespace HAPostgres.Images.Tests;
 
 /// <summary>The image's PgBouncer with a manifest's configuration, before a PostgreSQL of the manifest's version.</summary>
 internal static class PooledServer

@@ -1,9 +1,8 @@
 using HAPostgres.Runtime.Planning;
 
-namespace HAPostgres.Artifacts.Tests.Tools;
+namespace HAPostgres.Images.Tests;
 
 /// <summary>The image's PgBouncer in front of a server with few connections. The pooler may open 12 of them.</summary>
-[Trait("Category", "Tools")]
 public class PoolerLimitTests
 {
     private const string Helpers = """

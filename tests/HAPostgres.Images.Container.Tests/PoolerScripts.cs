@@ -1,4 +1,4 @@
-namespace HAPostgres.Artifacts.Tests.Tools;
+namespace HAPostgres.Images.Tests;
 
 /// <summary>Runs Python unit tests against the scripts of the PgBouncer image.</summary>
 internal static class PoolerScripts

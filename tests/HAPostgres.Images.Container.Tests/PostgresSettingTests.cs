@@ -1,13 +1,12 @@
-namespace HAPostgres.Artifacts.Tests.Tools;
+namespace HAPostgres.Images.Tests;
 
 /// <summary>What PostgreSQL of each version makes of the settings for pg_hba, extensions and roles.</summary>
-[Trait("Category", "Tools")]
 public class PostgresSettingTests
 {
     [Theory]
-    [InlineData(15)]
+    [LongData(15)]
     [InlineData(17)]
-    [InlineData(18)]
+    [LongData(18)]
     public async Task PostgreSQL_reads_every_line_and_makes_every_extension(int version)
     {
         string type = version < 17 ? "host" : "hostssl";
@@ -54,9 +53,9 @@ public class PostgresSettingTests
 
     /// <summary>Why there is no rule about it: PostgreSQL ends the timeout of a statement before it commits.</summary>
     [Theory]
-    [InlineData(15)]
+    [LongData(15)]
     [InlineData(17)]
-    [InlineData(18)]
+    [LongData(18)]
     public async Task No_statement_timeout_ends_the_wait_of_a_commit(int version)
     {
         const string Script = """

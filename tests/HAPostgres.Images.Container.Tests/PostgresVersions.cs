@@ -1,4 +1,4 @@
-namespace HAPostgres.Artifacts.Tests.Tools;
+namespace HAPostgres.Images.Tests;
 
 /// <summary>With which versions of PostgreSQL a test of backups runs that takes a minute for each.</summary>
 public static class PostgresVersions

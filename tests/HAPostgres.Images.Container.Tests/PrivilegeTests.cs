@@ -1,9 +1,8 @@
 using HAPostgres.Runtime.Workflows.Deploy;
 
-namespace HAPostgres.Artifacts.Tests.Tools;
+namespace HAPostgres.Images.Tests;
 
 /// <summary>The superuser's scripts on a real server, in a database whose owner has planted code for them.</summary>
-[Trait("Category", "Tools")]
 public class PrivilegeTests
 {
     private const string Roles = """ "roles": ["app", "other", { "name": "readers", "login": false }] """;

@@ -1,7 +1,6 @@
-namespace HAPostgres.Artifacts.Tests.Tools;
+namespace HAPostgres.Images.Tests;
 
 /// <summary>Three real Patronis with the rendered configuration: who becomes the leader.</summary>
-[Trait("Category", "Tools")]
 public class PromotionTests
 {
     /// <summary>
@@ -21,7 +20,8 @@ public class PromotionTests
             within 90 holds 1 "len(m) == 3 and all(x['state'] in ('running', 'streaming') for x in m) and any(x['role'].endswith('_standby') for x in m)" ||
               die "the cluster is not healthy"
             sql 1 -qc 'create table kept (id int)' -c 'insert into kept values (1)' || die "no row"
-            sleep 1
+            replicated() { [[ $(sql 2 -c 'table kept')$(sql 3 -c 'table kept') == 11 ]]; }
+            within 30 replicated 2>/dev/null || die "a replica lacks the row"
             # From here on no replica receives anything: as behind a slow link, but at once.
             receivers=$(pgrep -f '^postgres: .*walreceiver')
             kill -STOP $receivers

@@ -1,6 +1,6 @@
 using System.Text.Json;
 
-namespace HAPostgres.Artifacts.Tests.Tools;
+namespace HAPostgres.Images.Tests;
 
 /// <summary>Manifests that differ in their roles and databases.</summary>
 internal static class RandomObjects

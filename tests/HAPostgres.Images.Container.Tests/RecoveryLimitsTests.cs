@@ -1,7 +1,6 @@
-namespace HAPostgres.Artifacts.Tests.Tools;
+namespace HAPostgres.Images.Tests;
 
 /// <summary>Recovery across restarts that changed the limits in the control file.</summary>
-[Trait("Category", "Tools")]
 public class RecoveryLimitsTests
 {
     private const string Functions = """

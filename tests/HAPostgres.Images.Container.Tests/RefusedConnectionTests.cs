@@ -1,9 +1,8 @@
 using System.Text.RegularExpressions;
 
-namespace HAPostgres.Artifacts.Tests.Tools;
+namespace HAPostgres.Images.Tests;
 
 /// <summary>What becomes of connections while a server refuses them and is about to be marked down, as in every failover.</summary>
-[Trait("Category", "Tools")]
 public class RefusedConnectionTests
 {
     /// <summary>A port of a server's checks, and none of PostgreSQL's: every three seconds it says otherwise whether it is up.</summary>

@@ -1,4 +1,4 @@
-namespace HAPostgres.Artifacts.Tests.Tools;
+namespace HAPostgres.Images.Tests;
 
 /// <summary>The rendered images/ of a cluster, in a temporary directory.</summary>
 internal sealed class RenderedImages : IDisposable

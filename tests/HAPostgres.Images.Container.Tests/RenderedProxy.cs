@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
 
-namespace HAPostgres.Artifacts.Tests.Tools;
+namespace HAPostgres.Images.Tests;
 
 /// <summary>Parts of the rendered HAProxy configuration, for tests that have servers of their own.</summary>
 internal static class RenderedProxy

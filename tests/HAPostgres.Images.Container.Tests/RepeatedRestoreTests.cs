@@ -1,7 +1,6 @@
-namespace HAPostgres.Artifacts.Tests.Tools;
+namespace HAPostgres.Images.Tests;
 
 /// <summary>The scripts of a restore after an attempt that was interrupted or failed.</summary>
-[Trait("Category", "Tools")]
 public class RepeatedRestoreTests
 {
     [Fact]

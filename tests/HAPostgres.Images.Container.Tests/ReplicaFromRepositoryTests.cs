@@ -1,7 +1,6 @@
-namespace HAPostgres.Artifacts.Tests.Tools;
+namespace HAPostgres.Images.Tests;
 
 /// <summary>What Patroni runs to make a replica, in the place of pg_basebackup.</summary>
-[Trait("Category", "Tools")]
 public class ReplicaFromRepositoryTests
 {
     [LongTheory]

@@ -1,10 +1,9 @@
-namespace HAPostgres.Artifacts.Tests.Tools;
+namespace HAPostgres.Images.Tests;
 
 /// <summary>
 /// A repository fails while rows are written and the first backup runs: the cluster goes on, and the archive and the backups are complete
 /// again by themselves.
 /// </summary>
-[Trait("Category", "Tools")]
 public class RepositoryFaultTests
 {
     private const string Host = "host",

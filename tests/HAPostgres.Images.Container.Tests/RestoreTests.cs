@@ -1,13 +1,12 @@
-namespace HAPostgres.Artifacts.Tests.Tools;
+namespace HAPostgres.Images.Tests;
 
 /// <summary>A database that goes back to a point in time.</summary>
-[Trait("Category", "Tools")]
 public class RestoreTests
 {
     [Theory]
-    [InlineData(15)]
+    [LongData(15)]
     [InlineData(17)]
-    [InlineData(18)]
+    [LongData(18)]
     public async Task A_database_comes_back_as_it_was_before_a_mistake(int version) =>
         await BackupContainer.Run(
             version,

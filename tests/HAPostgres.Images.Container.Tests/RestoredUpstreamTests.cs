@@ -3,12 +3,11 @@ using HAPostgres.Runtime.Planning;
 using HAPostgres.Runtime.Postgres;
 using HAPostgres.Runtime.Swarm;
 
-namespace HAPostgres.Artifacts.Tests.Tools;
+namespace HAPostgres.Images.Tests;
 
 /// <summary>
 /// A real standby server whose primary is restored to an earlier time: it stays where it is, and both have the same position.
 /// </summary>
-[Trait("Category", "Tools")]
 public class RestoredUpstreamTests
 {
     [LongTheory]

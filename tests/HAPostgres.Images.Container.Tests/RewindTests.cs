@@ -1,7 +1,6 @@
-namespace HAPostgres.Artifacts.Tests.Tools;
+namespace HAPostgres.Images.Tests;
 
 /// <summary>A former leader that joins the new one as a replica.</summary>
-[Trait("Category", "Tools")]
 public class RewindTests
 {
     /// <summary>A limit on the size of files ends the real pg_rewind in the middle of a WAL file, as the loss of its source does.</summary>

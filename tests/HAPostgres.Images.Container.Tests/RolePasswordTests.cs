@@ -1,9 +1,8 @@
 using HAPostgres.Runtime.Secrets;
 
-namespace HAPostgres.Artifacts.Tests.Tools;
+namespace HAPostgres.Images.Tests;
 
 /// <summary>Roles without a password, and those of whose password the cluster has the verifier alone, on a real server.</summary>
-[Trait("Category", "Tools")]
 public class RolePasswordTests
 {
     [Fact]

@@ -1,7 +1,6 @@
-namespace HAPostgres.Artifacts.Tests.Tools;
+namespace HAPostgres.Images.Tests;
 
 /// <summary>Roles that keep their sessions in a pool that gives one to each transaction.</summary>
-[Trait("Category", "Tools")]
 public class RolePoolModeTests
 {
     [Fact]

@@ -1,7 +1,6 @@
-namespace HAPostgres.Artifacts.Tests.Tools;
+namespace HAPostgres.Images.Tests;
 
 /// <summary>Roles whose pools have another size than those of the others.</summary>
-[Trait("Category", "Tools")]
 public class RolePoolSizeTests
 {
     [Fact]

@@ -2,10 +2,9 @@ using System.Globalization;
 using System.Text.Json;
 using System.Text.RegularExpressions;
 
-namespace HAPostgres.Artifacts.Tests.Tools;
+namespace HAPostgres.Images.Tests;
 
 /// <summary>images/sbom.sh names what an image is made of, so that scanners find what concerns it.</summary>
-[Trait("Category", "Tools")]
 public class SbomTests
 {
     [Fact]

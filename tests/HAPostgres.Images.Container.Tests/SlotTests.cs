@@ -1,11 +1,10 @@
 using HAPostgres.Runtime.Swarm;
 
-namespace HAPostgres.Artifacts.Tests.Tools;
+namespace HAPostgres.Images.Tests;
 
 /// <summary>
 /// Which slots the image's Patroni drops under the rendered configuration, and what deploy does with those that left the manifest.
 /// </summary>
-[Trait("Category", "Tools")]
 public class SlotTests
 {
     private const string Start = """

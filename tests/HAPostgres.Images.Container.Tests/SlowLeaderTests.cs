@@ -1,7 +1,6 @@
-namespace HAPostgres.Artifacts.Tests.Tools;
+namespace HAPostgres.Images.Tests;
 
 /// <summary>A busy host answers late. Marked down, its leader would lose all sessions though nothing has failed.</summary>
-[Trait("Category", "Tools")]
 public class SlowLeaderTests
 {
     /// <summary>Patroni's port on two hosts: one needs 1.5 s for TLS, and the other says at once that it does not lead.</summary>

@@ -1,10 +1,9 @@
 using HAPostgres.Objects;
 using HAPostgres.Runtime.Postgres;
 
-namespace HAPostgres.Artifacts.Tests.Tools;
+namespace HAPostgres.Images.Tests;
 
 /// <summary>SQL files of a database on a real server: each runs once, and all of it or nothing.</summary>
-[Trait("Category", "Tools")]
 public class SqlFileTests
 {
     private const string Tables = "CREATE TABLE städte (name text);\nINSERT INTO städte VALUES ('Köln');\n";
@@ -63,20 +62,8 @@ public class SqlFileTests
     [Theory]
     [InlineData("BEGIN\n;\nCREATE TABLE a ();\nSELECT 1 / 0;\nCOMMIT;\n", "tables.sql:4: ERROR:  division by zero")]
     [InlineData("BEGIN;\nCREATE TABLE a ();\nCOMMIT;\nBEGIN;\nCREATE TABLE b ();\nCOMMIT;\n", "runs in one transaction")]
-    [InlineData(
-        "CREATE TABLE a ();\nSELECT 1 / 0;\n",
-        "tables.sql:2: ERROR:  division by zero",
-        Skip = LongTests.Why,
-        SkipUnless = nameof(LongTests.Wanted),
-        SkipType = typeof(LongTests)
-    )]
-    [InlineData(
-        "CREATE TABLE a ();\nCOMMIT;\nCREATE TABLE b ();\n",
-        "runs in one transaction",
-        Skip = LongTests.Why,
-        SkipUnless = nameof(LongTests.Wanted),
-        SkipType = typeof(LongTests)
-    )]
+    [LongData("CREATE TABLE a ();\nSELECT 1 / 0;\n", "tables.sql:2: ERROR:  division by zero")]
+    [LongData("CREATE TABLE a ();\nCOMMIT;\nCREATE TABLE b ();\n", "runs in one transaction")]
     [InlineData("CREATE TABLE a ();\nROLLBACK;\nCREATE TABLE b ();\n", "relation \"pg_temp.hapg_end\" does not exist")]
     [InlineData("CREATE TABLE a ();\n\\connect postgres\nCREATE TABLE b ();\n", "permission denied for schema public")]
     [InlineData("CREATE TABLE a ();\nCREATE ROLE other;\n", "permission denied to create role")]

@@ -1,10 +1,9 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
 
-namespace HAPostgres.Artifacts.Tests.Tools;
+namespace HAPostgres.Images.Tests;
 
 /// <summary>A postmaster that is stopped: sessions that are open go on, Patroni's too, and nobody can log in any more.</summary>
-[Trait("Category", "Tools")]
 public class StoppedPostmasterTests
 {
     [Fact]

@@ -1,7 +1,6 @@
-namespace HAPostgres.Artifacts.Tests.Tools;
+namespace HAPostgres.Images.Tests;
 
 /// <summary>What proxies and replicas hear from a leader that ends. Who hears nothing waits for seconds, and so do all clients.</summary>
-[Trait("Category", "Tools")]
 public class StoppingLeaderTests
 {
     private static string Status(int ports) =>

@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 
-namespace HAPostgres.Artifacts.Tests.Tools;
+namespace HAPostgres.Images.Tests;
 
 /// <summary>
 /// A container of one of the product's images that stays up from the first question to the last, without a network and without a disk.

@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 
-namespace HAPostgres.Artifacts.Tests.Tools;
+namespace HAPostgres.Images.Tests;
 
 /// <summary>An image of the product as a tool: so that every file meets the very version that will read it.</summary>
 internal static class ToolImage

@@ -2,10 +2,9 @@ using System.Text.RegularExpressions;
 using HAPostgres.Artifacts.Writing;
 using YamlDotNet.RepresentationModel;
 
-namespace HAPostgres.Artifacts.Tests.Tools;
+namespace HAPostgres.Images.Tests;
 
 /// <summary>Every file is read by the program that it is for.</summary>
-[Trait("Category", "Tools")]
 public class ToolTests
 {
     private const string EtcdImage = $"hapostgres/etcd:{ProductVersion.Text}";
@@ -232,9 +231,9 @@ public class ToolTests
 
     /// <summary>Every tag that the version's Patroni has, and slots of both kinds.</summary>
     [Theory]
-    [InlineData(15, """{ "host": "b", "noFailover": true, "noSync": true }""")]
+    [LongData(15, """{ "host": "b", "noFailover": true, "noSync": true }""")]
     [InlineData(17, """{ "host": "b", "failoverPriority": 3, "noSync": true }""")]
-    [InlineData(18, """{ "host": "b", "failoverPriority": 3, "syncPriority": 2 }""")]
+    [LongData(18, """{ "host": "b", "failoverPriority": 3, "syncPriority": 2 }""")]
     public async Task Patroni_finds_nothing_wrong_with_the_configuration_of_any_member(int version, string member)
     {
         ClusterTopology topology = Example.Compile(

@@ -1,8 +1,7 @@
 using HAPostgres.Objects;
 
-namespace HAPostgres.Artifacts.Tests.Tools;
+namespace HAPostgres.Images.Tests;
 
-[Trait("Category", "Tools")]
 public class UpgradeProgramTests
 {
     [Theory]

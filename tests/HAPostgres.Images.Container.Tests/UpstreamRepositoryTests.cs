@@ -1,7 +1,6 @@
-namespace HAPostgres.Artifacts.Tests.Tools;
+namespace HAPostgres.Images.Tests;
 
 /// <summary>A standby cluster that has nothing of the other one but its backups and its archived WAL.</summary>
-[Trait("Category", "Tools")]
 public class UpstreamRepositoryTests
 {
     [LongTheory]

@@ -6,7 +6,6 @@ using Xunit;
 namespace HAPostgres.Parameters;
 
 /// <summary>Our verdict and value against a real server's, for at least 20,000 pairs of each version.</summary>
-[Trait("Category", "Tools")]
 public class DifferentialTests
 {
     private const int Seed = 20_260;
@@ -106,10 +105,10 @@ public class DifferentialTests
     }
 
     [Theory]
-    [InlineData(15)]
-    [InlineData(16)]
+    [LongData(15)]
+    [LongData(16)]
     [InlineData(17)]
-    [InlineData(18)]
+    [LongData(18)]
     public async Task A_name_passes_where_PostgreSQL_lets_it_pass(int version)
     {
         string[] names =

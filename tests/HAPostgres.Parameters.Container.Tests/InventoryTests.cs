@@ -7,15 +7,14 @@ namespace HAPostgres.Parameters;
 /// What the compiler knows of an image is what the image holds. Only an engine that runs the image can tell, which
 /// <c>tools/HAPostgres.Pages</c> has not: where a file differs, this test leaves the new one in <c>TestResults</c>.
 /// </summary>
-[Trait("Category", "Tools")]
 public class InventoryTests
 {
     private static readonly TimeSpan s_bound = TimeSpan.FromMinutes(8);
 
     [Theory]
-    [InlineData(15)]
+    [LongData(15)]
     [InlineData(17)]
-    [InlineData(18)]
+    [LongData(18)]
     public async Task Modules_and_their_parameters_time_zones_and_the_rest_are_those_of_the_image(int version)
     {
         (string image, IReadOnlyDictionary<string, string> environment) = await ProductImage.Of(version);

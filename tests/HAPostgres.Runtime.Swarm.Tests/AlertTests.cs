@@ -6,7 +6,6 @@ using Xunit;
 namespace HAPostgres.Cluster;
 
 /// <summary>Critical alerts reach Alertmanager for their real causes, and no others do.</summary>
-[Trait("Category", "Cluster")]
 [Collection(MonitoredSwarm.Name)]
 public sealed class AlertTests(MonitoredSwarm swarm)
 {
@@ -17,10 +16,10 @@ public sealed class AlertTests(MonitoredSwarm swarm)
     /// <summary>All at the end: each cause takes minutes.</summary>
     private readonly List<string> _wrong = [];
 
-    [Fact]
+    [LongFact]
     public async Task Each_cause_has_its_alerts_and_no_others()
     {
-        await swarm.Ready();
+        await swarm.Ready(damages: true);
 
         // Beside the other causes, since it takes five minutes too.
         using ArtifactsVariant artifacts = new(new ManifestFile("cluster.hapg.json", MonitoredSwarm.Manifest));

@@ -7,19 +7,16 @@ using Xunit;
 namespace HAPostgres.Cluster;
 
 /// <summary>WAL archived from the first start, backups, and the way back to a point in time; all on one swarm.</summary>
-[Trait("Category", "Cluster")]
 public class BackupTests
 {
-    private const string Why = "takes a swarm of its own and some minutes";
-
     private static readonly string[] s_hosts = ["node1", "node2", "node3"];
 
     private static readonly TimeSpan s_bound = TimeSpan.FromMinutes(3);
 
-    [Fact]
+    [LongFact]
     public async Task Rows_come_back_after_a_mistake_and_after_the_loss_of_all_data_and_a_dead_repository_holds_up_no_stop()
     {
-        ClusterTests.SkipUnlessLongWanted(Why);
+        ClusterTests.SkipUnlessWanted();
         await using ManifestSwarm swarm = await ManifestSwarm.Boot(3);
         (await swarm.Run(Manifest, "up", "--yes")).Succeeded();
         // The first full backup is taken by itself.
@@ -35,16 +32,13 @@ public class BackupTests
         // A switchover moves the archive to a new timeline; no WAL file may be missing between them.
         (await swarm.Run(Manifest, "switchover", "--yes")).Succeeded();
         await Execute(leader, "INSERT INTO kept SELECT g FROM generate_series(1001, 2000) g");
-        await Task.Delay(TimeSpan.FromSeconds(2), TestContext.Current.CancellationToken);
-        string before = await Ask(leader, "SELECT to_char(clock_timestamp() AT TIME ZONE 'UTC', 'YYYY-MM-DD HH24:MI:SS') || '+00'");
-        await Task.Delay(TimeSpan.FromSeconds(2), TestContext.Current.CancellationToken);
+        string before = await Ask(leader, "SELECT to_char(clock_timestamp() AT TIME ZONE 'UTC', 'YYYY-MM-DD HH24:MI:SS.US') || '+00'");
         await Execute(leader, "DROP TABLE kept");
-        // The WAL file that holds it is archived within the recovery point.
+        string file = await Ask(leader, "SELECT pg_walfile_name(pg_current_wal_lsn())");
         await DeployedCluster.Until(
-            async () => await Ask(leader, "SELECT last_archived_time > clock_timestamp() - interval '8 s' FROM pg_stat_archiver") == "True",
-            "nothing is archived any more"
+            async () => await Ask(leader, $"SELECT last_archived_wal >= '{file}' FROM pg_stat_archiver") == "True",
+            $"{file} is not archived"
         );
-        await Task.Delay(TimeSpan.FromSeconds(15), TestContext.Current.CancellationToken);
 
         ShellResult restored = await swarm.Run(Manifest, "restore", "--time", before, "--confirm", "orders");
         Assert.True(restored.ExitCode == 0, restored.Output);

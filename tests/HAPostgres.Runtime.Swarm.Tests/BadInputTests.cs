@@ -3,7 +3,7 @@ using Xunit;
 namespace HAPostgres.Cluster;
 
 /// <summary>What stands in an operator's way ends with one message, the way out and a documented exit code; the second run works.</summary>
-[Trait("Category", "Cluster"), Collection(EmptySwarm.Collection)]
+[Collection(EmptySwarm.Collection)]
 public sealed class BadInputTests(EmptySwarm empty) : IAsyncLifetime
 {
     private ExampleSwarm Swarm => empty.Swarm;

@@ -5,15 +5,14 @@ using Xunit;
 namespace HAPostgres.Cluster;
 
 /// <summary>Two repositories at once, of which one is in a bucket: it outlives every host of the swarm.</summary>
-[Trait("Category", "Cluster")]
 public class BucketTests
 {
     private static readonly string[] s_hosts = ["node1", "node2", "node3"];
 
-    [Fact]
+    [LongFact]
     public async Task A_cluster_that_lost_all_its_hosts_data_and_a_repository_comes_back_from_a_bucket()
     {
-        ClusterTests.SkipUnlessLongWanted("takes a swarm of its own and some minutes");
+        ClusterTests.SkipUnlessWanted();
         await using ManifestSwarm swarm = await ManifestSwarm.Boot(3);
         await using BucketServer bucket = await BucketServer.Start(swarm.Lab.ThisMachine);
         string both = Manifest($$"""{ "host": "node3" }, {{bucket.Repository}}"""),

@@ -8,7 +8,6 @@ using Xunit;
 namespace HAPostgres.Cluster;
 
 /// <summary>The names that the documents tell clients to use, and certificates that change while a client writes.</summary>
-[Trait("Category", "Cluster")]
 [Collection(OnDeployedCluster.Name)]
 public sealed class CertificateTests(DeployedCluster cluster)
 {
@@ -19,8 +18,6 @@ public sealed class CertificateTests(DeployedCluster cluster)
     [Fact]
     public async Task Clients_in_the_swarm_and_outside_verify_pool_and_proxy_by_full_name()
     {
-        ClusterTests.SkipUnlessWanted();
-        await cluster.WaitUntilHealthy(s_bound);
         ClusterTopology topology = cluster.Topology;
         string pool = $"host=pgbouncer.{topology.Domain}",
             proxy = $"host=haproxy.{topology.Domain}";
@@ -44,11 +41,9 @@ public sealed class CertificateTests(DeployedCluster cluster)
         Assert.Contains("does not match host name", plain.Output, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Certificates_renewed_by_hand_reach_every_component_while_a_client_writes()
     {
-        ClusterTests.SkipUnlessLongWanted("restarts every container of the cluster, some of them twice");
-        await cluster.WaitUntilHealthy(s_bound);
         string[] files = [.. s_pairs.SelectMany(static p => new[] { $"{p}.crt", $"{p}.key" })];
         string names = string.Join(", ", files.Select(static f => $"\"{f}\": \"renewed_{f}\""));
         const string Name = "\"name\": \"saasodoo-db-infra\",";
@@ -85,19 +80,15 @@ public sealed class CertificateTests(DeployedCluster cluster)
         Assert.Equal(served, await ServedAsync());
     }
 
-    [Fact]
+    [LongFact]
     public async Task All_certificates_are_renewed_while_a_client_writes()
     {
-        ClusterTests.SkipUnlessLongWanted("restarts every container of the cluster");
-        await cluster.WaitUntilHealthy(s_bound);
         await ReplaceAsync("every certificate renewed", ["renew"]);
     }
 
-    [Fact]
+    [LongFact]
     public async Task The_authority_is_replaced_while_a_client_writes()
     {
-        ClusterTests.SkipUnlessLongWanted("restarts every container of the cluster three times");
-        await cluster.WaitUntilHealthy(s_bound);
         string before = await File.ReadAllTextAsync(Tls("ca.crt"), TestContext.Current.CancellationToken);
         // The client's connections read the file anew, as it is after each run.
         await ReplaceAsync("another authority", ["rotate-ca"], ["rotate-ca"]);
@@ -109,8 +100,6 @@ public sealed class CertificateTests(DeployedCluster cluster)
     [LongFact]
     public async Task A_deployment_renews_a_certificate_that_ends_soon()
     {
-        ClusterTests.SkipUnlessWanted();
-        await cluster.WaitUntilHealthy(s_bound);
         CancellationToken cancel = TestContext.Current.CancellationToken;
         CertificateEnd.Set(Tls(""), "haproxy", days: 20);
         using SwarmClient swarm = await SwarmClient.ConnectAsync(cluster.Swarm.Lab.EngineOf("node1"), cancel);

@@ -9,11 +9,5 @@ internal static class ClusterTests
 {
     public static bool Wanted { get; } = Environment.GetEnvironmentVariable("HAPOSTGRES_CLUSTER_TESTS") == "1";
 
-    public static void SkipUnlessLongWanted(string why)
-    {
-        SkipUnlessWanted();
-        Assert.SkipUnless(LongTests.Wanted, $"{why}; HAPOSTGRES_LONG_TESTS=1 runs it");
-    }
-
     public static void SkipUnlessWanted() => Assert.SkipUnless(Wanted, "needs root, an engine and minutes; build/test.sh runs it");
 }

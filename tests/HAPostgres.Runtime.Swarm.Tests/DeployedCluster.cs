@@ -1,12 +1,23 @@
+using HAPostgres.Runtime;
+using Npgsql;
 using Xunit;
+using Xunit.v3;
 
 namespace HAPostgres.Cluster;
 
 /// <summary>
-/// The example cluster on a swarm of its own, rolled out by the program; shared by all tests that begin and end with a healthy cluster.
+/// The example cluster, shared by tests in any order. It is verified when it is deployed and after every test. A test that leaves it
+/// unhealthy or changed fails, and the next test gets a new cluster.
 /// </summary>
-public sealed class DeployedCluster : LabCluster, IAsyncLifetime
+public sealed class DeployedCluster : LabCluster, INotifyTestLifecycleAsync, IAsyncDisposable
 {
+    private static readonly TimeSpan s_bound = TimeSpan.FromMinutes(4);
+
+    private bool _booted;
+    private bool _verified;
+    private string? _verifiedObjects;
+    private string[] _originalSecrets = [];
+
     public DeployedCluster()
         : this(new ExampleSwarm()) { }
 
@@ -15,22 +26,94 @@ public sealed class DeployedCluster : LabCluster, IAsyncLifetime
 
     internal ExampleSwarm Swarm { get; }
 
-    public async ValueTask InitializeAsync()
+    public async ValueTask OnTestStartingAsync(IXunitTest test)
     {
-        if (!ClusterTests.Wanted)
+        if (test.SkipReason is not null || _verified)
             return;
+        ClusterTests.SkipUnlessWanted();
+        await DisposeAsync();
+        _booted = true;
         await Swarm.Boot();
         (await Swarm.Deploy("up", "--yes")).Succeeded();
+        _originalSecrets = await MountedSecrets();
+        await Verify();
+        _verified = true;
+    }
+
+    public async ValueTask OnTestFinishedAsync(IXunitTest test)
+    {
+        if (test.SkipReason is not null || !_verified)
+            return;
+        _verified = false;
+        await Verify();
+        // A rotation renames secrets, and "docker stack deploy" knows only the original names.
+        _verified = !_originalSecrets.Except(await MountedSecrets()).Any();
     }
 
     public async ValueTask DisposeAsync()
     {
-        if (ClusterTests.Wanted)
+        if (_booted)
             await Swarm.Lab.Down();
+        _booted = false;
     }
+
+    private async Task Verify()
+    {
+        // The slow checks are needed only if a task was replaced or a command changed the cluster.
+        if (await SwarmObjects() != _verifiedObjects)
+        {
+            await WaitUntilHostsAreBack(s_bound);
+            await WaitUntilHealthy(s_bound);
+            (await Swarm.Deploy("plan")).Succeeded();
+            _verifiedObjects = await SwarmObjects();
+        }
+        await WaitUntilHealthy(s_bound);
+        await Task.WhenAll(
+            from host in Topology.Hosts
+            from role in new[] { (Topology.Postgres.MonitorUser, "HAPOSTGRES_MONITOR_PASSWORD"), ("odoo", "ROLE_ODOO_PASSWORD") }
+            select UntilPoolServes(host.Name, role.Item1, Variable(role.Item2))
+        );
+    }
+
+    /// <summary>After a failover, PgBouncer reports the login that failed then to the next client of that pool.</summary>
+    private async Task UntilPoolServes(string host, string role, string password)
+    {
+        await using var pool = NpgsqlDataSource.Create(
+            new NpgsqlConnectionStringBuilder(ConnectionString(Topology.PgBouncer.Port, host))
+            {
+                Username = role,
+                Password = password,
+                Database = role,
+            }
+        );
+        await using NpgsqlCommand query = pool.CreateCommand("SELECT 1");
+        Exception? failure = null;
+        bool serves = await Wait.UntilAsync(
+            TimeProvider.System,
+            s_bound,
+            async () => (failure = await Record.ExceptionAsync(query.ExecuteScalarAsync)) is null,
+            CancellationToken.None
+        );
+        Assert.True(serves, $"{role} cannot use the pooler on {host}: {failure?.Message}");
+    }
+
+    /// <summary>The tasks and the configs, which include the command history.</summary>
+    private async Task<string> SwarmObjects() =>
+        string.Join(' ', [.. await List("stack", "ps", "--quiet", Topology.Name), .. await List("config", "ls", "--quiet")]);
+
+    private async Task<string[]> MountedSecrets() =>
+        await List([
+            "service",
+            "inspect",
+            "--format={{range .Spec.TaskTemplate.ContainerSpec.Secrets}}{{println .SecretName}}{{end}}",
+            .. await List("stack", "services", "--quiet", Topology.Name),
+        ]);
+
+    private async Task<string[]> List(params string[] arguments) =>
+        [.. (await Swarm.Lab.Docker("node1", arguments)).Succeeded().Output.Split('\n', StringSplitOptions.RemoveEmptyEntries).Order()];
 }
 
-/// <summary>The tests that share the cluster: rolling one out takes a minute.</summary>
+/// <summary>The tests that share the cluster, because a deployment takes a minute.</summary>
 [CollectionDefinition(Name)]
 public sealed class OnDeployedCluster : ICollectionFixture<DeployedCluster>
 {

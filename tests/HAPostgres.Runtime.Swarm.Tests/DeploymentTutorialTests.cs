@@ -8,7 +8,6 @@ namespace HAPostgres.Cluster;
 /// Runs the commands of the installation page and the tutorial in a new home directory. dotnet runs as an unprivileged user, the hosts
 /// have no images, and they accept only SSH until the application starts.
 /// </summary>
-[Trait("Category", "Cluster")]
 public partial class DeploymentTutorialTests
 {
     private const string Application = "http://127.0.0.1:5080";
@@ -36,10 +35,10 @@ public partial class DeploymentTutorialTests
 
     private static readonly TimeSpan s_bound = TimeSpan.FromMinutes(40);
 
-    [Fact]
+    [LongFact]
     public async Task Every_command_works_as_written()
     {
-        ClusterTests.SkipUnlessLongWanted("packs the product and takes a swarm of its own, for up to half an hour");
+        ClusterTests.SkipUnlessWanted();
         Lab lab = ExampleSwarm.NewLab();
         DirectoryInfo home = Directory.CreateTempSubdirectory("hapostgres-home-");
         Dictionary<string, string> environment = new(lab.Environment)

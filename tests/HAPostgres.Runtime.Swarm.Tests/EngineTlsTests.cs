@@ -3,7 +3,6 @@ using Xunit;
 namespace HAPostgres.Cluster;
 
 /// <summary>An engine that is reached over TCP asks for a certificate, and is asked for one.</summary>
-[Trait("Category", "Cluster")]
 public class EngineTlsTests
 {
     /// <summary>It is reached, and what it says is understood: this engine is in no swarm.</summary>

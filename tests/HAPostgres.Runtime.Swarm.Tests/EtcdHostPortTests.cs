@@ -3,18 +3,15 @@ using Xunit;
 namespace HAPostgres.Cluster;
 
 /// <summary>Members of etcd that are reached by their hosts' addresses, too.</summary>
-[Trait("Category", "Cluster")]
 [Collection(OnDeployedCluster.Name)]
 public sealed class EtcdHostPortTests(DeployedCluster cluster) : RolloutOnDeployedCluster(cluster)
 {
     private static readonly (string, string) s_published = ("\"etcd\": {", "\"etcd\": { \"hostPort\": 2390,");
 
     /// <summary>The overlay network between the hosts' containers of etcd is cut, as Swarm leaves it after a cut between hosts.</summary>
-    [Fact]
+    [LongFact]
     public async Task A_running_cluster_gets_the_port_needs_no_overlay_for_etcd_and_gives_it_back()
     {
-        ClusterTests.SkipUnlessLongWanted("restarts every member of etcd twice, which takes minutes");
-        await Ready();
         using ArtifactsVariant published = ExampleSwarm.Variant(s_published);
         await using MeasuringWriter writer = await MeasuringWriter.Start(Pool);
 

@@ -3,7 +3,6 @@ using Xunit;
 namespace HAPostgres.Cluster;
 
 /// <summary>The extensions that are asked for most come to a running cluster by the steps of docs/roles-and-databases.md.</summary>
-[Trait("Category", "Cluster")]
 [Collection(OnDeployedCluster.Name)]
 public sealed class ExtensionTests(DeployedCluster cluster)
 {
@@ -38,8 +37,6 @@ public sealed class ExtensionTests(DeployedCluster cluster)
     [LongFact]
     public async Task They_are_created_and_work_after_a_switchover()
     {
-        ClusterTests.SkipUnlessWanted();
-        await cluster.WaitUntilHealthy(TimeSpan.FromMinutes(4));
         using ArtifactsVariant variant = ExampleSwarm.Variant(
             ("\"databases\": [", Databases),
             ("\"max_worker_processes\": 4,", "\"max_worker_processes\": 16, \"cron.database_name\": \"extended\",")

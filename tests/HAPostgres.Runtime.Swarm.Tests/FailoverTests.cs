@@ -3,7 +3,6 @@ using Xunit;
 
 namespace HAPostgres.Cluster;
 
-[Trait("Category", "Cluster")]
 [Collection(OnDeployedCluster.Name)]
 public class FailoverTests(DeployedCluster cluster)
 {
@@ -13,9 +12,6 @@ public class FailoverTests(DeployedCluster cluster)
     [Fact]
     public async Task The_cluster_that_was_deployed_passes_verify()
     {
-        ClusterTests.SkipUnlessWanted();
-        await cluster.WaitUntilHealthy(s_bound);
-
         ShellResult verify = await cluster.Swarm.Deploy("verify");
 
         Assert.True(verify.ExitCode == 0, verify.Output);
@@ -28,8 +24,6 @@ public class FailoverTests(DeployedCluster cluster)
     [Fact]
     public async Task A_wrong_password_is_named_and_no_trace_of_a_stack_is_shown()
     {
-        ClusterTests.SkipUnlessWanted();
-        await cluster.WaitUntilHealthy(s_bound);
         using var copy = new ArtifactsCopy(ExampleSwarm.Secrets);
         copy.Edit(
             ".env",
@@ -51,7 +45,6 @@ public class FailoverTests(DeployedCluster cluster)
     [Fact]
     public async Task Cutting_the_leaders_host_off_loses_nothing_and_the_old_leader_rejoins_as_a_replica()
     {
-        ClusterTests.SkipUnlessWanted();
         int timeline = (await cluster.WaitUntilHealthy(s_bound))[0].GetProperty("timeline").GetInt32();
         string old = await cluster.LeaderHost();
         await using MeasuringWriter writer = await MeasuringWriter.Start(Pool(old));
@@ -81,11 +74,9 @@ public class FailoverTests(DeployedCluster cluster)
         );
     }
 
-    [Fact]
+    [LongFact]
     public async Task An_etcd_member_that_lost_its_volume_is_taken_back_by_deploy()
     {
-        ClusterTests.SkipUnlessLongWanted("takes two and a half minutes");
-        await cluster.WaitUntilHealthy(s_bound);
         EtcdMember member = cluster.Topology.Etcd.Members[2];
         string service = $"{cluster.Topology.Name}_{member.Name}",
             volume = $"{cluster.Topology.Name}_{member.Volume}";

@@ -3,7 +3,6 @@ using Xunit;
 
 namespace HAPostgres.Cluster;
 
-[Trait("Category", "Cluster")]
 [Collection(OnDeployedCluster.Name)]
 public sealed class FairPoolTests(DeployedCluster cluster)
 {
@@ -13,10 +12,6 @@ public sealed class FairPoolTests(DeployedCluster cluster)
     [Fact]
     public async Task An_application_that_is_idle_takes_nothing_from_one_with_a_burst_of_requests()
     {
-        ClusterTests.SkipUnlessWanted();
-        // The host that an earlier test cut off gets new tasks for a while.
-        await cluster.WaitUntilHostsAreBack(TimeSpan.FromMinutes(3));
-        await cluster.WaitUntilHealthy(TimeSpan.FromMinutes(3));
         await using NpgsqlDataSource idle = Application(),
             busy = Application();
         await Task.WhenAll(Enumerable.Range(0, 100).Select(_ => Request(idle)));

@@ -1,51 +1,29 @@
-using System.Diagnostics;
 using HAPostgres.Runtime.Swarm;
 using Xunit;
 
 namespace HAPostgres.Cluster;
 
-/// <summary>What the program adds to the time that a cluster takes to come up by itself.</summary>
-[Trait("Category", "Cluster")]
-public class FirstDeploymentTests
+[Collection(EmptySwarm.Collection)]
+public sealed class FirstDeploymentTests(EmptySwarm empty) : IAsyncLifetime
 {
-    [Fact]
-    public async Task The_same_files_make_the_same_cluster_with_docker_stack_deploy_and_with_ours()
+    public ValueTask InitializeAsync() => empty.Clear();
+
+    public ValueTask DisposeAsync() => empty.Clear();
+
+    [LongFact]
+    public async Task Docker_stack_deploy_creates_a_working_cluster_from_the_rendered_files()
     {
-        ClusterTests.SkipUnlessLongWanted("makes a cluster twice on a swarm of its own, for a figure");
-        // Not initialized: it is this test that deploys.
-        await using DeployedCluster cluster = new();
-        ExampleSwarm swarm = cluster.Swarm;
-        await swarm.Boot();
-        TimeSpan bound = TimeSpan.FromMinutes(5);
-
+        ClusterTests.SkipUnlessWanted();
+        ExampleSwarm swarm = empty.Swarm;
+        string stack = Path.Combine(swarm.ArtifactsDirectory, ArtifactsDirectory.StackFileName);
         (await swarm.Deploy("setup", "--yes")).Succeeded();
-        Stopwatch docker = Stopwatch.StartNew();
+
         (
-            await swarm.Lab.Docker(
-                "node1",
-                "stack",
-                "deploy",
-                "--detach=true",
-                "--resolve-image=never",
-                "--compose-file",
-                Path.Combine(swarm.ArtifactsDirectory, ArtifactsDirectory.StackFileName),
-                cluster.Topology.Name
-            )
+            await swarm.Lab.Docker("node1", "stack", "deploy", "--detach", "--resolve-image=never", "-c", stack, swarm.Topology.Name)
         ).Succeeded();
-        await cluster.WaitUntilHealthy(bound);
-        docker.Stop();
-        (await swarm.Deploy("verify")).Succeeded();
-        await swarm.RemoveAll();
+        await new LabCluster(swarm.Lab, swarm.Topology).WaitUntilHealthy(TimeSpan.FromMinutes(5));
 
-        (await swarm.Deploy("setup", "--yes")).Succeeded();
-        Stopwatch ours = Stopwatch.StartNew();
-        (await swarm.Deploy("deploy", "--yes")).Succeeded();
-        await cluster.WaitUntilHealthy(bound);
-        TimeSpan whole = ours.Elapsed;
-        (await swarm.Deploy("verify")).Succeeded();
-        Measured.Note(
-            $"a first cluster of three members, images present: {docker.Elapsed.TotalSeconds:0.0} s with docker stack deploy "
-                + $"until it is healthy, {whole.TotalSeconds:0.0} s with deploy, {ours.Elapsed.TotalSeconds:0.0} s until verified"
-        );
+        ShellResult verify = await swarm.Deploy("verify");
+        Assert.True(verify.ExitCode == 0, verify.Output);
     }
 }

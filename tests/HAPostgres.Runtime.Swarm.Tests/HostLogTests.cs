@@ -4,7 +4,7 @@ using Xunit;
 namespace HAPostgres.Cluster;
 
 /// <summary>After lost packets a manager may refuse every log of a host that is ready, for as long as its engine runs.</summary>
-[Trait("Category", "Cluster"), Collection(EmptySwarm.Collection)]
+[Collection(EmptySwarm.Collection)]
 public sealed class HostLogTests(EmptySwarm empty) : IAsyncLifetime
 {
     private const string Host = "node3";

@@ -5,13 +5,12 @@ using static HAPostgres.Cluster.ImportLab;
 
 namespace HAPostgres.Cluster;
 
-[Trait("Category", "Cluster")]
 public class ImportTests
 {
-    [Fact]
+    [LongFact]
     public async Task A_gigabyte_is_imported_under_writes_with_and_without_superuser_rights()
     {
-        ClusterTests.SkipUnlessLongWanted("needs its own swarm, and copies three gigabytes");
+        ClusterTests.SkipUnlessWanted();
         await using ImportLab lab = new(await ManifestSwarm.Boot(3));
         await lab.SetUpAsync("shop", "stock", "baseline");
         lab.Manifest["pgbouncer"]!["poolMode"] = "transaction";

@@ -4,13 +4,12 @@ using static HAPostgres.Cluster.ImportLab;
 
 namespace HAPostgres.Cluster;
 
-[Trait("Category", "Cluster")]
 public class InterruptedImportTests
 {
-    [Fact]
+    [LongFact]
     public async Task Redmine_is_imported_through_faults_and_then_upgraded_by_a_second_import()
     {
-        ClusterTests.SkipUnlessLongWanted("needs its own swarm, Redmine and the image of PostgreSQL 18");
+        ClusterTests.SkipUnlessWanted();
         await using ImportLab lab = new(await ManifestSwarm.Boot(3));
         await lab.SetUpAsync("shop", "redmine");
         // The limits of port 5000 derive from this, and the second import needs ten connections.

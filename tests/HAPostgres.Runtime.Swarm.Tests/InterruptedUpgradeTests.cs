@@ -3,16 +3,15 @@ using static HAPostgres.Cluster.UpgradeLab;
 
 namespace HAPostgres.Cluster;
 
-[Trait("Category", "Cluster")]
 public class InterruptedUpgradeTests
 {
     private static readonly string[] s_deploy = ["deploy", "--break-lock", .. Confirmed];
     private static readonly string[] s_rollback = [.. s_deploy, "--rollback"];
 
-    [Fact]
+    [LongFact]
     public async Task An_interrupted_upgrade_is_completed_or_rolled_back()
     {
-        ClusterTests.SkipUnlessLongWanted("needs its own swarm and the images of two PostgreSQL versions");
+        ClusterTests.SkipUnlessWanted();
         await using UpgradeLab lab = await BootAsync();
         await lab.DeployAsync(15, tables: 100, rows: 100);
         await lab.AvoidFirstHostAsync();

@@ -4,19 +4,16 @@ using Xunit;
 namespace HAPostgres.Cluster;
 
 /// <summary>A restore that is killed while one member has the restored data and the others have the previous data.</summary>
-[Trait("Category", "Cluster")]
 public class KilledRestoreTests
 {
-    private const string Why = "takes a swarm of its own and some minutes";
-
     private const string Manifest = BackupTests.Manifest;
 
     private static readonly string[] s_hosts = ["node1", "node2", "node3"];
 
-    [Fact]
+    [LongFact]
     public async Task A_restore_that_is_killed_after_the_first_swap_is_not_undone_and_the_next_run_finishes_it()
     {
-        ClusterTests.SkipUnlessLongWanted(Why);
+        ClusterTests.SkipUnlessWanted();
         await using ManifestSwarm swarm = await ManifestSwarm.Boot(3);
         string leader = await DeployAndKillRestoreAsync(swarm);
 
@@ -37,10 +34,10 @@ public class KilledRestoreTests
         (await swarm.Run(Manifest, "backups")).Succeeded();
     }
 
-    [Fact]
+    [LongFact]
     public async Task A_restore_that_is_abandoned_after_the_first_swap_leaves_a_healthy_cluster_with_all_rows()
     {
-        ClusterTests.SkipUnlessLongWanted(Why);
+        ClusterTests.SkipUnlessWanted();
         await using ManifestSwarm swarm = await ManifestSwarm.Boot(3);
         string leader = await DeployAndKillRestoreAsync(swarm);
         (await swarm.Run(Manifest, "restore", "--abandon", "--confirm", "orders")).Succeeded();

@@ -1,19 +1,17 @@
+using Npgsql;
 using Xunit;
 
 namespace HAPostgres.Cluster;
 
 /// <summary>A cluster that grows, shrinks and loses a host for good, with an application writing through the pool all the time.</summary>
-[Trait("Category", "Cluster")]
 public class MembershipTests
 {
-    private const string Why = "takes more hosts than the other tests, and many minutes";
-
     private static readonly TimeSpan s_bound = TimeSpan.FromMinutes(3);
 
-    [Fact]
+    [LongFact]
     public async Task From_three_members_to_five_and_back_without_a_lost_row_or_leftovers()
     {
-        ClusterTests.SkipUnlessLongWanted(Why);
+        ClusterTests.SkipUnlessWanted();
         await using ManifestSwarm swarm = await ManifestSwarm.Boot(5);
         (await swarm.Run(Manifest(3), "up", "--yes")).Succeeded();
         await using MeasuringWriter writer = await MeasuringWriter.Start(swarm.ConnectionString(6432, "node1", "node2", "node3"));
@@ -56,10 +54,10 @@ public class MembershipTests
         Assert.Contains("promote to a voting member", grown.Output, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [LongFact]
     public async Task A_lost_host_is_replaced_by_another_node()
     {
-        ClusterTests.SkipUnlessLongWanted(Why);
+        ClusterTests.SkipUnlessWanted();
         await using ManifestSwarm swarm = await ManifestSwarm.Boot(4);
         (await swarm.Run(Manifest(3), "up", "--yes")).Succeeded();
         await using MeasuringWriter writer = await MeasuringWriter.Start(swarm.ConnectionString(6432, "node1", "node2"));
@@ -77,10 +75,10 @@ public class MembershipTests
         await AssertNoTraceOf(swarm, "node3");
     }
 
-    [Fact]
+    [LongFact]
     public async Task A_leaders_host_is_replaced_by_another_one_while_it_leads()
     {
-        ClusterTests.SkipUnlessLongWanted(Why);
+        ClusterTests.SkipUnlessWanted();
         await using ManifestSwarm swarm = await ManifestSwarm.Boot(4);
         (await swarm.Run(Manifest(3), "up", "--yes")).Succeeded();
         await using MeasuringWriter writer = await MeasuringWriter.Start(swarm.ConnectionString(6432, "node1", "node2", "node3"));
@@ -100,10 +98,10 @@ public class MembershipTests
     }
 
     /// <summary>What docs/disaster-recovery.md says to type, in its order.</summary>
-    [Fact]
+    [LongFact]
     public async Task Two_of_three_hosts_are_lost_for_good_and_the_third_leads_on()
     {
-        ClusterTests.SkipUnlessLongWanted(Why);
+        ClusterTests.SkipUnlessWanted();
         await using ManifestSwarm swarm = await ManifestSwarm.Boot(5);
         (await swarm.Lab.Docker("node1", "node", "demote", "node4", "node5")).Succeeded();
         (await swarm.Run(Manifest(3), "up", "--yes")).Succeeded();
@@ -113,7 +111,13 @@ public class MembershipTests
         await using MeasuringWriter writer = await MeasuringWriter.Start(swarm.ConnectionString(6432, "node1", "node2", "node3"));
         await writer.Stop();
         // Quorum commit waits for one replica, which may be on a lost host: here both have every row.
-        await Task.Delay(TimeSpan.FromSeconds(5), TestContext.Current.CancellationToken);
+        await using (var leader = NpgsqlDataSource.Create(swarm.ConnectionString(5000, "node1")))
+        {
+            await using NpgsqlCommand flushed = leader.CreateCommand(
+                "SELECT count(*) = 2 FROM pg_stat_replication WHERE flush_lsn = pg_current_wal_flush_lsn()"
+            );
+            await LabCluster.Until(async () => await flushed.ExecuteScalarAsync() is true, "a replica does not catch up");
+        }
         await swarm.Lab.KillEngine("node2");
         await swarm.Lab.KillEngine("node3");
 

@@ -5,7 +5,6 @@ using Xunit;
 namespace HAPostgres.Cluster;
 
 /// <summary>What Prometheus gets of a cluster, asked as its rendered configuration says.</summary>
-[Trait("Category", "Cluster")]
 [Collection(OnDeployedCluster.Name)]
 public sealed partial class MetricsTests(DeployedCluster cluster) : RolloutOnDeployedCluster(cluster)
 {
@@ -14,11 +13,9 @@ public sealed partial class MetricsTests(DeployedCluster cluster) : RolloutOnDep
         "\"monitoring\": { \"enabled\": true }, \"objectives\": {"
     );
 
-    [Fact]
+    [LongFact]
     public async Task Prometheus_gets_every_metric_that_an_alert_or_a_panel_asks_for_and_no_alert_fires()
     {
-        ClusterTests.SkipUnlessLongWanted("takes three minutes; AlertTests try every alert in every run");
-        await Ready();
         using ArtifactsVariant monitored = ExampleSwarm.Variant(s_monitored);
         await Cluster.Swarm.Lab.Load([monitored.Topology.Monitoring!.Image]);
         string[] members = await TasksAsync();

@@ -7,8 +7,6 @@ public sealed class MonitoredSwarm : IAsyncLifetime
 {
     public const string Name = "on a monitored swarm";
 
-    public const string Why = "takes a swarm of its own and, with the other tests on it, 45 minutes";
-
     internal const string Manifest = """
         {
           "name": "orders",
@@ -37,6 +35,7 @@ public sealed class MonitoredSwarm : IAsyncLifetime
 
     private ManifestSwarm? _swarm;
     private StackPrometheus? _prometheus;
+    private bool _reusable;
 
     internal static string[] Hosts { get; } = ["node1", "node2", "node3"];
 
@@ -54,12 +53,24 @@ public sealed class MonitoredSwarm : IAsyncLifetime
 
     public ValueTask InitializeAsync() => default;
 
-    /// <summary>Skips the test unless long ones are wanted. The first one that is not boots the swarm.</summary>
-    internal async Task Ready()
+    /// <summary>Waits until the cluster is healthy and every target is scraped.</summary>
+    /// <param name="damages">The test does not repair the cluster, so the next test gets a new one.</param>
+    internal async Task Ready(bool damages = false)
     {
-        ClusterTests.SkipUnlessLongWanted(Why);
-        if (_swarm is not null)
-            return;
+        ClusterTests.SkipUnlessWanted();
+        if (!_reusable)
+            await Boot();
+        _reusable = false;
+        await UntilHealthy();
+        // Proxy and host on three hosts, pooler, PostgreSQL, Patroni and etcd, and a repository.
+        await UntilSeries("up == 1", 19);
+        await UntilSeries("hapostgres_backup_end_time_seconds", 2);
+        _reusable = !damages;
+    }
+
+    private async Task Boot()
+    {
+        await DisposeAsync();
         MonitoringTopology monitoring = Topology.Monitoring!;
         string grafana = monitoring.Prometheus!.Grafana!.Image;
         string[] build = ["build", "--build-arg", $"BASE={Topology.Patroni.Image}", "--tag", grafana, "tests/lab/grafana-stand-in"];
@@ -70,9 +81,6 @@ public sealed class MonitoredSwarm : IAsyncLifetime
         await On("node3", $"mkdir -p {Repository} && mount -t tmpfs -o size=2g none {Repository}");
         await Run("up", "--yes");
         _prometheus = new(_swarm.Lab.AddressOf("node3"), Topology.HAProxy);
-        // Proxy and host on three hosts, pooler, PostgreSQL, Patroni and etcd, and a repository.
-        await UntilSeries("up == 1", 19);
-        await UntilSeries("hapostgres_backup_end_time_seconds", 2);
     }
 
     internal async Task Run(params string[] arguments) => (await Swarm.Run(Deployed, arguments)).Succeeded();
@@ -101,6 +109,7 @@ public sealed class MonitoredSwarm : IAsyncLifetime
         _prometheus?.Dispose();
         if (_swarm is not null)
             await _swarm.DisposeAsync();
+        (_prometheus, _swarm) = (null, null);
     }
 }
 

@@ -4,7 +4,6 @@ using Xunit;
 namespace HAPostgres.Cluster;
 
 /// <summary>The status page, Grafana's place and the exporters of a cluster that is well.</summary>
-[Trait("Category", "Cluster")]
 [Collection(MonitoredSwarm.Name)]
 public sealed class MonitoringServicesTests(MonitoredSwarm swarm)
 {
@@ -12,7 +11,7 @@ public sealed class MonitoringServicesTests(MonitoredSwarm swarm)
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
-    [Fact]
+    [LongFact]
     public async Task Each_managers_proxy_shows_the_status_page_with_every_part_seen()
     {
         await swarm.Ready();
@@ -43,7 +42,7 @@ public sealed class MonitoringServicesTests(MonitoredSwarm swarm)
         Assert.Equal(3, state["members"]!["rows"]!.AsArray().Count);
     }
 
-    [Fact]
+    [LongFact]
     public async Task The_collector_listens_on_nothing_and_the_server_cannot_replace_its_files()
     {
         await swarm.Ready();
@@ -58,7 +57,7 @@ public sealed class MonitoringServicesTests(MonitoredSwarm swarm)
         Assert.Equal("/run/hapg-status/viewed\n", await swarm.In("node1", "status", "find /run/hapg-status -writable"));
     }
 
-    [Fact]
+    [LongFact]
     public async Task A_service_that_was_changed_by_hand_is_drift()
     {
         await swarm.Ready();
@@ -72,7 +71,7 @@ public sealed class MonitoringServicesTests(MonitoredSwarm swarm)
     }
 
     /// <summary>With tests/lab/grafana-stand-in.</summary>
-    [Fact]
+    [LongFact]
     public async Task Grafanas_files_lead_to_the_dashboards_and_to_prometheus()
     {
         await swarm.Ready();
@@ -84,7 +83,7 @@ public sealed class MonitoringServicesTests(MonitoredSwarm swarm)
         Assert.Equal(19, JsonNode.Parse(await answer.Content.ReadAsStringAsync(Cancel))!["data"]!["result"]!.AsArray().Count);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Writes_fire_no_alert_while_nobody_looks_at_the_page()
     {
         await swarm.Ready();

@@ -3,7 +3,6 @@ using Xunit;
 namespace HAPostgres.Cluster;
 
 /// <summary>Swarm gives no DNS name to a task that starts while its managers elect a leader.</summary>
-[Trait("Category", "Cluster")]
 [Collection(OnDeployedCluster.Name)]
 public sealed class NamelessTaskTests(DeployedCluster cluster)
 {
@@ -15,8 +14,6 @@ public sealed class NamelessTaskTests(DeployedCluster cluster)
     [Fact]
     public async Task Every_task_finds_its_own_name()
     {
-        ClusterTests.SkipUnlessWanted();
-        await cluster.WaitUntilHostsAreBack(s_bound);
         foreach (string host in cluster.Topology.Hosts.Select(static h => h.Name))
         {
             string[] containers = (await Lab.Docker(host, "ps", "--format", "{{.Names}}", "--filter", $"name=^{cluster.Topology.Name}_"))
@@ -31,9 +28,6 @@ public sealed class NamelessTaskTests(DeployedCluster cluster)
     [LongFact]
     public async Task A_member_that_starts_during_an_election_of_the_managers_is_replaced_and_streams_again()
     {
-        ClusterTests.SkipUnlessWanted();
-        await cluster.WaitUntilHealthy(s_bound);
-        await cluster.WaitUntilHostsAreBack(s_bound);
         string leaderHost = await cluster.LeaderHost();
         PatroniMember member = cluster.Topology.Patroni.Members.First(m => m.Host != leaderHost);
         string service = $"{cluster.Topology.Name}_{member.Name}";

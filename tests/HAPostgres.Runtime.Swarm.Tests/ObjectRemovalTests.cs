@@ -4,17 +4,14 @@ using Xunit;
 namespace HAPostgres.Cluster;
 
 /// <summary>A role and a database that come and go with the manifest while another one is written to.</summary>
-[Trait("Category", "Cluster")]
 [Collection(OnDeployedCluster.Name)]
 public sealed class ObjectRemovalTests(DeployedCluster cluster)
 {
     private static readonly TimeSpan s_bound = TimeSpan.FromMinutes(4);
 
-    [Fact]
+    [LongFact]
     public async Task What_leaves_the_manifest_is_dropped_once_nobody_uses_it()
     {
-        ClusterTests.SkipUnlessLongWanted("takes five deployments, and DeclaredObjectsTests try the same SQL");
-        await cluster.WaitUntilHealthy(s_bound);
         using ArtifactsVariant more = ExampleSwarm.Variant(
             ("\"roles\": [", "\"roles\": [\"leaves\", "),
             ("\"databases\": [", "\"databases\": [{ \"name\": \"leaves\", \"owner\": \"leaves\" }, ")

@@ -4,7 +4,6 @@ using Xunit;
 namespace HAPostgres.Cluster;
 
 /// <summary>What stands in the way of an operator's commands.</summary>
-[Trait("Category", "Cluster")]
 [Collection(OnDeployedCluster.Name)]
 public class OperationRefusalTests(DeployedCluster cluster)
 {
@@ -14,7 +13,6 @@ public class OperationRefusalTests(DeployedCluster cluster)
     [Fact]
     public async Task Maintenance_mode_begins_refuses_a_switchover_and_ends()
     {
-        await Ready();
         (await cluster.Swarm.Deploy("pause", "--yes")).Succeeded();
         try
         {
@@ -61,11 +59,9 @@ public class OperationRefusalTests(DeployedCluster cluster)
         return services + configs + tasks;
     }
 
-    [Fact]
+    [LongFact]
     public async Task Beside_a_command_that_changes_the_cluster_others_are_refused_and_the_doctor_survives()
     {
-        ClusterTests.SkipUnlessLongWanted("restarts both replicas; RolloutTests refuse a second command in every run");
-        await Ready();
         JsonElement[] members = [.. (await cluster.WaitUntilHealthy(s_bound)).EnumerateArray()];
         string[] replicas =
         [
@@ -99,7 +95,6 @@ public class OperationRefusalTests(DeployedCluster cluster)
     [LongFact]
     public async Task What_cannot_be_done_is_refused_with_the_reason()
     {
-        await Ready();
         JsonElement[] members = [.. (await cluster.WaitUntilHealthy(s_bound)).EnumerateArray()];
         string Name(string role) => members.First(m => m.GetProperty("role").GetString() == role).GetProperty("name").GetString()!;
         (await cluster.Swarm.Deploy("switchover", "--to", "nobody", "--yes")).Refused(3, "no member 'nobody'", "Members:");
@@ -109,11 +104,5 @@ public class OperationRefusalTests(DeployedCluster cluster)
         (await cluster.Swarm.Deploy("reinit", Name("leader"))).Refused(3, "is the leader", "switchover");
         (await cluster.Swarm.Deploy("restart", "nobody", "--yes")).Refused(3, "no member 'nobody'", "Members:");
         (await cluster.Swarm.Deploy("logs", "nothing")).Refused(3, "no service 'nothing'", "Services:");
-    }
-
-    private async Task Ready()
-    {
-        ClusterTests.SkipUnlessWanted();
-        await cluster.WaitUntilHealthy(s_bound);
     }
 }

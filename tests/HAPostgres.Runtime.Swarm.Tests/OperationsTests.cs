@@ -9,7 +9,6 @@ using Xunit;
 namespace HAPostgres.Cluster;
 
 /// <summary>What an operator does to a running cluster, each once.</summary>
-[Trait("Category", "Cluster")]
 [Collection(OnDeployedCluster.Name)]
 public class OperationsTests(DeployedCluster cluster)
 {
@@ -19,7 +18,6 @@ public class OperationsTests(DeployedCluster cluster)
     [Fact]
     public async Task A_switchover_with_session_pooling_loses_no_row_and_refuses_no_client()
     {
-        await Ready();
         int timeline = (await cluster.WaitUntilHealthy(s_bound))[0].GetProperty("timeline").GetInt32();
         await using MeasuringWriter writer = await MeasuringWriter.Start(cluster.ConnectionString(cluster.Topology.PgBouncer.Port));
 
@@ -41,7 +39,6 @@ public class OperationsTests(DeployedCluster cluster)
     [LongFact]
     public async Task A_switchover_with_session_pooling_names_a_pooler_that_it_could_not_pause()
     {
-        await Ready();
         int timeline = (await cluster.WaitUntilHealthy(s_bound))[0].GetProperty("timeline").GetInt32();
         Lab lab = cluster.Swarm.Lab;
         string pooler = await lab.Container("node3", $"{cluster.Topology.Name}_{ServiceNames.PgBouncer}");
@@ -62,7 +59,6 @@ public class OperationsTests(DeployedCluster cluster)
     [LongFact]
     public async Task The_library_plans_verifies_switches_over_and_shows_the_status()
     {
-        await Ready();
         CancellationToken cancel = TestContext.Current.CancellationToken;
         int timeline = (await cluster.WaitUntilHealthy(s_bound))[0].GetProperty("timeline").GetInt32();
         using ClusterClient client = await ClusterClient.ConnectAsync(
@@ -90,7 +86,6 @@ public class OperationsTests(DeployedCluster cluster)
     [Fact]
     public async Task Replicas_restart_and_the_leader_does_not()
     {
-        await Ready();
         string leaderHost = await cluster.LeaderHost();
         string leader = cluster.Topology.Patroni.Members.Single(m => m.Host == leaderHost).Name;
         Dictionary<string, DateTime> before = await Started();
@@ -114,7 +109,6 @@ public class OperationsTests(DeployedCluster cluster)
     [Fact]
     public async Task A_reload_restarts_nothing()
     {
-        await Ready();
         Dictionary<string, DateTime> before = await Started();
 
         ShellResult reload = await cluster.Swarm.Deploy("reload");
@@ -126,7 +120,6 @@ public class OperationsTests(DeployedCluster cluster)
     [LongFact]
     public async Task A_cluster_without_leader_gets_one_by_a_failover_which_loses_nothing()
     {
-        await Ready();
         JsonElement[] members = [.. (await cluster.WaitUntilHealthy(s_bound)).EnumerateArray()];
         string synchronous = members.Select(MemberView.From).First(static m => m.IsSynchronous).Name;
         string leaderHost = await cluster.LeaderHost();
@@ -176,7 +169,6 @@ public class OperationsTests(DeployedCluster cluster)
     [LongFact]
     public async Task A_replica_is_copied_anew_once_its_name_is_typed()
     {
-        await Ready();
         string replica = (await cluster.WaitUntilHealthy(s_bound))
             .EnumerateArray()
             .First(static m => m.GetProperty("role").GetString() != "leader")
@@ -193,7 +185,6 @@ public class OperationsTests(DeployedCluster cluster)
     [Fact]
     public async Task History_logs_psql_and_doctor_read_a_running_cluster()
     {
-        await Ready();
         ShellResult history = await cluster.Swarm.Deploy("history", "--json");
         Assert.True(history.ExitCode == 0, history.Output);
         // Patroni and PostgreSQL write into one log: the last lines may be of either.
@@ -211,7 +202,6 @@ public class OperationsTests(DeployedCluster cluster)
     [Fact]
     public async Task A_drill_measures_a_kill_and_cleans_up()
     {
-        await Ready();
         ShellResult drill = await cluster.Swarm.Deploy("drill", "--only", "postgres", "--yes", "--json");
 
         Assert.True(drill.ExitCode is 0 or 1, drill.Output);
@@ -229,12 +219,6 @@ public class OperationsTests(DeployedCluster cluster)
         await connection.OpenAsync(TestContext.Current.CancellationToken);
         await using var table = new NpgsqlCommand("SELECT count(*) FROM pg_class WHERE relname = 'hapostgres_drill'", connection);
         Assert.Equal(0L, await table.ExecuteScalarAsync(TestContext.Current.CancellationToken));
-    }
-
-    private async Task Ready()
-    {
-        ClusterTests.SkipUnlessWanted();
-        await cluster.WaitUntilHealthy(s_bound);
     }
 
     /// <summary>When each member's PostgreSQL started.</summary>

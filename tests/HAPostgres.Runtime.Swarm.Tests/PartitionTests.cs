@@ -8,7 +8,6 @@ namespace HAPostgres.Cluster;
 /// Hosts are cut off for 40 s and healed, under writes. Swarm gives such a host up and starts a second task of each of its services on
 /// its return, before it stops the first one.
 /// </summary>
-[Trait("Category", "Cluster")]
 [Collection(OnDeployedCluster.Name)]
 public partial class PartitionTests(DeployedCluster cluster)
 {
@@ -24,12 +23,10 @@ public partial class PartitionTests(DeployedCluster cluster)
     [LongFact]
     public async Task No_two_containers_write_one_directory_when_hosts_come_back()
     {
-        ClusterTests.SkipUnlessWanted();
         int cuts = Variable("HAPOSTGRES_CUTS") ?? 1;
         int seed = Variable("HAPOSTGRES_CUTS_SEED") ?? Random.Shared.Next(10_000);
         Random random = new(seed);
         Measured.Note($"partitions: {cuts} cuts with HAPOSTGRES_CUTS_SEED={seed}");
-        await cluster.WaitUntilHealthy(s_bound);
         Dictionary<string, string> logs = [];
         await using MeasuringWriter writer = await MeasuringWriter.Start(cluster.ConnectionString(cluster.Topology.HAProxy.PrimaryPort));
         await using WriterWatch watch = WriterWatch.Start(cluster.Swarm.Lab);
@@ -58,11 +55,9 @@ public partial class PartitionTests(DeployedCluster cluster)
     /// <summary>
     /// Swarm replaces the tasks of a host that it had given up; with the heartbeat that setup proposes a short cut does not get
     /// that far.</summary>
-    [Fact]
+    [LongFact]
     public async Task With_the_proposed_heartbeat_a_short_cut_of_the_leaders_host_replaces_no_task()
     {
-        ClusterTests.SkipUnlessLongWanted("is one more cut of a host");
-        await cluster.WaitUntilHealthy(s_bound);
         string leader = await cluster.LeaderHost();
         string before = await Tasks();
         await Heartbeat("30s");

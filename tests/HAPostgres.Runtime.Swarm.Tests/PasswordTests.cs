@@ -4,17 +4,14 @@ using Xunit;
 namespace HAPostgres.Cluster;
 
 /// <summary>New passwords for a cluster that is written to.</summary>
-[Trait("Category", "Cluster")]
 [Collection(OnDeployedCluster.Name)]
 public sealed class PasswordTests(DeployedCluster cluster)
 {
     private static readonly TimeSpan s_bound = TimeSpan.FromMinutes(4);
 
-    [Fact]
+    [LongFact]
     public async Task Every_password_changes_while_a_client_writes()
     {
-        ClusterTests.SkipUnlessLongWanted("takes four minutes, and RotationTests do the same on a swarm in memory");
-        await cluster.WaitUntilHealthy(s_bound);
         RoleTopology role = cluster.Topology.Postgres.Roles[0];
         string database = cluster.Topology.Postgres.Databases.First(d => d.Owner == role.Name).Name;
         string variable = $"ROLE_{role.Name.ToUpperInvariant()}_PASSWORD";
@@ -77,8 +74,6 @@ public sealed class PasswordTests(DeployedCluster cluster)
     [Fact]
     public async Task A_second_operator_fetches_what_commands_need()
     {
-        ClusterTests.SkipUnlessWanted();
-        await cluster.WaitUntilHealthy(s_bound);
         DirectoryInfo own = Directory.CreateTempSubdirectory("hapostgres-operator-");
         try
         {

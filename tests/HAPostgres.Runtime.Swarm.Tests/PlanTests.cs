@@ -5,7 +5,6 @@ using Xunit;
 namespace HAPostgres.Cluster;
 
 /// <summary>What somebody changes by hand on a running cluster, in the swarm, in Patroni and in PostgreSQL.</summary>
-[Trait("Category", "Cluster")]
 [Collection(OnDeployedCluster.Name)]
 public class PlanTests(DeployedCluster cluster)
 {
@@ -14,11 +13,9 @@ public class PlanTests(DeployedCluster cluster)
 
     private string Name => cluster.Topology.Name;
 
-    [Fact]
+    [LongFact]
     public async Task After_changes_by_hand_the_plan_names_exactly_those_and_deploy_takes_all_of_them_back()
     {
-        ClusterTests.SkipUnlessLongWanted("takes four minutes");
-        await cluster.WaitUntilHealthy(TimeSpan.FromMinutes(3));
         HashSet<string> known = await ChangesAsync();
         Assert.Empty(known);
         List<string> wrong = [];

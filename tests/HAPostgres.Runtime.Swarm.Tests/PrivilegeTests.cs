@@ -5,7 +5,6 @@ using Xunit;
 namespace HAPostgres.Cluster;
 
 /// <summary>Every command runs against a cluster in which a tenant has planted the code of tests/tenant-traps.sql.</summary>
-[Trait("Category", "Cluster")]
 [Collection(OnDeployedCluster.Name)]
 public sealed class PrivilegeTests(DeployedCluster cluster)
 {
@@ -56,20 +55,19 @@ public sealed class PrivilegeTests(DeployedCluster cluster)
     /// <summary>These commands refuse to run, because the cluster has a leader and no standby cluster.</summary>
     private static readonly string[] s_refused = ["failover --yes", "promote --yes", "demote --yes"];
 
+    /// <summary><c>dev</c> runs the other commands for a different cluster.</summary>
     [Fact]
     public void Every_command_is_listed() =>
         Assert.Equal(
             CommandLine.Build(cluster.Topology).Subcommands.Select(static c => c.Name).Order(),
-            ((string[])[.. s_online, .. s_disruptive, .. s_refused, "deploy"]).Select(static c => c.Split(' ')[0]).Distinct().Order()
+            ((string[])[.. s_online, .. s_disruptive, .. s_refused, "deploy", "dev"]).Select(static c => c.Split(' ')[0]).Distinct().Order()
         );
 
-    [Theory]
+    [LongTheory]
     [InlineData(false)]
     [InlineData(true)]
     public async Task No_command_runs_code_of_a_tenant(bool disruptive)
     {
-        ClusterTests.SkipUnlessLongWanted("takes three deployments, and PrivilegeTests of the artifacts run the same scripts");
-        await cluster.WaitUntilHealthy(s_bound);
         using ArtifactsVariant granted = Variant(""" "grants": ["readers"] """),
             revoked = Variant(
                 """ "schemas": ["sales"], "extensions": ["citext", "pg_buffercache"], "settings": { "app.grid": "{{1,2}}" } """

@@ -6,7 +6,6 @@ using Xunit;
 namespace HAPostgres.Cluster;
 
 /// <summary>Who is promoted, and whom clients are led to meanwhile.</summary>
-[Trait("Category", "Cluster")]
 [Collection(OnDeployedCluster.Name)]
 public sealed class PromotionTests(DeployedCluster cluster)
 {
@@ -17,11 +16,9 @@ public sealed class PromotionTests(DeployedCluster cluster)
         "takes a failover's minutes; the test of tools PromotionTests tries the same with three Patronis in a container";
 
     /// <summary>Its open sessions go on, Patroni's too: without a look from outside nobody notices.</summary>
-    [Fact]
+    [LongFact]
     public async Task A_leaders_postmaster_that_is_stopped_is_replaced()
     {
-        ClusterTests.SkipUnlessLongWanted(Why);
-        await cluster.WaitUntilHealthy(s_bound);
         string host = await cluster.LeaderHost();
         var clock = Stopwatch.StartNew();
 
@@ -35,10 +32,9 @@ public sealed class PromotionTests(DeployedCluster cluster)
     }
 
     /// <summary>The WAL that it lacks is that of a transaction that still ran: acknowledged to nobody.</summary>
-    [Fact]
+    [LongFact]
     public async Task A_synchronous_replica_that_lags_far_behind_is_promoted_with_every_acknowledged_row()
     {
-        ClusterTests.SkipUnlessLongWanted(Why);
         int timeline = (await cluster.WaitUntilHealthy(s_bound))[0].GetProperty("timeline").GetInt32();
         string old = await cluster.LeaderHost();
         string[] others = [.. cluster.Topology.Hosts.Select(static h => h.Name).Where(h => h != old)];
@@ -100,10 +96,9 @@ public sealed class PromotionTests(DeployedCluster cluster)
         await cluster.WaitUntilHostsAreBack(s_bound);
     }
 
-    [Fact]
+    [LongFact]
     public async Task No_client_is_routed_to_a_new_leader_that_still_replays()
     {
-        ClusterTests.SkipUnlessLongWanted(Why);
         JsonElement[] members = [.. (await cluster.WaitUntilHealthy(s_bound)).EnumerateArray()];
         int timeline = members[0].GetProperty("timeline").GetInt32();
         string old = await cluster.LeaderHost();

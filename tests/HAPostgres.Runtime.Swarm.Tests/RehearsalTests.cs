@@ -6,7 +6,6 @@ namespace HAPostgres.Cluster;
 /// <summary>
 /// Disaster recovery is rehearsed on a second swarm, with the same manifest, secrets and bucket, while the first one runs.
 /// </summary>
-[Trait("Category", "Cluster")]
 public sealed class RehearsalTests : IAsyncDisposable
 {
     private static readonly TimeSpan s_bound = TimeSpan.FromMinutes(10);
@@ -15,10 +14,10 @@ public sealed class RehearsalTests : IAsyncDisposable
     private readonly string _secrets = Directory.CreateTempSubdirectory("hapostgres-secrets-").FullName;
     private readonly List<ArtifactsVariant> _variants = [];
 
-    [Fact]
+    [LongFact]
     public async Task A_rehearsal_writes_nothing_into_productions_archive_and_takes_it_over_once_production_is_gone()
     {
-        ClusterTests.SkipUnlessLongWanted("takes two swarms and some minutes");
+        ClusterTests.SkipUnlessWanted();
         await _lab.Up(2);
         await _lab.Load(new ExampleSwarm().Images);
         await using BucketServer bucket = await BucketServer.Start(_lab.ThisMachine);

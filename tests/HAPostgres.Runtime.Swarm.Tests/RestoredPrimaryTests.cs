@@ -3,13 +3,12 @@ using Xunit;
 namespace HAPostgres.Cluster;
 
 /// <summary>A standby cluster takes over after the cluster that it follows was restored to an earlier time.</summary>
-[Trait("Category", "Cluster")]
 public class RestoredPrimaryTests
 {
-    [Fact]
+    [LongFact]
     public async Task After_a_restore_of_its_primary_cluster_a_standby_cluster_copies_it_anew_and_is_promoted()
     {
-        ClusterTests.SkipUnlessLongWanted("takes a swarm of its own and some minutes");
+        ClusterTests.SkipUnlessWanted();
         await using ClusterPair pair = await ClusterPair.Boot();
         await using BucketServer bucket = await BucketServer.Start(pair.Lab.ThisMachine);
         pair.Declare("orders", 0, "", bucket.Repository);

@@ -5,7 +5,6 @@ using Xunit;
 namespace HAPostgres.Cluster;
 
 /// <summary>Rolling updates of which a part fails, or is not seen.</summary>
-[Trait("Category", "Cluster")]
 [Collection(OnDeployedCluster.Name)]
 public sealed class RolloutFailureTests(DeployedCluster cluster) : RolloutOnDeployedCluster(cluster)
 {
@@ -15,11 +14,9 @@ public sealed class RolloutFailureTests(DeployedCluster cluster) : RolloutOnDepl
         CultureInfo.InvariantCulture
     );
 
-    [Fact]
+    [LongFact]
     public async Task Where_the_deploying_machine_reaches_no_status_port_members_are_still_restarted_one_by_one()
     {
-        ClusterTests.SkipUnlessLongWanted(Why);
-        await Ready();
         using ArtifactsVariant edited = ExampleSwarm.Variant(ExampleSwarm.EveryMemberRestarts);
         string[] before = await TasksAsync();
         string leader = await Cluster.LeaderHost();
@@ -66,8 +63,6 @@ public sealed class RolloutFailureTests(DeployedCluster cluster) : RolloutOnDepl
     [LongFact]
     public async Task A_cluster_whose_state_cannot_be_read_is_left_as_it_is()
     {
-        ClusterTests.SkipUnlessWanted();
-        await Ready();
         using ArtifactsVariant edited = ExampleSwarm.Variant(ExampleSwarm.EveryMemberRestarts);
         string[] before = await TasksAsync();
         ShellResult deploy;
@@ -97,11 +92,9 @@ public sealed class RolloutFailureTests(DeployedCluster cluster) : RolloutOnDepl
         Assert.Equal("128MB", await ScalarAsync("SHOW shared_buffers"));
     }
 
-    [Fact]
+    [LongFact]
     public async Task A_member_that_does_not_come_back_stops_the_rolling_update_and_leaves_the_others_as_they_were()
     {
-        ClusterTests.SkipUnlessLongWanted("takes three minutes, and DeployTests do the same on a swarm in memory");
-        await Ready();
         // An image of which the compiler cannot know that it is no PostgreSQL.
         const string image = "example/database:1";
         foreach (HostTopology host in Cluster.Topology.Hosts)
@@ -137,11 +130,9 @@ public sealed class RolloutFailureTests(DeployedCluster cluster) : RolloutOnDepl
         await NoChangeAsync(original);
     }
 
-    [Fact]
+    [LongFact]
     public async Task A_deployment_that_is_killed_anywhere_is_finished_by_the_next()
     {
-        ClusterTests.SkipUnlessLongWanted(Why);
-        await Ready();
         using ArtifactsVariant edited = ExampleSwarm.Variant(ExampleSwarm.EveryMemberRestarts);
         int seed = int.Parse(Environment.GetEnvironmentVariable("HAPG_SEED") ?? "20261124", CultureInfo.InvariantCulture);
         Random random = new(seed);

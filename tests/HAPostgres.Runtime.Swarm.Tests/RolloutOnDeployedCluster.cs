@@ -9,24 +9,13 @@ public abstract class RolloutOnDeployedCluster(DeployedCluster cluster) : IAsync
     /// <summary>A bound against hanging.</summary>
     private protected static TimeSpan Bound { get; } = TimeSpan.FromMinutes(4);
 
-    private protected const string Why = "is one more edit that restarts every member, which takes minutes";
-
-    private bool _edited;
-
     private protected DeployedCluster Cluster { get; } = cluster;
 
     /// <summary>The next test finds the example as it is in the repository.</summary>
     public async ValueTask DisposeAsync()
     {
-        if (_edited)
-            (await Cluster.Swarm.Deploy("deploy", "--yes")).Succeeded();
+        (await Cluster.Swarm.Deploy("deploy", "--yes")).Succeeded();
         GC.SuppressFinalize(this);
-    }
-
-    private protected async Task Ready()
-    {
-        await Cluster.WaitUntilHealthy(Bound);
-        _edited = true;
     }
 
     private protected string Primary => Cluster.ConnectionString(Cluster.Topology.HAProxy.PrimaryPort);

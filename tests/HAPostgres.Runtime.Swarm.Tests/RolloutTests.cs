@@ -6,15 +6,12 @@ using Xunit;
 namespace HAPostgres.Cluster;
 
 /// <summary>Edits of a running cluster, with an application that writes all the time.</summary>
-[Trait("Category", "Cluster")]
 [Collection(OnDeployedCluster.Name)]
 public sealed class RolloutTests(DeployedCluster cluster) : RolloutOnDeployedCluster(cluster)
 {
     [Fact]
     public async Task An_edit_that_restarts_every_member_loses_nothing_refuses_a_second_deployment_and_can_be_taken_back()
     {
-        ClusterTests.SkipUnlessWanted();
-        await Ready();
         using ArtifactsVariant original = ExampleSwarm.Variant(),
             edited = ExampleSwarm.Variant(ExampleSwarm.EveryMemberRestarts);
         string[] before = await TasksAsync();
@@ -45,11 +42,9 @@ public sealed class RolloutTests(DeployedCluster cluster) : RolloutOnDeployedClu
         await NoChangeAsync(original);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Docker_stack_deploy_restarts_all_members_at_once_and_leaves_the_running_settings_as_they_are()
     {
-        ClusterTests.SkipUnlessLongWanted(Why);
-        await Ready();
         using ArtifactsVariant edited = ExampleSwarm.Variant(ExampleSwarm.EveryMemberRestarts);
         string[] before = await TasksAsync();
         await using MeasuringWriter writer = await MeasuringWriter.Start(Pool);
@@ -81,11 +76,9 @@ public sealed class RolloutTests(DeployedCluster cluster) : RolloutOnDeployedClu
         Assert.Contains("shared_buffers: 128MB -> 160MB", plan.Output, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [LongFact]
     public async Task With_transaction_pooling_no_statement_fails_while_every_member_restarts()
     {
-        ClusterTests.SkipUnlessLongWanted(Why);
-        await Ready();
         (string, string) transactions = ("\"poolMode\": \"session\"", "\"poolMode\": \"transaction\"");
         using ArtifactsVariant pooled = ExampleSwarm.Variant(transactions);
         using ArtifactsVariant edited = ExampleSwarm.Variant([transactions, .. ExampleSwarm.EveryMemberRestarts]);
@@ -108,8 +101,6 @@ public sealed class RolloutTests(DeployedCluster cluster) : RolloutOnDeployedClu
     [Fact]
     public async Task A_setting_that_needs_only_a_reload_and_a_new_role_and_database_restart_nobody()
     {
-        ClusterTests.SkipUnlessWanted();
-        await Ready();
         using ArtifactsVariant edited = ExampleSwarm.Variant(
             ("\"work_mem\": \"1MB\"", "\"work_mem\": \"2MB\""),
             (
@@ -148,11 +139,9 @@ public sealed class RolloutTests(DeployedCluster cluster) : RolloutOnDeployedClu
         );
     }
 
-    [Fact]
+    [LongFact]
     public async Task A_limit_that_shrinks_and_one_that_grows_both_reach_every_member()
     {
-        ClusterTests.SkipUnlessLongWanted(Why);
-        await Ready();
         using ArtifactsVariant edited = ExampleSwarm.Variant(
             ("\"max_connections\": 500", "\"max_connections\": 480, \"max_locks_per_transaction\": 80")
         );

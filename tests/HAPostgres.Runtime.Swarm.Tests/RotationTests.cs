@@ -5,7 +5,6 @@ using Xunit;
 namespace HAPostgres.Cluster;
 
 /// <summary>Secrets that change under writers on every way in: the pool in session and in transaction pooling, and port 5000.</summary>
-[Trait("Category", "Cluster")]
 [Collection(OnDeployedCluster.Name)]
 public sealed class RotationTests(DeployedCluster cluster)
 {
@@ -138,8 +137,6 @@ public sealed class RotationTests(DeployedCluster cluster)
 
     private async Task WithTwoRoles(Func<ArtifactsVariant, Task> test)
     {
-        ClusterTests.SkipUnlessWanted();
-        await cluster.WaitUntilHealthy(s_bound);
         using ArtifactsVariant variant = TwoRoles();
         (await cluster.Swarm.Run(variant, "setup", "--yes")).Succeeded();
         try

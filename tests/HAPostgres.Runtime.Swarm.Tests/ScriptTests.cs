@@ -8,7 +8,7 @@ namespace HAPostgres.Cluster;
 /// <summary>
 /// The rendered scripts on a manager of the swarm, which has bash, the docker command and the image of the program, but no .NET.
 /// </summary>
-[Trait("Category", "Cluster"), Collection(EmptySwarm.Collection)]
+[Collection(EmptySwarm.Collection)]
 public sealed class ScriptTests(EmptySwarm empty) : IAsyncLifetime
 {
     private const string Manager = "node1";
@@ -48,10 +48,10 @@ public sealed class ScriptTests(EmptySwarm empty) : IAsyncLifetime
         (await RunScript("remove.sh", [.. s_everything, "--secrets", secrets])).Succeeded();
     }
 
-    [Fact]
+    [LongFact]
     public async Task The_scripts_finish_what_the_program_left_unfinished_and_remove_it_without_a_trace()
     {
-        ClusterTests.SkipUnlessLongWanted("takes two and a half minutes");
+        ClusterTests.SkipUnlessWanted();
         ShellResult interrupted = await Interrupt(
             untilOutputHas: $"_{Swarm.Topology.Etcd.Members[0].Name} created",
             "up",

@@ -6,15 +6,12 @@ using Xunit;
 namespace HAPostgres.Cluster;
 
 /// <summary>The data of one cluster in another: by a restore, and by following it.</summary>
-[Trait("Category", "Cluster")]
 public class SecondClusterTests
 {
-    private const string Why = "takes a swarm of its own and some minutes";
-
-    [Fact]
+    [LongFact]
     public async Task A_restore_gives_another_cluster_the_data_of_a_time_and_touches_neither_the_first_nor_the_others_passwords()
     {
-        ClusterTests.SkipUnlessLongWanted(Why);
+        ClusterTests.SkipUnlessWanted();
         await using ClusterPair pair = await ClusterPair.Boot();
         pair.Declare("orders", 0, "");
         pair.Declare("orders-copy", 10, "");
@@ -47,10 +44,10 @@ public class SecondClusterTests
         (await pair.Run("orders", "verify")).Succeeded();
     }
 
-    [Fact]
+    [LongFact]
     public async Task A_standby_cluster_follows_takes_over_and_the_other_one_follows_it()
     {
-        ClusterTests.SkipUnlessLongWanted(Why);
+        ClusterTests.SkipUnlessWanted();
         await using ClusterPair pair = await ClusterPair.Boot();
         pair.Declare("orders", 0, "");
         pair.Declare("orders-dr", 10, Follows(pair, "orders", 5000));
@@ -88,10 +85,10 @@ public class SecondClusterTests
         (await pair.Run("orders-dr", "verify")).Succeeded();
     }
 
-    [Fact]
+    [LongFact]
     public async Task A_standby_cluster_takes_over_the_passwords_that_the_other_one_has_changed()
     {
-        ClusterTests.SkipUnlessLongWanted(Why);
+        ClusterTests.SkipUnlessWanted();
         await using ClusterPair pair = await ClusterPair.Boot();
         pair.Declare("orders", 0, "");
         pair.Declare("orders-dr", 10, Follows(pair, "orders", 5000));
@@ -118,10 +115,10 @@ public class SecondClusterTests
         Assert.Equal(0, (await pair.Run("orders-dr", "plan")).ExitCode);
     }
 
-    [Fact]
+    [LongFact]
     public async Task A_standby_cluster_follows_by_the_bucket_alone_and_takes_over_when_the_other_site_is_lost()
     {
-        ClusterTests.SkipUnlessLongWanted(Why);
+        ClusterTests.SkipUnlessWanted();
         await using ClusterPair pair = await ClusterPair.Boot();
         await using BucketServer bucket = await BucketServer.Start(pair.Lab.ThisMachine);
         pair.Declare("orders", 0, "", bucket.Repository);

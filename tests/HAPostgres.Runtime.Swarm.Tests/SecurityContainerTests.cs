@@ -8,7 +8,6 @@ public sealed class SecurityContainerTests(DeployedCluster cluster) : SecurityTe
     [Fact]
     public async Task Every_container_runs_as_a_plain_user_on_a_read_only_root_with_a_limit_of_processes()
     {
-        await Ready();
         foreach (HostTopology host in Topology.Hosts)
         {
             string[] containers = (
@@ -61,7 +60,6 @@ public sealed class SecurityContainerTests(DeployedCluster cluster) : SecurityTe
     [Fact]
     public async Task No_file_with_a_password_is_on_a_hosts_disk()
     {
-        await Ready();
         foreach (HostTopology host in Topology.Hosts)
         {
             // A short job that ends meanwhile takes its files along, and the search is not complete.
@@ -103,7 +101,6 @@ public sealed class SecurityContainerTests(DeployedCluster cluster) : SecurityTe
     [Fact]
     public async Task No_secret_is_in_a_specification_a_log_or_a_process_list()
     {
-        await Ready();
         string[] values =
         [
             .. File.ReadLines(Path.Combine(ExampleSwarm.Secrets, ".env"))

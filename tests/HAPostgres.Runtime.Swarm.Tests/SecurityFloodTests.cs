@@ -10,19 +10,15 @@ namespace HAPostgres.Cluster;
 /// <summary>Clients that take what they can. Floods are bounded in number and time.</summary>
 public sealed class SecurityFloodTests(DeployedCluster cluster) : SecurityTests(cluster)
 {
-    private const string Why = "a flood takes the whole machine for its time";
-
-    [Theory]
+    [LongTheory]
     [InlineData(false)]
     [InlineData(true)]
     public async Task Clients_of_one_address_that_never_log_in_keep_nobody_from_any_port(bool halfOpen)
     {
-        ClusterTests.SkipUnlessLongWanted(Why);
-        await Ready();
         TimeSpan before = await LoginTimeAsync(Primary);
         await using LabAddresses addresses = await LabAddresses.Add(Lab, 1);
         await using Flood flood = Flood.Start(addresses.All, EveryPort(), count: 100, halfOpen);
-        await Task.Delay(TimeSpan.FromSeconds(4), TestContext.Current.CancellationToken);
+        await flood.Established;
 
         for (int round = 0; round < 3; round++)
         {
@@ -43,11 +39,9 @@ public sealed class SecurityFloodTests(DeployedCluster cluster) : SecurityTests(
         );
     }
 
-    [Fact]
+    [LongFact]
     public async Task Clients_of_three_addresses_that_never_log_in_keep_no_pool_and_no_failover_from_its_work()
     {
-        ClusterTests.SkipUnlessLongWanted(Why);
-        await Ready();
         string leader = await Cluster.LeaderHost();
         await using MeasuringWriter writer = await MeasuringWriter.Start(
             Cluster.ConnectionString(Pool, [leader, .. Topology.Hosts.Select(static h => h.Name).Where(h => h != leader)])
@@ -56,7 +50,7 @@ public sealed class SecurityFloodTests(DeployedCluster cluster) : SecurityTests(
         await using (Flood silent = Flood.Start(addresses.All, EveryPort(), count: 25, halfOpen: false))
         await using (Flood halfOpen = Flood.Start(addresses.All, EveryPort(), count: 25, halfOpen: true))
         {
-            await Task.Delay(TimeSpan.FromSeconds(4), TestContext.Current.CancellationToken);
+            await Task.WhenAll(silent.Established, halfOpen.Established);
             foreach (HostTopology host in Topology.Hosts)
                 await LoginAsync(host.Name, Pool);
             Assert.Equal("1", (await SuperuserAsync(leader, "SELECT 1")).Trim());
@@ -75,11 +69,9 @@ public sealed class SecurityFloodTests(DeployedCluster cluster) : SecurityTests(
         Assert.Empty(await writer.LostRows(Cluster.ConnectionString(Primary)));
     }
 
-    [Fact]
+    [LongFact]
     public async Task A_silent_client_is_dropped_and_gets_no_connection_to_a_server()
     {
-        ClusterTests.SkipUnlessLongWanted(Why);
-        await Ready();
         await using LabAddresses addresses = await LabAddresses.Add(Lab, 1);
         foreach (int port in new[] { Primary, Replicas })
             Assert.Equal(
@@ -88,11 +80,9 @@ public sealed class SecurityFloodTests(DeployedCluster cluster) : SecurityTests(
             );
     }
 
-    [Fact]
+    [LongFact]
     public async Task One_address_holds_no_more_connections_than_the_manifest_says()
     {
-        ClusterTests.SkipUnlessLongWanted(Why);
-        await Ready();
         await using LabAddresses addresses = await LabAddresses.Add(Lab, 1);
         IPAddress source = addresses.All[0];
 
@@ -115,21 +105,18 @@ public sealed class SecurityFloodTests(DeployedCluster cluster) : SecurityTests(
         Assert.Equal(Topology.PgBouncer.MaxConnectionsPerSource, pooled);
     }
 
-    [Fact]
+    [LongFact]
     public async Task One_role_that_takes_all_that_it_can_leaves_every_pool_and_the_monitor_able_to_log_in()
     {
-        ClusterTests.SkipUnlessLongWanted(Why);
-        await Ready();
         string script =
             $"for i in $(seq 12); do for h in {string.Join(' ', Topology.Hosts.Select(h => Lab.AddressOf(h.Name)))}; do "
             + "PGPASSWORD=$P psql -qXc 'SELECT pg_sleep(25)' \"host=$h port=5000 user=odoo dbname=odoo sslmode=require connect_timeout=5\" "
             + ">/dev/null 2>&1 & done; done; wait";
-        await Task.WhenAll(
+        Task clients = Task.WhenAll(
             Topology.Hosts.Select(h =>
                 Lab.Docker(
                     h.Name,
                     "run",
-                    "--detach",
                     "--rm",
                     "--network",
                     Topology.Networks.Application,
@@ -143,6 +130,7 @@ public sealed class SecurityFloodTests(DeployedCluster cluster) : SecurityTests(
                 )
             )
         );
+        // Longer than connect_timeout, so every client is connected or has given up.
         await Task.Delay(TimeSpan.FromSeconds(8), TestContext.Current.CancellationToken);
         string leader = await Cluster.LeaderHost();
         int taken = int.Parse(
@@ -162,13 +150,12 @@ public sealed class SecurityFloodTests(DeployedCluster cluster) : SecurityTests(
             ConnectionBudget.Of(Topology).PerRole.ToString(CultureInfo.InvariantCulture),
             (await SuperuserAsync(leader, "SELECT rolconnlimit FROM pg_roles WHERE rolname = 'odoo'")).Trim()
         );
-        await Task.Delay(TimeSpan.FromSeconds(20), TestContext.Current.CancellationToken);
+        await clients;
     }
 
-    [Fact]
+    [LongFact]
     public async Task Slow_requests_to_the_status_page_are_ended()
     {
-        ClusterTests.SkipUnlessLongWanted(Why);
         using TcpClient client = new();
         await client.ConnectAsync(At("node1", Stats), TestContext.Current.CancellationToken);
 #pragma warning disable CA5359 // Not who answers, but for how long, is what is looked at.
@@ -183,11 +170,9 @@ public sealed class SecurityFloodTests(DeployedCluster cluster) : SecurityTests(
         Assert.StartsWith("HTTP/1.1 408", answer, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Floods_of_cancel_requests_and_malformed_packets_harm_nobody()
     {
-        ClusterTests.SkipUnlessLongWanted(Why);
-        await Ready();
         // From an address of its own, whose connections are limited: who logs in has another.
         await using LabAddresses addresses = await LabAddresses.Add(Lab, 1);
         byte[][] packets =

@@ -11,7 +11,6 @@ public sealed class SecurityLoginTests(DeployedCluster cluster) : SecurityTests(
     [Fact]
     public async Task Nobody_logs_in_without_tls_or_with_a_wrong_password()
     {
-        await Ready();
         foreach (int port in new[] { Pool, Primary, Replicas })
         {
             await RefusedAsync(
@@ -26,7 +25,6 @@ public sealed class SecurityLoginTests(DeployedCluster cluster) : SecurityTests(
     [Fact]
     public async Task Superuser_replication_and_rewind_do_not_log_in_through_the_pool()
     {
-        await Ready();
         // The control: the same way, with a role that may.
         await LoginAsync("node1", Pool, Application);
         foreach ((string role, string password) in Powerful())
@@ -36,7 +34,6 @@ public sealed class SecurityLoginTests(DeployedCluster cluster) : SecurityTests(
     [Fact]
     public async Task Superuser_replication_and_rewind_log_in_through_the_proxies_with_the_certificate_of_a_client_only()
     {
-        await Ready();
         foreach (int port in new[] { Primary, Replicas })
         {
             foreach ((string role, string password) in Powerful())
@@ -60,7 +57,6 @@ public sealed class SecurityLoginTests(DeployedCluster cluster) : SecurityTests(
     [Fact]
     public async Task Nobody_copies_the_cluster_with_the_password_alone()
     {
-        await Ready();
         string role = Topology.Postgres.ReplicationUser,
             password = DeployedCluster.Variable("POSTGRES_REPLICATION_PASSWORD");
         PostgresException refusal = await Assert.ThrowsAsync<PostgresException>(() => TimelineAsync(role, password));
@@ -92,7 +88,6 @@ public sealed class SecurityLoginTests(DeployedCluster cluster) : SecurityTests(
     [Fact]
     public async Task The_poolers_console_obeys_nobody_but_its_own_role()
     {
-        await Ready();
         await RefusedAsync(Login("node1", Pool, Application, Password(Application), "pgbouncer"));
         foreach (string command in new[] { "PAUSE", "RELOAD", "SHUTDOWN", "KILL odoo", "DISABLE odoo", "SUSPEND", "SET max_client_conn=1" })
             Assert.Contains(
@@ -139,7 +134,6 @@ public sealed class SecurityLoginTests(DeployedCluster cluster) : SecurityTests(
     [MemberData(nameof(Forbidden))]
     public async Task An_application_role_is_denied(string database, string statement)
     {
-        await Ready();
         await using NpgsqlConnection connection = new(ConnectionString("node1", Primary, Application, Password(Application), database));
         await connection.OpenAsync(TestContext.Current.CancellationToken);
 #pragma warning disable CA2100 // The statements are the table above.
@@ -160,14 +154,12 @@ public sealed class SecurityLoginTests(DeployedCluster cluster) : SecurityTests(
     [InlineData("template1")]
     public async Task An_application_role_does_not_get_into_databases_that_are_not_its_own(string database)
     {
-        await Ready();
         await RefusedAsync(Login("node1", Primary, Application, Password(Application), database));
     }
 
     [Fact]
     public async Task Parameters_of_a_login_do_not_change_who_it_is()
     {
-        await Ready();
         await RefusedAsync(
             Login("node1", Primary, Application, Password(Application), Application, static s => s.Options = "-crole=postgres")
         );
@@ -179,7 +171,6 @@ public sealed class SecurityLoginTests(DeployedCluster cluster) : SecurityTests(
     [Fact]
     public async Task A_login_leaves_a_trace_with_its_address()
     {
-        await Ready();
         string leader = await Cluster.LeaderHost();
         string own = await LocalAddressAsync();
         await LoginAsync("node1", Primary, Application);

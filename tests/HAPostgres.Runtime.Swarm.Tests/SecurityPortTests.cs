@@ -11,7 +11,6 @@ public sealed class SecurityPortTests(DeployedCluster cluster) : SecurityTests(c
     [Fact]
     public async Task Only_the_published_ports_and_the_swarms_own_answer()
     {
-        await Ready();
         foreach (HostTopology host in Topology.Hosts)
         {
             foreach (int port in new[] { Pool, Primary, Replicas, Stats })
@@ -24,7 +23,6 @@ public sealed class SecurityPortTests(DeployedCluster cluster) : SecurityTests(c
     [Fact]
     public async Task The_application_network_knows_neither_etcd_nor_patroni()
     {
-        await Ready();
         string names = string.Join(
             ' ',
             Topology
@@ -56,7 +54,6 @@ public sealed class SecurityPortTests(DeployedCluster cluster) : SecurityTests(c
     [MemberData(nameof(TlsPorts))]
     public async Task Only_new_versions_and_authenticated_ciphers_of_tls_are_taken(int port)
     {
-        await Ready();
 #pragma warning disable CA5397, SYSLIB0039, CA5398 // What has to be refused.
         Assert.True(await HandshakeAsync(port, SslProtocols.Tls12, TlsCipherSuite.TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384));
         Assert.True(await HandshakeAsync(port, SslProtocols.Tls13, TlsCipherSuite.TLS_AES_256_GCM_SHA384));
@@ -69,7 +66,6 @@ public sealed class SecurityPortTests(DeployedCluster cluster) : SecurityTests(c
     [Fact]
     public async Task The_status_port_shows_nothing_without_a_login_and_changes_nothing_with_one()
     {
-        await Ready();
         foreach (string path in new[] { "/", "/stats", "/cluster", "/config", "/patroni", "/metrics", "/stats;csv" })
         {
             Assert.Equal(HttpStatusCode.Unauthorized, await StatusAsync("node1", path, null));

@@ -5,7 +5,6 @@ using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Text;
-using HAPostgres.Runtime;
 using Npgsql;
 using Xunit;
 
@@ -15,7 +14,6 @@ namespace HAPostgres.Cluster;
 /// What a penetration test of the cluster tried, row by row: what was refused stays refused, and each weakness that it found has the test
 /// that would have found it. Packets reach only the lab's own addresses.
 /// </summary>
-[Trait("Category", "Cluster")]
 [Collection(OnDeployedCluster.Name)]
 public abstract class SecurityTests(DeployedCluster cluster)
 {
@@ -37,28 +35,6 @@ public abstract class SecurityTests(DeployedCluster cluster)
     protected int Replicas => Topology.HAProxy.ReplicasPort;
 
     protected int Stats => Topology.HAProxy.StatsPort;
-
-    protected async Task Ready()
-    {
-        ClusterTests.SkipUnlessWanted();
-        await Cluster.WaitUntilHealthy(Bound);
-        // The first client after a failover is told of the login that failed then (PgBouncer's server_login_retry), however long ago that
-        // was.
-        foreach (HostTopology host in Topology.Hosts)
-        {
-            foreach (string role in new[] { Application, Topology.Postgres.MonitorUser })
-            {
-                Exception? refusal = null;
-                bool answered = await Wait.UntilAsync(
-                    TimeProvider.System,
-                    Bound,
-                    async () => (refusal = await Record.ExceptionAsync(() => LoginAsync(host.Name, Pool, role))) is null,
-                    TestContext.Current.CancellationToken
-                );
-                Assert.True(answered, $"{role} does not log in at the pooler of {host.Name}: {refusal?.Message}");
-            }
-        }
-    }
 
     protected string Operator => $"{Topology.HAProxy.StatsUser}:{DeployedCluster.Variable("HAPROXY_STATS_PASSWORD")}";
 

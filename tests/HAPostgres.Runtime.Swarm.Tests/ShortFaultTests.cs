@@ -10,22 +10,20 @@ namespace HAPostgres.Cluster;
 /// was never sent, one primary, serializable. build/faults.sh has them all, and also holds their times against the computed worst case:
 /// here they are noted, since they depend on what else the machine does.
 /// </summary>
-[Trait("Category", "Cluster")]
 [Collection(OnDeployedCluster.Name)]
 public sealed class ShortFaultTests(DeployedCluster cluster)
 {
-    [Theory]
+    [Fact]
+    public Task A_killed_container_loses_nothing() => A_fault_loses_nothing("container-kill");
+
+    [LongTheory]
     [InlineData("switchover")]
     [InlineData("postmaster-kill")]
     [InlineData("patroni-kill")]
-    [InlineData("container-kill")]
     [InlineData("replica-kill")]
     [InlineData("haproxy-kill")]
     public async Task A_fault_loses_nothing(string name)
     {
-        ClusterTests.SkipUnlessWanted();
-        if (name != "container-kill")
-            ClusterTests.SkipUnlessLongWanted("takes a minute, and another fault is tried in every run");
         Fault fault = FaultCatalogue.All.Single(f => f.Name == name);
         using FaultCluster faults = new(cluster.Swarm, new Arguments([], 1, cluster.Topology.Postgres.Version));
         TimeSpan? worst = WorstCase.Of(fault, RecoveryEstimate.Of(faults.Topology));
@@ -44,7 +42,6 @@ public sealed class ShortFaultTests(DeployedCluster cluster)
     [Fact]
     public async Task Etcds_leader_leaves_the_host_of_PostgreSQLs_leader()
     {
-        ClusterTests.SkipUnlessWanted();
         using FaultCluster faults = new(cluster.Swarm, new Arguments([], 1, cluster.Topology.Postgres.Version));
         await faults.UntilWholeAsync(TimeSpan.FromMinutes(4), TestContext.Current.CancellationToken);
         Scene scene = await faults.SceneAsync();

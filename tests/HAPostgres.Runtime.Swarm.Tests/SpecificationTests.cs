@@ -12,7 +12,6 @@ using Xunit;
 namespace HAPostgres.Cluster;
 
 /// <summary>What the program asks of a swarm, beside what docker stack deploy asks, and beside what the swarm says it has.</summary>
-[Trait("Category", "Cluster")]
 [Collection(OnDeployedCluster.Name)]
 public class SpecificationTests(DeployedCluster cluster)
 {
@@ -22,9 +21,7 @@ public class SpecificationTests(DeployedCluster cluster)
     [LongFact]
     public async Task Docker_stack_deploy_makes_the_same_services_of_the_same_files()
     {
-        ClusterTests.SkipUnlessWanted();
         string name = cluster.Topology.Name;
-        await cluster.WaitUntilHealthy(TimeSpan.FromMinutes(3));
         SortedDictionary<string, string> ours = await ServicesAsync();
 
         (await cluster.Swarm.Lab.Docker("node1", ["service", "rm", .. ours.Keys])).Succeeded();
@@ -59,7 +56,6 @@ public class SpecificationTests(DeployedCluster cluster)
     [LongFact]
     public async Task What_was_deployed_of_generated_manifests_needs_no_change()
     {
-        ClusterTests.SkipUnlessWanted();
         CancellationToken cancel = TestContext.Current.CancellationToken;
         int compared = 0;
         // Chance writes more manifests than the compiler takes.

@@ -4,7 +4,6 @@ using Xunit;
 namespace HAPostgres.Cluster;
 
 /// <summary>Operates a cluster on hosts that start without images and accept only SSH.</summary>
-[Trait("Category", "Cluster")]
 public sealed class SshOnlyTests
 {
     private const string Tag = "ssh-only";

@@ -3,15 +3,12 @@ using Xunit;
 
 namespace HAPostgres.Cluster;
 
-[Trait("Category", "Cluster")]
 [Collection(OnDeployedCluster.Name)]
 public sealed class StatementClientTests(DeployedCluster cluster)
 {
     [Fact]
     public async Task A_connection_that_broke_in_a_rollback_is_replaced()
     {
-        ClusterTests.SkipUnlessWanted();
-        await cluster.WaitUntilHealthy(TimeSpan.FromMinutes(3));
         string leader = cluster.ConnectionString(cluster.Topology.HAProxy.PrimaryPort);
         ClientOptions options = new(TimeSpan.FromMilliseconds(10));
         await using StatementClient client = StatementClient.Start(leader, options, ConflictAndBreak);

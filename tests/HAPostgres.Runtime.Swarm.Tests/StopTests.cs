@@ -4,7 +4,6 @@ using Xunit;
 namespace HAPostgres.Cluster;
 
 /// <summary>The whole cluster is stopped while an application writes, and started again.</summary>
-[Trait("Category", "Cluster")]
 [Collection(OnDeployedCluster.Name)]
 public sealed class StopTests(DeployedCluster cluster)
 {
@@ -13,8 +12,6 @@ public sealed class StopTests(DeployedCluster cluster)
     [LongFact]
     public async Task A_cluster_that_is_stopped_under_writes_comes_back_with_the_same_leader_and_every_acknowledged_row()
     {
-        ClusterTests.SkipUnlessWanted();
-        await cluster.WaitUntilHealthy(s_bound);
         string leader = await cluster.LeaderHost();
         string pool = cluster.ConnectionString(cluster.Topology.PgBouncer.Port);
         await using MeasuringWriter writer = await MeasuringWriter.Start(pool);
@@ -39,11 +36,9 @@ public sealed class StopTests(DeployedCluster cluster)
         Assert.True(plan.ExitCode == 0, plan.Output);
     }
 
-    [Fact]
+    [LongFact]
     public async Task An_SQL_file_reaches_the_server_and_runs_once()
     {
-        ClusterTests.SkipUnlessLongWanted("deploys three times; SqlFileTests run files on a server alone in every run");
-        await cluster.WaitUntilHealthy(s_bound);
         string database = cluster.Topology.Postgres.Databases[0].Name;
         using ArtifactsVariant variant = ExampleSwarm.Variant(
             ("\"databases\": [{ ", "\"databases\": [{ \"sqlFiles\": [\"counted.sql\"], ")

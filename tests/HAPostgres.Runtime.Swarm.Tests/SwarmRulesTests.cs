@@ -5,7 +5,7 @@ using Xunit;
 namespace HAPostgres.Cluster;
 
 /// <summary>The swarm in memory, on which all of <c>deploy</c> is tested, has the rules of this one.</summary>
-[Trait("Category", "Cluster"), Collection(EmptySwarm.Collection)]
+[Collection(EmptySwarm.Collection)]
 public class SwarmRulesTests(EmptySwarm empty)
 {
     [Fact]

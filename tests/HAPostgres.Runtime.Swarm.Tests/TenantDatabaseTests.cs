@@ -6,7 +6,6 @@ using Xunit;
 namespace HAPostgres.Cluster;
 
 /// <summary>The example's role creates a database for each tenant, far more than the pools are sized for.</summary>
-[Trait("Category", "Cluster")]
 [Collection(OnDeployedCluster.Name)]
 public sealed class TenantDatabaseTests(DeployedCluster cluster)
 {
@@ -24,9 +23,6 @@ public sealed class TenantDatabaseTests(DeployedCluster cluster)
     [LongFact]
     public async Task Two_hundred_tenants_on_all_poolers_do_not_exhaust_max_connections()
     {
-        ClusterTests.SkipUnlessWanted();
-        await cluster.WaitUntilHostsAreBack(TimeSpan.FromMinutes(3));
-        await cluster.WaitUntilHealthy(TimeSpan.FromMinutes(3));
         string since = DateTimeOffset.UtcNow.ToString("O");
         await using NpgsqlDataSource direct = Source(Poolers[0], cluster.Topology.HAProxy.PrimaryPort, Role);
         List<NpgsqlDataSource> sources = [];

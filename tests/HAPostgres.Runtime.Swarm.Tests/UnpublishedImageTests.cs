@@ -7,7 +7,7 @@ using Xunit;
 namespace HAPostgres.Cluster;
 
 /// <summary>An engine whose mirror of Docker Hub is a mock. Like a firewall that drops packets, it never answers a pull.</summary>
-[Trait("Category", "Cluster"), Collection(EmptySwarm.Collection)]
+[Collection(EmptySwarm.Collection)]
 public sealed class UnpublishedImageTests(EmptySwarm empty)
 {
     private const string Host = "node2";

@@ -4,7 +4,6 @@ using Xunit;
 namespace HAPostgres.Cluster;
 
 /// <summary>A cluster whose hosts publish no port for clients, but the status page.</summary>
-[Trait("Category", "Cluster")]
 [Collection(OnDeployedCluster.Name)]
 public sealed class UnpublishedPortTests(DeployedCluster cluster) : RolloutOnDeployedCluster(cluster)
 {
@@ -14,11 +13,9 @@ public sealed class UnpublishedPortTests(DeployedCluster cluster) : RolloutOnDep
         ("\"haproxy\": {", "\"haproxy\": { \"published\": false,"),
     ];
 
-    [Fact]
+    [LongFact]
     public async Task Commands_reach_a_cluster_whose_hosts_publish_no_port()
     {
-        ClusterTests.SkipUnlessLongWanted("replaces every pooler and proxy twice, which takes minutes");
-        await Ready();
         using ArtifactsVariant unpublished = ExampleSwarm.Variant(s_unpublished);
         (await DeployAsync(unpublished)).Succeeded();
         await NoChangeAsync(unpublished);

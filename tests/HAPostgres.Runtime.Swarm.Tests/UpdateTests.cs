@@ -3,7 +3,6 @@ using Xunit;
 namespace HAPostgres.Cluster;
 
 /// <summary>A clone from which an earlier release deployed the example is updated as docs/updating.md says.</summary>
-[Trait("Category", "Cluster")]
 public sealed class UpdateTests : IAsyncDisposable
 {
     private static readonly TimeSpan s_bound = TimeSpan.FromMinutes(20);
@@ -14,13 +13,13 @@ public sealed class UpdateTests : IAsyncDisposable
 
     private readonly DirectoryInfo _clone = Directory.CreateTempSubdirectory("hapostgres-clone-");
 
-    [Theory]
+    [LongTheory]
     [InlineData("711f517")]
     [InlineData("699db6d")]
     [InlineData("c8723b09")]
     public async Task A_cluster_of_an_earlier_release_is_updated_rolled_back_and_updated_again_under_writes(string release)
     {
-        ClusterTests.SkipUnlessLongWanted("builds an earlier release and its images, and restarts every member three times");
+        ClusterTests.SkipUnlessWanted();
         Assert.SkipUnless(
             (await Shell.Run("git", ["cat-file", "-e", release], s_bound)).ExitCode == 0,
             $"this clone is without the commit {release}: git fetch --unshallow"

@@ -6,15 +6,12 @@ using static HAPostgres.Cluster.UpgradeLab;
 
 namespace HAPostgres.Cluster;
 
-[Trait("Category", "Cluster")]
 public class UpgradeTests
 {
-    private const string Why = "needs its own swarm and the images of three PostgreSQL versions";
-
-    [Fact]
+    [LongFact]
     public async Task A_gigabyte_is_upgraded_twice_under_writes_without_a_failed_statement()
     {
-        ClusterTests.SkipUnlessLongWanted(Why);
+        ClusterTests.SkipUnlessWanted();
         await using UpgradeLab lab = await BootAsync();
         await lab.DeployAsync(15, tables: 100, rows: 10_500);
         string checksum = await lab.ChecksumAsync(lab.Leader);
@@ -27,10 +24,10 @@ public class UpgradeTests
         await lab.SucceedAsync("verify");
     }
 
-    [Fact]
+    [LongFact]
     public async Task Five_thousand_tables_are_upgraded_and_restored_to_times_before_and_after()
     {
-        ClusterTests.SkipUnlessLongWanted(Why);
+        ClusterTests.SkipUnlessWanted();
         await using UpgradeLab lab = await BootAsync();
         await lab.DeployAsync(17, tables: 5000, rows: 1);
         JsonNode copy = JsonNode.Parse(lab.Manifest())!;

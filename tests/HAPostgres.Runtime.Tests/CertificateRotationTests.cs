@@ -227,8 +227,8 @@ public class CertificateRotationTests
         };
 
     [Theory, InlineData(false, false), InlineData(true, true)]
-    [InlineData(true, false, Skip = LongTests.Why, SkipUnless = nameof(LongTests.Wanted), SkipType = typeof(LongTests))]
-    [InlineData(false, true, Skip = LongTests.Why, SkipUnless = nameof(LongTests.Wanted), SkipType = typeof(LongTests))]
+    [LongData(true, false)]
+    [LongData(false, true)]
     [Trait("Category", "Slow")]
     public void After_every_change_the_next_run_finishes_it(bool killed, bool authority)
     {

@@ -298,8 +298,8 @@ public class RotationTests
         });
 
     [Theory, InlineData(true, ""), InlineData(false, "shop")]
-    [InlineData(false, "", Skip = LongTests.Why, SkipUnless = nameof(LongTests.Wanted), SkipType = typeof(LongTests))]
-    [InlineData(true, "shop", Skip = LongTests.Why, SkipUnless = nameof(LongTests.Wanted), SkipType = typeof(LongTests))]
+    [LongData(false, "")]
+    [LongData(true, "shop")]
     [Trait("Category", "Slow")]
     public void After_every_change_the_next_run_finishes_it(bool killed, string name)
     {

@@ -8,7 +8,7 @@ using Xunit;
 
 namespace HAPostgres.Runtime.Tests;
 
-[Trait("Category", "Tools")]
+[Trait("Category", "LocalServer")]
 public sealed class SshTests : IDisposable
 {
     private readonly CancellationTokenSource _timeout = new(TimeSpan.FromMinutes(3));

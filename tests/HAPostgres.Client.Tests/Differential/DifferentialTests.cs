@@ -4,7 +4,7 @@ using Npgsql;
 namespace HAPostgres.Client.Differential;
 
 /// <summary>The client is never worse than plain Npgsql and EF Core.</summary>
-[Trait("Category", "Tools")]
+[Trait("Category", "LocalServer")]
 public sealed partial class DifferentialTests(Bench bench) : IClassFixture<Bench>
 {
     private static readonly Dictionary<string, Scenario> s_scenarios = new[]

@@ -4,7 +4,7 @@ using Npgsql;
 
 namespace HAPostgres.Client.EntityFramework;
 
-[Trait("Category", "Tools"), Collection(nameof(StoreTests))]
+[Trait("Category", "LocalServer"), Collection(nameof(StoreTests))]
 public sealed class ChangeTrackerTests(Servers servers) : StoreTests(servers)
 {
     private const string Everything = """

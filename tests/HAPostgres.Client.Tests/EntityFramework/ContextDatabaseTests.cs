@@ -7,7 +7,7 @@ using Npgsql;
 namespace HAPostgres.Client.EntityFramework;
 
 /// <summary>Other databases, the creation of databases, and migrations.</summary>
-[Trait("Category", "Tools"), Collection(nameof(StoreTests))]
+[Trait("Category", "LocalServer"), Collection(nameof(StoreTests))]
 public sealed class ContextDatabaseTests(Servers servers) : StoreTests(servers)
 {
     private enum Mood

@@ -6,7 +6,7 @@ using Npgsql;
 
 namespace HAPostgres.Client.EntityFramework;
 
-[Trait("Category", "Tools"), Collection(nameof(StoreTests))]
+[Trait("Category", "LocalServer"), Collection(nameof(StoreTests))]
 public sealed class ContextRetryTests(Servers servers) : StoreTests(servers)
 {
     private const string Insert = """INSERT INTO labels ("Name") VALUES ('raw')""";

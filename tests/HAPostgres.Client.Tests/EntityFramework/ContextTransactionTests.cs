@@ -8,7 +8,7 @@ using IsolationLevel = System.Data.IsolationLevel;
 
 namespace HAPostgres.Client.EntityFramework;
 
-[Trait("Category", "Tools"), Collection(nameof(StoreTests))]
+[Trait("Category", "LocalServer"), Collection(nameof(StoreTests))]
 public sealed class ContextTransactionTests(Servers servers) : StoreTests(servers)
 {
     [Fact]

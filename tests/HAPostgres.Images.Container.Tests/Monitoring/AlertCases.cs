@@ -1,4 +1,4 @@
-namespace HAPostgres.Artifacts.Tests.Monitoring;
+namespace HAPostgres.Images.Tests.Monitoring;
 
 /// <summary>What Prometheus has seen when an alert fires, and what when it stays silent.</summary>
 /// <param name="Fires">Series as promtool reads them, one value a minute; <c>$</c> stands for the cluster.</param>

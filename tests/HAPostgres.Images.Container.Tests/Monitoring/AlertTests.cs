@@ -2,11 +2,10 @@ using System.Text;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using HAPostgres.Artifacts.Monitoring;
-using HAPostgres.Artifacts.Tests.Tools;
 using HAPostgres.Artifacts.Writing;
 using YamlDotNet.RepresentationModel;
 
-namespace HAPostgres.Artifacts.Tests.Monitoring;
+namespace HAPostgres.Images.Tests.Monitoring;
 
 public sealed partial class AlertTests : IDisposable
 {
@@ -89,7 +88,6 @@ public sealed partial class AlertTests : IDisposable
     }
 
     [Theory]
-    [Trait("Category", "Tools")]
     [InlineData(""" "hosts": ["a", "b", "c"] """)]
     [InlineData(
         """
@@ -107,7 +105,6 @@ public sealed partial class AlertTests : IDisposable
     }
 
     [Fact]
-    [Trait("Category", "Tools")]
     public async Task Every_alert_fires_for_its_reason_and_is_silent_without()
     {
         var rendered = Example.Yaml("monitoring/rules.yml", s_topology)["groups"].AllNodes.OfType<YamlMappingNode>().ToList();

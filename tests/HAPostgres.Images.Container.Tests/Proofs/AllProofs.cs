@@ -1,4 +1,4 @@
-namespace HAPostgres.Artifacts.Tests.Proofs;
+namespace HAPostgres.Images.Tests.Proofs;
 
 /// <summary>Every rule whose fault a tool itself rejects or silently changes.</summary>
 internal static class AllProofs

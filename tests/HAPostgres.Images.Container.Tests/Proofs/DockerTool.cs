@@ -1,7 +1,6 @@
-using HAPostgres.Artifacts.Tests.Tools;
 using YamlDotNet.RepresentationModel;
 
-namespace HAPostgres.Artifacts.Tests.Proofs;
+namespace HAPostgres.Images.Tests.Proofs;
 
 /// <summary>An engine that makes a container with the limits of the last PostgreSQL.</summary>
 internal static class DockerTool

@@ -1,7 +1,6 @@
-using HAPostgres.Artifacts.Tests.Tools;
 using YamlDotNet.RepresentationModel;
 
-namespace HAPostgres.Artifacts.Tests.Proofs;
+namespace HAPostgres.Images.Tests.Proofs;
 
 /// <summary>The first member of etcd alone, with the environment that the stack gives it.</summary>
 internal static class EtcdTool

@@ -1,6 +1,6 @@
 using System.Text.Json;
 
-namespace HAPostgres.Artifacts.Tests.Proofs;
+namespace HAPostgres.Images.Tests.Proofs;
 
 /// <summary>The system's own reader, with what a manifest allows: comments and trailing commas.</summary>
 internal static class JsonTool

@@ -1,6 +1,4 @@
-using HAPostgres.Artifacts.Tests.Tools;
-
-namespace HAPostgres.Artifacts.Tests.Proofs;
+namespace HAPostgres.Images.Tests.Proofs;
 
 /// <summary>Ends what the questions have started, once the last is answered.</summary>
 public sealed class OpenTools : IAsyncDisposable

@@ -1,4 +1,4 @@
-namespace HAPostgres.Artifacts.Tests.Proofs;
+namespace HAPostgres.Images.Tests.Proofs;
 
 /// <summary>What Patroni refuses, ignores or makes something else of.</summary>
 internal static class PatroniProofs

@@ -1,6 +1,4 @@
-using HAPostgres.Artifacts.Tests.Tools;
-
-namespace HAPostgres.Artifacts.Tests.Proofs;
+namespace HAPostgres.Images.Tests.Proofs;
 
 /// <summary>Patroni's own code, which reads the rendered configuration and makes of it what it would run with.</summary>
 internal static class PatroniTool

@@ -1,4 +1,4 @@
-namespace HAPostgres.Artifacts.Tests.Proofs;
+namespace HAPostgres.Images.Tests.Proofs;
 
 /// <summary>What PgBouncer refuses, of its file or of its clients.</summary>
 internal static class PgBouncerProofs

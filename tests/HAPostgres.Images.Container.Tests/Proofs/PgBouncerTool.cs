@@ -1,7 +1,6 @@
 using HAPostgres.Artifacts.Stack;
-using HAPostgres.Artifacts.Tests.Tools;
 
-namespace HAPostgres.Artifacts.Tests.Proofs;
+namespace HAPostgres.Images.Tests.Proofs;
 
 /// <summary>PgBouncer with its rendered file, before a real PostgreSQL behind a socket.</summary>
 internal static class PgBouncerTool

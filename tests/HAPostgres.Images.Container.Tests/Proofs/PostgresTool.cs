@@ -1,6 +1,4 @@
-using HAPostgres.Artifacts.Tests.Tools;
-
-namespace HAPostgres.Artifacts.Tests.Proofs;
+namespace HAPostgres.Images.Tests.Proofs;
 
 /// <summary>A real server of the manifest's version, with the parameters that Patroni would write into its file.</summary>
 internal static class PostgresTool

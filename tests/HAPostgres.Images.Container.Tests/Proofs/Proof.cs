@@ -1,4 +1,4 @@
-namespace HAPostgres.Artifacts.Tests.Proofs;
+namespace HAPostgres.Images.Tests.Proofs;
 
 /// <summary>How a tool itself reacts to what a rule forbids.</summary>
 /// <param name="Rule">The rule's id.</param>

@@ -1,7 +1,7 @@
 using System.Text.RegularExpressions;
 using HAPostgres.Rules;
 
-namespace HAPostgres.Artifacts.Tests.Proofs;
+namespace HAPostgres.Images.Tests.Proofs;
 
 public sealed partial class ProofTests : IClassFixture<OpenTools>
 {
@@ -11,7 +11,6 @@ public sealed partial class ProofTests : IClassFixture<OpenTools>
 
     [LongTheory]
     [MemberData(nameof(Proven))]
-    [Trait("Category", "Tools")]
     public async Task The_tool_itself_objects_to_the_bad_manifest_and_not_to_the_good_one(string rule)
     {
         Proof proof = AllProofs.All.Single(p => p.Rule == rule);

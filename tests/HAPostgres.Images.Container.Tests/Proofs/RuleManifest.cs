@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
 
-namespace HAPostgres.Artifacts.Tests.Proofs;
+namespace HAPostgres.Images.Tests.Proofs;
 
 /// <summary>One of the manifests of a rule's page, compiled with its mistakes: a topology that no build would render.</summary>
 /// <param name="Deployed">What was deployed before, on the page of a rule about changes.</param>

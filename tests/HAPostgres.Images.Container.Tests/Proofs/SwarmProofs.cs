@@ -1,4 +1,4 @@
-namespace HAPostgres.Artifacts.Tests.Proofs;
+namespace HAPostgres.Images.Tests.Proofs;
 
 /// <summary>What Docker refuses, of a stack or of a container.</summary>
 internal static class SwarmProofs

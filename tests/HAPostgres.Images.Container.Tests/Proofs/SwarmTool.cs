@@ -1,8 +1,7 @@
 using System.Diagnostics;
-using HAPostgres.Artifacts.Tests.Tools;
 using HAPostgres.Artifacts.Writing;
 
-namespace HAPostgres.Artifacts.Tests.Proofs;
+namespace HAPostgres.Images.Tests.Proofs;
 
 /// <summary>A new swarm of one node for each question, in an engine and a network namespace of its own.</summary>
 internal static class SwarmTool

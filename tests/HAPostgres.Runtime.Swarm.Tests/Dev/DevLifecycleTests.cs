@@ -3,7 +3,6 @@ using Xunit;
 
 namespace HAPostgres.Cluster.Dev;
 
-[Trait("Category", "Cluster")]
 [Collection(typeof(Workstation))]
 public sealed class DevLifecycleTests(Workstation machine)
 {
@@ -56,10 +55,10 @@ public sealed class DevLifecycleTests(Workstation machine)
 
     [Theory]
     [InlineData("INT", "Waiting for the cluster")]
-    [InlineData("INT", "Initializing", Skip = LongTests.Why, SkipUnless = nameof(LongTests.Wanted), SkipType = typeof(LongTests))]
-    [InlineData("INT", "Inspecting hosts", Skip = LongTests.Why, SkipUnless = nameof(LongTests.Wanted), SkipType = typeof(LongTests))]
-    [InlineData("KILL", "Inspecting hosts", Skip = LongTests.Why, SkipUnless = nameof(LongTests.Wanted), SkipType = typeof(LongTests))]
-    [InlineData("KILL", "step 3 of", Skip = LongTests.Why, SkipUnless = nameof(LongTests.Wanted), SkipType = typeof(LongTests))]
+    [LongData("INT", "Initializing")]
+    [LongData("INT", "Inspecting hosts")]
+    [LongData("KILL", "Inspecting hosts")]
+    [LongData("KILL", "step 3 of")]
     public async Task Down_removes_what_an_interrupted_up_created(string signal, string moment)
     {
         string before = await Begin();

@@ -3,7 +3,6 @@ using Xunit;
 
 namespace HAPostgres.Cluster.Dev;
 
-[Trait("Category", "Cluster")]
 [Collection(typeof(Workstation))]
 public sealed class QuickStartTests(Workstation machine)
 {

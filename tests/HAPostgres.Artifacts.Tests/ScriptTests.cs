@@ -2,7 +2,7 @@ using System.Net.Sockets;
 using HAPostgres.Artifacts.Writing;
 using HAPostgres.Runtime.Secrets;
 
-namespace HAPostgres.Artifacts.Tests.Tools;
+namespace HAPostgres.Artifacts.Tests;
 
 /// <summary>What the rendered scripts ask of docker: one stands in for it here, which writes down its arguments.</summary>
 public sealed class ScriptTests : IDisposable

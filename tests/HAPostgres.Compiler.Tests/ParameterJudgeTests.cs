@@ -3,7 +3,7 @@ using Xunit;
 namespace HAPostgres.Parameters;
 
 /// <summary>What PostgreSQL was seen to do, for machines without one.</summary>
-public class JudgeTests
+public class ParameterJudgeTests
 {
     public static TheoryData<int> Versions => [.. ParameterCatalog.Versions];
 
