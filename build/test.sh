@@ -1,10 +1,9 @@
 #!/usr/bin/env bash
 # Passes the tests, on a Debian machine that has only the .NET SDK.
 #
-#   build/test.sh            all but the long ones: units, generated code, packages, tools, and a real three-host swarm
-#   build/test.sh long PART  one part of build/test-parts.txt, including the tests that take too long for every run
-#   build/test.sh long       all parts
-#   build/test.sh units      only what needs neither an engine, nor a build in a throw-away folder, nor a minute of its own
+#   build/test.sh                 the default tests, which include containers and a real three-host swarm
+#   build/test.sh units           only the fast tests that need no engine, no server and no build
+#   build/test.sh long [PART...]  those parts of build/test-parts.txt, or all parts, including their long tests
 #
 # Installs what is missing and says so. The last line counts: "123 passed, 0 failed, 2 skipped".
 set -euo pipefail
@@ -17,10 +16,10 @@ command -v dotnet >/dev/null || {
 
 what=${1-everything}
 mapfile -t parts < <(awk '/^[a-z]/ && !seen[$1]++ { print $1 }' build/test-parts.txt)
-if [[ $# == 2 && $what == long ]] && grep --quiet --line-regexp --fixed-strings -- "$2" <(printf '%s\n' "${parts[@]}"); then
-  parts=("$2")
+if [[ $# -gt 1 && $what == long && -z $(comm -23 <(printf '%s.\n' "${@:2}" | sort -u) <(printf '%s.\n' "${parts[@]}" | sort)) ]]; then
+  parts=("${@:2}")
 elif [[ $# -gt 1 || ! $what =~ ^(everything|long|units)$ ]]; then
-  echo "test.sh: unknown argument '$*'. Use no argument, units, long, or long with one of: ${parts[*]}" >&2
+  echo "test.sh: unknown argument '$*'. Use no argument, units, long, or long with any of: ${parts[*]}" >&2
   exit 1
 fi
 # Compilers and tests are over before profile-guided optimization has paid for itself.

@@ -5,6 +5,10 @@ on:
   push:
     branches: [main]
   workflow_call:
+    inputs:
+      part:
+        description: A part of the long tests, instead of the default tests
+        type: string
 
 permissions:
   contents: read
@@ -22,4 +26,6 @@ jobs:
         with:
           global-json-file: global.json
       - name: Test as root, which the lab requires
-        run: sudo --preserve-env=DOTNET_ROOT env "PATH=$PATH" build/test.sh
+        run: sudo --preserve-env=DOTNET_ROOT env "PATH=$PATH" build/test.sh ${PART:+long "$PART"}
+        env:
+          PART: ${{ inputs.part }}
