@@ -24,6 +24,31 @@ public class RecoveryLimitsTests
         sleep 1
         """;
 
+    [Fact]
+    public async Task A_slow_start_is_not_judged_by_the_log_of_the_previous_attempt()
+    {
+        const string Script = """
+            set -eu
+            source /usr/local/bin/isolated-postgres
+            mkdir /tmp/run
+            initdb -N -D /tmp/data -U postgres -A trust >/dev/null
+            isolate /tmp/data /tmp/run
+            echo 'FATAL:  recovery aborted because of insufficient parameter settings' >/tmp/run/log
+            # On a busy host, the script continues before the new process has opened the log.
+            isolated_limit_options() { sleep 1; }
+            isolated_recover off
+            HAPG_SUPERUSER=postgres isolated_ask "SELECT 'started'"
+            """;
+
+        (int code, string output) = await ToolImage.Run(
+            BackupContainer.Image(17),
+            "timeout 120 bash /test.sh",
+            new Dictionary<string, string> { ["/test.sh"] = Script }
+        );
+
+        Assert.Equal((0, "started"), (code, output.Trim()));
+    }
+
     [Theory]
     [MemberData(nameof(PostgresVersions.WhereLong), MemberType = typeof(PostgresVersions))]
     public Task Recovery_converges_if_one_limit_falls_while_another_rises(int version) =>

@@ -137,6 +137,8 @@ isolated_recover() { # on|off OPTION...
   shift
   isolated_raise_limits || true
   while :; do
+    # The new process opens the log later. Until then, the previous attempt's error would be taken for its own.
+    : >"$isolated_run/log"
     # shellcheck disable=SC2046 # Several options.
     postgres -D "$isolated_data" -c config_file="$isolated_run/postgresql.conf" -c hot_standby="$hot" "${isolated_alone[@]}" \
       $(isolated_limit_options "$hot") "$@" >"$isolated_run/log" 2>&1 &
