@@ -29,7 +29,7 @@ internal static class FailureReport
         {
             DeployException failure = Failure.OfCommand(e, cancel.IsCancellationRequested);
             report.Error(failure.ExitCode, failure.Message, failure.Remedy);
-            if (verbose && !ReferenceEquals(failure, e))
+            if (verbose && !ReferenceEquals(failure, e) && failure.ExitCode != ExitCode.Cancelled)
                 report.Line("details", e.ToString());
             span?.Result(passed: false, failure.Message);
             return (int)failure.ExitCode;
