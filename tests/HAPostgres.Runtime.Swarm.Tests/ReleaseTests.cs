@@ -41,8 +41,14 @@ public sealed class ReleaseTests : IAsyncDisposable
             dotnet add package HAPostgres
             dotnet add package HAPostgres.Build
             echo 'return await HAPostgres.Runtime.DeployProgram.RunAsync(Acme.Orders.Topology, args);' >Program.cs
-            echo '{ "name": "orders", "hosts": ["node1", "node2", "node3"], "backup": { "repositories": [{ "host": "node3" }] } }' \
-              >cluster.hapg.json
+            cat >cluster.hapg.json <<'END'
+            {
+              "name": "orders",
+              "hosts": ["node1", "node2", "node3"],
+              "haproxy": { "maxConnections": 2000 }, // The lab's hosts have a low limit on open files.
+              "backup": { "repositories": [{ "host": "node3" }] }
+            }
+            END
             dotnet run -- up --yes
             for command in verify plan; do dotnet run --no-build -- $command; done
             """
