@@ -42,7 +42,15 @@ public sealed class BadInputTests(EmptySwarm empty) : IAsyncLifetime
         }
         finally
         {
-            (await Swarm.Lab.Docker("node1", "node", "promote", "node3")).Succeeded();
+            // The update is a compare-and-swap, and Swarm is still recording the demotion in the same object.
+            await LabCluster.Until(
+                async () =>
+                    !(await Swarm.Lab.Docker("node1", "node", "promote", "node3")).Output.Contains(
+                        "out of sequence",
+                        StringComparison.Ordinal
+                    ),
+                "node3 keeps changing"
+            );
             await UntilControlOf("node3", "true");
         }
     }

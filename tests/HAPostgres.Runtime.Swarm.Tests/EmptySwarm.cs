@@ -24,13 +24,18 @@ public sealed class EmptySwarm : IAsyncLifetime, ICollectionFixture<EmptySwarm>
             await Swarm.Lab.Down();
     }
 
-    /// <summary>
-    /// Before and after every test: their order is the runner's, and each begins without the labels and secrets of another's setup. What
-    /// has secrets has labels, which the removal of data goes by.
-    /// </summary>
+    /// <summary>Runs before and after every test. It removes what a setup created, and replaces a swarm that a failed test damaged.</summary>
     internal async ValueTask Clear()
     {
-        if (ClusterTests.Wanted && (await Swarm.Lab.Docker("node1", "secret", "ls", "--quiet")).Succeeded().Output.Length > 0)
+        if (!ClusterTests.Wanted)
+            return;
+        ShellResult nodes = await Swarm.Lab.Docker("node1", "node", "ls", "--format", "{{.Status}} {{.ManagerStatus}}");
+        if (nodes.Output.Split('\n').Count(static n => n is "Ready Leader" or "Ready Reachable") != Swarm.Topology.Hosts.Count)
+        {
+            await DisposeAsync();
+            await InitializeAsync();
+        }
+        else if ((await Swarm.Lab.Docker("node1", "secret", "ls", "--quiet")).Succeeded().Output.Length > 0)
             await Swarm.RemoveAll();
     }
 }
