@@ -24,7 +24,7 @@ public sealed class EmptySwarm : IAsyncLifetime, ICollectionFixture<EmptySwarm>
             await Swarm.Lab.Down();
     }
 
-    /// <summary>Runs before and after every test. It removes what a setup created, and replaces a swarm that a failed test damaged.</summary>
+    /// <summary>Runs before and after every test. It removes what a setup created, and replaces a damaged swarm.</summary>
     internal async ValueTask Clear()
     {
         if (!ClusterTests.Wanted)
