@@ -30,8 +30,7 @@ internal sealed class ExampleSwarm
 
     public async Task Boot()
     {
-        await Lab.Up();
-        await Lab.Load(Images);
+        await Lab.Up(3, Images);
         (await Shell.Run("dotnet", ["build", "src/Deploy", "-p:HAPostgresEnvironment=lab"], s_bound)).Succeeded();
         ForgetSecrets();
     }

@@ -33,7 +33,8 @@ internal sealed class Lab(string name, string subnet)
     /// <summary>Whether it is up already, for whomever.</summary>
     public async Task<bool> IsUp() => (await Shell.Run("tests/lab/lab.sh", ["status"], s_bound, Environment)).ExitCode == 0;
 
-    public Task Up(int hosts = 3) => Script("up", hosts.ToString(System.Globalization.CultureInfo.InvariantCulture));
+    public Task Up(int hosts = 3, params string[] images) =>
+        Script(["up", hosts.ToString(System.Globalization.CultureInfo.InvariantCulture), .. images]);
 
     public Task Down() => Script("down");
 

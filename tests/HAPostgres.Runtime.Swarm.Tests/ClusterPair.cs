@@ -18,8 +18,7 @@ internal sealed class ClusterPair : IAsyncDisposable
     public static async Task<ClusterPair> Boot()
     {
         ClusterPair pair = new();
-        await pair.Lab.Up(2);
-        await pair.Lab.Load(pair._swarm.Images);
+        await pair.Lab.Up(2, pair._swarm.Images);
         return pair;
     }
 

@@ -21,8 +21,7 @@ internal sealed class ManifestSwarm : IAsyncDisposable
     {
         ManifestSwarm swarm = new();
         ExampleSwarm.ForgetSecrets();
-        await swarm.Lab.Up(hosts);
-        await swarm.Lab.Load(swarm._swarm.Images);
+        await swarm.Lab.Up(hosts, swarm._swarm.Images);
         return swarm;
     }
 

@@ -18,8 +18,7 @@ public sealed class RehearsalTests : IAsyncDisposable
     public async Task A_rehearsal_writes_nothing_into_productions_archive_and_takes_it_over_once_production_is_gone()
     {
         ClusterTests.SkipUnlessWanted();
-        await _lab.Up(2);
-        await _lab.Load(new ExampleSwarm().Images);
+        await _lab.Up(2, new ExampleSwarm().Images);
         await using BucketServer bucket = await BucketServer.Start(_lab.ThisMachine);
         await Separate();
         Site production = Declare("node1", bucket),

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # A real Docker Swarm of several hosts on this one machine. See README.md beside this file.
 #
-#   lab.sh up [HOSTS=3]        boots node1..nodeN and makes them one swarm
+#   lab.sh up [HOSTS=3 [IMAGE...]]  boots node1..nodeN with those images and makes them one swarm
 #   lab.sh down                ends everything that `up` began, and removes its data
 #   lab.sh status              one line per host
 #   lab.sh env                 shell exports: DOCKER_HOST of node1, names and addresses of all
@@ -33,6 +33,7 @@ id=lab
 run=/run/hapostgres/$id
 state=$run/state
 data=/var/lib/hapostgres/$id
+stores=$data.images
 cache=/var/cache/hapostgres
 cgroup=/hapostgres-$id
 outer_link=hapg-$lab
@@ -324,8 +325,28 @@ start_missing() {
   start_engine "${off[@]}"
 }
 
+# Loading the example's images takes half a minute, so later labs start from a copy of the first lab's image store.
+store_of() { # IMAGE...
+  local ids
+  ids=$(image_identities "$@") || exit
+  echo "$stores/$(sha256sum <<<"$lower $* $ids" | cut -c 1-12)"
+}
+
+# Docker never changes a layer's files, so hard links are safe.
+copy_store() { # FROM TO
+  mkdir -p "$2"
+  cp --archive "$1/image" "$2"
+  cp --archive --link "$1/overlay2" "$2"
+}
+
+keep_store() { # STORE
+  rm -rf "$stores"
+  copy_store "$data/node1/docker" "$1.new"
+  mv "$1.new" "$1"
+}
+
 up() {
-  local count=${1:-3} host
+  local count=${1:-3} images=("${@:2}") store="" host
   [[ $count =~ ^[1-7]$ ]] || die "1 to 7 hosts, not '$count'"
   [[ $lab =~ ^[a-z0-9]{1,9}$ ]] || die "HAPG_LAB: 1 to 9 lower-case letters and digits, not '$lab'"
   [[ $suite =~ ^(trixie|forky)$ ]] || die "HAPG_LAB_SUITE: trixie or forky, not '$suite'"
@@ -333,10 +354,13 @@ up() {
   if is_up; then
     [[ $(cat "$state/count") == "$count" ]] || die "lab '$lab' is up with $(cat "$state/count") hosts. Run 'lab.sh down' first."
     start_missing
+    ((${#images[@]} == 0)) || load "${images[@]}"
     status
     return
   fi
   make_root
+  # The containerd image store of forky has another layout.
+  [[ ${#images[@]} == 0 || $suite == forky ]] || store=$(store_of "${images[@]}")
   # What a killed run left behind.
   remove_all
   trap clean_up_failed EXIT INT TERM
@@ -346,6 +370,7 @@ up() {
   add_bridge
   start_dns
   for host in $(hosts); do
+    [[ ! -d $store ]] || copy_store "$store" "$data/$host/docker"
     plug_in "$host"
     boot "$host"
   done
@@ -355,6 +380,8 @@ up() {
   make_swarm
   touch "$state/ready"
   trap - EXIT INT TERM
+  ((${#images[@]} == 0)) || load "${images[@]}"
+  [[ -z $store || -d $store ]] || keep_store "$store"
   status
 }
 
@@ -439,6 +466,11 @@ env_() {
 # Not the image ID, which differs between the classic and the containerd image store.
 image_identity='{{.Created}} {{.RootFS.Layers}}'
 
+image_identities() { # IMAGE...
+  eval "$("$build/engine.sh" up 9>&-)"
+  docker image inspect --format "$image_identity" "$@" || die "an image is missing on $DOCKER_HOST: $*. Run build/images.sh."
+}
+
 has_images() { # HOST IDS IMAGE...
   [[ "$(on "$1" image inspect --format "$image_identity" "${@:3}" 2>/dev/null)" == "$2" ]]
 }
@@ -447,8 +479,8 @@ load() {
   local ids host archive jobs=() job failed=0
   need_lab
   (($#)) || die "specify the images to load"
-  eval "$("$build/engine.sh" up)"
-  ids=$(docker image inspect --format "$image_identity" "$@") || die "an image is missing on $DOCKER_HOST: $*. Run build/images.sh."
+  eval "$("$build/engine.sh" up 9>&-)"
+  ids=$(image_identities "$@")
   mapfile -t targets < <(for host in $(hosts); do
     pid_of "$host" >/dev/null && ! has_images "$host" "$ids" "$@" && echo "$host"
   done)
@@ -574,7 +606,7 @@ case $command in
   env) env_ ;;
   status) status ;;
   *)
-    die "usage: lab.sh up [HOSTS] | down | status | env | load IMAGE... | exec HOST CMD... |" \
+    die "usage: lab.sh up [HOSTS [IMAGE...]] | down | status | env | load IMAGE... | exec HOST CMD... |" \
       "ssh PUBLIC_KEY_FILE | firewall on|off | cut|heal|kill-engine HOST | start-engine HOST..."
     ;;
 esac
