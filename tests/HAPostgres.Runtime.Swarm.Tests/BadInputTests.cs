@@ -4,25 +4,19 @@ namespace HAPostgres.Cluster;
 
 /// <summary>What stands in an operator's way ends with one message, the way out and a documented exit code; the second run works.</summary>
 [Collection(EmptySwarm.Collection)]
-public sealed class BadInputTests(EmptySwarm empty) : IAsyncLifetime
+public sealed class BadInputTests(EmptySwarm empty)
 {
     private ExampleSwarm Swarm => empty.Swarm;
-
-    public ValueTask InitializeAsync() => empty.Clear();
-
-    public ValueTask DisposeAsync() => empty.Clear();
 
     [Fact]
     public async Task No_engine()
     {
-        ClusterTests.SkipUnlessWanted();
         (await ExampleSwarm.DeployAt("unix:///nonexistent/docker.sock", "setup", "--yes")).Refused(4, "/nonexistent/docker.sock", "--host");
     }
 
     [Fact]
     public async Task An_engine_without_a_swarm()
     {
-        ClusterTests.SkipUnlessWanted();
         string builder = (await Shell.Run("build/engine.sh", ["up"], TimeSpan.FromMinutes(2)))
             .Succeeded()
             .Output.Trim()
@@ -33,7 +27,6 @@ public sealed class BadInputTests(EmptySwarm empty) : IAsyncLifetime
     [LongFact]
     public async Task A_worker_instead_of_a_manager()
     {
-        ClusterTests.SkipUnlessWanted();
         (await Swarm.Lab.Docker("node1", "node", "demote", "node3")).Succeeded();
         try
         {
@@ -58,7 +51,6 @@ public sealed class BadInputTests(EmptySwarm empty) : IAsyncLifetime
     [LongFact]
     public async Task For_a_locked_swarm_unlock_is_proposed_and_not_init()
     {
-        ClusterTests.SkipUnlessWanted();
         (await Swarm.Lab.Docker("node1", "swarm", "update", "--autolock=true")).Succeeded();
         string key = (await Swarm.Lab.Docker("node1", "swarm", "unlock-key", "--quiet")).Succeeded().Output.Trim();
         try
@@ -87,14 +79,12 @@ public sealed class BadInputTests(EmptySwarm empty) : IAsyncLifetime
     [Fact]
     public async Task A_host_that_the_swarm_does_not_have()
     {
-        ClusterTests.SkipUnlessWanted();
         (await Swarm.Deploy("setup", "--yes", "--map", "node1=elsewhere")).Refused(3, "no node 'elsewhere'", "node1, node2, node3");
     }
 
     [Fact]
     public async Task A_label_on_the_wrong_node()
     {
-        ClusterTests.SkipUnlessWanted();
         (await Swarm.Lab.Docker("node1", "node", "update", "--label-add", "patroni=node1", "node2")).Succeeded();
         try
         {
@@ -109,7 +99,6 @@ public sealed class BadInputTests(EmptySwarm empty) : IAsyncLifetime
     [LongFact]
     public async Task An_image_that_one_host_lacks()
     {
-        ClusterTests.SkipUnlessWanted();
         string image = Swarm.Topology.HAProxy.Image;
         (await Swarm.Lab.Docker("node3", "image", "rm", "--force", image)).Succeeded();
         try
@@ -125,7 +114,6 @@ public sealed class BadInputTests(EmptySwarm empty) : IAsyncLifetime
     [LongFact]
     public async Task A_port_that_is_taken()
     {
-        ClusterTests.SkipUnlessWanted();
         (await Swarm.Deploy("setup", "--yes")).Succeeded();
         string container = (
             await Swarm.Lab.Docker(
@@ -156,7 +144,6 @@ public sealed class BadInputTests(EmptySwarm empty) : IAsyncLifetime
     [Fact]
     public async Task Artifacts_of_another_topology()
     {
-        ClusterTests.SkipUnlessWanted();
         using var copy = new ArtifactsCopy(Swarm.ArtifactsDirectory);
         copy.Edit(
             "docker-compose.infra.yml",
@@ -168,7 +155,6 @@ public sealed class BadInputTests(EmptySwarm empty) : IAsyncLifetime
     [LongFact]
     public async Task Data_of_another_cluster_in_a_members_directory()
     {
-        ClusterTests.SkipUnlessWanted();
         PatroniMember member = Swarm.Topology.Patroni.Members[1];
         (
             await Swarm.Lab.Exec(

@@ -4,16 +4,11 @@ using Xunit;
 namespace HAPostgres.Cluster;
 
 [Collection(EmptySwarm.Collection)]
-public sealed class FirstDeploymentTests(EmptySwarm empty) : IAsyncLifetime
+public sealed class FirstDeploymentTests(EmptySwarm empty)
 {
-    public ValueTask InitializeAsync() => empty.Clear();
-
-    public ValueTask DisposeAsync() => empty.Clear();
-
     [LongFact]
     public async Task Docker_stack_deploy_creates_a_working_cluster_from_the_rendered_files()
     {
-        ClusterTests.SkipUnlessWanted();
         ExampleSwarm swarm = empty.Swarm;
         string stack = Path.Combine(swarm.ArtifactsDirectory, ArtifactsDirectory.StackFileName);
         (await swarm.Deploy("setup", "--yes")).Succeeded();

@@ -5,7 +5,7 @@ namespace HAPostgres.Cluster;
 
 /// <summary>After lost packets a manager may refuse every log of a host that is ready, for as long as its engine runs.</summary>
 [Collection(EmptySwarm.Collection)]
-public sealed class HostLogTests(EmptySwarm empty) : IAsyncLifetime
+public sealed class HostLogTests(EmptySwarm empty)
 {
     private const string Host = "node3";
     private const string Service = "written";
@@ -15,14 +15,9 @@ public sealed class HostLogTests(EmptySwarm empty) : IAsyncLifetime
 
     private Lab Lab => empty.Swarm.Lab;
 
-    public ValueTask InitializeAsync() => empty.Clear();
-
-    public ValueTask DisposeAsync() => empty.Clear();
-
     [LongFact]
     public async Task Setup_reads_a_hosts_answer_although_the_manager_refuses_its_logs()
     {
-        ClusterTests.SkipUnlessWanted();
         // A worker: the engine of a manager talks to itself.
         (await Lab.Docker("node1", "node", "demote", Host)).Succeeded();
         try

@@ -22,19 +22,13 @@ public sealed class ScriptTests(EmptySwarm empty) : IAsyncLifetime
     /// <summary>On the manager, where the scripts look without being told.</summary>
     private string Secrets => $"/root/.config/hapostgres/{Swarm.Topology.Name}";
 
-    public async ValueTask InitializeAsync()
-    {
-        await empty.Clear();
-        if (ClusterTests.Wanted)
-            await Copy(Swarm.ArtifactsDirectory, Artifacts);
-    }
+    public async ValueTask InitializeAsync() => await Copy(Swarm.ArtifactsDirectory, Artifacts);
 
-    public ValueTask DisposeAsync() => empty.Clear();
+    public ValueTask DisposeAsync() => default;
 
     [Fact]
     public async Task Files_that_setup_writes_belong_to_the_caller()
     {
-        ClusterTests.SkipUnlessWanted();
         (await OnManager("useradd", "--create-home", "--groups", "docker", "dba")).Succeeded();
         ShellResult setup = await OnManager("su", "dba", "--command", $"{Artifacts}/scripts/setup.sh --yes");
         Assert.True(setup.ExitCode == 0, setup.ToString());
@@ -51,7 +45,6 @@ public sealed class ScriptTests(EmptySwarm empty) : IAsyncLifetime
     [LongFact]
     public async Task The_scripts_finish_what_the_program_left_unfinished_and_remove_it_without_a_trace()
     {
-        ClusterTests.SkipUnlessWanted();
         ShellResult interrupted = await Interrupt(
             untilOutputHas: $"_{Swarm.Topology.Etcd.Members[0].Name} created",
             "up",

@@ -11,7 +11,6 @@ public class SwarmRulesTests(EmptySwarm empty)
     [Fact]
     public async Task A_real_swarm_has_the_rules_of_the_one_in_memory()
     {
-        ClusterTests.SkipUnlessWanted();
         CancellationToken cancel = TestContext.Current.CancellationToken;
         using SwarmClient swarm = await SwarmClient.ConnectAsync(empty.Swarm.Lab.EngineOf("node1"), cancel);
         IReadOnlyList<string> answers = await new SwarmRules(swarm, empty.Swarm.Topology.Patroni.Image).TryAsync(cancel);

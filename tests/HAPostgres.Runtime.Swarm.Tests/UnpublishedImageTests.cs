@@ -21,8 +21,6 @@ public sealed class UnpublishedImageTests(EmptySwarm empty)
     [LongFact]
     public async Task No_job_asks_the_public_registry_for_an_image_of_the_product()
     {
-        ClusterTests.SkipUnlessWanted();
-        await empty.Clear();
         using HttpListener mirror = new();
         string address = $"http://{Lab.ThisMachine}:{TestPorts.Reserve()}/";
         mirror.Prefixes.Add(address);
@@ -49,7 +47,6 @@ public sealed class UnpublishedImageTests(EmptySwarm empty)
         {
             await SetMirrorsAsync("");
             await Lab.Load(empty.Swarm.Images);
-            await empty.Clear();
         }
     }
 
