@@ -180,7 +180,7 @@ internal sealed class InMemorySwarm
     public MultiplexedStream Logs(string service, bool follow)
     {
         lock (_lock)
-            return LogsAreAway() ? InMemoryTasks.NoLogs(follow) : _tasks.Logs(Find(service));
+            return LogsAreAway() ? InMemoryTasks.NoLogs(follow) : _tasks.TaskLogs(service) ?? _tasks.Logs(Find(service));
     }
 
     public async Task<ServiceCreateResponse> CreateAsync(ServiceSpec spec, CancellationToken cancel)

@@ -47,6 +47,13 @@ internal sealed class InMemoryTasks(InMemorySwarm swarm)
 
     public MultiplexedStream Logs(SwarmService service) => new(new MemoryStream(_logs.GetValueOrDefault(service.ID!) ?? []), true);
 
+    /// <summary>A service's log belongs to its newest task.</summary>
+    /// <returns>Null if the source is not a task.</returns>
+    public MultiplexedStream? TaskLogs(string source) =>
+        _tasks.Find(t => ServiceLog.SourceOf(t) == source) is { ServiceID: { } service } task
+            ? new(new MemoryStream(_tasks.FindLast(t => t.ServiceID == service) == task ? _logs.GetValueOrDefault(service, []) : []), true)
+            : null;
+
     public void Log(SwarmService service, string text) => _logs[service.ID!] = Frame(1, text);
 
     /// <param name="idOf">The id of a service by its name or id; throws where there is none.</param>

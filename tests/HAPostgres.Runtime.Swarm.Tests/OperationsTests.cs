@@ -191,9 +191,8 @@ public class OperationsTests(DeployedCluster cluster)
         string member = cluster.Topology.Patroni.Members[0].Name;
         ShellResult last = await cluster.Swarm.Deploy("logs", member, "--tail", "20");
         Assert.Matches(@"(?m)^\d{4}-\d\d-\d\dT\S+Z \S", last.Succeeded().Output);
-        // Docker can stall on a long log (docs/troubleshooting.md), and this log's length depends on the earlier tests.
-        ShellResult filtered = await cluster.Swarm.Deploy("logs", member, "--tail", "50", "--grep", " (INFO|LOG): ");
-        Assert.Matches(" (INFO|LOG): ", filtered.Succeeded().Output);
+        ShellResult filtered = await cluster.Swarm.Deploy("logs", member, "--grep", " LOG: ");
+        Assert.Matches(@"^([^\n]* LOG: [^\n]*\n)+\z", filtered.Succeeded().Output);
         ShellResult psql = await cluster.Swarm.Deploy("psql", "--replica", "--", "-Atc", "SELECT 'in recovery: ' || pg_is_in_recovery()");
         Assert.Contains("in recovery: true", psql.Succeeded().Output, StringComparison.Ordinal);
         ShellResult doctor = await cluster.Swarm.Deploy("doctor");

@@ -1,3 +1,5 @@
+using Docker.DotNet.Models;
+
 namespace HAPostgres.Runtime.Swarm;
 
 /// <summary>Reads logs of services, of any host, through the manager.</summary>
@@ -11,6 +13,11 @@ internal static class ServiceLog
 
     /// <summary>How long a manager may take to hand on what it has.</summary>
     public static readonly TimeSpan Limit = TimeSpan.FromSeconds(15);
+
+    /// <summary>
+    /// The ID with which <c>GetServiceLogsAsync</c> requests <c>/tasks/ID/logs</c>. Docker.DotNet has no method for that endpoint.
+    /// </summary>
+    public static string SourceOf(TaskResponse task) => $"../tasks/{task.ID}";
 
     /// <exception cref="DeployException">The manager gets no log from a host of the service.</exception>
     public static async Task<T> ReadAsync<T>(string service, Func<Task<T>> read)

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Net;
 using System.Text.RegularExpressions;
 using Docker.DotNet;
 using Docker.DotNet.Models;
@@ -10,6 +11,9 @@ namespace HAPostgres.Runtime.Status.Logs;
 /// <summary>Reads the logs of services on any host through the manager.</summary>
 internal sealed class LogReader(CommandContext context, LogFilter filter, bool follow)
 {
+    /// <summary>Following starts this long before the newest line that was read, because the hosts' clocks can differ.</summary>
+    private static readonly TimeSpan s_overlap = TimeSpan.FromSeconds(10);
+
     /// <param name="service">Its name in the stack; null for all.</param>
     public async Task<IReadOnlyList<string>> ServicesAsync(string? service, CancellationToken cancel)
     {
@@ -25,51 +29,104 @@ internal sealed class LogReader(CommandContext context, LogFilter filter, bool f
         return service is null ? names : [service];
     }
 
+    /// <summary>
+    /// Reads the existing lines one task at a time, because Docker stalls if one stream carries the long logs of two tasks on one host.
+    /// </summary>
     /// <param name="take">Gets each line, and which task wrote it.</param>
     public async Task ReadAsync(string name, Action<string, LogLine> take, CancellationToken cancel)
     {
-        ServiceLogsParameters parameters = new()
+        string service = $"{context.Topology.Name}_{name}";
+        DateTimeOffset? since = DateTimeOffset.UtcNow - filter.Since;
+        Dictionary<string, TaskPosition> positions = [];
+        DeployException? refusal = null;
+        using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        limit.CancelAfter(context.Options.Timeout);
+        foreach (TaskResponse task in (await context.Swarm.TasksAsync(service, cancel)).Reverse())
+        {
+            if (string.IsNullOrEmpty(task.Status?.ContainerStatus?.ContainerID))
+                continue;
+            try
+            {
+                await StreamAsync(service, ServiceLog.SourceOf(task), Parameters(since, false), line => Take(line, false), limit.Token);
+            }
+            catch (DockerApiException e) when (e.StatusCode == HttpStatusCode.NotFound)
+            {
+                // Swarm has removed the task and its log since it was listed.
+            }
+            catch (DeployException e)
+            {
+                refusal = e;
+            }
+        }
+        if (!follow)
+        {
+            if (refusal is not null)
+                throw refusal;
+            return;
+        }
+        // Only the service's stream includes future tasks. It also carries the logs that a manager refuses to read without following.
+        if (refusal is null && positions.Values.Select(static p => p.Time).Max(StringComparer.Ordinal) is { } newest)
+            since = new[] { since, DateTimeOffset.Parse(newest, CultureInfo.InvariantCulture) - s_overlap }.Max();
+        await StreamAsync(service, service, Parameters(since, true), line => Take(line, true), cancel);
+
+        void Take(string line, bool overlaps)
+        {
+            // The time, which node, service and task, and the text.
+            if (line.TrimEnd('\r').Split(' ', 3) is not [var time, var task, .. var rest])
+                return;
+            if (!positions.TryGetValue(task, out TaskPosition? position))
+                positions[task] = position = new TaskPosition(new LogLevels(name));
+            bool newer = string.CompareOrdinal(time, position.Time) > 0;
+            if (overlaps && !newer)
+                return;
+            if (!overlaps && newer)
+                position.Time = time;
+            string text = string.Concat(rest);
+            LogLine read = new(time, name, position.Levels.Of(text), text);
+            if (LogLevels.Shows(filter.Level, read.Level) && filter.Grep?.IsMatch(text) != false)
+                take(task, read);
+        }
+    }
+
+    private ServiceLogsParameters Parameters(DateTimeOffset? since, bool following) =>
+        new()
         {
             ShowStdout = true,
             ShowStderr = true,
-            Follow = follow,
+            Follow = following,
             Timestamps = true,
             Details = true,
             Tail = filter.Tail?.ToString(CultureInfo.InvariantCulture) ?? "all",
-            Since = (DateTimeOffset.UtcNow - filter.Since)?.ToUnixTimeSeconds().ToString(CultureInfo.InvariantCulture),
+            Since = since?.ToUnixTimeSeconds().ToString(CultureInfo.InvariantCulture),
         };
-        using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        if (!follow)
-            limit.CancelAfter(context.Options.Timeout);
-        string service = $"{context.Topology.Name}_{name}";
-        using MultiplexedStream stream = await context.Swarm.Api.Swarm.GetServiceLogsAsync(service, false, parameters, limit.Token);
+
+    private async Task StreamAsync(
+        string service,
+        string source,
+        ServiceLogsParameters query,
+        Action<string> take,
+        CancellationToken cancel
+    )
+    {
+        using MultiplexedStream stream = await context.Swarm.Api.Swarm.GetServiceLogsAsync(source, false, query, cancel);
         byte[] buffer = new byte[1 << 15];
         Dictionary<MultiplexedStream.TargetStream, LogLines> outputs = [];
-        Dictionary<string, LogLevels> tasks = [];
-        Task<MultiplexedStream.ReadResult> ReadAsync() => stream.ReadOutputAsync(buffer, 0, buffer.Length, limit.Token);
+        Task<MultiplexedStream.ReadResult> ReadAsync() => stream.ReadOutputAsync(buffer, 0, buffer.Length, cancel);
         while (await ServiceLog.ReadAsync(service, ReadAsync) is { EOF: false } read)
         {
             if (!outputs.TryGetValue(read.Target, out LogLines? lines))
                 outputs[read.Target] = lines = new LogLines();
-            Take(lines.Take(buffer.AsSpan(0, read.Count)));
+            foreach (string line in lines.Take(buffer.AsSpan(0, read.Count)))
+                take(line);
         }
-        Take(outputs.Values.Select(static o => o.Rest).Where(static t => t.Length > 0));
+        foreach (string rest in outputs.Values.Select(static o => o.Rest).Where(static t => t.Length > 0))
+            take(rest);
+    }
 
-        void Take(IEnumerable<string> lines)
-        {
-            foreach (string line in lines)
-            {
-                // The time, which node, service and task, and the text.
-                if (line.TrimEnd('\r').Split(' ', 3) is not [var time, var task, .. var rest])
-                    continue;
-                string text = string.Concat(rest);
-                if (!tasks.TryGetValue(task, out LogLevels? levels))
-                    tasks[task] = levels = new LogLevels(name);
-                LogLine read = new(time, name, levels.Of(text), text);
-                if (LogLevels.Shows(filter.Level, read.Level) && filter.Grep?.IsMatch(text) != false)
-                    take(task, read);
-            }
-        }
+    private sealed record TaskPosition(LogLevels Levels)
+    {
+        /// <summary>The time of the task's newest line that was read before following began.</summary>
+        public string? Time { get; set; }
     }
 }
 
