@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Diagnostics;
 
 namespace HAPostgres.InMemory;
@@ -57,7 +56,7 @@ internal sealed class VirtualTime : TimeProvider
     {
         VirtualTime clock = new();
         SynchronizationContext? outer = SynchronizationContext.Current;
-        using Queue queue = new();
+        Queue queue = new();
         SynchronizationContext.SetSynchronizationContext(queue);
         try
         {
@@ -130,22 +129,34 @@ internal sealed class VirtualTime : TimeProvider
         }
     }
 
-    private sealed class Queue : SynchronizationContext, IDisposable
+    /// <summary>It waits on a monitor, because BlockingCollection spins for most of a millisecond.</summary>
+    private sealed class Queue : SynchronizationContext
     {
-        private readonly BlockingCollection<(SendOrPostCallback Callback, object? State)> _items = [];
+        private readonly Queue<(SendOrPostCallback Callback, object? State)> _items = [];
 
-        public override void Post(SendOrPostCallback d, object? state) => _items.Add((d, state));
+        public override void Post(SendOrPostCallback d, object? state)
+        {
+            lock (_items)
+            {
+                _items.Enqueue((d, state));
+                Monitor.Pulse(_items);
+            }
+        }
 
         public override void Send(SendOrPostCallback d, object? state) => throw new NotSupportedException();
 
         public bool RunNext(int milliseconds)
         {
-            if (!_items.TryTake(out (SendOrPostCallback Callback, object? State) item, milliseconds))
-                return false;
+            (SendOrPostCallback Callback, object? State) item;
+            lock (_items)
+            {
+                if (_items.Count == 0 && milliseconds > 0)
+                    Monitor.Wait(_items, milliseconds);
+                if (!_items.TryDequeue(out item))
+                    return false;
+            }
             item.Callback(item.State);
             return true;
         }
-
-        public void Dispose() => _items.Dispose();
     }
 }
