@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text.RegularExpressions;
 using HAPostgres.InMemory;
 using HAPostgres.Runtime.Commands;
 using HAPostgres.Runtime.Rollout;
@@ -39,7 +40,7 @@ public class RolloutStepsTests
 
             (string planned, string done) = await cluster.PlanAndDeployAsync(to, options);
 
-            Assert.True(planned == done, $"{from}\n{to}\nplanned:\n{planned}\n\ndone:\n{done}");
+            Assert.True(WithAnySuccessor(planned) == WithAnySuccessor(done), $"{from}\n{to}\nplanned:\n{planned}\n\ndone:\n{done}");
             Assert.Equal(("", ""), await cluster.PlanAndDeployAsync(to, options));
         });
 
@@ -55,6 +56,9 @@ public class RolloutStepsTests
             // The settings, and a restart of each member.
             Assert.Equal(4, DeployOutput.TookWhatItShowed(said));
         });
+
+    // The next etcd leader must be healthy. A member that is restarting during the plan can be healthy by the time of that step.
+    private static string WithAnySuccessor(string steps) => Regex.Replace(steps, "etcd-[abc](?=: take over as etcd leader)", "etcd");
 
     private static (string Manifest, int Members) Manifest(Random random, string mode)
     {
