@@ -226,11 +226,10 @@ public class CertificateRotationTests
             Spec = new() { Name = name, Labels = labels ?? new Dictionary<string, string>() },
         };
 
-    [Theory, InlineData(false, false), InlineData(true, true)]
-    [LongData(true, false)]
-    [LongData(false, true)]
-    [Trait("Category", "Slow")]
-    public void After_every_change_the_next_run_finishes_it(bool killed, bool authority)
+    [Theory, InlineData(false), LongData(true), Trait("Category", "Slow")]
+    public void After_every_change_the_next_run_finishes_a_renewal(bool killed) => InterruptAfterEveryChange(killed, authority: false);
+
+    internal static void InterruptAfterEveryChange(bool killed, bool authority)
     {
         List<string> changes = [];
         Run(null);
