@@ -16,6 +16,7 @@ public sealed class DeployedCluster : LabCluster, INotifyTestLifecycleAsync, IAs
     private bool _booted;
     private bool _verified;
     private string? _verifiedObjects;
+    private string? _verifiedCatalog;
     private string[] _originalSecrets = [];
 
     public DeployedCluster()
@@ -59,20 +60,38 @@ public sealed class DeployedCluster : LabCluster, INotifyTestLifecycleAsync, IAs
 
     private async Task Verify()
     {
-        // The slow checks are needed only if a task was replaced or a command changed the cluster.
         if (await SwarmObjects() != _verifiedObjects)
-        {
             await WaitUntilHostsAreBack(s_bound);
-            await WaitUntilHealthy(s_bound);
-            (await Swarm.Deploy("plan")).Succeeded();
-            _verifiedObjects = await SwarmObjects();
-        }
         await WaitUntilHealthy(s_bound);
         await Task.WhenAll(
             from host in Topology.Hosts
             from role in new[] { (Topology.Postgres.MonitorUser, "HAPOSTGRES_MONITOR_PASSWORD"), ("odoo", "ROLE_ODOO_PASSWORD") }
             select UntilPoolServes(host.Name, role.Item1, Variable(role.Item2))
         );
+        // A plan is slow, so it runs only after a change.
+        if ((await SwarmObjects(), await Catalog()) != (_verifiedObjects, _verifiedCatalog))
+        {
+            (await Swarm.Deploy("plan")).Succeeded();
+            (_verifiedObjects, _verifiedCatalog) = (await SwarmObjects(), await Catalog());
+        }
+    }
+
+    /// <summary>The primary's roles, databases and settings.</summary>
+    private async Task<string> Catalog()
+    {
+        await using var primary = NpgsqlDataSource.Create(ConnectionString(Topology.PgBouncer.Port));
+        await using NpgsqlCommand query = primary.CreateCommand(
+            """
+            SELECT string_agg(entry, ' ' ORDER BY entry) FROM (
+              SELECT r::text FROM pg_roles r
+              UNION ALL SELECT m::text FROM pg_auth_members m
+              UNION ALL SELECT s::text FROM pg_db_role_setting s
+              UNION ALL SELECT (datname, datdba, datconnlimit, datacl)::text FROM pg_database
+              UNION ALL SELECT (name, setting, pending_restart)::text FROM pg_settings
+            ) catalog (entry)
+            """
+        );
+        return (string)(await query.ExecuteScalarAsync())!;
     }
 
     /// <summary>After a failover, PgBouncer reports the login that failed then to the next client of that pool.</summary>

@@ -1,0 +1,30 @@
+using Npgsql;
+using Xunit;
+using Xunit.v3;
+
+namespace HAPostgres.Cluster;
+
+[Collection(OnDeployedCluster.Name)]
+public sealed class DeployedClusterTests(DeployedCluster cluster)
+{
+    [LongFact]
+    public async Task A_setting_that_a_test_leaves_changed_fails_the_verification_and_the_next_test_gets_a_new_cluster()
+    {
+        var test = (IXunitTest)TestContext.Current.Test!;
+        (await cluster.Swarm.Deploy("psql", "--", "-c", "ALTER SYSTEM SET work_mem = 3072", "-c", "SELECT pg_reload_conf()")).Succeeded();
+        await LabCluster.Until(async () => await WorkMemory() == "3MB", "the setting was not reloaded");
+
+        Exception failure = await Assert.ThrowsAnyAsync<Exception>(async () => await cluster.OnTestFinishedAsync(test));
+        Assert.Contains("work_mem", failure.Message, StringComparison.Ordinal);
+
+        await cluster.OnTestStartingAsync(test);
+        Assert.NotEqual("3MB", await WorkMemory());
+    }
+
+    private async Task<string?> WorkMemory()
+    {
+        await using var primary = NpgsqlDataSource.Create(cluster.ConnectionString(cluster.Topology.HAProxy.PrimaryPort));
+        await using NpgsqlCommand query = primary.CreateCommand("SHOW work_mem");
+        return (string?)await query.ExecuteScalarAsync(TestContext.Current.CancellationToken);
+    }
+}
