@@ -11,7 +11,10 @@ public sealed class DeployedClusterTests(DeployedCluster cluster)
     public async Task A_setting_that_a_test_leaves_changed_fails_the_verification_and_the_next_test_gets_a_new_cluster()
     {
         var test = (IXunitTest)TestContext.Current.Test!;
-        (await cluster.Swarm.Deploy("psql", "--", "-c", "ALTER SYSTEM SET work_mem = 3072", "-c", "SELECT pg_reload_conf()")).Succeeded();
+        string leader = await cluster.LeaderHost();
+        string container = await cluster.Swarm.Lab.Container(leader, $"{cluster.Topology.Name}_patroni-{leader}");
+        string[] psql = ["psql", "-X", "-c", "ALTER SYSTEM SET work_mem = 3072", "-c", "SELECT pg_reload_conf()"];
+        (await cluster.Swarm.Lab.Docker(leader, ["exec", container, .. psql])).Succeeded();
         await LabCluster.Until(async () => await WorkMemory() == "3MB", "the setting was not reloaded");
 
         Exception failure = await Assert.ThrowsAnyAsync<Exception>(async () => await cluster.OnTestFinishedAsync(test));
