@@ -12,13 +12,6 @@ internal sealed record RenderedManifest(ClusterTopology Topology, ArtifactsDirec
 {
     private static readonly ConcurrentDictionary<string, Lazy<RenderedManifest>> s_rendered = new();
 
-    static RenderedManifest() =>
-        AppDomain.CurrentDomain.ProcessExit += static (_, _) =>
-        {
-            foreach (Lazy<RenderedManifest> rendered in s_rendered.Values.Where(static r => r.IsValueCreated))
-                Directory.Delete(rendered.Value.Artifacts.FullPath, recursive: true);
-        };
-
     /// <exception cref="InvalidOperationException">The manifest has an error.</exception>
     public static RenderedManifest Of(string manifest) =>
         s_rendered.GetOrAdd(manifest, static m => new Lazy<RenderedManifest>(() => Render(m))).Value;
@@ -36,5 +29,18 @@ internal sealed record RenderedManifest(ClusterTopology Topology, ArtifactsDirec
             .ToDictionary(static f => f, static f => $"SELECT '{f}';\n");
         ArtifactWriter.Write(artifacts.FullPath, ArtifactRenderer.Render(topology, files));
         return new RenderedManifest(topology, artifacts, DesiredState.Of(topology).Dynamic);
+    }
+
+    /// <summary>
+    /// An assembly fixture that deletes the artifacts. A ProcessExit handler cannot do that, because xunit fails a process that takes more
+    /// than ten seconds to exit.
+    /// </summary>
+    internal sealed class Cleanup : IDisposable
+    {
+        public void Dispose()
+        {
+            foreach (Lazy<RenderedManifest> rendered in s_rendered.Values.Where(static r => r.IsValueCreated))
+                Directory.Delete(rendered.Value.Artifacts.FullPath, recursive: true);
+        }
     }
 }

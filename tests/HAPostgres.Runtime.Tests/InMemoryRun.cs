@@ -11,6 +11,8 @@ using HAPostgres.Runtime.Workflows.Rotation;
 using HAPostgres.Runtime.Workflows.Setup;
 using Xunit;
 
+[assembly: AssemblyFixture(typeof(RenderedManifest.Cleanup))]
+
 namespace HAPostgres.Runtime.Tests;
 
 /// <summary>Commands of the program against a cluster in memory, each with its guard, as from the command line.</summary>
