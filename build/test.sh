@@ -31,33 +31,13 @@ images=$(mktemp)
 making=
 trap 'rm -f "$log" "$failures" "$images"; [[ -z $making ]] || kill "$making" 2>/dev/null || true' EXIT
 
-# Adds up what the runner counted; its summary says "succeeded: 12" and so on, once per run.
-count() {
-  awk -v key="$1:" '$1 == key { sum += $2 } END { print sum + 0 }' "$log"
-}
-
-# The failed tests, each with the begin and the end of its message and the lines between that name a failure: between thousands of other
-# lines nobody finds them. All tests of a fixture that failed have one message, which is shown once.
-failures() {
-  awk '
-    function flush(  i, message, named) {
-      for (i = 2; i <= lines; i++)
-        if (i <= 4 || i > lines - 16 || (line[i] ~ /FAIL|failed|[Ee]rror/ && named++ < 12)) message = message substr(line[i], 1, 250) "\n"
-        else if (message !~ /\.\.\.\n$/) message = message "  ...\n"
-      if (lines) printf "%s\n%s", line[1], shown[message]++ ? "" : message
-      lines = 0
-    }
-    /^[^ ]/ { flush(); failing = /^failed / }
-    failing { line[++lines] = $0 }
-    END { flush() }
-  ' "$log"
-}
-
 run() { # DOTNET-TEST-ARGUMENTS...
+  local code=0 counts
   # Exit code 8 is "this assembly has no test that passes the filter".
-  dotnet test --no-build --ignore-exit-code 8 "$@" 2>&1 | tee "$log" || status=1
-  passed=$((passed + $(count succeeded))) failed=$((failed + $(count failed))) skipped=$((skipped + $(count skipped)))
-  failures >>"$failures"
+  dotnet test --no-build --ignore-exit-code 8 "$@" 2>&1 | tee "$log" || code=$?
+  ((code == 0)) || status=1
+  read -ra counts < <(awk -v code="$code" -v report="$failures" -f build/test-results.awk "$log")
+  passed=$((passed + counts[0])) failed=$((failed + counts[1])) skipped=$((skipped + counts[2]))
 }
 
 classes_of() { # PROJECT [PART]: the class patterns of that part, or of all parts

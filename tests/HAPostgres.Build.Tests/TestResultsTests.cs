@@ -1,0 +1,38 @@
+using System.Diagnostics;
+using Xunit;
+
+namespace HAPostgres.Build;
+
+/// <summary>The counts and the list of failures with which build/test.sh ends.</summary>
+public sealed class TestResultsTests
+{
+    [Theory]
+    [InlineData("a.dll (net10.0|x64) passed (1s)", 0, 0, "7 0 2", "^$")]
+    [InlineData("failed A.Test (3ms)\n  Values differ\nskipped B.Test", 1, 2, "7 1 2", "^failed A.Test .*\n  Values differ\n$")]
+    [InlineData(
+        "a.dll (net10.0|x64) failed (16s)\nExit code: 1\n  Error output: [FATAL ERROR] Foreground threads were left running",
+        0,
+        1,
+        "7 1 2",
+        "(?s)^a.dll.*Foreground threads.*exited with code 1"
+    )]
+    public void Every_failed_run_is_counted_and_explained(string output, int failed, int exitCode, string counts, string report)
+    {
+        using ThrowAwayFolder folder = new();
+        folder.Write("log", $"{output}\n\nTest run summary:\n  failed: {failed}\n  succeeded: 7\n  skipped: 2\n");
+        folder.Write("report", "");
+        string script = Path.Combine(Repository.Root, "build", "test-results.awk");
+
+        using Process awk = Process.Start(
+            new ProcessStartInfo("awk", ["-v", $"code={exitCode}", "-v", "report=report", "-f", script, "log"])
+            {
+                WorkingDirectory = folder.PathOf(""),
+                RedirectStandardOutput = true,
+            }
+        )!;
+
+        Assert.Equal(counts, awk.StandardOutput.ReadToEnd().Trim());
+        awk.WaitForExit();
+        Assert.Matches(report, folder.Read("report"));
+    }
+}
