@@ -31,7 +31,9 @@ public sealed class LongLogTests(EmptySwarm empty)
                 async () => (await Read("--tail=1", "--grep=last$")).Length == 3,
                 "the tasks have not written their logs"
             );
-            Assert.Equal(3 * (Lines + 1), (await Read()).Distinct().Count());
+            string[] lines = await Read();
+            Assert.Equal(3 * (Lines + 1), lines.Length);
+            Assert.Equal(lines.Length, lines.Distinct().Count());
 
             using ArtifactsVariant example = ExampleSwarm.Variant();
             using Process follower = empty.Swarm.Start(example, "logs", "writer", "--follow");

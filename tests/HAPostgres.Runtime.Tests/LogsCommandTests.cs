@@ -1,3 +1,5 @@
+using System.Net;
+using Docker.DotNet;
 using HAPostgres.InMemory;
 using HAPostgres.Runtime.Commands;
 using Xunit;
@@ -42,6 +44,28 @@ public class LogsCommandTests
             using InMemoryCluster cluster = await LoggedAsync(clock);
             cluster.Swarm.LogsAreAway = static () => true;
             await cluster.RefusesAsync(ExitCode.Failed, "could not get the logs", LogsCommand.Definition);
+        });
+
+    [Fact]
+    public void A_missing_log_of_an_existing_task_is_a_failure() =>
+        VirtualTime.Run(static async clock =>
+        {
+            using InMemoryCluster cluster = await LoggedAsync(clock);
+            cluster.Swarm.LogsAreAway = static () => throw new DockerApiException(HttpStatusCode.NotFound, "page not found");
+            await cluster.RefusesAsync(ExitCode.Failed, "HTTP 404", LogsCommand.Definition);
+        });
+
+    [Fact]
+    public void A_task_that_is_removed_after_the_listing_is_skipped() =>
+        VirtualTime.Run(static async clock =>
+        {
+            using InMemoryCluster cluster = await LoggedAsync(clock);
+            cluster.Swarm.LogsAreAway = () =>
+            {
+                cluster.Swarm.RemoveService("orders_patroni-b");
+                return false;
+            };
+            Assert.Empty(await TextsAsync(cluster, "patroni-b"));
         });
 
     [Fact]

@@ -51,7 +51,13 @@ internal sealed class LogReader(CommandContext context, LogFilter filter, bool f
             }
             catch (DockerApiException e) when (e.StatusCode == HttpStatusCode.NotFound)
             {
-                // Swarm has removed the task and its log since it was listed.
+                // Swarm may have removed the task and its log since it was listed.
+                if ((await context.Swarm.FindTasksAsync(service, cancel))?.Any(t => t.ID == task.ID) == true)
+                    refusal = DeployException.Failed(
+                        $"The Swarm manager lists task {task.ID} of {service}, but did not find its log (HTTP 404).",
+                        $"Read it with 'docker service logs {task.ID}'.",
+                        e
+                    );
             }
             catch (DeployException e)
             {
