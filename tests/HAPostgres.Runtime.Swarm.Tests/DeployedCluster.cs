@@ -1,61 +1,30 @@
 using HAPostgres.Runtime;
 using Npgsql;
 using Xunit;
-using Xunit.v3;
 
 namespace HAPostgres.Cluster;
 
-/// <summary>
-/// The example cluster, shared by tests in any order. It is verified when it is deployed and after every test. A test that leaves it
-/// unhealthy or changed fails, and the next test gets a new cluster.
-/// </summary>
-public sealed class DeployedCluster : LabCluster, INotifyTestLifecycleAsync, IAsyncDisposable
+/// <summary>The example cluster. A test must leave it healthy and unchanged.</summary>
+public sealed class DeployedCluster : SharedSwarm
 {
     private static readonly TimeSpan s_bound = TimeSpan.FromMinutes(4);
 
-    private bool _booted;
-    private bool _verified;
     private string? _verifiedObjects;
     private string? _verifiedCatalog;
     private string[] _originalSecrets = [];
 
-    public DeployedCluster()
-        : this(new ExampleSwarm()) { }
-
-    private DeployedCluster(ExampleSwarm swarm)
-        : base(swarm.Lab, swarm.Topology) => Swarm = swarm;
-
-    internal ExampleSwarm Swarm { get; }
-
-    public async ValueTask OnTestStartingAsync(IXunitTest test)
+    protected override async Task Prepare()
     {
-        if (test.SkipReason is not null || _verified)
-            return;
-        ClusterTests.SkipUnlessWanted();
-        await DisposeAsync();
-        _booted = true;
-        await Swarm.Boot();
         (await Swarm.Deploy("up", "--yes")).Succeeded();
         _originalSecrets = await MountedSecrets();
         await Verify();
-        _verified = true;
     }
 
-    public async ValueTask OnTestFinishedAsync(IXunitTest test)
+    protected override async Task<bool> VerifyAfterTest()
     {
-        if (test.SkipReason is not null || !_verified)
-            return;
-        _verified = false;
         await Verify();
         // A rotation renames secrets, and "docker stack deploy" knows only the original names.
-        _verified = !_originalSecrets.Except(await MountedSecrets()).Any();
-    }
-
-    public async ValueTask DisposeAsync()
-    {
-        if (_booted)
-            await Swarm.Lab.Down();
-        _booted = false;
+        return !_originalSecrets.Except(await MountedSecrets()).Any();
     }
 
     private async Task Verify()
