@@ -196,18 +196,12 @@ public sealed class RolloutFailureTests(DeployedCluster cluster) : RolloutOnDepl
     /// <param name="after">Since the deployment has its lock.</param>
     private async Task KillAsync(ArtifactsVariant artifacts, TimeSpan after)
     {
-        ProcessStartInfo start = new("dotnet", artifacts.Command("deploy", "--yes"))
-        {
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-        };
-        start.Environment["DOCKER_HOST"] = Cluster.Swarm.Lab.EngineOf("node1");
-        using Process deploy = Process.Start(start)!;
-        Task<string> output = deploy.StandardOutput.ReadToEndAsync(),
-            errors = deploy.StandardError.ReadToEndAsync();
+        using Process deploy = Cluster.Swarm.Start(artifacts, "deploy", "--yes");
+        Task<string> output = deploy.StandardOutput.ReadToEndAsync();
         await DeployedCluster.Until(async () => deploy.HasExited || await Cluster.Locked(), "the deployment takes no lock");
         await Task.WhenAny(deploy.WaitForExitAsync(), Task.Delay(after));
         deploy.Kill();
-        await Task.WhenAll(output, errors, deploy.WaitForExitAsync());
+        await deploy.WaitForExitAsync();
+        Assert.True(deploy.ExitCode is 0 or 128 + 9, $"the deployment failed with {deploy.ExitCode} before the kill: {await output}");
     }
 }

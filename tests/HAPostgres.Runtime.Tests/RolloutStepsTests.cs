@@ -32,7 +32,8 @@ public class RolloutStepsTests
             await cluster.SetupAsync(to);
             cluster.Settle();
             DeployOptions options = new() { RemoveMembers = wanted < members };
-            if (random.Next(2) == 0)
+            bool interrupted = random.Next(2) == 0;
+            if (interrupted)
                 await new Interruption(random.Next(60), Killed: random.Next(2) == 0).RunAsync(
                     cluster,
                     cancel => cluster.DeployUntilAsync(to, options, cancel)
@@ -40,7 +41,9 @@ public class RolloutStepsTests
 
             (string planned, string done) = await cluster.PlanAndDeployAsync(to, options);
 
-            Assert.True(WithAnySuccessor(planned) == WithAnySuccessor(done), $"{from}\n{to}\nplanned:\n{planned}\n\ndone:\n{done}");
+            if (interrupted)
+                (planned, done) = (WithAnySuccessor(planned), WithAnySuccessor(done));
+            Assert.True(planned == done, $"{from}\n{to}\nplanned:\n{planned}\n\ndone:\n{done}");
             Assert.Equal(("", ""), await cluster.PlanAndDeployAsync(to, options));
         });
 
