@@ -3,7 +3,7 @@ using Xunit;
 namespace HAPostgres.Cluster;
 
 /// <summary>A clone from which an earlier release deployed the example is updated as docs/updating.md says.</summary>
-public sealed class UpdateTests : IAsyncDisposable
+public abstract class UpdateTests(string release) : IAsyncDisposable
 {
     private static readonly TimeSpan s_bound = TimeSpan.FromMinutes(20);
 
@@ -13,11 +13,8 @@ public sealed class UpdateTests : IAsyncDisposable
 
     private readonly DirectoryInfo _clone = Directory.CreateTempSubdirectory("hapostgres-clone-");
 
-    [LongTheory]
-    [InlineData("711f517")]
-    [InlineData("699db6d")]
-    [InlineData("c8723b09")]
-    public async Task A_cluster_of_an_earlier_release_is_updated_rolled_back_and_updated_again_under_writes(string release)
+    [LongFact]
+    public async Task A_cluster_of_an_earlier_release_is_updated_rolled_back_and_updated_again_under_writes()
     {
         ClusterTests.SkipUnlessWanted();
         Assert.SkipUnless(
@@ -61,6 +58,7 @@ public sealed class UpdateTests : IAsyncDisposable
         if (LongTests.Wanted)
             await _swarm.Lab.Down();
         _clone.Delete(recursive: true);
+        GC.SuppressFinalize(this);
     }
 
     private async Task LoadImagesNamedByContent()
@@ -121,3 +119,10 @@ public sealed class UpdateTests : IAsyncDisposable
             $"set -euo pipefail\n{text}\n"
         );
 }
+
+// Each release has a class, so that it can be a separate part of the long tests.
+public sealed class UpdateFrom711f517Tests() : UpdateTests("711f517");
+
+public sealed class UpdateFrom699db6dTests() : UpdateTests("699db6d");
+
+public sealed class UpdateFromC8723b09Tests() : UpdateTests("c8723b09");
