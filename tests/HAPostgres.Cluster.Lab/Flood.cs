@@ -20,7 +20,7 @@ internal sealed class Flood : IAsyncDisposable
     private readonly List<Task> _firstRounds = [];
     private int _attempts;
 
-    /// <summary>Completes when every source has opened as many connections as it can.</summary>
+    /// <summary>Completes when every source has tried all of its connections once.</summary>
     public Task Established => Task.WhenAll(_firstRounds);
 
     /// <summary>How many connections were tried so far.</summary>
@@ -100,13 +100,12 @@ internal sealed class Flood : IAsyncDisposable
                     closed.Dispose();
                     open.Remove(closed);
                 }
-                while (open.Count < count && attempts < MostAttempts && !_end.IsCancellationRequested)
+                for (int missing = count - open.Count; missing > 0 && attempts < MostAttempts; missing--)
                 {
                     attempts++;
                     Interlocked.Increment(ref _attempts);
-                    if (await OpenAsync(source, port, First(halfOpen), _end.Token) is not { } socket)
-                        break;
-                    open.Add(socket);
+                    if (await OpenAsync(source, port, First(halfOpen), _end.Token) is { } socket)
+                        open.Add(socket);
                 }
                 firstRound.TrySetResult();
                 await Task.Delay(TimeSpan.FromSeconds(1), _end.Token);

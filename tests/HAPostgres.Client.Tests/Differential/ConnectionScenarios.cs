@@ -19,7 +19,11 @@ internal static class ConnectionScenarios
         new("OpenConnectionAsync", app => InsertAsync(app.Pool)),
         new("Leader", app => InsertAsync(app.Leader)),
         new("NpgsqlDataSource", app => InsertAsync(app.Source)),
-        new("Replicas", Sync(app => { using var c = app.Replicas.OpenConnection(); app.Result = c.ExecuteScalar("TABLE item"); })),
+        new("Replicas", Sync(app =>
+        {
+            using var c = app.Replicas.OpenConnection();
+            app.Result = c.ExecuteScalar("TABLE item ORDER BY name");
+        })),
         new("CreateConnection with Dapper", Sync(app => { using var c = app.Pool.CreateConnection(); c.Execute(InsertRow); })),
         new("CreateConnection opened repeatedly", async app =>
         {
