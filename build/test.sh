@@ -35,7 +35,6 @@ run() { # DOTNET-TEST-ARGUMENTS...
   local code=0 counts
   # Exit code 8 is "this assembly has no test that passes the filter".
   dotnet test --no-build --ignore-exit-code 8 "$@" 2>&1 | tee "$log" || code=$?
-  ((code == 0)) || status=1
   read -ra counts < <(awk -v code="$code" -v report="$failures" -f build/test-results.awk "$log")
   passed=$((passed + counts[0])) failed=$((failed + counts[1])) skipped=$((skipped + counts[2]))
 }

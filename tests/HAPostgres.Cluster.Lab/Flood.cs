@@ -106,6 +106,8 @@ internal sealed class Flood : IAsyncDisposable
                     Interlocked.Increment(ref _attempts);
                     if (await OpenAsync(source, port, First(halfOpen), _end.Token) is { } socket)
                         open.Add(socket);
+                    else if (firstRound.Task.IsCompleted)
+                        break; // Rejected connections would use up MostAttempts.
                 }
                 firstRound.TrySetResult();
                 await Task.Delay(TimeSpan.FromSeconds(1), _end.Token);
