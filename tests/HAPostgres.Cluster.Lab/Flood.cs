@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 
@@ -18,13 +19,13 @@ internal sealed class Flood : IAsyncDisposable
     private readonly CancellationTokenSource _end = new();
     private readonly List<Task> _sources = [];
     private readonly List<Task> _firstRounds = [];
-    private int _attempts;
+    private readonly ConcurrentDictionary<IPEndPoint, int> _connections = [];
 
     /// <summary>Completes when every source has tried all of its connections once.</summary>
     public Task Established => Task.WhenAll(_firstRounds);
 
-    /// <summary>How many connections were tried so far.</summary>
-    public int Attempts => _attempts;
+    /// <summary>The number of connections that have been established, for each port that accepted any.</summary>
+    public IReadOnlyDictionary<IPEndPoint, int> Connections => _connections;
 
     /// <param name="from">Each of these addresses holds connections of its own.</param>
     /// <param name="count">Connections of each address to each port.</param>
@@ -103,9 +104,11 @@ internal sealed class Flood : IAsyncDisposable
                 for (int missing = count - open.Count; missing > 0 && attempts < MostAttempts; missing--)
                 {
                     attempts++;
-                    Interlocked.Increment(ref _attempts);
                     if (await OpenAsync(source, port, First(halfOpen), _end.Token) is { } socket)
+                    {
                         open.Add(socket);
+                        _connections.AddOrUpdate(port, 1, static (_, count) => count + 1);
+                    }
                     else if (firstRound.Task.IsCompleted)
                         break; // Rejected connections would use up MostAttempts.
                 }

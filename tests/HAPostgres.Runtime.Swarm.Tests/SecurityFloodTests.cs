@@ -32,9 +32,10 @@ public sealed class SecurityFloodTests(DeployedCluster cluster) : SecurityTests(
         }
         TimeSpan during = await LoginTimeAsync(Primary);
 
-        Assert.True(flood.Attempts >= 100 * 4 * Topology.Hosts.Count, $"only {flood.Attempts} connections were tried");
+        Assert.Empty(EveryPort().Except(flood.Connections.Keys));
+        int connections = flood.Connections.Values.Sum();
         Measured.Note(
-            $"login at 5000, quiet {before.TotalMilliseconds:0} ms, beside {flood.Attempts} {(halfOpen ? "half-open" : "silent")} "
+            $"login at 5000, quiet {before.TotalMilliseconds:0} ms, beside {connections} {(halfOpen ? "half-open" : "silent")} "
                 + $"connections of one address {during.TotalMilliseconds:0} ms (means of 10)"
         );
     }
@@ -58,8 +59,9 @@ public sealed class SecurityFloodTests(DeployedCluster cluster) : SecurityTests(
             string container = await ContainerAsync(leader, $"patroni-{leader}");
             (await Lab.Docker(leader, "kill", "--signal", "KILL", container)).Succeeded();
             await writer.WaitForRows(20, Bound);
+            int connections = silent.Connections.Values.Sum() + halfOpen.Connections.Values.Sum();
             Measured.Note(
-                $"leader's container killed beside {silent.Attempts + halfOpen.Attempts} connections of three addresses that never log in: "
+                $"leader's container killed beside {connections} connections of three addresses that never log in: "
                     + $"longest gap of writes through the pool {writer.LongestGap.TotalSeconds:0.0} s"
             );
         }
