@@ -133,8 +133,8 @@ public class LabCluster
 
     private async Task<bool> HostsAreBack()
     {
-        ShellResult nodes = await _lab.Docker("node1", "node", "ls", "--format", "{{.Status}}");
-        if (nodes.ExitCode != 0 || nodes.Output.Split('\n', StringSplitOptions.RemoveEmptyEntries).Any(static s => s.Trim() != "Ready"))
+        ShellResult nodes = await _lab.Docker("node1", "node", "ls", "--format", "{{.Status}} {{.ManagerStatus}}");
+        if (nodes.ExitCode != 0 || Lines(nodes).Any(static s => s.Trim() is not ("Ready" or "Ready Leader" or "Ready Reachable")))
             return false;
         foreach (EtcdMember member in Topology.Etcd.Members)
         {
@@ -168,9 +168,9 @@ public class LabCluster
                 return false;
         }
         return left.Count == 0;
-
-        static string[] Lines(ShellResult result) => result.Output.Split('\n', StringSplitOptions.RemoveEmptyEntries);
     }
+
+    private static string[] Lines(ShellResult result) => result.Output.Split('\n', StringSplitOptions.RemoveEmptyEntries);
 
     /// <summary>A password of .env.</summary>
     internal static string Variable(string name) =>
