@@ -37,6 +37,27 @@ public class SlotTests
         );
 
     [LongFact]
+    public Task The_wait_for_logical_slots_reports_missing_slots_and_unreadable_servers() =>
+        PatroniContainer.Run(
+            Start
+                + $$$"""
+                cat >/tmp/await-slots.sh <<'SCRIPT'
+                {{{SwarmJobScripts.ReadForSuperuser("await-slots.sh")}}}
+                SCRIPT
+                export HAPG_PORT=5432 HAPG_SUPERUSER=postgres HAPG_SSLMODE=prefer
+                await() { HAPG_HOSTS=$1 HAPG_SLOTS=$2 HAPG_LIMIT=$3 bash /tmp/await-slots.sh 2>&1; }
+                await /tmp/m1 changes:later 0 || die "a slot without a database was expected"
+                sql 1 -qc 'CREATE DATABASE later'
+                await /tmp/m1 changes:later 60 && has changes || die "the wait ended without the slot"
+                ! output=$(await /tmp/m1 "changes:later other:postgres" 0) || die "a missing slot was accepted"
+                [[ $output == *"/tmp/m1: missing other" ]] || die "unexpected output: $output"
+                ! await "/tmp /tmp/m1" changes:later 0 >/dev/null || die "an unreadable server was accepted"
+                echo done
+                """,
+            """{ "slots": [{ "name": "changes", "database": "later" }] }"""
+        );
+
+    [LongFact]
     public Task A_slot_that_left_the_manifest_is_dropped_and_one_in_use_is_named() =>
         PatroniContainer.Run(
             Start

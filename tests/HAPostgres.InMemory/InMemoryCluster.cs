@@ -201,7 +201,7 @@ internal sealed class InMemoryCluster : IDisposable
             "package-use" => PackageUse,
             "sql-file" => RunFile(job),
             "drop" => Drop(job),
-            "release" or "drop-slots" or "alter-system" or "damaged-relations" => new JobAnswer(""),
+            "release" or "await-slots" or "drop-slots" or "alter-system" or "damaged-relations" => new JobAnswer(""),
             _ => throw new NotSupportedException(job.Purpose),
         };
     }

@@ -51,7 +51,9 @@ internal sealed class UpgradeLab(ManifestSwarm swarm) : IAsyncDisposable
     public async Task DeployAsync(int version, int tables, int rows)
     {
         await SetVersionAsync(version);
-        await SucceedAsync("up", "--yes");
+        Assert.DoesNotContain("could not confirm", await SucceedAsync("up", "--yes"), StringComparison.Ordinal);
+        foreach (string host in Hosts)
+            Assert.Equal("changes", await SqlAsync(host, "SELECT slot_name FROM pg_replication_slots WHERE slot_type = 'logical'"));
         Leader = await swarm.LeaderHost(Hosts);
         await LabCluster.Until(async () => (await BackupTests.Backups(swarm, Manifest())).Length > 0, "no first backup was taken");
         await SqlAsync(Leader, Schema);

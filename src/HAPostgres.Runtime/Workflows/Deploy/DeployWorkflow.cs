@@ -122,6 +122,7 @@ internal sealed class DeployWorkflow(CommandContext command, DeployOptions optio
 
     private async Task CompleteAsync(DeploymentRecord record, RollingUpdate update, CancellationToken cancel)
     {
+        await update.WaitForSlotsAsync(cancel);
         await _history.CompleteAsync(record, cancel);
         await update.RemoveUnusedAsync(cancel);
         await EarlierSecrets.RemoveAsync(Context, cancel);

@@ -5,6 +5,7 @@ using HAPostgres.Runtime.Etcd;
 using HAPostgres.Runtime.Hosts;
 using HAPostgres.Runtime.Patroni;
 using HAPostgres.Runtime.Planning;
+using HAPostgres.Runtime.Postgres;
 using HAPostgres.Runtime.Rollout;
 using HAPostgres.Runtime.Swarm;
 
@@ -99,6 +100,15 @@ internal sealed class RollingUpdate(
                     );
             } while (await LookAtEtcdAsync(Next, cancel) || await LookAtMembersAsync(Next, cancel) || await WaitUntilReadyAsync(cancel));
         }
+    }
+
+    /// <summary>Waits for the restarts that new logical slots cause. Call it last, because a slot needs its database.</summary>
+    public async Task WaitForSlotsAsync(CancellationToken cancel)
+    {
+        if (!LogicalSlotCopies.AreExpected(Topology))
+            return;
+        await context.Report.StepAsync("slots", "Waiting for the logical slots", () => LogicalSlotCopies.WaitAsync(context, cancel));
+        await ExplainAsync(() => _readiness.WaitAsync(cancel), cancel);
     }
 
     /// <summary>Removes the configs and networks that no service and no rollback needs.</summary>
