@@ -48,6 +48,7 @@ public class PoolerLimitTests
                   sleep 0.1
                 done
                 wait "${busy[@]}"
+                ! grep -v '^served$' /tmp/busy.out || die "a busy client got an error"
                 sort /tmp/busy.out | uniq -c | awk '{ print $2, $1 }'
                 psql -XAtq "host=127.0.0.1 user=app dbname=tenant1" -c "SELECT 'direct'"
                 """
