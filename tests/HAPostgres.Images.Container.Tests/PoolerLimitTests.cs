@@ -109,6 +109,48 @@ public class PoolerLimitTests
         );
 
     [Fact]
+    public async Task Shrinking_a_pool_during_a_server_login_rejects_no_client() =>
+        Assert.Equal(
+            "served\nserved\n",
+            await Run(
+                """
+                "pgbouncer": { "hosts": ["a"], "defaultPoolSize": 12, "reservePoolSize": 0, "expectedPools": 1, "minPoolSize": 0,
+                  "serverConnectTimeout": "1min" },
+                "postgres": { "parameters": { "max_connections": 40 }, "roles": [{ "name": "app", "createDatabase": true }] }
+                """,
+                """
+                capped() { console 'SHOW USERS' | grep -qE '^app[|] *6[|]'; }
+                answered_or_waiting() { [[ -s /tmp/last.out ]] || { served late 1 && waiting 1; }; }
+                logging_in() { console 'SHOW SERVERS' | grep -q '|first|.*|new|'; }
+                create first second
+                # This client logs in now, and sends its query after the pool has shrunk.
+                { echo '\echo served'; until [[ -e /tmp/query ]]; do sleep 0.1; done; echo "SELECT 'served' \g /tmp/last.out"; } |
+                  psql -XAtq "$pool dbname=first" >/tmp/idle.out 2>>/tmp/last.out &
+                within served idle 1
+                for i in {1..11}; do session early app first; done
+                within served early 11
+                own first <<'SQL'
+                CREATE FUNCTION delay() RETURNS event_trigger LANGUAGE plpgsql SECURITY DEFINER
+                  AS $$ BEGIN WHILE pg_stat_file('/tmp/open', true) IS NULL LOOP PERFORM pg_sleep(0.1); END LOOP; END $$;
+                CREATE EVENT TRIGGER delay ON login EXECUTE FUNCTION delay();
+                SQL
+                session late app first
+                within logging_in
+                for i in {1..6}; do session other app second; done
+                within capped
+                leave early
+                within served other 6
+                touch /tmp/query
+                within answered_or_waiting
+                touch /tmp/open
+                within served late 1
+                within test -s /tmp/last.out
+                cat /tmp/late.out /tmp/last.out
+                """
+            )
+        );
+
+    [Fact]
     public async Task Clients_wait_at_the_connection_limit_of_a_role_or_a_database_and_doctor_reads_it() =>
         Assert.Equal(
             "database|small|3|3|0\nrole|jobs|2|2|0\n",

@@ -114,10 +114,11 @@ def shrink(console: Session, role: Role, cap: int) -> None:
     oversized = {pool.database for pool in role.pools if pool.waiting and pool.held > cap}
     if not (deprived and oversized):
         return
+    servers = console.run('SHOW SERVERS')
+    # RECONNECT aborts the server logins of every role in the database. PgBouncer would then reject clients with that cached login error.
+    oversized -= {row['database'] for row in servers if row['state'] == 'new'}
     staying = Counter(
-        row['database']
-        for row in console.run('SHOW SERVERS')
-        if row['user'] == role.name and row['database'] in oversized and row['close_needed'] == '0'
+        row['database'] for row in servers if row['user'] == role.name and row['database'] in oversized and row['close_needed'] == '0'
     )
     for database, count in staying.most_common(1):
         if count > cap:
