@@ -12,4 +12,11 @@ public sealed class TestLabTests
         Assert.NotEqual("unix:///run/hapostgres/lab/node1/docker.sock", lab.EngineOf("node1"));
         Assert.NotEqual("198.51.100.11", lab.AddressOf("node1"));
     }
+
+    [Fact]
+    public void A_second_run_cannot_reserve_the_lab()
+    {
+        ClusterTests.SkipUnlessWanted();
+        Assert.Contains("HAPG_LAB", Assert.Throws<InvalidOperationException>(TestLab.Reserve).Message, StringComparison.Ordinal);
+    }
 }
