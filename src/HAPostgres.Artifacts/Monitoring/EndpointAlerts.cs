@@ -47,6 +47,16 @@ internal static class EndpointAlerts
                 "Run `hapg status` to check whether it is running. Check `hapg logs metrics` for exporter errors."
             ),
             new(
+                "ScrapesFailOften",
+                Warning,
+                default,
+                // Eleven failures per hour can suppress an alert that waits for five minutes.
+                "resets(up{$}[1h]) > 10",
+                $"Scrapes of {Instance} ({{{{ $labels.component }}}}) were interrupted more than 10 times in an hour",
+                "Each failed scrape restarts the waiting period of the component's other alerts, so they may never fire.",
+                "Run `hapg status` to find unreported faults. Check the host's load and `hapg logs metrics`."
+            ),
+            new(
                 "PostgresNotSeen",
                 Critical,
                 Minute,

@@ -39,6 +39,7 @@ internal sealed record AlertCase(string Alert, string[] Fires, string[] Silent, 
             [Proxy, """up{$,component="etcd",host="a"} 0x999"""],
             ["""up{$,component="haproxy",host="a"} 0x999""", """up{$,component="etcd",host="a"} 0x999"""]
         ),
+        new("ScrapesFailOften", Interruptions(11), Interruptions(10), 56),
         new("DeploymentNotSeen", [Proxy], [Proxy, "hapostgres_deployment_done{$} 0x999"]),
         new("DeploymentNotSeen", [Proxy], [OtherCluster]),
         new("DeploymentUnfinished", ["hapostgres_deployment_done{$} 0x999"], ["hapostgres_deployment_done{$} 0x50 1x5 0x50"]),
@@ -219,6 +220,8 @@ internal sealed record AlertCase(string Alert, string[] Fires, string[] Silent, 
             "patroni_postgres_server_version{$,instance=\"b\"} 170011x999",
             "patroni_postgres_server_version{$,instance=\"c\"} 0x999",
         ];
+
+    private static string[] Interruptions(int count) => [$"up{{$}} {string.Concat(Enumerable.Repeat("1x3 0 ", count))}1x99"];
 
     private static string[] Drift(int settings, int secrets) =>
         [
