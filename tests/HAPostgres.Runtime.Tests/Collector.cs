@@ -8,6 +8,7 @@ internal sealed class Collector : IDisposable
 {
     private readonly HttpListener _listener = new();
     private readonly List<Span> _spans = [];
+    private readonly CancellationTokenSource _end = new();
     private readonly Task _work;
 
     public Collector()
@@ -27,8 +28,10 @@ internal sealed class Collector : IDisposable
 
     public void Dispose()
     {
-        _listener.Close();
+        _end.Cancel();
         _work.Wait();
+        _listener.Close();
+        _end.Dispose();
     }
 
     private async Task WorkAsync()
@@ -38,9 +41,9 @@ internal sealed class Collector : IDisposable
             HttpListenerContext request;
             try
             {
-                request = await _listener.GetContextAsync();
+                request = await _listener.GetContextAsync().WaitAsync(_end.Token);
             }
-            catch (Exception e) when (e is HttpListenerException or ObjectDisposedException)
+            catch (OperationCanceledException)
             {
                 return;
             }

@@ -121,6 +121,27 @@ public class StatusServerTests
             using StatusServer next = new(new LivePage(new StatusFeed(context)), context.Report, port);
         });
 
+    /// <summary>The race is brief, so most rounds miss it.</summary>
+    [Fact]
+    [Trait("Category", "Slow")]
+    public async Task The_server_stops_if_it_is_canceled_while_it_starts_to_wait_for_a_request()
+    {
+        using CommandContext context = Example.NewContext(Example.NewSwarm());
+        LivePage page = new(new StatusFeed(context));
+        for (int round = 0; round < 2000; round++)
+        {
+            using CancellationTokenSource end = new();
+            using StatusServer server = new(page, Silent, TestPorts.Reserve());
+            using HttpClient http = new();
+            Task serving = server.RunAsync(end.Token);
+            await http.GetStringAsync(server.Address, TestContext.Current.CancellationToken);
+            await end.CancelAsync();
+            await Assert.ThrowsAnyAsync<OperationCanceledException>(() =>
+                serving.WaitAsync(TimeSpan.FromMinutes(1), TestContext.Current.CancellationToken)
+            );
+        }
+    }
+
     [Theory]
     [InlineData("--serve cannot be combined with --json", "--serve")]
     [InlineData("--watch cannot be combined with --json", "--watch")]

@@ -52,19 +52,15 @@ internal sealed class StatusServer : IDisposable
     /// <summary>Answers until it is cancelled, which ends all connections.</summary>
     public async Task RunAsync(CancellationToken cancel)
     {
-        using CancellationTokenRegistration end = cancel.Register(_listener.Abort);
-        while (true)
+        try
         {
-            HttpListenerContext request;
-            try
-            {
-                request = await _listener.GetContextAsync();
-            }
-            catch (Exception e) when (cancel.IsCancellationRequested && e is HttpListenerException or ObjectDisposedException)
-            {
-                throw new OperationCanceledException(cancel);
-            }
-            _ = AnswerAsync(request, cancel);
+            // Do not close the listener to end the wait. If GetContextAsync starts while the listener closes, it may never complete.
+            while (true)
+                _ = AnswerAsync(await _listener.GetContextAsync().WaitAsync(cancel), cancel);
+        }
+        finally
+        {
+            _listener.Abort();
         }
     }
 
