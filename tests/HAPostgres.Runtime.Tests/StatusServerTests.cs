@@ -121,25 +121,28 @@ public class StatusServerTests
             using StatusServer next = new(new LivePage(new StatusFeed(context)), context.Report, port);
         });
 
-    /// <summary>The race is brief, so most rounds miss it.</summary>
+    /// <summary>If cancellation closed the listener, the server's next wait for a request could race with it and never complete.</summary>
     [Fact]
-    [Trait("Category", "Slow")]
-    public async Task The_server_stops_if_it_is_canceled_while_it_starts_to_wait_for_a_request()
+    public async Task Cancellation_does_not_close_the_listener_while_the_server_dispatches_a_request()
     {
-        using CommandContext context = Example.NewContext(Example.NewSwarm());
-        LivePage page = new(new StatusFeed(context));
-        for (int round = 0; round < 2000; round++)
+        using CancellationTokenSource end = new();
+        using TcpClient browser = new();
+        int port = TestPorts.Reserve();
+        using TcpListener probe = new(IPAddress.Loopback, port);
+        bool listening = false;
+        CallbackPage page = new(() =>
         {
-            using CancellationTokenSource end = new();
-            using StatusServer server = new(page, Silent, TestPorts.Reserve());
-            using HttpClient http = new();
-            Task serving = server.RunAsync(end.Token);
-            await http.GetStringAsync(server.Address, TestContext.Current.CancellationToken);
-            await end.CancelAsync();
-            await Assert.ThrowsAnyAsync<OperationCanceledException>(() =>
-                serving.WaitAsync(TimeSpan.FromMinutes(1), TestContext.Current.CancellationToken)
-            );
-        }
+            end.Cancel();
+            listening = Record.Exception(() => probe.Start()) is SocketException { SocketErrorCode: SocketError.AddressAlreadyInUse };
+        });
+        using StatusServer server = new(page, Silent, port);
+        Task serving = server.RunAsync(end.Token);
+
+        await browser.ConnectAsync(IPAddress.Loopback, port, TestContext.Current.CancellationToken);
+        await browser.Client.SendAsync("GET /topology.svg HTTP/1.1\r\nHost: 127.0.0.1\r\n\r\n"u8.ToArray());
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => serving);
+        Assert.True(listening);
     }
 
     [Theory]
@@ -173,5 +176,16 @@ public class StatusServerTests
         await ask(http, feed);
         await end.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => serving);
+    }
+
+    private sealed class CallbackPage(Action onDrawing) : IPageSource
+    {
+        public string Drawing(bool stacked)
+        {
+            onDrawing();
+            return "";
+        }
+
+        public IAsyncEnumerable<string> EventsAsync(CancellationToken cancel) => throw new NotSupportedException();
     }
 }
