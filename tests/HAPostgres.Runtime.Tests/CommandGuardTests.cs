@@ -138,8 +138,11 @@ public class CommandGuardTests
         {
             using InMemoryCluster cluster = await CommandRun.UpAsync(clock);
             string[] before = [.. cluster.Swarm.Names];
-            // The lock is the first change, and the look at maintenance mode is the second.
-            await new Interruption(Step: 1, Killed: true).RunAsync(cluster, _ => cluster.RunAsync(SwitchoverCommand.Definition, "--yes"));
+            // Any number of lock renewals can precede the probe.
+            await new Interruption(Step: 0, Killed: true, Prefix: "orders-member-probe-").RunAsync(
+                cluster,
+                _ => cluster.RunAsync(SwitchoverCommand.Definition, "--yes")
+            );
             Assert.Contains("service orders-deploy-lock", cluster.Swarm.Names);
             Assert.Contains(cluster.Swarm.Names, static n => n.StartsWith("service orders-member-probe-", StringComparison.Ordinal));
             foreach (string pooler in cluster.Poolers.Addresses)

@@ -5,7 +5,8 @@ namespace HAPostgres.Runtime.Tests;
 /// <summary>Ends a command right after one of its changes.</summary>
 /// <param name="Step">How many changes are made before that one.</param>
 /// <param name="Killed">Whether nothing reaches the swarm after it; otherwise Ctrl-C is pressed then.</param>
-internal sealed record Interruption(int Step, bool Killed)
+/// <param name="Prefix">Only changes to objects with this name prefix count as steps.</param>
+internal sealed record Interruption(int Step, bool Killed, string Prefix = "")
 {
     public async Task RunAsync(InMemoryCluster cluster, Func<CancellationToken, Task> command)
     {
@@ -21,7 +22,7 @@ internal sealed record Interruption(int Step, bool Killed)
         cluster.Swarm.AfterChange = (call, name) =>
         {
             after(call, name);
-            if (done++ == Step && !Killed)
+            if (name.StartsWith(Prefix, StringComparison.Ordinal) && done++ == Step && !Killed)
                 ctrlC.Cancel();
         };
         try
