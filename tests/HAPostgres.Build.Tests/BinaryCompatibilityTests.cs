@@ -14,19 +14,22 @@ public sealed class BinaryCompatibilityTests(PackedProjects packed)
     private readonly ThrowAwayFolder _folder = packed.Folder;
 
     /// <summary>Only the assemblies are replaced. The application keeps its deps.json, its Npgsql and its Entity Framework.</summary>
-    [LongFact]
-    public void An_application_of_c8723b09_runs_with_the_current_client_assemblies()
+    [LongTheory]
+    [InlineData("c8723b09")]
+    [InlineData("aade93c3")]
+    public void An_application_of_a_release_runs_with_the_current_client_assemblies(string release)
     {
+        string project = $"client-{release}";
         string[] libraries = ["HAPostgres.Topology", "HAPostgres.Client", "HAPostgres.Client.EntityFrameworkCore"];
-        string version = PackRelease("c8723b09", [.. libraries, "HAPostgres.Build"]);
-        Build("old-client", "HAPostgres.Client.EntityFrameworkCore;HAPostgres.Build", version, ProgramOf("c8723b09"));
+        string version = PackRelease(release, [.. libraries, "HAPostgres.Build"]);
+        Build(project, "HAPostgres.Client.EntityFrameworkCore;HAPostgres.Build", version, ProgramOf(release));
         string expected = RunApplication();
 
         foreach (string library in libraries)
         {
             using ZipArchive package = ZipFile.OpenRead(_folder.PathOf($"feed/{library}.{packed.Version}.nupkg"));
             ZipArchiveEntry assembly = package.Entries.Single(e => e.Name == $"{library}.dll");
-            assembly.ExtractToFile(_folder.PathOf($"old-client/{Output}/{assembly.Name}"), overwrite: true);
+            assembly.ExtractToFile(_folder.PathOf($"{project}/{Output}/{assembly.Name}"), overwrite: true);
         }
 
         Assert.Contains("run,run-result,cast,open,command,service,save,unit,updated", expected, StringComparison.Ordinal);
@@ -36,7 +39,7 @@ public sealed class BinaryCompatibilityTests(PackedProjects packed)
         {
             using LocalPostgres postgres = new();
             return _folder
-                .Run($"old-client/{Output}/program.dll", $"--HAPostgres:orders:ConnectionString={postgres.ConnectionString()}")
+                .Run($"{project}/{Output}/program.dll", $"--HAPostgres:orders:ConnectionString={postgres.ConnectionString()}")
                 .Succeeded()
                 .Output.Trim();
         }
