@@ -12,7 +12,8 @@ internal static class BackupAlerts
             "ArchiveFails",
             Critical,
             Duration.FromSeconds(600),
-            "increase(pg_stat_archiver_failed_count{$}[10m]) > 0",
+            // The range must be shorter than the waiting period, or two failures a few seconds apart would fire the alert.
+            "increase(pg_stat_archiver_failed_count{$}[4m]) > 0",
             $"WAL archiving is failing on {Instance}",
             "Point-in-time recovery is not possible past the last archived WAL file, and WAL accumulates on the disk.",
             "Run `hapg doctor` and `hapg backups` to identify the repository and the error. See \"Repository failures\" in "

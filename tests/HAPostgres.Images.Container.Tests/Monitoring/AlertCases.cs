@@ -9,6 +9,7 @@ internal sealed record AlertCase(string Alert, string[] Fires, string[] Silent, 
     private const string Proxy = """up{$,component="haproxy",host="a"} 1x999""";
     private const string OtherCluster = """up{cluster="other"} 1x999""";
     private const string Repository = """up{$,component="backup"} 1x999""";
+    private const string Failures = "pg_stat_archiver_failed_count{$}";
 
     private static readonly string[] s_roles =
     [
@@ -138,6 +139,8 @@ internal sealed record AlertCase(string Alert, string[] Fires, string[] Silent, 
         new("BackupLate", Due("backup"), Due("verification"), 122),
         new("VerificationFailed", ["hapostgres_verification_passed{$} 0x999"], ["hapostgres_verification_passed{$} 1x999"]),
         new("VerificationLate", Due("verification"), Due("backup"), 1442),
+        // Slow attempts that keep failing, and three minutes of failures that have ended.
+        new("ArchiveFails", [$"{Failures} 0x2 1x2 2x2 3x2 4x2 5x2"], [$"{Failures} 0x2 3 6 9x99"], 2),
     ];
 
     private static string[] Members(string metric, int a, int b, int runsOnB = 1) =>
