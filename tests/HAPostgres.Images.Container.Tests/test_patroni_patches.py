@@ -5,6 +5,7 @@ import tempfile
 import threading
 import time
 import unittest
+from pathlib import Path
 from unittest.mock import MagicMock, patch
 
 import patroni.postgresql  # Must be first because of circular imports.
@@ -95,9 +96,19 @@ class Patches(unittest.TestCase):
         handler.write_response = handler._write_response  # Renamed after 3.0.
         handler.get_postgresql_status.return_value = {'state': 'running', 'role': 'replica'}
         handler.server.patroni.version = '4.0.0'
-        handler.server.patroni.postgresql.data_dir = tempfile.gettempdir()
+        home = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        for name in 'data', 'upgrade':
+            (home / name).mkdir()
+        (home / 'upgrade/settings.json').write_text('{"kept": "patroni-c"}')
+        handler.server.patroni.postgresql.data_dir = str(home / 'data')
         api.RestApiHandler.do_GET_metrics(handler)
         self.assertIn('hapostgres_disk_free_bytes{disk="data"}', handler.write_response.call_args.args[1])
+        self.assertNotIn('hapostgres_upgrade', handler.write_response.call_args.args[1])
+
+        (home / 'upgrade/done').touch()
+        os.utime(home / 'upgrade/done', (1000, 1000))
+        api.RestApiHandler.do_GET_metrics(handler)
+        self.assertIn('hapostgres_upgrade_time_seconds{kept="patroni-c"} 1000\n', handler.write_response.call_args.args[1])
 
     def test_11_interrupted_rewind(self) -> None:
         self.assertEqual(['hapostgres.rewinding'], os.listdir(self.interrupted_rewind().data_dir))

@@ -11,6 +11,13 @@ internal static class Alerts
     public const string Instance = "{{ $labels.instance }}";
     public const string Host = "{{ $labels.host }}";
 
+    /// <summary>All responding members must report the upgrade, because a member that was down at the finish keeps its files.</summary>
+    public const string UpgradeTime =
+        "hapostgres_upgrade_time_seconds{$} and on () count(hapostgres_upgrade_time_seconds{$}) == count(patroni_primary{$})";
+
+    /// <summary>Excludes the member that an upgrade keeps stopped, until it has copied the new data.</summary>
+    public const string UnlessKept = $" unless on (instance) label_replace({UpgradeTime}, \"instance\", \"$1\", \"kept\", \"(.+)\")";
+
     public static readonly Duration Minute = Duration.FromSeconds(60);
     public static readonly Duration FiveMinutes = Duration.FromSeconds(300);
     public static readonly Duration Hour = Duration.FromSeconds(3600);

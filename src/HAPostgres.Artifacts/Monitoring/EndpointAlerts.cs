@@ -41,7 +41,7 @@ internal static class EndpointAlerts
                 "MetricsNotSeen",
                 Warning,
                 FiveMinutes,
-                "up{$,component=~\"patroni|postgresql|etcd|host|backup\"} == 0 and on (host) up{$,component=\"haproxy\"} == 1",
+                "up{$,component=~\"patroni|postgresql|etcd|host|backup\"} == 0 and on (host) up{$,component=\"haproxy\"} == 1" + UnlessKept,
                 $"Metrics from {Instance} ({{{{ $labels.component }}}}) are missing",
                 "The component is down or unreachable from the host that scrapes it. Its other alerts cannot fire.",
                 "Run `hapg status` to check whether it is running. Check `hapg logs metrics` for exporter errors."
@@ -60,7 +60,7 @@ internal static class EndpointAlerts
                 "PostgresNotSeen",
                 Critical,
                 Minute,
-                "pg_up{$} == 0",
+                "pg_up{$} == 0" + UnlessKept,
                 $"The monitoring role cannot connect to PostgreSQL on {Instance}",
                 "PostgreSQL is down, is starting, or has no free connection slots.",
                 "Check `hapg status` and `hapg logs MEMBER`."

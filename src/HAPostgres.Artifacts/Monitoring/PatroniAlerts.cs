@@ -11,6 +11,15 @@ internal static class PatroniAlerts
             .. Leadership(topology),
             .. topology.Patroni.Members.Count > 1 ? [NoFailoverPossible(topology)] : Array.Empty<Alert>(),
             .. Replication(topology),
+            new(
+                "UpgradeUnfinished",
+                Warning,
+                default,
+                $"time() - min by (cluster, kept) ({UpgradeTime}) > 86400",
+                "A major upgrade has kept {{ $labels.kept }} out of service for over a day",
+                "The cluster has one replica fewer, and that member's alerts are suppressed.",
+                "Run `hapg deploy --finish`. See \"Finish or roll back\" in docs/upgrading.md."
+            ),
         ];
 
     private static IEnumerable<Alert> Leadership(ClusterTopology topology)
@@ -50,7 +59,8 @@ internal static class PatroniAlerts
                 "LeaderChangesOften",
                 Warning,
                 default,
-                "max by (cluster) (max_over_time(patroni_postgres_timeline{$}[1h])) "
+                // Only an increase counts, because a major upgrade resets the timeline.
+                "max by (cluster) (patroni_postgres_timeline{$}) "
                     + "- min by (cluster) (min_over_time((patroni_postgres_timeline{$} > 0)[1h:])) > 2",
                 "The leader changed more than twice in the last hour",
                 "Each leader change terminates client sessions.",
@@ -70,7 +80,7 @@ internal static class PatroniAlerts
                 "PostgresNotRunning",
                 Critical,
                 FiveMinutes,
-                "patroni_postgres_running{$} == 0",
+                "patroni_postgres_running{$} == 0" + UnlessKept,
                 $"Patroni is running on {Instance}, but PostgreSQL is not",
                 "The member cannot serve clients or be promoted.",
                 "See \"A member does not start\" in docs/troubleshooting.md."
@@ -109,7 +119,7 @@ internal static class PatroniAlerts
             Warning,
             FiveMinutes,
             "max by (cluster) (patroni_xlog_location{$}) - on (cluster) group_right () (patroni_xlog_replayed_location{$} > 0) "
-                + $"> {lag.Bytes}",
+                + $"> {lag.Bytes}" + UnlessKept,
             $"Replication lag on {Instance} exceeds {lag}",
             "HAProxy does not route clients to this replica (haproxy.replicasMaximumLag). A failover to it takes longer.",
             "Check for long-running queries on the replica, a full disk, or insufficient network bandwidth."
@@ -118,7 +128,7 @@ internal static class PatroniAlerts
             "ReplicationStopped",
             Critical,
             FiveMinutes,
-            "patroni_postgres_streaming{$} == 0 and patroni_replica{$} == 1",
+            "patroni_postgres_streaming{$} == 0 and patroni_replica{$} == 1" + UnlessKept,
             $"{Instance} is not streaming WAL from the leader",
             "The replica is falling behind and cannot be promoted without data loss.",
             "Check `hapg logs MEMBER`. If required WAL is no longer available, rebuild the replica with `hapg reinit MEMBER`."

@@ -100,7 +100,7 @@ internal static class PrometheusFiles
         return new()
         {
             ["alert"] = alert.Name,
-            ["expr"] = alert.Expression.Replace("$", $"cluster=\"{topology.Name}\"", StringComparison.Ordinal),
+            ["expr"] = alert.Expression.Replace("{$", $"{{cluster=\"{topology.Name}\"", StringComparison.Ordinal),
             ["for"] = $"{alert.After.Seconds.ToString(CultureInfo.InvariantCulture)}s",
             ["labels"] = new YamlMap { ["cluster"] = topology.Name, ["severity"] = alert.Severity.ToString().ToLowerInvariant() },
             ["annotations"] = annotations,

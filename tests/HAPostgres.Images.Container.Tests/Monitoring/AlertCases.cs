@@ -9,6 +9,7 @@ internal sealed record AlertCase(string Alert, string[] Fires, string[] Silent, 
     private const string Proxy = """up{$,component="haproxy",host="a"} 1x999""";
     private const string OtherCluster = """up{cluster="other"} 1x999""";
     private const string Repository = """up{$,component="backup"} 1x999""";
+    private const string Finished = """patroni_primary{$,instance="b"} 0x1999""";
     private const string Failures = "pg_stat_archiver_failed_count{$}";
 
     private static readonly string[] s_roles =
@@ -141,6 +142,15 @@ internal sealed record AlertCase(string Alert, string[] Fires, string[] Silent, 
         new("VerificationLate", Due("verification"), Due("backup"), 1442),
         // Slow attempts that keep failing, and three minutes of failures that have ended.
         new("ArchiveFails", [$"{Failures} 0x2 1x2 2x2 3x2 4x2 5x2"], [$"{Failures} 0x2 3 6 9x99"], 2),
+        OfKept("PostgresNotSeen", "pg_up{$,@} 0x999"),
+        OfKept("MetricsNotSeen", Proxy, """up{$,@,component="patroni",host="a"} 0x999"""),
+        OfKept("PostgresNotRunning", "patroni_postgres_running{$,@} 0x999"),
+        OfKept("ReplicationStopped", "patroni_postgres_streaming{$,@} 0x999", "patroni_replica{$,@} 1x999"),
+        OfKept("ReplicaLags", "patroni_xlog_location{$} 5000000000x999", "patroni_xlog_replayed_location{$,@} 1x999"),
+        new("PostgresNotSeen", [.. Upgrade(), Finished, """pg_up{$,instance="c"} 0x999"""], Upgrade()),
+        new("UpgradeUnfinished", Upgrade(), Upgrade(time: 60), 1440),
+        new("UpgradeUnfinished", Upgrade(), [.. Upgrade(), Finished], 1440),
+        new("LeaderChangesOften", ["patroni_postgres_timeline{$} 9x5 2x5 5x99"], ["patroni_postgres_timeline{$} 9x5 1 2x99"], 20),
     ];
 
     private static string[] Members(string metric, int a, int b, int runsOnB = 1) =>
@@ -153,6 +163,17 @@ internal sealed record AlertCase(string Alert, string[] Fires, string[] Silent, 
             "patroni_postgres_running{$,instance=\"a\"} 1x999",
             $"patroni_postgres_running{{$,instance=\"b\"}} {runsOnB}x999",
         ];
+
+    /// <summary>During an upgrade, the series fire the alert if <c>@</c> is the member b, but not if it is the kept member.</summary>
+    private static AlertCase OfKept(string alert, params string[] series)
+    {
+        return new(alert, Of("b"), Of("c"));
+
+        string[] Of(string member) => [.. Upgrade(), .. series.Select(s => s.Replace("@", $"instance=\"{member}\""))];
+    }
+
+    private static string[] Upgrade(int time = 0) =>
+        ["""patroni_primary{$,instance="a"} 1x1999""", $$"""hapostgres_upgrade_time_seconds{$,instance="a",kept="c"} {{time}}x1999"""];
 
     private static string[] Lag(long bytes) =>
         [

@@ -1,5 +1,6 @@
 """What members and repositories tell Prometheus beside what Patroni has for it. What cannot be read is left out, and never 0."""
 import http.server
+import json
 import os
 import shutil
 import ssl
@@ -24,6 +25,21 @@ def disks(**paths):
         *series('hapostgres_disk_free_bytes', 'Available disk space in bytes.', {label: disk.free for label, disk in found.values()}),
         *series('hapostgres_disk_size_bytes', 'Total disk size in bytes.', {label: disk.total for label, disk in found.values()}),
     ]
+
+
+def member(data: str) -> list[str]:
+    return disks(data=data, wal=f'{data}/pg_wal') + upgrade(f'{os.path.dirname(data)}/upgrade')
+
+
+def upgrade(work: str) -> list[str]:
+    """Reads the files of upgrade/member.py, which exist until the upgrade is finished or rolled back."""
+    try:
+        with open(f'{work}/settings.json', encoding='utf-8') as file:
+            kept = json.load(file)['kept']
+        converted = int(os.path.getmtime(f'{work}/done'))
+    except (OSError, ValueError, KeyError):
+        return []
+    return series('hapostgres_upgrade_time_seconds', 'Time of a major upgrade that is not finished.', {f'kept="{kept}"': converted})
 
 
 class Handler(http.server.BaseHTTPRequestHandler):
