@@ -18,6 +18,9 @@ internal static class Alerts
     /// <summary>Excludes the member that an upgrade keeps stopped, until it has copied the new data.</summary>
     public const string UnlessKept = $" unless on (instance) label_replace({UpgradeTime}, \"instance\", \"$1\", \"kept\", \"(.+)\")";
 
+    /// <summary>Poolers and backups require a promotion. The range covers a failed scrape or a change of the standby leader.</summary>
+    public const string UnlessStandby = " unless on (cluster) max_over_time(patroni_standby_leader{$}[5m]) == 1";
+
     public static readonly Duration Minute = Duration.FromSeconds(60);
     public static readonly Duration FiveMinutes = Duration.FromSeconds(300);
     public static readonly Duration Hour = Duration.FromSeconds(3600);

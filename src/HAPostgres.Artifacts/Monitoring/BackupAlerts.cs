@@ -13,7 +13,7 @@ internal static class BackupAlerts
             Critical,
             Duration.FromSeconds(600),
             // The range must be shorter than the waiting period, or two failures a few seconds apart would fire the alert.
-            "increase(pg_stat_archiver_failed_count{$}[4m]) > 0",
+            "increase(pg_stat_archiver_failed_count{$}[4m]) > 0" + UnlessStandby,
             $"WAL archiving is failing on {Instance}",
             "Point-in-time recovery is not possible past the last archived WAL file, and WAL accumulates on the disk.",
             "Run `hapg doctor` and `hapg backups` to identify the repository and the error. See \"Repository failures\" in "
@@ -32,7 +32,7 @@ internal static class BackupAlerts
             "BackupMissing",
             Warning,
             Duration.FromSeconds(6 * 3600),
-            "hapostgres_repository_read_time_seconds{$} unless on (cluster, instance) hapostgres_backup_end_time_seconds{$}",
+            "hapostgres_repository_read_time_seconds{$} unless on (cluster, instance) hapostgres_backup_end_time_seconds{$}" + UnlessStandby,
             $"Repository {Instance} has no usable backup",
             "The first backup starts automatically and has to copy all data.",
             "Check `hapg logs REPOSITORY` for progress or errors."
@@ -41,7 +41,7 @@ internal static class BackupAlerts
             "BackupLate",
             Warning,
             default,
-            "time() - hapostgres_due_time_seconds{$,of=\"backup\"} > 2 * 3600",
+            "time() - hapostgres_due_time_seconds{$,of=\"backup\"} > 2 * 3600" + UnlessStandby,
             $"A backup to {Instance} is overdue by {{{{ $value | humanizeDuration }}}}",
             "A restore must replay all WAL since the newest backup, so the restore time keeps growing.",
             "Check `hapg logs REPOSITORY` for the cause. Run `hapg backup` to take a backup now."

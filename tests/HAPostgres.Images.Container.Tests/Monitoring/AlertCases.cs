@@ -151,6 +151,10 @@ internal sealed record AlertCase(string Alert, string[] Fires, string[] Silent, 
         new("UpgradeUnfinished", Upgrade(), Upgrade(time: 60), 1440),
         new("UpgradeUnfinished", Upgrade(), [.. Upgrade(), Finished], 1440),
         new("LeaderChangesOften", ["patroni_postgres_timeline{$} 9x5 2x5 5x99"], ["patroni_postgres_timeline{$} 9x5 1 2x99"], 20),
+        OfStandby("PoolerNotSeen", Proxy, """up{$,component="pgbouncer",host="a"} 0x999"""),
+        OfStandby("ArchiveFails", $"{Failures} 0+1x999"),
+        OfStandby("BackupMissing", "hapostgres_repository_read_time_seconds{$} 0x999"),
+        OfStandby("BackupLate", Due("backup")),
     ];
 
     private static string[] Members(string metric, int a, int b, int runsOnB = 1) =>
@@ -171,6 +175,10 @@ internal sealed record AlertCase(string Alert, string[] Fires, string[] Silent, 
 
         string[] Of(string member) => [.. Upgrade(), .. series.Select(s => s.Replace("@", $"instance=\"{member}\""))];
     }
+
+    /// <summary>The series fire the alert only after a promotion.</summary>
+    private static AlertCase OfStandby(string alert, params string[] series) =>
+        new(alert, [.. series, "patroni_standby_leader{$} 1x99 0x999"], [.. series, "patroni_standby_leader{$} 1x999"], 122);
 
     private static string[] Upgrade(int time = 0) =>
         ["""patroni_primary{$,instance="a"} 1x1999""", $$"""hapostgres_upgrade_time_seconds{$,instance="a",kept="c"} {{time}}x1999"""];
