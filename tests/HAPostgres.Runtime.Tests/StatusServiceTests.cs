@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Docker.DotNet.Models;
 using HAPostgres.InMemory;
 using HAPostgres.Runtime.Cluster;
@@ -126,6 +127,21 @@ public class StatusServiceTests
             DeployException unread = await Assert.ThrowsAsync<DeployException>(() => ReadAsync(cluster));
 
             Assert.StartsWith("The security updates could not be read", unread.Message, StringComparison.Ordinal);
+        });
+
+    [Fact]
+    public void An_unfinished_operation_is_reported_with_its_start_time() =>
+        VirtualTime.Run(static async clock =>
+        {
+            using InMemoryCluster cluster = await InMemoryRun.UpAsync(clock, InMemoryRun.WithPages, "a", "b", "c");
+            using CommandContext context = cluster.Open(cluster.Manifest);
+            var started = DateTimeOffset.FromUnixTimeSeconds(1000);
+            UnfinishedOperation import = new(OperationKind.Import, "", "", started, "", JsonSerializer.SerializeToElement(0));
+            await UnfinishedOperation.Journal(context).ChangeAsync(all => all.Append(import), CancellationToken.None);
+
+            var series = Assert.Single(await ReadAsync(cluster), static s => s.Key.Contains("operation", StringComparison.Ordinal));
+
+            Assert.Equal(("hapostgres_operation_start_time_seconds{operation=\"import\"}", 1000), (series.Key, series.Value));
         });
 
     private static async Task<Dictionary<string, long>> ReadAsync(InMemoryCluster cluster)

@@ -28,10 +28,20 @@ internal static class DeploymentAlerts
                 "Run `hapg history` to see who started it. Resume it with `hapg deploy`, or revert it with `hapg deploy --rollback`."
             ),
             new(
+                "OperationUnfinished",
+                Warning,
+                default,
+                "time() - min by (cluster, operation) (hapostgres_operation_start_time_seconds{$}) > 7 * 86400",
+                "The operation {{ $labels.operation }} has been unfinished for over a week",
+                "It can block other commands. An import also blocks schema changes and can retain WAL on its source.",
+                "Run `hapg status` to see how to finish or abandon it."
+            ),
+            new(
                 "ServiceDrift",
                 Warning,
                 Hour,
-                "max by (cluster) (hapostgres_drifted_services{$,in=\"settings\"}) > 0",
+                "max by (cluster) (hapostgres_drifted_services{$,in=\"settings\"}) > 0 "
+                    + "unless on (cluster) hapostgres_operation_start_time_seconds{$,operation=~\"upgrade|restore|demote\"}",
                 "{{ $value }} services have drifted from the last deployment",
                 "The services were changed, added or removed manually. The next deployment reverts these changes.",
                 "Run `hapg plan` to see the differences. Add them to the manifest, or revert them with `hapg deploy`."

@@ -45,6 +45,12 @@ internal static class DeploymentMetrics
                 ("{in=\"settings\"}", secrets[false].Distinct().Count())
             );
         }
+        IReadOnlyList<UnfinishedOperation> operations = await UnfinishedOperation.Journal(context).ReadAsync(cancel);
+        Gauge(
+            "operation_start_time_seconds",
+            "Start time of an unfinished operation.",
+            [.. operations.Select(static o => ($"{{operation=\"{o.Kind.ToString().ToLowerInvariant()}\"}}", o.Started.ToUnixTimeSeconds()))]
+        );
         // Without series of the deployment an alert says that nothing is known; a lack of these alone would look like no updates.
         var images = (await SecurityUpdates.KnownAsync(context, cancel)).Need(
             "The security updates",

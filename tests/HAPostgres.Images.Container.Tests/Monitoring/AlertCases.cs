@@ -155,6 +155,8 @@ internal sealed record AlertCase(string Alert, string[] Fires, string[] Silent, 
         OfStandby("ArchiveFails", $"{Failures} 0+1x999"),
         OfStandby("BackupMissing", "hapostgres_repository_read_time_seconds{$} 0x999"),
         OfStandby("BackupLate", Due("backup")),
+        new("ServiceDrift", [.. Drift(1, 0), Operation("import", 0)], [.. Drift(1, 0), Operation("upgrade", 0)]),
+        new("OperationUnfinished", [Operation("import", 7)], [Operation("import", 6)]),
     ];
 
     private static string[] Members(string metric, int a, int b, int runsOnB = 1) =>
@@ -260,6 +262,9 @@ internal sealed record AlertCase(string Alert, string[] Fires, string[] Silent, 
             $"hapostgres_drifted_services{{$,in=\"settings\"}} {settings}x999",
             $"hapostgres_drifted_services{{$,in=\"secrets\"}} {secrets}x999",
         ];
+
+    private static string Operation(string kind, int daysAgo) =>
+        $$"""hapostgres_operation_start_time_seconds{$,operation="{{kind}}"} {{-daysAgo * 86400}}x999""";
 
     private static string[] Due(string what) => [$"hapostgres_due_time_seconds{{$,of=\"{what}\"}} 0x1999"];
 }
