@@ -1,3 +1,4 @@
+using System.Globalization;
 using HAPostgres.Artifacts.Shared;
 using HAPostgres.Artifacts.Stack;
 using HAPostgres.Objects;
@@ -46,6 +47,7 @@ internal static class TemplateModel
             ["replicas_socket_port"] = ProxySocket.ReplicasPort,
             ["read_suffix"] = PgBouncerTopology.ReadSuffix,
             ["state_socket"] = ProxySocket.State,
+            ["expiring_passwords"] = ExpiringPasswords(topology),
             ["metrics_socket"] = MetricsService.Socket,
             ["leader_name"] = PgBouncerService.LeaderName(topology),
             ["backup_port"] = BackupTopology.Port,
@@ -67,6 +69,14 @@ internal static class TemplateModel
             ["status_socket"] = StatusService.Socket,
         };
     }
+
+    private static ScriptArray ExpiringPasswords(ClusterTopology topology) =>
+        [
+            .. from role in topology.Postgres.Roles
+            where role is { HasPassword: true, ValidUntil: not null }
+            let end = DateTimeOffset.Parse($"{role.ValidUntil}T00:00:00Z", CultureInfo.InvariantCulture)
+            select new ScriptObject { ["role"] = role.Name, ["time"] = end.ToUnixTimeSeconds() },
+        ];
 
     private static Duration LoginTimeout(ClusterTopology topology)
     {

@@ -85,7 +85,14 @@ public class ToolTests
     [Fact]
     public async Task The_metrics_service_tells_of_disk_certificates_and_objectives()
     {
-        ClusterTopology topology = Example.Compile("""{ "name": "orders", "hosts": ["a", "b", "c"], "monitoring": { "enabled": true } }""");
+        ClusterTopology topology = Example.Compile(
+            """
+            {
+              "name": "orders", "hosts": ["a", "b", "c"], "monitoring": { "enabled": true },
+              "postgres": { "roles": ["app", { "name": "guest", "validUntil": "2040-01-01" }] }
+            }
+            """
+        );
         Dictionary<string, string> files = Certificates.Files(topology);
         files["/etc/hapostgres/metrics.cfg"] = Example.Text("monitoring/metrics.cfg", topology);
         files["/etc/hapostgres/cluster.prom"] = Example.Text("monitoring/cluster.prom", topology);
@@ -117,6 +124,7 @@ public class ToolTests
                 .Select(static s => s[1].Split('"')[0] + ".crt")
                 .Order()
         );
+        Assert.Contains("hapostgres_password_expiration_time_seconds{role=\"guest\"} 2208988800", series);
         Assert.Contains($"hapostgres_failover_limit_seconds {RecoveryEstimate.Of(topology).HostLost.Seconds}", series);
         Assert.Contains(series, static s => s.StartsWith("hapostgres_disk_free_bytes{disk=\"docker\"}", StringComparison.Ordinal));
     }

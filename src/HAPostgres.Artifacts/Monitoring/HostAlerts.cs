@@ -3,7 +3,7 @@ using static HAPostgres.Artifacts.Monitoring.Severity;
 
 namespace HAPostgres.Artifacts.Monitoring;
 
-/// <summary>Disks, clocks, certificates and versions.</summary>
+/// <summary>Disks, clocks, expiration dates and versions.</summary>
 internal static class HostAlerts
 {
     private const string Disk = $"The {{{{ $labels.disk }}}} disk of {Instance}";
@@ -48,6 +48,15 @@ internal static class HostAlerts
                 "Certificate {{ $labels.certificate }} expires in {{ $value | humanizeDuration }}",
                 "TLS connections that verify this certificate fail after it expires.",
                 "Run `hapg certs renew`. See \"Renew certificates\" in docs/certificates.md."
+            ),
+            new(
+                "PasswordExpires",
+                Warning,
+                Hour,
+                "min by (cluster, role) (hapostgres_password_expiration_time_seconds{$} - time()) < 30 * 86400",
+                "The password of role {{ $labels.role }} has expired or expires within 30 days",
+                "The role cannot log in with its password after its validUntil date.",
+                "Change or remove validUntil, or remove the role from the manifest. Then run `hapg deploy`."
             ),
             new(
                 "VersionsDiffer",

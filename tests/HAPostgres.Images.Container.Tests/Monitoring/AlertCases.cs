@@ -157,6 +157,7 @@ internal sealed record AlertCase(string Alert, string[] Fires, string[] Silent, 
         OfStandby("BackupLate", Due("backup")),
         new("ServiceDrift", [.. Drift(1, 0), Operation("import", 0)], [.. Drift(1, 0), Operation("upgrade", 0)]),
         new("OperationUnfinished", [Operation("import", 7)], [Operation("import", 6)]),
+        new("PasswordExpires", Password(30), Password(31)),
     ];
 
     private static string[] Members(string metric, int a, int b, int runsOnB = 1) =>
@@ -265,6 +266,8 @@ internal sealed record AlertCase(string Alert, string[] Fires, string[] Silent, 
 
     private static string Operation(string kind, int daysAgo) =>
         $$"""hapostgres_operation_start_time_seconds{$,operation="{{kind}}"} {{-daysAgo * 86400}}x999""";
+
+    private static string[] Password(int days) => [$$"""hapostgres_password_expiration_time_seconds{$,role="app"} {{days * 86400}}x999"""];
 
     private static string[] Due(string what) => [$"hapostgres_due_time_seconds{{$,of=\"{what}\"}} 0x1999"];
 }
