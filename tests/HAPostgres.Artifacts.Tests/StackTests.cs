@@ -86,6 +86,7 @@ public class StackTests
         {
             string[] lines = Example.Text($"pgbackrest/repositories/{name}.conf", topology).Split('\n');
             Assert.Contains($"repo{number}-retention-full={full}", lines);
+            Assert.Contains($"repo{number}-retention-history=365", lines);
             Assert.Equal(encrypted, lines.Contains($"repo{number}-cipher-type=aes-256-cbc"));
             YamlNode service = Example.Stack(topology).At($"services/{name}")!;
             Assert.Equal(($"{full}", days), (service.Scalar("environment/HAPG_KEEP_FULL"), service.Scalar("environment/HAPG_KEEP_DAYS")));
