@@ -32,7 +32,8 @@ internal static class BackupAlerts
             "BackupMissing",
             Warning,
             Duration.FromSeconds(6 * 3600),
-            "hapostgres_repository_read_time_seconds{$} unless on (cluster, instance) hapostgres_backup_end_time_seconds{$}" + UnlessStandby,
+            "hapostgres_repository_read_time_seconds{$} unless on (cluster, instance) hapostgres_backup_end_time_seconds{$}"
+                + UnlessStandby,
             $"Repository {Instance} has no usable backup",
             "The first backup starts automatically and has to copy all data.",
             "Check `hapg logs REPOSITORY` for progress or errors."

@@ -32,7 +32,8 @@ internal static class EndpointAlerts
                 Minute,
                 // The exporter cannot log in anew while nobody leads: the pooler looks passwords up in PostgreSQL.
                 "(up{$,component=\"pgbouncer\"} == 0 or pgbouncer_up{$} == 0) and on (host) up{$,component=\"haproxy\"} == 1 "
-                    + "unless on (host) haproxy_backend_active_servers{$,proxy=\"primary\"} == 0" + UnlessStandby,
+                    + "unless on (host) haproxy_backend_active_servers{$,proxy=\"primary\"} == 0"
+                    + UnlessStandby,
                 $"PgBouncer on {Host} is not responding",
                 "If PgBouncer is down, its clients must connect to another host.",
                 "Check `hapg logs pgbouncer`. If PgBouncer is running, check the exporter with `hapg logs metrics`."

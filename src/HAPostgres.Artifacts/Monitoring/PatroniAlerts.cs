@@ -119,7 +119,8 @@ internal static class PatroniAlerts
             Warning,
             FiveMinutes,
             "max by (cluster) (patroni_xlog_location{$}) - on (cluster) group_right () (patroni_xlog_replayed_location{$} > 0) "
-                + $"> {lag.Bytes}" + UnlessKept,
+                + $"> {lag.Bytes}"
+                + UnlessKept,
             $"Replication lag on {Instance} exceeds {lag}",
             "HAProxy does not route clients to this replica (haproxy.replicasMaximumLag). A failover to it takes longer.",
             "Check for long-running queries on the replica, a full disk, or insufficient network bandwidth."
