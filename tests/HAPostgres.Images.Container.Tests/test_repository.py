@@ -66,6 +66,10 @@ class Parse(unittest.TestCase):
         self.assertEqual({1: OK, 2: NO_BACKUP}, parse(answer(repo=[state(0), state(2, key=2)])).states)
         self.assertRaisesRegex(Unreadable, 'repository 2: no route', parse, answer(repo=[state(0), state(99, 'no route\nHINT', key=2)]))
 
+    def test_a_failed_tls_connection_is_not_reported_as_corruption(self):
+        message = '[CryptoError] unable to verify certificate presented by backup:8432: [10] certificate has expired'
+        self.assertRaisesRegex(Unreadable, 'certificate has expired', parse, answer(repo=[state(99, message)]))
+
     def test_another_passphrase_is_named(self):
         for message in ('[FormatError] unable to load', '[CryptoError] unable to flush'):
             self.assertRaisesRegex(Unreadable, 'backup_passphrase', parse, answer(repo=[state(99, message)]))

@@ -1,3 +1,4 @@
+using HAPostgres.InMemory;
 using HAPostgres.Runtime.Repositories;
 using Xunit;
 
@@ -32,6 +33,22 @@ public class BackupSetTests
           "repo":[{"cipher":"none","key":2,"status":{"code":1,"message":"missing stanza path"}}],
           "status":{"code":1,"lock":{"backup":{"held":false}},"message":"missing stanza path"}}]
         """;
+
+    [Theory]
+    [InlineData("unable to verify certificate presented by 'backup-c:8432': [10] certificate has expired", false)]
+    [InlineData("TLS error [1:167773205] sslv3 alert", false)]
+    [InlineData("unable to flush", true)]
+    public void Only_a_file_that_was_read_is_reported_as_corrupt(string error, bool corrupt)
+    {
+        string repository = $$"""{ "key": 1, "status": { "code": 99, "message": "[CryptoError] {{error}}" } }""";
+        var repositories = RenderedManifest
+            .Of("""{ "name": "orders", "hosts": ["a", "b", "c"], "backup": { "repositories": [{ "host": "c" }] } }""")
+            .Topology.Backup!.Repositories;
+
+        BackupSet set = BackupSet.Parse([$$"""[{ "backup": [], "archive": [], "db": [], "repo": [{{repository}}] }]"""], [.. repositories]);
+
+        Assert.Contains(corrupt ? "corrupt" : error, set.Repositories[0].Fault, StringComparison.Ordinal);
+    }
 
     [Fact]
     public void Backups_are_those_of_each_repository()

@@ -126,6 +126,9 @@ public sealed record BackupSet(
         if (Code(repository) == Ok)
             return null;
         string message = repository.GetProperty("status").GetProperty("message").GetString()!;
+        // A failed TLS connection is a CryptoError too, and says nothing about the repository's content.
+        if (message.Contains("certificate", StringComparison.Ordinal) || message.Contains("TLS", StringComparison.Ordinal))
+            return $"cannot be reached: {message.Split('\n')[0]}";
         // pgBackRest shows what it read, which is no text.
         return
             message.StartsWith("[FormatError]", StringComparison.Ordinal) || message.StartsWith("[CryptoError]", StringComparison.Ordinal)

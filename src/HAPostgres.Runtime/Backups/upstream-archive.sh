@@ -13,7 +13,7 @@ stanza = next(iter(json.loads(sys.stdin.read(), strict=False)), None) or sys.exi
 archives = [a for a in stanza["archive"] if a["max"]]
 if not archives:
     faults = [r["status"]["message"] for r in stanza["repo"]]
-    if any(f.startswith(("[FormatError]", "[CryptoError]")) for f in faults):
+    if any(f.startswith(("[FormatError]", "[CryptoError]")) and "certificate" not in f and "TLS" not in f for f in faults):
         sys.exit("backup_passphrase does not match the repository passphrase, or archive.info is corrupt")
     sys.exit("; ".join(f.splitlines()[0] for f in faults))
 newest = max(archives, key=lambda a: a["database"]["id"])

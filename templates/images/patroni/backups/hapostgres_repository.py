@@ -220,7 +220,7 @@ def holdings(stanza: dict) -> Holdings:
 
 
 def reason(key: int, message: str) -> str:
-    if 'FormatError' in message or 'CryptoError' in message:
+    if ('FormatError' in message or 'CryptoError' in message) and 'certificate' not in message and 'TLS' not in message:
         return f'repository {key} could not be decrypted: backup_passphrase is wrong, or backup.info is corrupt'
     return f'repository {key}: {message.splitlines()[0]}'
 
