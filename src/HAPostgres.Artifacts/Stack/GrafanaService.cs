@@ -32,8 +32,8 @@ internal static class GrafanaService
                     "curl",
                     "--fail",
                     "--silent",
-                    "--cacert",
-                    "/run/secrets/ca.crt",
+                    // A restart cannot repair an expired certificate.
+                    "--insecure",
                     FormattableString.Invariant($"https://localhost:{Port}/api/health"),
                 ],
             },

@@ -2,7 +2,8 @@
 # Do Prometheus and Alertmanager answer? Never: does a target?
 set -euo pipefail
 
-curl --config /tmp/curl --silent --fail --fail-early --max-time 4 --output /dev/null --output /dev/null \
+# The certificate is not verified: a restart cannot repair an expired one.
+curl --config /tmp/curl --insecure --silent --fail --fail-early --max-time 4 --output /dev/null --output /dev/null \
   https://localhost:9090/prometheus/-/healthy https://localhost:9093/alertmanager/-/healthy
 
 # shellcheck source=/dev/null
