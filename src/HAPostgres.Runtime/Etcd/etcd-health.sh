@@ -21,8 +21,11 @@ while :; do
   sleep 0.5
 done
 for endpoint in $HAPG_ENDPOINTS; do
-  status=$(timeout 4 etcdctl --endpoints="$endpoint" --command-timeout=3s endpoint status -w json 2>/dev/null) || status=
-  health=no
-  healthy "$endpoint" && health=yes
-  echo "etcd|$endpoint|$health|$status"
+  (
+    status=$(timeout 4 etcdctl --endpoints="$endpoint" --command-timeout=3s endpoint status -w json 2>/dev/null) || status=
+    health=no
+    healthy "$endpoint" && health=yes
+    echo "etcd|$endpoint|$health|$status"
+  ) &
 done
+wait

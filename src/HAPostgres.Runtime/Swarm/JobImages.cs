@@ -37,12 +37,20 @@ internal sealed class JobImages(SwarmClient swarm, string cluster)
             yield return job.Image;
         if (job.IsExactImage)
             yield break;
-        yield return (await swarm.StackTasksAsync(cluster, cancel))
-            .Where(t => (job.NodeId is null || t.NodeID == job.NodeId) && t.Status?.State == TaskState.Running)
-            .Select(static t => t.Spec?.ContainerSpec?.Image ?? "")
-            .FirstOrDefault(i => Repository(i) == Repository(job.Image))
-            ?? job.Image;
+        TaskResponse[] tasks =
+        [
+            .. (await swarm.StackTasksAsync(cluster, cancel)).Where(t =>
+                (job.NodeId is null || t.NodeID == job.NodeId) && Repository(ImageOf(t)) == Repository(job.Image)
+            ),
+        ];
+        if (Array.Find(tasks, static t => t.Status?.State == TaskState.Running) is { } running)
+            yield return ImageOf(running);
         yield return job.Image;
+        // A cluster that is down has no running task.
+        if (tasks is [var newest, ..])
+            yield return ImageOf(newest);
+
+        static string ImageOf(TaskResponse task) => task.Spec?.ContainerSpec?.Image ?? "";
     }
 
     /// <returns>Null if the manager does not have the image. A copy that <c>docker load</c> made on another host has the same ID.</returns>

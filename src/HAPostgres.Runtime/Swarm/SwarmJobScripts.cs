@@ -7,7 +7,9 @@ internal static class SwarmJobScripts
     public static string ReadForHost(string name) => Read("find-socket.sh") + Read(name);
 
     /// <summary>A script that asks PostgreSQL as the superuser.</summary>
-    public static string ReadForSuperuser(string name) => Read("log-in.sh") + Read(name);
+    public static string ReadForSuperuser(string name) =>
+        Read("log-in.sh")
+        + (name.EndsWith(".py", StringComparison.Ordinal) ? $"python3 - <<'END OF {name}'\n{Read(name)}\nEND OF {name}\n" : Read(name));
 
     /// <summary>A script that asks Patroni's REST API.</summary>
     public static string ReadForPatroni(string name) => Read("rest-api.sh") + Read(name);

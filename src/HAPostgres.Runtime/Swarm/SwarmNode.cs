@@ -24,6 +24,9 @@ internal sealed record SwarmNode(
     /// <summary>In the notation of images, such as "linux/arm64".</summary>
     public string Platform { get; init; } = "";
 
+    /// <summary>The address at which the other managers cannot reach this manager; null for a worker or a reachable manager.</summary>
+    public string? UnreachableAt { get; init; }
+
     public IDictionary<string, string> Labels => Spec.Labels ?? new Dictionary<string, string>();
 
     public string? Label(string name) => Labels.TryGetValue(name, out string? value) ? value : null;
@@ -45,6 +48,10 @@ internal sealed record SwarmNode(
         )
         {
             Platform = $"{node.Description?.Platform?.OS}/{ArchitectureOf(node)}",
+            UnreachableAt =
+                node.ManagerStatus is { Reachability: "unreachable", Addr: { } address } && IPEndPoint.TryParse(address, out IPEndPoint? at)
+                    ? at.Address.ToString()
+                    : null,
         };
 
     private static string? ArchitectureOf(NodeListResponse node) =>
