@@ -15,6 +15,9 @@ public sealed class DeployException(ExitCode exitCode, string message, string re
     /// <summary>Whether nothing has changed and the cause often passes by itself, so that another try is worth it.</summary>
     internal bool IsTransient { get; init; }
 
+    /// <summary>The docker command line that repairs the swarm; null if there is none.</summary>
+    internal string? Command { get; init; }
+
     internal static DeployException Failed(string message, string remedy = "", Exception? cause = null) =>
         new(ExitCode.Failed, message, remedy, cause);
 

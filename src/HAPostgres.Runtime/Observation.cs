@@ -36,6 +36,9 @@ public abstract record Observation<T>
     /// <returns>"what: reason" where it was not seen; nothing where it was.</returns>
     internal string[] Unseen(string what) => IsSeen(out _, out string? reason) ? [] : [$"{what}: {reason}"];
 
+    /// <summary>As <see cref="Unseen"/>, but empty if no read was attempted.</summary>
+    internal string[] Failed(string what) => IsAsked ? Unseen(what) : [];
+
     /// <exception cref="DeployException">It was not seen; the message says why.</exception>
     /// <param name="what">What was looked for, as the subject of a sentence, such as "The cluster".</param>
     /// <param name="remedy">What to do next.</param>

@@ -6,6 +6,7 @@ using Docker.DotNet.Models;
 using HAPostgres.Objects;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Output;
+using HAPostgres.Runtime.Postgres;
 using HAPostgres.Runtime.Secrets;
 using HAPostgres.Runtime.Swarm;
 
@@ -151,6 +152,8 @@ internal sealed class InMemoryCluster : IDisposable
         {
             "member-probe" => Patroni.MemberProbe(job),
             "api" => _api.Ask(job),
+            "access" => Access(job),
+
             "settings" => Roles.Refuses(job) ?? Patroni.Settings(job),
             "switchover" => _switchover.Run(job),
             "etcd" => Etcd!.Health(job),
@@ -205,6 +208,22 @@ internal sealed class InMemoryCluster : IDisposable
             _ => throw new NotSupportedException(job.Purpose),
         };
     }
+
+    private JobAnswer Access(JobRequest job) =>
+        new(
+            JsonSerializer.Serialize(
+                from name in job["HAPG_HOSTS"].Split(',').Select(static h => h.Split('.')[0])
+                let primary = name == Patroni.Leader && !Patroni.IsStandby
+                select !Patroni.Runs(name)
+                    ? new ServerAccess(name) { Error = "connection refused" }
+                    : new ServerAccess(name)
+                    {
+                        Primary = primary,
+                        WrongPasswords = primary ? Roles.Differing(job) : [],
+                        Barriers = primary ? Roles.Barriers : [],
+                    }
+            )
+        );
 
     private static JobAnswer Fetch(JobRequest job)
     {

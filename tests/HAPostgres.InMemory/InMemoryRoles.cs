@@ -32,6 +32,17 @@ internal sealed class InMemoryRoles(InMemorySwarm swarm, Func<ClusterTopology> t
     /// <summary>A change that comes with the data of the cluster that this one follows.</summary>
     public void Replay(string role, string password) => _passwords[role] = password;
 
+    public List<AccessBarrier> Barriers { get; } = [];
+
+    /// <summary>The roles whose password is not the one that the job has.</summary>
+    public string[] Differing(JobRequest job) =>
+        [
+            .. job.Words("HAPG_ROLES")
+                .Select(static w => w.Split('='))
+                .Where(w => _passwords.TryGetValue(w[0], out string? password) && password != job.Secrets[w[1]])
+                .Select(static w => w[0]),
+        ];
+
     public JobAnswer Change(JobRequest job)
     {
         if (job["HAPG_WAIT"] == "1" && !LetsCertificatesIn)

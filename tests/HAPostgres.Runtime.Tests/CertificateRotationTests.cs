@@ -32,7 +32,7 @@ public class CertificateRotationTests
             Assert.All(shown, static c => Assert.False(c.GetProperty("due").GetBoolean()));
             Assert.All(
                 shown[1..],
-                static c => Assert.Equal(365, (c.GetProperty("ends").GetDateTimeOffset() - DateTimeOffset.UtcNow).TotalDays, 1.0)
+                static c => Assert.Equal(7305, (c.GetProperty("ends").GetDateTimeOffset() - DateTimeOffset.UtcNow).TotalDays, 1.0)
             );
         });
 

@@ -53,8 +53,9 @@ public sealed class CertificatesTests : IDisposable
         Certificates.Complete(s_pairs, s_hosts);
         using X509Certificate2 authority = Load("ca"),
             leaf = Load("pgbouncer");
-        Assert.Equal(3650, (authority.NotAfter - DateTime.Now).TotalDays, 0.1);
-        Assert.Equal(365, (leaf.NotAfter - DateTime.Now).TotalDays, 0.1);
+        Assert.Equal(7305, (authority.NotAfter - DateTime.Now).TotalDays, 0.1);
+        Assert.Equal(authority.NotAfter, leaf.NotAfter, TimeSpan.FromSeconds(1));
+        Assert.True(leaf.NotBefore < new DateTime(2019, 7, 1), "macOS limits certificates that start later to 825 days");
     }
 
     [Theory]

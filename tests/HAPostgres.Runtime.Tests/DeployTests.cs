@@ -354,8 +354,7 @@ public class DeployTests
             cluster.Swarm.StartTime = TimeSpan.FromDays(1);
             await cluster.InterruptAsync(InMemoryRun.Manifest, after: "create orders_haproxy");
             DeployException refused = await Assert.ThrowsAsync<DeployException>(() => cluster.DeployAsync(InMemoryRun.Manifest));
-            Assert.Contains("could not be read", refused.Message, StringComparison.Ordinal);
-            Assert.Contains("starting", refused.Message, StringComparison.Ordinal);
-            Assert.InRange(clock.GetUtcNow(), VirtualTime.Epoch.AddSeconds(60), VirtualTime.Epoch.AddMinutes(5));
+            Assert.Equal(ExitCode.TimedOut, refused.ExitCode);
+            Assert.Contains("orders_etcd-a is not running (starting", refused.Message, StringComparison.Ordinal);
         });
 }

@@ -53,13 +53,14 @@ public class DeployWorkflowTests
         });
 
     [Fact]
-    public void The_lost_label_of_a_deployed_member_is_left_to_setup() =>
+    public void A_lost_label_is_left_to_setup_if_the_data_on_the_node_cannot_be_confirmed() =>
         VirtualTime.Run(static async clock =>
         {
             using InMemoryCluster cluster = await CommandRun.UpAsync(clock);
             using CommandContext context = cluster.Open(cluster.Manifest);
             var nodes = await context.Swarm.NodesAsync(CancellationToken.None);
             await NodeLabels.RemoveAsync(context.Swarm, nodes[^1], NodeLabels.Names(context.Topology), CancellationToken.None);
+            cluster.Refuse("probe");
             await cluster.RefusesAsync(ExitCode.PreconditionMissing, "no node is labeled", DeployCommand.Definition, "--yes");
         });
 

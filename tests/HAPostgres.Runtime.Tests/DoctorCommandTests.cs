@@ -71,7 +71,7 @@ public class DoctorCommandTests
             using InMemoryCluster cluster = await CommandRun.LeaderlessAsync(clock);
             CommandAnswer answer = await cluster.RunAsync(DoctorCommand.Definition);
             Assert.Contains(Of(answer), new Found("problem", "patroni", "no leader").Matches);
-            Assert.Contains("'resume' so that", answer.Said, StringComparison.Ordinal);
+            Assert.Contains("Run 'resume'.", answer.Said, StringComparison.Ordinal);
             Assert.Contains(
                 Of(answer),
                 static f => f.Severity == "warning" && f.What.StartsWith("maintenance mode", StringComparison.Ordinal)

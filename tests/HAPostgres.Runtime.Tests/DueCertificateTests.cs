@@ -52,7 +52,7 @@ public class DueCertificateTests
         });
 
     [Theory]
-    [InlineData(31, "", false)]
+    [InlineData(7300, "", false)]
     [InlineData(29, "without the authority's key", true)]
     [InlineData(29, "with another authority", true)]
     public void It_stays_where_there_is_time_or_this_machine_cannot_sign(int days, string machine, bool warns) =>

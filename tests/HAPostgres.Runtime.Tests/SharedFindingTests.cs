@@ -26,7 +26,10 @@ public class SharedFindingTests
             foreach (string member in broken)
             {
                 var finding = Assert.Single(answer.Json.EnumerateArray(), f => f.GetProperty("where").GetString() == member);
-                Assert.Equal(["severity", "where", "what", "remedy"], finding.EnumerateObject().Select(static p => p.Name));
+                Assert.Equal(
+                    ["severity", "where", "what", "remedy", "command", "needsPerson", "cause"],
+                    finding.EnumerateObject().Select(static p => p.Name)
+                );
                 Assert.Contains($"'reinit {member}'", finding.GetProperty("remedy").GetString(), StringComparison.Ordinal);
             }
         });

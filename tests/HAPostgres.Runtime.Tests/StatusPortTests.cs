@@ -90,8 +90,7 @@ public sealed class StatusPortTests : IDisposable
         await LookAsync(
             ended,
             "",
-            $"valid from {DateTime.Now.AddDays(-9):yyyy-MM-dd} to {DateTime.Now.AddDays(-1):yyyy-MM-dd}, but the date on this "
-                + $"machine is {DateTime.Now:yyyy-MM-dd}"
+            $"valid from {ended.NotBefore.ToUniversalTime():u} to {ended.NotAfter.ToUniversalTime():u}, but the time on this machine is"
         );
     }
 

@@ -32,7 +32,7 @@ internal static class AuditLog
             cancel
         );
 
-    private static async Task<T> RecordedAsync<T>(
+    public static async Task<T> RecordedAsync<T>(
         CommandContext context,
         string line,
         Func<CancellationToken, Task<T>> work,

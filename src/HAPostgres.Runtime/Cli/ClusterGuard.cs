@@ -8,12 +8,13 @@ using HAPostgres.Runtime.Proxies;
 using HAPostgres.Runtime.Swarm;
 using HAPostgres.Runtime.Workflows;
 using HAPostgres.Runtime.Workflows.Import;
+using HAPostgres.Runtime.Workflows.Repair;
 
 namespace HAPostgres.Runtime.Cli;
 
 /// <summary>
-/// The checks before a command changes anything: the cluster's lock, leftovers of a killed command, an unfinished operation, Patroni's
-/// maintenance mode, and service updates in progress. The command receives a token that is cancelled if the lock is lost.
+/// The checks before a command changes anything: the cluster's lock, leftovers of a killed command, an unfinished operation, faults that
+/// the command repairs, maintenance mode, and service updates in progress. The command's token is canceled if the lock is lost.
 /// </summary>
 internal static class ClusterGuard
 {
@@ -39,16 +40,19 @@ internal static class ClusterGuard
         {
             if (request.Guard.Locks)
                 await CheckAsync(context, request, cancel);
-            else if (request.Guard.WhileUnfinished != WhileUnfinished.Allowed)
-                await CheckUnfinishedAsync(context, request, cancel);
-            await UseRevisionsAsync(context, request, cancel);
+            else
+            {
+                if (request.Guard.WhileUnfinished != WhileUnfinished.Allowed)
+                    await CheckUnfinishedAsync(context, request, cancel);
+                await UseRevisionsAsync(context, request, cancel);
+            }
             return await work(cancel);
         }
         await using ClusterLock held = await ClusterLock.TakeAsync(context, request.Command, request.BreakLock, cancel);
         try
         {
             await PrepareAsync(context, request, held.DeadOwner, held.Held);
-            await UseRevisionsAsync(context, request, held.Held);
+
             return await work(held.Held);
         }
         catch (OperationCanceledException) when (held.Lost)
@@ -102,13 +106,46 @@ internal static class ClusterGuard
                 $"{context.Topology.Name} is stopped, and '{request.Command}' requires a running cluster. Nothing was changed.",
                 $"Run 'start', then '{request.Command}' again."
             );
+        await UseRevisionsAsync(context, request, cancel);
+        if (services.Count > 0 && request.Guard.Operation is not null)
+            await RepairAsync(context, request, cancel);
         // Members that an operation has stopped cannot report maintenance mode.
         if (request.Guard.Maintenance != InMaintenance.Allowed && !offline)
-            Refuse(context, request, await MaintenanceMode.LookAsync(context, services, cancel));
+            Refuse(
+                context,
+                request,
+                await MaintenanceMode.LookAsync(
+                    context,
+                    services,
+                    worksWhenDown: request.Guard.Maintenance == InMaintenance.RefusedWhenSeen,
+                    cancel
+                )
+            );
         // The service updates of an unfinished operation must not keep it from resuming.
         if (request.Guard.RefusedInRollout && !(offline && request.Guard.Operation is not null))
             await RefuseInRolloutAsync(context, request, cancel);
         return services.Count > 0 && !offline;
+    }
+
+    private static async Task RepairAsync(CommandContext context, GuardRequest request, CancellationToken cancel)
+    {
+        context.Repairs = [];
+        IReadOnlyList<UnfinishedOperation> unfinished = await UnfinishedOperation.ReadAsync(context, cancel);
+        if (request.Guard.Repairs == RepairScope.None && unfinished.All(o => o.Kind != request.Guard.Operation))
+            return;
+        ClusterRepair repair = new(context, request.Guard.Repairs, unfinished);
+        await repair.PlanAsync(cancel);
+        repair.RequireCertificates();
+        if (repair.Steps.Count == 0)
+            return;
+        string line = $"{request.Command} (repair: {string.Join(", ", repair.Steps.Select(static s => s.Title))})";
+        await (context.Options.DryRun ? RunAsync(cancel) : AuditLog.RecordedAsync(context, line, RunAsync, cancel));
+
+        async Task<ExitCode> RunAsync(CancellationToken token)
+        {
+            await repair.RunAsync(token);
+            return ExitCode.Success;
+        }
     }
 
     /// <returns>Whether an unfinished operation may have stopped the members.</returns>

@@ -44,6 +44,9 @@ internal sealed record CommandDefinition(
     /// <summary>In the place of <see cref="Guard"/> where these arguments change nothing of the cluster; else null.</summary>
     public Func<ParseResult, CommandGuard?> LesserGuard { get; init; } = static _ => null;
 
+    /// <summary>Reports a swarm that cannot be used and has a known repair, before the command fails with that error.</summary>
+    public Action<RunOptions, Reporter, DeployException>? ReportUnreachable { get; init; }
+
     /// <summary>What has to hold before these arguments may change anything.</summary>
     public GuardRequest Request(ParseResult parsed) => GuardOptions.Read(LesserGuard(parsed) ?? Guard, Name, parsed);
 
@@ -100,13 +103,26 @@ internal sealed record CommandDefinition(
             run.Verbose,
             async () =>
             {
-                using CommandContext context = await open(parsed, run, report, cancel);
+                using CommandContext context = await OpenAsync();
                 using SwarmClient swarm = context.Swarm;
                 Activity.Current?.SetTag("hapostgres.cluster", context.Topology.Name);
                 return await RunAsync(context, parsed, cancel);
             },
             cancel
         );
+
+        async Task<CommandContext> OpenAsync()
+        {
+            try
+            {
+                return await open(parsed, run, report, cancel);
+            }
+            catch (DeployException e) when (e.Command is not null)
+            {
+                ReportUnreachable?.Invoke(run, report, e);
+                throw;
+            }
+        }
     }
 }
 

@@ -1,4 +1,5 @@
 using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Workflows.Repair;
 
 namespace HAPostgres.Runtime.Cli;
 
@@ -16,6 +17,9 @@ internal sealed record CommandGuard(bool Locks, InMaintenance Maintenance, bool 
     public OperationKind? Operation { get; init; }
 
     public WhileUnfinished WhileUnfinished { get; init; }
+
+    /// <summary>What the command repairs first. A command that resumes an operation always repairs the infrastructure.</summary>
+    public RepairScope Repairs { get; init; }
 
     /// <summary>Of whatever only looks.</summary>
     public static CommandGuard Reads { get; } =

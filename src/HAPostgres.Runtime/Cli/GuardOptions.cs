@@ -14,7 +14,7 @@ internal static class GuardOptions
 
     private static readonly Option<bool> s_maintenanceUnseen = new("--maintenance-unseen")
     {
-        Description = "Continue even if the maintenance mode could not be read. Use this to repair a cluster that does not respond.",
+        Description = "Continue even if the maintenance mode could not be read. A cluster that is known to be down does not need it.",
     };
 
     public static Option<bool> DryRun { get; } = new("--dry-run") { Description = "List the steps without changing anything." };

@@ -17,10 +17,12 @@ internal static class MaintenanceMode
     /// whoever finishes a deployment that was cut short comes while they do.
     /// </summary>
     /// <param name="services">Of the cluster's stack.</param>
+    /// <param name="worksWhenDown">Whether the command may continue if no member serves and none reports maintenance mode.</param>
     /// <exception cref="DeployException">A proxy refuses the password, or the files of setup are missing here.</exception>
     public static async Task<Observation<bool>> LookAsync(
         CommandContext context,
         IReadOnlyList<SwarmService> services,
+        bool worksWhenDown,
         CancellationToken cancel
     )
     {
@@ -33,6 +35,17 @@ internal static class MaintenanceMode
         if (members.Count == 0)
             return Observation.Seen(false);
         Observation<ClusterView> look = await context.Observer.LookAsync(cancel);
+        if (
+            worksWhenDown
+            && look is Observation<ClusterView>.NotSeen
+            && (await MemberProbe.AskAsync(context, cancel)).IsSeen(out MemberAnswers? answers, out _)
+        )
+        {
+            // Without etcd, a member reports the mode that it read last.
+            MemberLife?[] lives = [.. answers.Members.Values.Select(static m => m.IsSeen(out MemberLife? life, out _) ? life : null)];
+            if (lives.All(static l => l is not null) || lives.Any(static l => l is { Leads: true }))
+                return Observation.Seen(lives.Any(static l => l is { Paused: true }));
+        }
         if (look is Observation<ClusterView>.NotSeen && await AnyStartsAsync(context, members, cancel))
         {
             context.Report.Line("maintenance", "members are starting; waiting for a member to report the cluster state");

@@ -61,9 +61,14 @@ internal sealed record ClusterCertificate(
     /// <summary>Whether it has ended, or will soon.</summary>
     public bool IsDue(DateTimeOffset now) => Ends - now < Soon;
 
+    /// <summary>Whether an earlier release issued it with a shorter lifetime than its CA.</summary>
+    public bool CanBeExtended(ClusterTopology topology, ClusterCertificate? ca) => IsGenerated(topology) && ca?.Ends - Ends > Soon;
+
+    public bool IsGenerated(ClusterTopology topology) => Subject == $"{Path.GetFileNameWithoutExtension(File)}.{topology.Domain}";
+
     public string End(DateTimeOffset now) =>
         HasEnded(now)
-            ? string.Create(CultureInfo.InvariantCulture, $"expired on {Ends.UtcDateTime:yyyy-MM-dd}")
+            ? string.Create(CultureInfo.InvariantCulture, $"expired on {Ends.UtcDateTime:yyyy-MM-dd HH:mm:ss} UTC")
             : string.Create(CultureInfo.InvariantCulture, $"expires on {Ends.UtcDateTime:yyyy-MM-dd}, in {(Ends - now).Days} days");
 
     /// <param name="topology">Says which certificates come from elsewhere.</param>

@@ -36,6 +36,9 @@ internal sealed record CommandContext(
     /// <summary>In a dry run, the images that the real run would have distributed by now.</summary>
     public IReadOnlyList<string> PlannedImages { get; set; } = [];
 
+    /// <summary>The kinds of the repair steps that preceded the current command.</summary>
+    public IReadOnlyList<string> Repairs { get; set; } = [];
+
     public SwarmJobRunner Jobs { get; private init; } = new(Swarm, Topology.Name);
 
     /// <summary>

@@ -84,6 +84,9 @@ internal static class MemberProbe
             state = document.RootElement.GetProperty("state").GetString()!;
         return Observation.Seen(
             new MemberLife(role is "primary" or "master" or "standby_leader" && state == "running", $"{role}, {state}")
+            {
+                Paused = document.RootElement.IsTrue("pause"),
+            }
         );
     }
 
@@ -113,4 +116,7 @@ internal sealed record MemberAnswers(Observation<ClusterView> Cluster, IReadOnly
 
 /// <param name="Leads">Whether its PostgreSQL runs and takes writes.</param>
 /// <param name="Detail">Role and state, or why nothing runs.</param>
-internal sealed record MemberLife(bool Leads, string Detail);
+internal sealed record MemberLife(bool Leads, string Detail)
+{
+    public bool Paused { get; init; }
+}

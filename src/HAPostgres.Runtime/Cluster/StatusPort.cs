@@ -125,8 +125,8 @@ internal sealed class StatusPort : IDisposable
             return true;
         return Refuse(
             chain.ChainStatus.All(static s => s.Status == X509ChainStatusFlags.NotTimeValid)
-                ? $"the server certificate is valid from {leaf.NotBefore:yyyy-MM-dd} to {leaf.NotAfter:yyyy-MM-dd}, but the date on this "
-                    + $"machine is {DateTime.Now:yyyy-MM-dd}"
+                ? $"the server certificate is valid from {leaf.NotBefore.ToUniversalTime():u} to {leaf.NotAfter.ToUniversalTime():u}, "
+                    + $"but the time on this machine is {DateTime.UtcNow:u}"
                 : $"the server certificate is not signed by {_caPath}"
         );
 

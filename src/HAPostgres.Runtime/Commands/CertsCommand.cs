@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Globalization;
 using HAPostgres.Runtime.Cli;
 using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Workflows.Repair;
 using HAPostgres.Runtime.Workflows.Rotation;
 
 namespace HAPostgres.Runtime.Commands;
@@ -32,26 +33,23 @@ internal static class CertsCommand
             "certs",
             "List or renew the TLS certificates, or rotate the CA. Affected services restart one at a time. Rerun the command to "
                 + "resume an interrupted renewal or rotation.",
-            static (context, parsed, cancel) =>
-                (parsed.GetValue(s_action), parsed.GetValue(s_names) ?? []) switch
-                {
-                    (Renew, var names) => SecretsCommand.RotateAsync(context, new CertificateRenewal(context, names), cancel),
-                    (RotateAuthority, []) => RotateCaAsync(context, cancel),
-                    (RotateAuthority, _) => throw DeployException.BadUsage(
-                        "'certs rotate-ca' reissues all certificates and does not accept names.",
-                        "Omit the certificate names."
-                    ),
-                    _ => RunAsync(context, cancel),
-                }
+            static (context, parsed, cancel) => RunAsync(context, parsed.GetValue(s_action), parsed.GetValue(s_names) ?? [], cancel)
         )
         {
             Guard = new(true, InMaintenance.Refused, false, "Patroni would not start PostgreSQL on a restarted member")
             {
                 Operation = OperationKind.Rotation,
+                Repairs = RepairScope.Infrastructure,
             },
             Arguments = [s_action, s_names],
             Options = [GuardOptions.DryRun],
-            LesserGuard = static parsed => parsed.GetValue(s_action) is null ? CommandGuard.Reads : null,
+            LesserGuard = static parsed =>
+                parsed.GetValue(s_action) switch
+                {
+                    null => CommandGuard.Reads,
+                    RotateAuthority => Definition!.Guard with { Repairs = RepairScope.NewCa },
+                    _ => null,
+                },
             Examples =
             [
                 "certs                                list certificates and expiration dates",
@@ -60,6 +58,32 @@ internal static class CertsCommand
                 "certs rotate-ca                      rotate the CA",
             ],
         };
+
+    private static async Task<ExitCode> RunAsync(CommandContext context, string? action, string[] names, CancellationToken cancel)
+    {
+        if (action is null)
+            return await RunAsync(context, cancel);
+        if (action == RotateAuthority && names.Length > 0)
+            throw DeployException.BadUsage(
+                "'certs rotate-ca' reissues all certificates and does not accept names.",
+                "Omit the certificate names."
+            );
+        if (context.Repairs.Count > 0)
+            await ClusterRecovery.WaitAsync(context, "The cluster is repaired", cancel);
+        // A rolling restart would only repeat the repair.
+        if (
+            context.Repairs.Contains(action == Renew ? CertificateFaults.Renewal : CertificateFaults.CaReplacement)
+            && await UnfinishedOperation.FindAsync(context, OperationKind.Rotation, cancel) is null
+        )
+            return OperationOutput.Write(
+                context,
+                [],
+                static () => ("certificates", "the expired certificates were replaced", new object())
+            );
+        return action == Renew
+            ? await SecretsCommand.RotateAsync(context, new CertificateRenewal(context, names), cancel)
+            : await RotateCaAsync(context, cancel);
+    }
 
     public static Task<ExitCode> RotateCaAsync(CommandContext context, CancellationToken cancel)
     {

@@ -9,6 +9,7 @@ using HAPostgres.Runtime.Workflows;
 using HAPostgres.Runtime.Workflows.Deploy;
 using HAPostgres.Runtime.Workflows.Images;
 using HAPostgres.Runtime.Workflows.Import;
+using HAPostgres.Runtime.Workflows.Repair;
 using HAPostgres.Runtime.Workflows.Upgrade;
 
 namespace HAPostgres.Runtime.Commands;
@@ -77,7 +78,7 @@ internal static class DeployCommand
         new(
             "deploy",
             "Show the plan and, after confirmation, apply it as a rolling update: etcd, settings and members, proxies, then "
-                + "poolers. Stops if a service does not become healthy.",
+                + "poolers. Stops if a service does not become healthy. First repairs a cluster that is down.",
             static async (context, parsed, cancel) =>
             {
                 OperationResult result = await ExecuteAsync(context, Read(parsed, s_confirm), parsed.GetValue(s_rebuild), cancel);
@@ -88,6 +89,7 @@ internal static class DeployCommand
             Guard = new(true, InMaintenance.RefusedWhenSeen, false, "Patroni would not start PostgreSQL on a restarted member")
             {
                 Operation = OperationKind.Deploy,
+                Repairs = RepairScope.All,
             },
             NeedsStack = true,
             Options = [RemoveMembers, DeleteData, s_drop, s_confirm, s_rollback, s_finish, s_rebuild, s_unchecked, GuardOptions.DryRun],
@@ -180,10 +182,14 @@ internal static class DeployCommand
             return imported with { Steps = [.. steps, .. outcome.Steps, .. imported.Steps] };
         }
         Plan plan = outcome.State.Plan;
+        string changes =
+            !plan.IsEmpty ? Plural.Of(plan.Changes.Count, "change")
+            : context.Repairs.Count > 0 ? "repaired"
+            : "no changes";
         return new(
             [.. steps, .. outcome.Steps],
             options.Rollback ? "rolled back" : "deployed",
-            $"{context.Topology.Name} is ready ({(plan.IsEmpty ? "no changes" : Plural.Of(plan.Changes.Count, "change"))})"
+            $"{context.Topology.Name} is ready ({changes})"
         );
     }
 }

@@ -2,7 +2,6 @@ using System.CommandLine;
 using HAPostgres.Runtime.Cli;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Hosts;
-using HAPostgres.Runtime.Output;
 using HAPostgres.Runtime.Status.Doctor;
 
 namespace HAPostgres.Runtime.Commands;
@@ -20,13 +19,21 @@ internal static class DoctorCommand
     public static CommandDefinition Definition { get; } =
         new(
             "doctor",
-            "Diagnose the swarm, the hosts and the cluster, and suggest a fix for each problem. Also resumes poolers that an "
+            "Diagnose the swarm, the hosts and the cluster, and print each cause with its repair. Also resumes poolers that an "
                 + "interrupted switchover left paused.",
             static (context, parsed, cancel) => RunAsync(context, parsed.GetValue(s_updates), cancel)
         )
         {
             Guard = CommandGuard.Reads with { Why = "it is read-only, except that it resumes paused poolers if the lock is free" },
             Options = [s_updates],
+            ReportUnreachable = static (run, report, failure) =>
+                new DoctorOutput(report, run).Write([
+                    Finding.Problem("swarm", failure.Message.TrimEnd('.'), failure.Remedy) with
+                    {
+                        Command = failure.Command,
+                        NeedsPerson = true,
+                    },
+                ]),
             ExitCodes = "doctor: 1 if there are problems; 0 if there are only warnings or advice.",
             Examples =
             [
@@ -43,34 +50,7 @@ internal static class DoctorCommand
             : [];
         var (state, facts) = await context.Report.StepAsync("examine", () => new Examination(context).TakeAsync(cancel));
         IReadOnlyList<Finding> findings = Diagnosis.Of(context.Topology, state, facts with { UnseenUpdates = unseen });
-        context.Report.Json(
-            findings.Select(static f => new
-            {
-                Severity = f.SeverityName,
-                f.Where,
-                f.What,
-                f.Remedy,
-            })
-        );
-        List<Finding> grouped = [.. Diagnosis.Grouped(findings)];
-        foreach (Finding finding in grouped)
-        {
-            string text = $"{finding.SeverityName}: {finding.What}. What to do: {finding.Remedy}";
-            if (finding.Severity == Severity.Problem)
-                context.Report.Bad(finding.Where, text);
-            else if (finding.Severity == Severity.Warning)
-                context.Report.Warn(finding.Where, text);
-            else
-                context.Report.Line(finding.Where, text);
-        }
-        int problems = grouped.Count(static f => f.Severity == Severity.Problem);
-        if (problems == 0)
-            context.Report.Good(
-                "doctor",
-                grouped.Count == 0 ? "no problems found" : $"no problems, {Plural.Of(grouped.Count, "other finding")}"
-            );
-        else
-            context.Report.Bad("doctor", $"{Plural.Of(problems, "problem")}, {Plural.Of(grouped.Count - problems, "other finding")}");
-        return problems == 0 ? ExitCode.Success : ExitCode.Failed;
+        new DoctorOutput(context.Report, context.Options).Write(findings);
+        return findings.Any(static f => f.Severity == Severity.Problem) ? ExitCode.Failed : ExitCode.Success;
     }
 }

@@ -31,6 +31,8 @@ internal static class OperationOutput
         json["cluster"] = context.Topology.Name;
         json["dryRun"] = context.Options.DryRun;
         json["steps"] = JsonSerializer.SerializeToNode(Step.Json(steps));
+        if (context.Repairs.Count > 0)
+            json["repairs"] = JsonSerializer.SerializeToNode(context.Repairs);
         context.Report.Json(json);
         return ExitCode.Success;
     }

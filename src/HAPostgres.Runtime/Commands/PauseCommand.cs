@@ -1,6 +1,8 @@
 using HAPostgres.Runtime.Cli;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Patroni;
+using HAPostgres.Runtime.Workflows;
+using HAPostgres.Runtime.Workflows.Repair;
 
 namespace HAPostgres.Runtime.Commands;
 
@@ -20,6 +22,12 @@ internal static class PauseCommand
 
     public static async Task<ExitCode> SetAsync(CommandContext context, bool paused, CancellationToken cancel)
     {
+        // An unfinished operation decides itself when its members start.
+        bool startsMembers =
+            !paused
+            && (await ClusterObserver.SeeAsync(context, cancel)) is { Paused: true } view
+            && view.Members.Any(static m => m.State == "stopped")
+            && !(await UnfinishedOperation.ReadAsync(context, cancel)).Any(Conflicts.IsOffline);
         bool isSet = await new MaintenanceSwitch(context).SetAsync(paused, cancel);
         context.Report.Good(
             "maintenance",
@@ -31,6 +39,8 @@ internal static class PauseCommand
                 (false, false) => "disabled; Patroni manages the cluster again",
             }
         );
+        if (startsMembers)
+            await ClusterRecovery.WaitAsync(context, "Maintenance mode is disabled", cancel);
         context.Report.Json(new { Paused = paused });
         return ExitCode.Success;
     }

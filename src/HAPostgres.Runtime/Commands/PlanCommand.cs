@@ -4,6 +4,7 @@ using HAPostgres.Runtime.Planning;
 using HAPostgres.Runtime.Workflows;
 using HAPostgres.Runtime.Workflows.Deploy;
 using HAPostgres.Runtime.Workflows.Import;
+using HAPostgres.Runtime.Workflows.Repair;
 using HAPostgres.Runtime.Workflows.Upgrade;
 
 namespace HAPostgres.Runtime.Commands;
@@ -47,6 +48,18 @@ internal static class PlanCommand
         (await PreviewAsync(context, cancel)).Plan;
 
     private static async Task<(Plan Plan, IReadOnlyList<Step> Steps)> PreviewAsync(CommandContext context, CancellationToken cancel)
+    {
+        if (!(await UnfinishedOperation.LookAsync(context, cancel)).IsSeen(out IReadOnlyList<UnfinishedOperation>? unfinished, out _))
+            return await ChangesAsync(context, cancel);
+        ClusterRepair repair = new(context, RepairScope.All, unfinished);
+        await repair.PlanAsync(cancel);
+        (Plan plan, IReadOnlyList<Step> steps) = repair is { Steps.Count: > 0, SeesLeader: false }
+            ? (new Plan([], [], [], ["other changes: they are planned after the repair"]), [])
+            : await ChangesAsync(context, cancel);
+        return (repair.AddTo(plan), [.. repair.Steps, .. steps]);
+    }
+
+    private static async Task<(Plan Plan, IReadOnlyList<Step> Steps)> ChangesAsync(CommandContext context, CancellationToken cancel)
     {
         if (await MajorUpgrade.AppliesAsync(context, new(), cancel))
             return await MajorUpgrade.PreviewAsync(context, cancel);

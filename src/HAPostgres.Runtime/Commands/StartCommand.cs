@@ -1,6 +1,7 @@
 using HAPostgres.Runtime.Cli;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Workflows.Lifecycle;
+using HAPostgres.Runtime.Workflows.Repair;
 
 namespace HAPostgres.Runtime.Commands;
 
@@ -23,6 +24,7 @@ internal static class StartCommand
             {
                 WorksStopped = true,
                 Operation = OperationKind.Start,
+                Repairs = RepairScope.Infrastructure,
             },
             Options = [GuardOptions.DryRun],
             Examples = ["start                                start and wait until the cluster is ready"],

@@ -2,6 +2,7 @@ using System.CommandLine;
 using HAPostgres.Runtime.Cli;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Workflows;
+using HAPostgres.Runtime.Workflows.Repair;
 using HAPostgres.Runtime.Workflows.Restore;
 using HAPostgres.Runtime.Workflows.Setup;
 
@@ -64,9 +65,16 @@ internal static class UpCommand
             Guard = new(true, InMaintenance.RefusedWhenSeen, false, "Patroni would not start PostgreSQL on a restarted member")
             {
                 Operation = OperationKind.Deploy,
+                Repairs = RepairScope.All,
             },
             LesserGuard = static parsed =>
-                parsed.GetValue(s_restore) is null ? null : Definition!.Guard with { Operation = OperationKind.Restore },
+                parsed.GetValue(s_restore) is null
+                    ? null
+                    : Definition!.Guard with
+                    {
+                        Operation = OperationKind.Restore,
+                        Repairs = RepairScope.Infrastructure,
+                    },
             NeedsStack = true,
             Options =
             [

@@ -12,14 +12,14 @@ internal static partial class DevAdvice
                 static m =>
                     m.Groups["name"].Success ? m.Value
                     : m.Groups["shared"].Success ? $"'dev {m.Value[1..]}"
-                    : m.Value is "'deploy'" or "'setup'" or "'plan'" or "'start'" ? "'dev up'"
+                    : m.Value is "'deploy'" or "'up'" or "'setup'" or "'plan'" or "'start'" ? "'dev up'"
                     : "'dev down' and 'dev up'"
             );
 
     [GeneratedRegex(
         "(?<name>(manifest|service|database|role|member|host|cluster) )?"
             + "'((?<shared>status|psql|switchover|drill|restart|logs|doctor)"
-            + "|deploy|setup|plan|start|remove|reinit|failover|resume|secrets|certs)( [^']*)?'",
+            + "|deploy|up|setup|plan|start|remove|reinit|failover|resume|secrets|certs)( [^']*)?'",
         RegexOptions.NonBacktracking
     )]
     private static partial Regex Command();

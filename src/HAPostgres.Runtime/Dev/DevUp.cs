@@ -9,6 +9,7 @@ using HAPostgres.Runtime.Swarm;
 using HAPostgres.Runtime.Workflows;
 using HAPostgres.Runtime.Workflows.Deploy;
 using HAPostgres.Runtime.Workflows.Images;
+using HAPostgres.Runtime.Workflows.Repair;
 using HAPostgres.Runtime.Workflows.Setup;
 
 namespace HAPostgres.Runtime.Dev;
@@ -20,7 +21,11 @@ internal sealed class DevUp(DevSession session, IReadOnlyDictionary<string, stri
 
     private static readonly GuardRequest s_request = new(
         "dev up",
-        new(true, InMaintenance.Allowed, false, "a development cluster has no maintenance mode") { Operation = OperationKind.Deploy },
+        new(true, InMaintenance.Allowed, false, "a development cluster has no maintenance mode")
+        {
+            Operation = OperationKind.Deploy,
+            Repairs = RepairScope.Infrastructure,
+        },
         BreakLock: false,
         MaintenanceUnseen: false
     );

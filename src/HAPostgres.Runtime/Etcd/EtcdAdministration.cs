@@ -74,7 +74,7 @@ internal sealed class EtcdAdministration(CommandContext context)
     {
         string[] names = [.. Topology.Etcd.Members.Select(static m => m.Name)];
         SwarmJobResult result = await RunAsync(names, $"get {key} --print-value-only", null, s_changePatience, stored: false, cancel);
-        string? value = result.Lines.Select(static l => l.Split('|', 2)).FirstOrDefault(static r => r is ["value", not ""])?[1];
+        string? value = ValueOf(result);
         if (value is not null)
             result = await RunAsync(names, $"put {key}", null, s_changePatience, stored: false, cancel, change(value));
         if (value is null || !result.Succeeded)
@@ -83,6 +83,19 @@ internal sealed class EtcdAdministration(CommandContext context)
                 "Run 'status' to check the etcd members."
             );
     }
+
+    /// <summary>Reads a key whose value is one line, without waiting for a quorum.</summary>
+    /// <returns>An empty string if the key does not exist.</returns>
+    public async Task<string> GetAsync(string key, CancellationToken cancel)
+    {
+        string[] names = [.. Topology.Etcd.Members.Select(static m => m.Name)];
+        SwarmJobResult result = await RunAsync(names, $"get {key} --print-value-only", null, TimeSpan.Zero, stored: false, cancel);
+        result.ThrowIfFailed($"Could not read etcd key {key}", "Run 'status' to check the etcd members.");
+        return ValueOf(result) ?? "";
+    }
+
+    private static string? ValueOf(SwarmJobResult result) =>
+        result.Lines.Select(static l => l.Split('|', 2)).FirstOrDefault(static r => r is ["value", not ""])?[1];
 
     internal static EtcdCluster Read(IReadOnlyList<string> lines)
     {

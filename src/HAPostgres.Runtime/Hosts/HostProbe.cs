@@ -159,6 +159,7 @@ internal static class HostProbe
                 ? new DirectoryMark(mark[2], mark[3])
                 : null,
             Others = [.. rows.Where(r => r is ["other", var path, _] && path == row[1]).Select(static r => r[2])],
+            Altered = [.. rows.Where(r => r is ["altered", var path, _] && path == row[1]).Select(static r => r[2])],
         };
 
     private static DeployException Failure(SwarmJobResult result, string image, string host, SwarmNode node) =>
@@ -202,6 +203,9 @@ internal sealed record DirectoryState(string Path, string Content, string Versio
 
     /// <summary>Names of up to three entries that no member makes.</summary>
     public IReadOnlyList<string> Others { get; init; } = [];
+
+    /// <summary>The parameters in postgresql.auto.conf.</summary>
+    public IReadOnlyList<string> Altered { get; init; } = [];
 
     public bool IsEmpty => Content is "missing" or "empty";
 

@@ -33,6 +33,9 @@ for entry in $HAPG_DIRECTORIES; do
     version=$(cat "$d/data/PG_VERSION")
     cluster=$(sed -n "s/^cluster_name *= *'\(.*\)'.*/\1/p" "$d/data/postgresql.conf" 2>/dev/null | tail -n 1)
     system=$(LC_ALL=C pg_controldata "$d/data" 2>/dev/null | sed -n 's/^Database system identifier: *//p')
+    sed -nE 's/^\s*([[:alpha:]_][[:alnum:]_.]*).*/\1/p' "$d/data/postgresql.auto.conf" 2>/dev/null | while read -r name; do
+      echo "altered|$directory|$name"
+    done
   fi
   echo "directory|$directory|$content|$version|$cluster|$system|$(stat -c '%u:%g:%a' "$d")"
 done

@@ -1,4 +1,6 @@
+using Docker.DotNet.Models;
 using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Swarm;
 
 namespace HAPostgres.Runtime.Patroni;
 
@@ -11,10 +13,12 @@ internal abstract record Leadership
     private Leadership() { }
 
     /// <summary>Waits for a leader for as long as a failover may take that is under way.</summary>
-    public static Task<Leadership> WaitAsync(CommandContext context, CancellationToken cancel) =>
-        WaitAsync(
+    public static async Task<Leadership> WaitAsync(CommandContext context, CancellationToken cancel) =>
+        await WaitAsync(
             context.Clock,
-            context.Topology.Patroni.Ttl.TimeSpan + context.Topology.Patroni.LoopWait.TimeSpan,
+            await IsElectionImpossibleAsync(context, cancel)
+                ? TimeSpan.Zero
+                : context.Topology.Patroni.Ttl.TimeSpan + context.Topology.Patroni.LoopWait.TimeSpan,
             () => LookAsync(context, cancel),
             cancel
         );
@@ -80,6 +84,26 @@ internal abstract record Leadership
         foreach ((string name, Observation<MemberLife> member) in answers.Members)
             (member.IsSeen(out MemberLife? life, out string? why) ? seen : unseen).Add($"{name}: {life?.Detail ?? why}");
         return unseen.Count > 0 ? new NotSeen(string.Join("; ", unseen)) : new Leaderless(string.Join("; ", seen));
+    }
+
+    /// <summary>Whether all Patroni members, or a majority of etcd, have no task or have failed in their last two tasks.</summary>
+    private static async Task<bool> IsElectionImpossibleAsync(CommandContext context, CancellationToken cancel)
+    {
+        ClusterTopology topology = context.Topology;
+        ILookup<string?, TaskResponse> tasks = (await context.Swarm.StackTasksAsync(topology.Name, cancel)).ToLookup(static t =>
+            (string?)t.ServiceID
+        );
+        ILookup<MemberKind, bool> failing = MemberServices
+            .Of(topology, await context.Swarm.ServicesAsync(topology.Name, cancel))
+            .ToLookup(
+                static m => m.Kind,
+                m =>
+                    m.Service.ServiceStatus?.DesiredTasks == 0
+                    || tasks[m.Service.ID].Where(static t => t.Status?.State is >= TaskState.Running).Take(2).Count(TaskFailure.HasFailed)
+                        == 2
+            );
+        return failing[MemberKind.Patroni].All(static f => f)
+            || 2 * failing[MemberKind.Etcd].Count(static f => f) >= failing[MemberKind.Etcd].Count();
     }
 
     private static async Task<Leadership> LookAsync(CommandContext context, CancellationToken cancel)

@@ -195,6 +195,14 @@ internal sealed record ClusterState
         );
     }
 
+    /// <summary>Whether too few etcd members have a running task to form a quorum.</summary>
+    public bool IsEtcdDown(ClusterTopology topology)
+    {
+        DeployedMember[] members = [.. MemberServices.Of(topology, Services).Where(static m => m.Kind == MemberKind.Etcd)];
+        int size = Math.Max(members.Length, DeployedTopologies is [var deployed] ? deployed.Etcd.Members.Count : 0);
+        return 2 * members.Count(static m => m.Service.ServiceStatus?.RunningTasks > 0) <= size;
+    }
+
     /// <summary>Whether a task of any member of Patroni runs.</summary>
     public bool MembersRun(ClusterTopology topology) =>
         Services.Any(s => s.ServiceStatus?.RunningTasks > 0 && ServiceKinds.Of(topology, s.Spec!.Name!) == ServiceKind.Patroni);

@@ -97,7 +97,8 @@ internal static class RolloutSteps
             return proxies;
         // Where nobody leads all are updated at the same time. One whose role was not seen may lead.
         if (state.Members?.Leader is null)
-            return due.Select(d => Updated(d, state.Members is null ? Effect.RestartOfLeader : Effect.RestartOfReplica)).FirstOrDefault();
+            return (state.Members is null ? null : Configure(desired.Dynamic, state))
+                ?? due.Select(d => Updated(d, state.Members is null ? Effect.RestartOfLeader : Effect.RestartOfReplica)).FirstOrDefault();
         if (state.Altered.Keys.Order(StringComparer.Ordinal).FirstOrDefault() is { } altered)
             return new RolloutStep(RolloutStepKind.ResetAltered, altered, string.Join(", ", state.Altered[altered]), Effect.Reload)
             {

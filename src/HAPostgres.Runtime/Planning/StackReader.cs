@@ -22,7 +22,12 @@ internal sealed class StackReader(CommandContext context)
             return basis;
         // Without what it logs in with nothing would be seen, at whatever patience.
         _ = context.Observer;
-        basis = await new StateReader(context).WithClusterAsync(basis, Parts, s_patience, cancel);
+        basis = await new StateReader(context).WithClusterAsync(
+            basis,
+            Parts,
+            basis.IsEtcdDown(context.Topology) ? TimeSpan.Zero : s_patience,
+            cancel
+        );
         if (LostPackages.Of(context.Topology, basis).Count > 0)
             basis = basis with { PackageUse = await Observation.OfAsync(() => PackageUse.ReadAsync(context, cancel), cancel) };
         return basis with { PortsFailed = context.Observer.PortsFailed };

@@ -29,6 +29,9 @@ internal enum StateParts
 /// <summary>Takes the picture: first what the managers know, then what the cluster says of itself.</summary>
 internal sealed class StateReader(CommandContext context)
 {
+    /// <summary>The time after which the parts of <see cref="WithClusterAsync"/> count as failed reads.</summary>
+    public TimeSpan Limit { get; init; } = Timeout.InfiniteTimeSpan;
+
     /// <summary>Three calls of a manager, cheap enough for a loop.</summary>
     public async Task<ClusterState> SwarmAsync(CancellationToken cancel) =>
         new()
@@ -40,8 +43,11 @@ internal sealed class StateReader(CommandContext context)
 
     /// <summary>The same picture with what the cluster says of itself, all parts asked for at once.</summary>
     /// <param name="patience">A member that has just started answers within it; what is still silent then is not seen.</param>
-    public async Task<ClusterState> WithClusterAsync(ClusterState swarm, StateParts parts, TimeSpan patience, CancellationToken cancel)
+    public async Task<ClusterState> WithClusterAsync(ClusterState swarm, StateParts parts, TimeSpan patience, CancellationToken caller)
     {
+        using CancellationTokenSource limit = new(Limit, context.Clock);
+        using CancellationTokenSource either = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, caller);
+        CancellationToken cancel = either.Token;
         Task<Observation<ClusterView>> members = LookAsync(StateParts.Members, () => context.Observer.LookAsync(cancel));
         Task<Observation<IReadOnlyList<EtcdView>>> etcd = AskAsync(StateParts.Etcd, () => EtcdProbe.LookAsync(context, cancel));
         EtcdMembership list = new(context);
@@ -92,7 +98,7 @@ internal sealed class StateReader(CommandContext context)
 
         Task<Observation<T>> LookAsync<T>(StateParts part, Func<Task<Observation<T>>> look, Func<T, bool>? enough = null) =>
             parts.HasFlag(part)
-                ? Observation.PatientlyAsync(context.Clock, patience, () => Observation.TryAsync(look, cancel), cancel, enough)
+                ? Observation.PatientlyAsync(context.Clock, patience, () => Observation.TryAsync(look, caller), caller, enough)
                 : Task.FromResult(Observation.NotYet<T>());
     }
 }

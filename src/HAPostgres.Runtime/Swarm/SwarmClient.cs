@@ -213,9 +213,13 @@ internal sealed class SwarmClient(IDockerClient api, string endpoint, TimeProvid
                 ExitCode.NotASwarmManager,
                 $"The swarm is locked on {info.Name} ({Endpoint}). Docker Engine was restarted with autolock enabled and requires the "
                     + "unlock key.",
-                $"Get the key with 'docker swarm unlock-key' on another manager, then run 'docker swarm unlock' on {info.Name}. Do not "
-                    + "run 'docker swarm init': the swarm and its services still exist."
-            );
+                $"Run 'docker swarm unlock' on {info.Name} and on every other locked manager, and enter the unlock key. An unlocked "
+                    + "manager prints it with 'docker swarm unlock-key'. Do not run 'docker swarm init': the swarm and its services still "
+                    + "exist."
+            )
+            {
+                Command = "docker swarm unlock",
+            };
         }
         if (info.Swarm?.LocalNodeState is { } node && (state is "pending" or "error" || !string.IsNullOrEmpty(info.Swarm.Error)))
         {

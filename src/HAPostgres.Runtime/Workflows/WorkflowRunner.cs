@@ -33,13 +33,15 @@ internal sealed class WorkflowRunner(CommandContext context)
         return await Report.StepAsync("apply", () => ExecuteAsync(workflow, state, planned, started, cancel));
     }
 
-    /// <summary>Previews, confirms and executes steps that change no service, so that an interruption needs no record.</summary>
-    public async Task RunUnrecordedAsync(IReadOnlyList<Step> steps, string question, CancellationToken cancel)
+    /// <summary>Previews, confirms and executes steps that need no record to be resumed.</summary>
+    /// <param name="question">Null if the steps need no confirmation.</param>
+    public async Task RunUnrecordedAsync(IReadOnlyList<Step> steps, string? question, CancellationToken cancel)
     {
         Preview(steps, first: 1);
         if (steps.Count == 0 || context.Options.DryRun)
             return;
-        Report.Confirm(question, context.Options.Yes);
+        if (question is not null)
+            Report.Confirm(question, context.Options.Yes);
         foreach ((int index, Step step) in steps.Index())
         {
             Report.Line($"step {index + 1} of {steps.Count}", step.Brief);

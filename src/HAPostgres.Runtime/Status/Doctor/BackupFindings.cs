@@ -33,7 +33,8 @@ internal static class BackupFindings
                     other.Name,
                     $"the repository belongs to another cluster (system identifier {other.SystemId}, expected {database.SystemId}), so "
                         + "this cluster is not backed up to it",
-                    "Run 'restore' to restore that cluster, or give this cluster an empty directory or path in backup.repositories."
+                    "Give this cluster an empty directory or path in backup.repositories. To replace this cluster's data with that "
+                        + "cluster's instead, run 'restore'."
                 );
         }
         foreach (RepositoryState faulty in report.Set.Repositories.Where(static r => r.Fault is not (null or NoBackup)))
@@ -43,7 +44,10 @@ internal static class BackupFindings
                 faulty.Name,
                 $"repository error: {faulty.Fault}",
                 "Run 'logs <repository>' for details."
-            );
+            ) with
+            {
+                Role = faulty.Unread ? FindingRole.Symptom : FindingRole.Independent,
+            };
         foreach (BackupRepository empty in topology.Backup!.Repositories.Where(r => !Holds(r.Name) && !Faulty(r.Name)))
             yield return Finding.For(
                 "<repository>",

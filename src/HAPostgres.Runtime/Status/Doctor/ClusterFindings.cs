@@ -3,6 +3,7 @@ using HAPostgres.Runtime.Etcd;
 using HAPostgres.Runtime.Planning;
 using HAPostgres.Runtime.Postgres;
 using HAPostgres.Runtime.Proxies;
+using HAPostgres.Runtime.Workflows.Repair;
 
 namespace HAPostgres.Runtime.Status.Doctor;
 
@@ -19,15 +20,17 @@ internal static class ClusterFindings
 
     public static IEnumerable<Finding> Of(ClusterTopology topology, ClusterState cluster) =>
         [
-            .. Members(topology, cluster),
+            .. Members(topology, cluster).Select(AsSymptom),
             .. History(topology, cluster),
             .. Etcd(topology, cluster),
-            .. Pools(cluster),
+            .. Pools(cluster).Select(AsSymptom),
             .. Databases(topology, cluster),
             .. cluster.Objects.IsSeen(out DeclaredObjects? objects, out _)
                 ? objects.Drift(topology).Select(static d => Finding.Warning(DeclaredObjects.Name, d.What, $"{d.Remedy}."))
                 : [],
         ];
+
+    private static Finding AsSymptom(Finding finding) => finding.Severity == Severity.Problem ? finding.AsSymptom() : finding;
 
     private static IEnumerable<Finding> Members(ClusterTopology topology, ClusterState cluster)
     {
@@ -46,7 +49,8 @@ internal static class ClusterFindings
                 "the cluster has no leader and cannot accept writes",
                 view.Paused
                     ? "Run 'resume' so that Patroni can elect a leader."
-                    : "Check the members' 'logs' for the cause. If no leader is elected automatically, run 'failover --to <member>'."
+                    : "Check the members' 'logs' for the cause. Only if the member with the latest commits is permanently lost, "
+                        + "run 'failover --to <member>', which can lose commits."
                         + (
                             topology.StandbyOf is { } other
                                 ? $" If {topology.Name} was replicating from {other.Cluster} and that cluster has since been restored, "
@@ -100,11 +104,13 @@ internal static class ClusterFindings
             );
         int synchronous = view.Members.Count(static m => m.IsSynchronous);
         if (synchronous < topology.Patroni.SynchronousReplicas)
-            yield return Finding.Warning(
-                "patroni",
-                $"{synchronous} of {topology.Patroni.SynchronousReplicas} replicas are synchronous, so a failover could lose commits",
-                "No action is needed once the replicas stream again."
-            );
+            yield return Finding
+                .Warning(
+                    "patroni",
+                    $"{synchronous} of {topology.Patroni.SynchronousReplicas} replicas are synchronous, so a failover could lose commits",
+                    "No action is needed once the replicas stream again."
+                )
+                .AsSymptom();
     }
 
     private static bool IsFenced(ClusterTopology topology, ClusterState cluster, PatroniMember member) =>
@@ -113,7 +119,10 @@ internal static class ClusterFindings
     private static IEnumerable<Finding> History(ClusterTopology topology, ClusterState cluster)
     {
         if (cluster.History.IsSeen(out FollowedHistory? history, out _) && !history.Follows)
-            yield return Finding.Problem(topology.Name, $"{history}", FollowedHistory.Remedy(topology));
+            yield return Finding.Problem(topology.Name, $"{history}", FollowedHistory.Remedy(topology)) with
+            {
+                Role = FindingRole.Cause,
+            };
     }
 
     private static IEnumerable<Finding> Etcd(ClusterTopology topology, ClusterState cluster)
@@ -121,20 +130,26 @@ internal static class ClusterFindings
         if (!cluster.Etcd.IsSeen(out IReadOnlyList<EtcdView>? members, out _))
             yield break;
         foreach (EtcdView member in members.Where(static m => !m.Healthy))
-            yield return Finding.For(
-                "<member>",
-                Severity.Problem,
-                member.Name,
-                "the etcd member does not respond to quorum reads",
-                "Run 'logs <member>' to find the cause."
-            );
+            yield return Finding
+                .For(
+                    "<member>",
+                    Severity.Problem,
+                    member.Name,
+                    "the etcd member does not respond to quorum reads",
+                    "Run 'logs <member>' to find the cause."
+                )
+                .AsSymptom();
         if (EtcdHealth.Alarm(members) is { } alarm)
             yield return Finding.Problem(
                 "etcd",
                 alarm,
                 "For NOSPACE, run 'deploy' to compact and defragment etcd and clear the alarm. If the alarm returns, raise "
                     + "etcd.quotaBackend. For CORRUPT, check the member's 'logs' and the etcd documentation."
-            );
+            ) with
+            {
+                Role = FindingRole.Cause,
+                Command = members.Any(static m => m.Alarms.Contains("NOSPACE")) ? Fault.Deploy : null,
+            };
         foreach (string member in cluster.StoredAsLearners.IsSeen(out IReadOnlyList<string>? learners, out _) ? learners : [])
             yield return Finding.Warning(
                 member,
@@ -197,7 +212,10 @@ internal static class ClusterFindings
                         ? "If the slot is no longer needed, remove it from patroni.slots in the manifest and deploy. Patroni recreates "
                             + "the slots listed there."
                     : $"If the slot is no longer needed, drop it: SELECT pg_drop_replication_slot('{slot.Name}')"
-            );
+            ) with
+            {
+                Role = member is null ? FindingRole.Independent : FindingRole.Symptom,
+            };
         }
         foreach (string name in database.CollationMismatches)
             yield return Finding.Problem(

@@ -1,5 +1,7 @@
+using System.Text.Json.Nodes;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Hosts;
+using HAPostgres.Runtime.Workflows.Repair;
 
 namespace HAPostgres.Runtime.Status.Doctor;
 
@@ -36,13 +38,28 @@ internal sealed record DoctorFacts
     public Observation<IReadOnlyList<UnfinishedOperation>> Unfinished { get; init; } =
         Observation.NotYet<IReadOnlyList<UnfinishedOperation>>();
 
+    /// <summary>Whether the other checks were skipped, because a fault must be repaired first.</summary>
+    public bool IsPartial { get; init; }
+
+    public IReadOnlyList<Fault> Faults { get; init; } = [];
+
+    /// <summary>These are causes only if there is no other cause.</summary>
+    public IReadOnlyList<Fault> StartupFaults { get; init; } = [];
+
+    /// <summary>The patch that would revert manual changes of the dynamic configuration.</summary>
+    public JsonObject Drift { get; init; } = [];
+
+    /// <summary>Logins at the leader and at the poolers that failed, each with the reason.</summary>
+    public IReadOnlyList<string> FailedLogins { get; init; } = [];
+
     /// <summary>What could not be read, and why.</summary>
     public IEnumerable<string> Unseen =>
         [
             .. Hosts.SelectMany(static h => h.Look.Unseen(h.Node)),
-            .. Updates.IsAsked ? Updates.Unseen("security updates") : [],
+            .. FailedLogins,
+            .. Updates.Failed("security updates"),
             .. UnseenUpdates,
-            .. Unfinished.IsAsked ? Unfinished.Unseen(UnfinishedOperation.Subject) : [],
+            .. Unfinished.Failed(UnfinishedOperation.Subject),
         ];
 }
 

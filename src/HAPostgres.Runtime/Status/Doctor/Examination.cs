@@ -1,22 +1,25 @@
 using System.Globalization;
+using System.Text.Json.Nodes;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Hosts;
 using HAPostgres.Runtime.Planning;
 using HAPostgres.Runtime.Proxies;
 using HAPostgres.Runtime.Secrets;
 using HAPostgres.Runtime.Swarm;
+using HAPostgres.Runtime.Workflows.Repair;
 
 namespace HAPostgres.Runtime.Status.Doctor;
 
 /// <summary>
 /// Reads all parts at once, and resumes poolers that were left paused. A part that cannot be read is a finding of its own.
 /// </summary>
-/// <param name="resumes">Whether it may resume them; otherwise it changes nothing.</param>
+/// <param name="forPage">Whether the status page asks. It changes nothing, and needs every part even during an outage.</param>
 /// <param name="inSwarm">Whether this runs in a container of the swarm, which reaches the swarm's own ports as a host does.</param>
-internal sealed class Examination(CommandContext context, bool resumes = true, bool inSwarm = false)
+internal sealed class Examination(CommandContext context, bool forPage = false, bool inSwarm = false)
 {
     private const StateParts Parts =
         StateParts.Members
+        | StateParts.Dynamic
         | StateParts.Etcd
         | StateParts.Learners
         | StateParts.Poolers
@@ -26,43 +29,71 @@ internal sealed class Examination(CommandContext context, bool resumes = true, b
         | StateParts.Certificates
         | StateParts.Objects;
 
+    private static readonly TimeSpan s_outageLimit = TimeSpan.FromSeconds(15);
+
     private ClusterTopology Topology => context.Topology;
 
     public async Task<(ClusterState State, DoctorFacts Facts)> TakeAsync(CancellationToken cancel)
     {
-        ClusterState swarm = await new StateReader(context).SwarmAsync(cancel);
-        Task<ClusterState> state = !swarm.Services.All(StoppedService.Is) ? WithClusterAsync(swarm, cancel) : Task.FromResult(swarm);
-        IReadOnlyList<SwarmNode> hosts = NodeLabels.ActiveHosts(Topology, swarm.Nodes);
-        Observation<HostFacts>[] facts = await Task.WhenAll(
-            hosts.Select(n => Observation.OfAsync(() => HostAsync(n, swarm.Nodes, cancel), cancel))
+        IReadOnlyList<SwarmNode> nodes = await context.Swarm.NodesAsync(cancel),
+            hosts = NodeLabels.ActiveHosts(Topology, nodes.Where(static n => n.UnreachableAt is null));
+        var reading = Task.WhenAll(hosts.Select(n => Observation.OfAsync(() => HostAsync(n, nodes, cancel), cancel)));
+        var unfinished = await UnfinishedOperation.LookAsync(context, cancel);
+        Fault? secrets = LostSecrets.Find(context, (await SwarmSecrets.ReadAsync(context.Swarm, cancel)).Names);
+        Evidence evidence = await new EvidenceReader(context).ReadAsync(
+            members: secrets is null,
+            unfinished.IsSeen(out var all, out _) ? all : [],
+            cancel
         );
+        IReadOnlyList<Fault> faults = [.. secrets is null ? [] : new[] { secrets }, .. Fault.All(context, evidence)],
+            startup = [.. StartupFaults.Find(evidence)];
+        // If the cause of an outage is known, the operator should not wait for further reads to time out.
+        bool explained = !forPage && faults.Concat(startup).Any(static f => f.HasConsequences);
+        bool skips = explained && (evidence.View?.ServingLeader is null || faults.Any(static f => f.Steps.Count > 0));
+        ClusterState state =
+            skips || evidence.State.Services.All(StoppedService.Is)
+                ? evidence.State
+                : await WithClusterAsync(evidence.State, explained ? s_outageLimit : Timeout.InfiniteTimeSpan, cancel);
+        Observation<HostFacts>[] facts = await reading;
         return (
-            await state,
+            state,
             new DoctorFacts
             {
                 At = DateTimeOffset.UtcNow,
+                Faults = faults,
+                IsPartial = skips,
+                StartupFaults = startup,
+                Drift = state.Dynamic.IsSeen(out JsonObject? dynamic, out _) ? SettingFaults.Drift(evidence, dynamic) : [],
+                FailedLogins =
+                [
+                    .. evidence.Access.Failed("logins"),
+                    .. evidence
+                        .Servers.Where(s => s.Error is not null && evidence.Serves(s.Name))
+                        .Select(static s => $"logins on {s.Name}: {s.Error}"),
+                    .. !explained && state.Database.IsSeen(out _, out _) ? await PoolerLogins.FailuresAsync(context, cancel) : [],
+                ],
                 Heartbeat = await context.Swarm.HeartbeatAsync(cancel),
                 TaskHistory = await context.Swarm.TaskHistoryAsync(cancel),
                 SecretNames = [.. (await SwarmSecrets.ReadAsync(context.Swarm, cancel)).Names],
                 Hosts = [.. hosts.Zip(facts, static (host, look) => (host.Hostname, look))],
                 ExposedSecrets = SecretsUpkeep.Exposed(context.Secrets.FullPath),
                 Updates = await SecurityUpdates.KnownAsync(context, cancel),
-                Unfinished = await UnfinishedOperation.LookAsync(context, cancel),
-                OpenPorts = inSwarm ? [] : await SwarmPorts.LookAsync(swarm.Nodes, Topology.Etcd.HostPort, cancel),
+                Unfinished = unfinished,
+                OpenPorts = inSwarm ? [] : await SwarmPorts.LookAsync(nodes, Topology.Etcd.HostPort, cancel),
                 // Last: its own one-shot services have shown by then what time the swarm has.
                 Leftovers = await context.Jobs.LeftoversAsync(deadOwner: null, cancel),
             }
         );
     }
 
-    private async Task<ClusterState> WithClusterAsync(ClusterState swarm, CancellationToken cancel)
+    private async Task<ClusterState> WithClusterAsync(ClusterState swarm, TimeSpan limit, CancellationToken cancel)
     {
         // Without what it logs in with it would find nothing but gaps.
         _ = context.Observer;
-        ClusterState state = await new StateReader(context).WithClusterAsync(swarm, Parts, TimeSpan.Zero, cancel);
+        ClusterState state = await new StateReader(context) { Limit = limit }.WithClusterAsync(swarm, Parts, TimeSpan.Zero, cancel);
         // Without a leader they are paused so that clients wait for the next one.
         return
-            resumes
+            !forPage
             && state.Members.IsSeen(out ClusterView? members, out _)
             && members.Leader is not null
             && state.Poolers.IsSeen(out IReadOnlyList<PoolerState>? poolers, out _)

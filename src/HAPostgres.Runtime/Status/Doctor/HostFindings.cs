@@ -8,25 +8,41 @@ internal static class HostFindings
 {
     private const int NearlyFull = 80;
     private const int Full = 90;
+    private const int Exhausted = 99;
+
+    /// <summary>In seconds. A larger error misdates commits and backups enough to spoil a point-in-time recovery.</summary>
+    private const double ClockError = 60;
 
     /// <summary>Patroni's leases are judged by each host's own clock only in length; logs and certificates by its time.</summary>
     private const double ClockTolerance = 2;
 
-    public static IEnumerable<Finding> Of(DoctorFacts all) =>
-        all.Hosts.SelectMany(static h => h.Look.IsSeen(out HostFacts? facts, out _) ? Host(facts) : []);
+    public static IEnumerable<Finding> Of(DoctorFacts all)
+    {
+        HostFacts[] hosts =
+        [
+            .. all.Hosts.Select(static h => h.Look.IsSeen(out HostFacts? facts, out _) ? facts : null).OfType<HostFacts>(),
+        ];
+        return hosts.SelectMany(host => Clock(host, hosts).Concat(Host(host)));
+    }
+
+    private static IEnumerable<Finding> Clock(HostFacts host, HostFacts[] all)
+    {
+        double skew = Math.Abs(host.ClockSkew);
+        string what = string.Create(
+            CultureInfo.InvariantCulture,
+            $"the clock is at least {skew:0.0} s {(host.ClockSkew > 0 ? "ahead of" : "behind")} this machine's"
+        );
+        // If all hosts agree with each other, this machine's clock may be the wrong one.
+        if (skew > ClockError && all.Any(other => Math.Abs(other.ClockSkew - host.ClockSkew) > ClockError))
+            yield return Finding.Of(
+                new(host.Node, what) { Manual = "Correct the clock, and enable chrony or systemd-timesyncd.", HasConsequences = false }
+            );
+        else if (skew > ClockTolerance)
+            yield return Finding.Warning(host.Node, what, "Run chrony or systemd-timesyncd on every host.");
+    }
 
     private static IEnumerable<Finding> Host(HostFacts host)
     {
-        if (Math.Abs(host.ClockSkew) > ClockTolerance)
-            yield return Finding.Warning(
-                host.Node,
-                string.Create(
-                    CultureInfo.InvariantCulture,
-                    $"the clock is at least {Math.Abs(host.ClockSkew):0.0} s {(host.ClockSkew > 0 ? "ahead of" : "behind")} this "
-                        + $"machine's"
-                ),
-                "Run chrony or systemd-timesyncd on every host."
-            );
         foreach ((string other, string port) in host.SilentPeers)
             yield return Finding.Warning(
                 host.Node,
@@ -35,7 +51,14 @@ internal static class HostFindings
             );
         foreach (DiskUse disk in host.Disks)
         {
-            if (disk.Space >= NearlyFull)
+            if (disk.Space >= Exhausted)
+                yield return Finding.Of(
+                    new(host.Node, $"the disk that holds {disk.Path} is {disk.Space}% full")
+                    {
+                        Manual = "Enlarge the disk, or delete files that do not belong to the cluster. Never delete files in pg_wal.",
+                    }
+                );
+            else if (disk.Space >= NearlyFull)
                 yield return new(
                     disk.Space >= Full ? Severity.Problem : Severity.Warning,
                     host.Node,

@@ -1,5 +1,4 @@
 using Docker.DotNet.Models;
-using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Hosts;
 using HAPostgres.Runtime.Planning;
 using HAPostgres.Runtime.Swarm;
@@ -9,16 +8,23 @@ namespace HAPostgres.Runtime.Status.Doctor;
 /// <summary>What is wrong with nodes, services, secrets and certificates.</summary>
 internal sealed class SwarmFindings(ClusterTopology topology, ClusterState cluster, DoctorFacts facts)
 {
-    public IEnumerable<Finding> All() => [.. Nodes(), .. Services(), .. Images(), .. Secrets(), .. Ports()];
+    public IEnumerable<Finding> All() =>
+        [.. Nodes(), .. Services(), .. Images(), .. Secrets(), .. CertificateFindings.Of(topology, cluster, facts.At), .. Ports()];
 
     private IEnumerable<Finding> Nodes()
     {
-        foreach (SwarmNode node in cluster.Nodes.Where(static n => !n.Ready))
-            yield return Finding.Problem(
-                node.Hostname,
-                "Swarm reports that the node is down",
-                "Start Docker Engine on the node, or check its network."
-            );
+        foreach (SwarmNode node in cluster.Nodes.Where(n => !n.Ready && facts.Faults.All(f => f.Where != n.Hostname)))
+            yield return cluster.Nodes.Any(n => n.Ready && n.Hostname == node.Hostname)
+                ? Finding.Advice(
+                    node.Hostname,
+                    "the node has joined the swarm again, and its previous entry remains",
+                    $"Run 'docker node rm {node.Id}'."
+                )
+                : Finding.Problem(
+                    node.Hostname,
+                    "Swarm reports that the node is down",
+                    "Start Docker Engine on the node, or check its network."
+                );
         foreach (SwarmNode node in cluster.Nodes.Where(static n => n.Ready && n.Availability != "active"))
             yield return Finding.For(
                 "<node>",
@@ -27,6 +33,15 @@ internal sealed class SwarmFindings(ClusterTopology topology, ClusterState clust
                 $"the node does not accept tasks (availability {node.Availability})",
                 "Run 'docker node update --availability active <node>'."
             );
+        foreach (SwarmNode node in cluster.Nodes.Where(static n => n is { Ready: true, UnreachableAt: not null }))
+            yield return Finding
+                .Problem(
+                    node.Hostname,
+                    "the other managers cannot reach this manager, so the host was not checked",
+                    $"Check that the host is up and accepts connections at {node.UnreachableAt}:2377."
+                )
+                .AsSymptom();
+
         int managers = cluster.Nodes.Count(static n => n.Manager);
         if (managers is > 0 and < 3 && cluster.Nodes.Count >= 3)
             yield return Finding.Warning(
@@ -61,13 +76,16 @@ internal sealed class SwarmFindings(ClusterTopology topology, ClusterState clust
                 .Needed(topology)
                 .Where(l => cluster.Nodes.Count > 0 && !cluster.Nodes.Any(n => n.Label(l) is not null))
         )
-            yield return Finding.Problem("swarm", $"no node has the label {label}", "Run 'setup' to label the nodes.");
+            yield return Finding.Problem("swarm", $"no node has the label {label}", "Run 'setup' to label the nodes.").AsSymptom();
     }
 
     private IEnumerable<Finding> Services()
     {
         if (cluster.IsStopped)
-            yield return Finding.Problem(topology.Name, "the cluster is stopped and does not accept connections", "Run 'start'.");
+            yield return Finding.Problem(topology.Name, "the cluster is stopped and does not accept connections", "Run 'start'.") with
+            {
+                Role = FindingRole.Cause,
+            };
         foreach (string name in facts.Leftovers)
             yield return Finding.For(
                 "<job>",
@@ -82,12 +100,13 @@ internal sealed class SwarmFindings(ClusterTopology topology, ClusterState clust
                 .Tasks.Where(t => WasKilled(t) && names.ContainsKey(t.ServiceID ?? ""))
                 .GroupBy(static t => t.ServiceID!)
         )
-            yield return Finding.Problem(
+            yield return new Finding(
+                cluster.Service(names[killed.Key]).Converged ? Severity.Warning : Severity.Problem,
                 names[killed.Key],
                 $"the container was killed with SIGKILL (exit code 137) {(killed.Count() == 1 ? "once" : $"{killed.Count()} times")}",
                 "Swarm does not record the cause. If the kill was not intentional, check 'logs', and check State.OOMKilled with 'docker "
                     + "inspect' on the container's host."
-            );
+            ).AsSymptom();
         foreach (
             SwarmService service in cluster.Services.Where(static s =>
                 s.ServiceStatus is { } status && status.RunningTasks < status.DesiredTasks
@@ -98,17 +117,19 @@ internal sealed class SwarmFindings(ClusterTopology topology, ClusterState clust
             string? waits = cluster
                 .Tasks.FirstOrDefault(t => t.ServiceID == service.ID && t.Status is { State: TaskState.Pending, Err.Length: > 0 })
                 ?.Status?.Err;
-            yield return Finding.For(
-                "<service>",
-                Severity.Problem,
-                service.Spec!.Name!,
-                $"{service.ServiceStatus!.RunningTasks} of {service.ServiceStatus.DesiredTasks} tasks are "
-                    + $"running{(waits is null ? "" : $": {waits}")}",
-                waits is null
-                    ? "Run 'logs <service>' to find the cause."
-                    : "Swarm starts the task when a suitable node is available. Run 'status' to check the node states and labels.",
-                ServiceKinds.KeyOf(topology, service.Spec.Name!)
-            );
+            yield return Finding
+                .For(
+                    "<service>",
+                    Severity.Problem,
+                    service.Spec!.Name!,
+                    $"{service.ServiceStatus!.RunningTasks} of {service.ServiceStatus.DesiredTasks} tasks are "
+                        + $"running{(waits is null ? "" : $": {waits}")}",
+                    waits is null
+                        ? "Run 'logs <service>' to find the cause."
+                        : "Swarm starts the task when a suitable node is available. Run 'status' to check the node states and labels.",
+                    ServiceKinds.KeyOf(topology, service.Spec.Name!)
+                )
+                .AsSymptom();
         }
     }
 
@@ -173,17 +194,6 @@ internal sealed class SwarmFindings(ClusterTopology topology, ClusterState clust
                 $"accessible to other users of this machine (mode {mode})",
                 "Run 'setup' to restrict the permissions. If other users may have read the passwords and keys, treat them as "
                     + "compromised."
-            );
-        foreach (
-            ClusterCertificate due in cluster.Certificates.IsSeen(out IReadOnlyList<ClusterCertificate>? all, out _)
-                ? all.Where(c => c.IsDue(facts.At))
-                : []
-        )
-            yield return new(
-                due.HasEnded(facts.At) ? Severity.Problem : Severity.Warning,
-                due.File,
-                due.End(facts.At),
-                due.Remedy(topology)
             );
     }
 

@@ -172,7 +172,7 @@ internal sealed class StatusFeed(CommandContext context, bool inSwarm = false)
             DateTimeOffset began = context.Clock.GetUtcNow();
             StatusCollector collector = new(context);
             Observation<Examined> examined = await Observation.OfAsync(
-                () => new Examination(context, resumes: false, inSwarm).TakeAsync(cancel),
+                () => new Examination(context, forPage: true, inSwarm).TakeAsync(cancel),
                 cancel
             );
             Observation<StatusReport> measured = examined.IsSeen(out Examined result, out string? reason)

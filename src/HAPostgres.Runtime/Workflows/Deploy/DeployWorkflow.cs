@@ -41,11 +41,22 @@ internal sealed class DeployWorkflow(CommandContext command, DeployOptions optio
             "Comparing the cluster with the desired state",
             () => Deployment.ReadAsync(Context, desired, options, setup, cancel)
         );
+        // The members may have been starting when the guard checked this.
+        if (state.Before.Members.IsSeen(out ClusterView? view, out _) && view.Paused && !Context.Topology.IsDevelopment)
+            throw DeployException.Failed(
+                $"{Cluster} is in maintenance mode. No service was changed.",
+                "Run 'resume', then 'deploy' again."
+            );
         PlanText.Write(Context.Report, state.Plan);
         Context.Report.Line("plan", PlanText.Summary(state.Plan));
         if (state.Plan.Blockers.Where(b => !options.Permits(b)).Select(static b => b.Text).ToList() is { Count: > 0 } blockers)
             throw DeployException.Failed(string.Join(Environment.NewLine, blockers), "Nothing was changed.");
-        if (leadership is Leadership.Led && state.Before is { IsAsked: true, UnseenForOrder: { Count: > 0 } unseen })
+        // In failsafe mode, a leader outlives etcd. The members are read again after etcd has been repaired.
+        if (
+            leadership is Leadership.Led
+            && !state.Before.IsEtcdDown(Context.Topology)
+            && state.Before is { IsAsked: true, UnseenForOrder: { Count: > 0 } unseen }
+        )
             throw DeployException.Failed(
                 $"Part of the cluster state could not be read: {string.Join("; ", unseen)}. Nothing was changed.",
                 "Run 'status' and 'doctor' to find the cause. Then run 'deploy' again."

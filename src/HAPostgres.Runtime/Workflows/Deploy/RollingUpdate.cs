@@ -175,7 +175,11 @@ internal sealed class RollingUpdate(
         Dictionary<string, DueService> due = DueOf(ServiceKind.Etcd);
         if (due.Values.Any(d => d.Restarts && ChangesImage(_before, d.Wanted)))
             await _etcd.RefuseLossOfVotesAsync(cancel);
-        _state = _state with { Etcd = await _readiness.WaitForEtcdAsync(NameOf(next.Subject), due.Keys.ToHashSet(), cancel) };
+        // If the members that are up to date are no quorum, they may be unhealthy only because the others are down.
+        HashSet<string> away = [.. due.Keys];
+        if (Topology.Etcd.Members.Count - due.Count < Topology.Etcd.Quorum && due.Keys.All(m => !_before.Service(NameOf(m)).Converged))
+            away.UnionWith(Topology.Etcd.Members.Select(static m => m.Name));
+        _state = _state with { Etcd = await _readiness.WaitForEtcdAsync(NameOf(next.Subject), away, cancel) };
         return _etcdSeen = true;
     }
 
@@ -262,13 +266,16 @@ internal sealed class RollingUpdate(
     private async Task UpdateAsync(RolloutStep step, DueService due, CancellationToken cancel)
     {
         ServiceKind kind = KindOf(step);
+        // Without a quorum, an etcd member cannot become healthy before the others have been updated too.
+        bool together =
+            kind == ServiceKind.Etcd && DueOf(kind).Count > 1 && _state.Etcd.Count > 0 && !_state.Etcd.Any(static m => m.Healthy);
         // Without a leader, the members restart together.
         if (kind == ServiceKind.Patroni && due.Restarts && _leads == true)
             await Members.RestartAsync(_state.Members!, step.Subject, due.Wanted, cancel);
         else
-            await _applier.UpdateAsync(due.Wanted, due.Restarts && kind != ServiceKind.Patroni ? _readiness : null, cancel);
+            await _applier.UpdateAsync(due.Wanted, due.Restarts && kind != ServiceKind.Patroni && !together ? _readiness : null, cancel);
         _updated.Add(step.Subject);
-        if (kind == ServiceKind.Etcd)
+        if (kind == ServiceKind.Etcd && !together)
         {
             HashSet<string> others = [.. DueOf(ServiceKind.Etcd).Keys.Where(m => m != step.Subject)];
             _state = _state with { Etcd = await _readiness.WaitForEtcdAsync(NameOf(step.Subject), others, cancel) };

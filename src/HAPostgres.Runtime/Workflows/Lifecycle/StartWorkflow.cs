@@ -3,12 +3,16 @@ using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Etcd;
 using HAPostgres.Runtime.Hosts;
 using HAPostgres.Runtime.Planning;
+using HAPostgres.Runtime.Swarm;
+using HAPostgres.Runtime.Workflows.Deploy;
 
 namespace HAPostgres.Runtime.Workflows.Lifecycle;
 
 /// <summary>Starts a stopped cluster. The previous leader starts before the replicas, because only it has the last WAL records.</summary>
 internal sealed class StartWorkflow(CommandContext context) : IWorkflow<ILookup<StopOrder, SwarmService>>
 {
+    private const string Diagnose = "Run 'doctor' to find the cause and its repair.";
+
     public OperationKind Kind => OperationKind.Start;
 
     public async Task<ILookup<StopOrder, SwarmService>> ObserveAsync(UnfinishedOperation? unfinished, CancellationToken cancel)
@@ -28,17 +32,11 @@ internal sealed class StartWorkflow(CommandContext context) : IWorkflow<ILookup<
             if (group.Key == StopOrder.Etcd)
                 yield return new("wait", "etcd", "wait for the etcd quorum", Effect.Nothing, WaitForQuorumAsync);
             else if (group.Key == StopOrder.Leader && MemberServices.Of(context.Topology, group.First())!.Name is var leader)
-                yield return shared.WaitForLeader(
-                    leader,
-                    $"Check 'logs {leader}'. If the member cannot be recovered, run 'failover' to promote another member."
-                ) with
-                {
-                    DefersFailure = true,
-                };
+                yield return UnlessRejected(shared.WaitForLeader(leader, Diagnose), group);
             else if (group.Key == StopOrder.Replicas)
-                yield return shared.WaitForReplicas();
+                yield return UnlessRejected(shared.WaitForReplicas(), group.Concat(state[StopOrder.Leader]));
             else if (group.Key == StopOrder.Connections)
-                yield return shared.WaitForPorts($"{context.Topology.Name} is started");
+                yield return UnlessRejected(shared.WaitForPorts($"{context.Topology.Name} is started"), group);
         }
     }
 
@@ -46,6 +44,31 @@ internal sealed class StartWorkflow(CommandContext context) : IWorkflow<ILookup<
 
     public Checkpoint Checkpoint(ILookup<StopOrder, SwarmService> state) =>
         new($"a start of {context.Topology.Name}", "Run 'start' to finish it.");
+
+    /// <summary>Ends a wait if a host lacks the image of one of the services, so that the other hosts can serve clients.</summary>
+    private Step UnlessRejected(Step wait, IEnumerable<SwarmService> services)
+    {
+        return wait with { DefersFailure = true, Run = cancel => Wait.FirstAsync(cancel, wait.Run, WatchAsync) };
+
+        async Task WatchAsync(CancellationToken cancel)
+        {
+            TaskFailures failures = new(await context.Swarm.StackTasksAsync(context.Topology.Name, cancel));
+            while (true)
+            {
+                await Task.Delay(TimeSpan.FromSeconds(2), context.Clock, cancel);
+                foreach (SwarmService service in services)
+                {
+                    if (
+                        failures
+                            .New(await context.Swarm.TasksAsync(service.ID!, cancel))
+                            .FirstOrDefault(static t => TaskFailure.IsImageMissing(t.Status!.Err ?? "")) is
+                        { } task
+                    )
+                        throw DeployException.Failed($"{service.Spec!.Name} cannot start ({TaskFailure.Describe(task)}).", Diagnose);
+                }
+            }
+        }
+    }
 
     private async Task StartAsync(ILookup<StopOrder, SwarmService> services, StopOrder group, CancellationToken cancel)
     {
@@ -70,7 +93,7 @@ internal sealed class StartWorkflow(CommandContext context) : IWorkflow<ILookup<
                 ExitCode.TimedOut,
                 $"etcd has no quorum {limit.TotalSeconds:0} s after it was started, so no leader can be elected: "
                     + $"{reason ?? $"only {healthy} of {context.Topology.Etcd.Members.Count} members are healthy"}.",
-                "Run 'status' to see which hosts are down. Run 'start' again when they are available."
+                "Run 'doctor' to find the cause, then run 'start' again."
             );
     }
 }

@@ -14,10 +14,10 @@ internal sealed class CertificateNames
     private readonly string[] _removed;
     private readonly bool _edited;
 
-    public CertificateNames(ClusterTopology wanted, IReadOnlyList<ClusterTopology> deployed)
+    public CertificateNames(ClusterTopology wanted, IReadOnlyList<ClusterTopology> deployed, IEnumerable<string> addresses)
     {
         string[] added = [.. deployed.SelectMany(d => NamesOf(wanted).Except(NamesOf(d), s_comparer))];
-        _required = [.. wanted.ExtraCertificateNames.Union(added, s_comparer)];
+        _required = [.. wanted.ExtraCertificateNames.Union(added, s_comparer).Union(addresses)];
         _removed = [.. deployed.SelectMany(static d => d.ExtraCertificateNames).Except(NamesOf(wanted), s_comparer)];
         _edited = added.Length > 0 || _removed.Length > 0;
     }

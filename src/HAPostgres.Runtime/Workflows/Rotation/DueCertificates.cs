@@ -1,14 +1,16 @@
 using System.Security.Cryptography.X509Certificates;
 using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Hosts;
 using HAPostgres.Runtime.Planning;
 using HAPostgres.Runtime.Swarm;
+using HAPostgres.Runtime.Workflows.Repair;
 using HAPostgres.Runtime.Workflows.Setup;
 
 namespace HAPostgres.Runtime.Workflows.Rotation;
 
 /// <summary>
-/// A deployment renews certificates that expire soon or have outdated names, if this machine can sign them. Its rolling update installs
-/// them.
+/// A deployment renews certificates that expire soon, expire before their CA or have outdated names, if this machine can sign them.
+/// Its rolling update installs them.
 /// </summary>
 internal static class DueCertificates
 {
@@ -21,8 +23,13 @@ internal static class DueCertificates
         if (begun.Count > 0)
             return begun.TrueForAll(own.Contains) ? With(begun.Where(IsCertificate).Select(static s => (s, "is partly renewed"))) : basis;
         DateTimeOffset now = DateTimeOffset.UtcNow;
-        CertificateNames names = new(context.Topology, basis.DeployedTopologies);
+        // A host that needed its labels again may have rejoined the swarm with a new address.
+        IEnumerable<SwarmNode> hosts = context.Repairs.Contains(HostFaults.Labeling)
+            ? NodeLabels.ActiveHosts(context.Topology, basis.Nodes)
+            : [];
+        CertificateNames names = new(context.Topology, basis.DeployedTopologies, hosts.Select(static h => h.Address));
         bool canSign = CanSign(context, own);
+        ClusterCertificate? ca = ReadLocal(context, ClusterCertificate.Authority);
         // Reading the deployed certificates takes seconds, and the local copies usually show that it is unnecessary.
         if (!own.Where(IsCertificate).Any(s => MayBeDue(s.Key)))
             return basis;
@@ -40,7 +47,7 @@ internal static class DueCertificates
             select (secret, difference),
         ];
         var expiring = own.Join(
-            deployed.Where(c => c.IsDue(now)),
+            deployed.Where(c => Expires(c) && own.Exists(s => swarm.Find(s.Name)?.Spec?.Name == c.Secret)),
             static s => s.Key,
             static c => c.File,
             (s, c) => (File: s, Why: c.End(now))
@@ -58,7 +65,10 @@ internal static class DueCertificates
             };
 
         bool MayBeDue(string file) =>
-            names.MayDiffer(file, () => ReadLocal(context, file)) || (canSign && ReadLocal(context, file)?.IsDue(now) != false);
+            names.MayDiffer(file, () => ReadLocal(context, file))
+            || (canSign && (ReadLocal(context, file) is not { } copy || Expires(copy)));
+
+        bool Expires(ClusterCertificate certificate) => certificate.IsDue(now) || certificate.CanBeExtended(context.Topology, ca);
 
         ClusterState With(IEnumerable<(SecretFile File, string Why)> renewed) =>
             basis with
@@ -85,25 +95,18 @@ internal static class DueCertificates
         SwarmSecrets swarm = await SwarmSecrets.ReadAsync(context.Swarm, cancel);
         IReadOnlyList<SecretFile> pairs = CertificateChoice.Of(context, [.. due.Select(static c => c.Name)]);
         SecretChange change = secrets.Started ?? new(pairs.ToDictionary(static s => s.Key, s => swarm.NextName(s.Name)), Rollback: false);
-        Step step = new("renew", "certificates", "renew certificates", Effect.Nothing, RenewAsync)
+        Step step = new("renew", "certificates", "renew certificates", Effect.Nothing, c => secrets.ReplaceAsync(change, c))
         {
             Reason = string.Join("; ", due.Select(static c => $"{c.Name} {c.From}")),
             SpanName = "certificates are renewed",
         };
         return (step, change.Unpublished(context.Topology, swarm));
-
-        async Task RenewAsync(CancellationToken token)
-        {
-            await secrets.PrepareAsync(change, token);
-            await secrets.PublishAsync(change, token);
-            secrets.Finish(change);
-        }
     }
 
     private static bool IsCertificate(SecretFile secret) => secret.Kind == SecretKind.Certificate;
 
     /// <summary>Not a pipeline's files, nor those that share one Swarm secret.</summary>
-    private static bool CanSign(CommandContext context, List<SecretFile> own) =>
+    public static bool CanSign(CommandContext context, List<SecretFile> own) =>
         own.TrueForAll(s => context.Secrets.Given.TlsFile(s.Key) is null)
         && own.DistinctBy(static s => s.Name).Count() == own.Count
         && File.Exists(Path.Combine(context.Secrets.TlsDirectory, ClusterCertificate.Authority))
@@ -113,7 +116,7 @@ internal static class DueCertificates
         $"{due.File.Key} {due.Why}, and this machine cannot reissue it. After deploying, run 'certs renew {SecretStore.PairOf(due.File)}' "
         + "on a machine that has the cluster's ca.key (docs/certificates.md).";
 
-    private static ClusterCertificate? ReadLocal(CommandContext context, string file)
+    public static ClusterCertificate? ReadLocal(CommandContext context, string file)
     {
         string path = context.Secrets.TlsFile(file);
         X509Certificate2Collection copies = [];

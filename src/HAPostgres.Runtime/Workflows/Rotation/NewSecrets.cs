@@ -72,6 +72,14 @@ internal sealed class NewSecrets(CommandContext context)
         context.ReloadSecrets();
     }
 
+    /// <summary>Creates, publishes and saves certificates. The caller restarts the services that mount them.</summary>
+    public async Task ReplaceAsync(SecretChange change, CancellationToken cancel)
+    {
+        await PrepareAsync(change, cancel);
+        await PublishAsync(change, cancel);
+        Finish(change);
+    }
+
     public DeployException NoPreviousValue(string key) =>
         new(
             ExitCode.PreconditionMissing,
@@ -86,8 +94,11 @@ internal sealed class NewSecrets(CommandContext context)
         trusted.CheckDeployed(deployed);
         Certificates certificates = new(context.Secrets.TlsDirectory, context.Topology);
         IReadOnlyList<string> hosts = Certificates.HostNames(context.Topology, await context.Swarm.NodesAsync(cancel));
-        if (files is not [{ Key: ClusterCertificate.Authority }])
-            certificates.Renew([.. files.Select(SecretStore.PairOf).Distinct()], hosts, NextDirectory);
+        string[] pairs = [.. files.Select(SecretStore.PairOf).Distinct()];
+        if (files.All(static f => f.Key != ClusterCertificate.Authority))
+            certificates.Renew(pairs, hosts, NextDirectory);
+        else if (files.Length > 1)
+            certificates.RenewWithCa(pairs, hosts, NextDirectory);
         else if (trusted.Count == 1)
             certificates.AddAuthority(NextDirectory);
         else if (CaRotation.SignedByOldCa(context.Topology, deployed, trusted) is { Count: > 0 } left)

@@ -13,6 +13,9 @@ internal sealed record PasswordChange
     /// <summary>Whether to wait until all members let the superuser in by its certificate.</summary>
     public bool Waits { get; init; }
 
+    /// <summary>The only member to connect to; null for all members.</summary>
+    public string? Leader { get; init; }
+
     /// <summary>A role that may do what the poolers' own may, and is made where it is missing.</summary>
     public string Second { get; init; } = "";
 
@@ -34,7 +37,7 @@ internal sealed record PasswordChange
             Limit = TimeSpan.FromMinutes(3),
             Environment = new Dictionary<string, string>
             {
-                ["HAPG_MEMBERS"] = string.Join(' ', await MemberServices.PatroniNamesAsync(context, cancel)),
+                ["HAPG_MEMBERS"] = change.Leader ?? string.Join(' ', await MemberServices.PatroniNamesAsync(context, cancel)),
                 ["HAPG_DOMAIN"] = topology.Domain,
                 ["HAPG_PORT"] = $"{topology.Postgres.Port}",
                 ["HAPG_SUPERUSER"] = topology.Postgres.Superuser,
@@ -54,7 +57,7 @@ internal sealed record PasswordChange
         if (!result.Succeeded)
             throw DeployException.Failed(
                 $"Could not change the passwords in PostgreSQL: {result.Error}",
-                "Fix the cause, then run 'secrets rotate' again to resume."
+                "Fix the cause, then run the command again to resume."
             );
         if (change.Roles.Count > 0)
             context.Report.Detail("roles", $"new passwords for {string.Join(", ", change.Roles.Select(static r => r.Role))}");

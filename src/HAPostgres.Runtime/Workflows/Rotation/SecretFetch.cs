@@ -13,7 +13,8 @@ namespace HAPostgres.Runtime.Workflows.Rotation;
 internal sealed class SecretFetch(CommandContext context)
 {
     /// <summary>What commands log in with, and verify the servers by.</summary>
-    private static readonly string[] s_needed = ["monitor_password", "haproxy_stats_password", ClusterCertificate.Authority];
+    public static IReadOnlyCollection<string> Defaults { get; } =
+    ["monitor_password", "haproxy_stats_password", ClusterCertificate.Authority];
 
     /// <param name="names">As the manifest's <c>secrets.names</c> has them, or roles of the manifest.</param>
     /// <returns>Those that this machine lacked, or had another value of.</returns>
@@ -24,7 +25,7 @@ internal sealed class SecretFetch(CommandContext context)
                 $"A rotation of {begun.Key} that was started on this machine is incomplete. Nothing was changed.",
                 "Rerun the command that started the rotation to finish it."
             );
-        List<SecretFile> chosen = [.. (names.Count > 0 ? names : s_needed).Select(Find).Distinct()];
+        List<SecretFile> chosen = [.. (names.Count > 0 ? names : Defaults).Select(Find).Distinct()];
         context.Report.Step("Fetching secrets from the swarm");
         IReadOnlyList<byte[]> values = await ReadAsync(chosen, cancel);
         context.Secrets.Open(new SecretsOwner(context.Topology.Name, context.Swarm.SwarmId));

@@ -18,11 +18,14 @@ internal sealed class Certificates(string directory, ClusterTopology topology)
     private const string ClientUse = "1.3.6.1.5.5.7.3.2";
     private const string AuthorityFile = ClusterCertificate.Authority;
 
-    private static readonly TimeSpan s_authorityLifetime = TimeSpan.FromDays(3650);
+    /// <summary>The lifetime of a CA. Every certificate expires with its CA, because nothing in the swarm can renew it.</summary>
+    private static readonly TimeSpan s_lifetime = TimeSpan.FromDays(7305);
 
-    /// <summary>'certs renew' replaces them; commands warn 30 days before their end.</summary>
-    private static readonly TimeSpan s_lifetime = TimeSpan.FromDays(365);
-    private static readonly TimeSpan s_clockSkew = TimeSpan.FromHours(1);
+    /// <summary>
+    /// macOS rejects a server certificate that is valid for more than 825 days, unless its validity starts before July 2019. An early
+    /// start also tolerates a clock that is behind.
+    /// </summary>
+    private static readonly DateTimeOffset s_validFrom = new(2019, 6, 1, 0, 0, 0, TimeSpan.Zero);
 
     /// <returns>Names and addresses by which clients reach the hosts.</returns>
     public static IReadOnlyList<string> HostNames(ClusterTopology topology, IReadOnlyList<SwarmNode> nodes) =>
@@ -82,6 +85,25 @@ internal sealed class Certificates(string directory, ClusterTopology topology)
     {
         Empty(into);
         MakeAuthority(into, File.ReadAllText(FullName(AuthorityFile)));
+    }
+
+    /// <summary>
+    /// Issues a CA certificate and the pairs. The CA keeps its name and key if ca.key is available, so that a standby cluster that
+    /// renews its own copy still trusts this cluster.
+    /// </summary>
+    /// <inheritdoc cref="Renew" path="/param"/>
+    public void RenewWithCa(IReadOnlyCollection<string> pairs, IReadOnlyCollection<string> hosts, string into)
+    {
+        Empty(into);
+        if (CanSign())
+        {
+            using X509Certificate2 current = Issuer([]);
+            using ECDsa key = current.GetECDsaPrivateKey()!;
+            WriteAuthority(into, current.SubjectName, key, "");
+        }
+        else
+            MakeAuthority(into, "");
+        new Certificates(into, topology).Complete(pairs, hosts);
     }
 
     /// <summary>Of several authorities in one file, takes the first.</summary>
@@ -170,12 +192,13 @@ internal sealed class Certificates(string directory, ClusterTopology topology)
         request.CertificateExtensions.Add(new X509SubjectKeyIdentifierExtension(request.PublicKey, false));
         request.CertificateExtensions.Add(X509AuthorityKeyIdentifierExtension.CreateFromCertificate(issuer, true, false));
         request.CertificateExtensions.Add(AlternativeNames(leaf.Names));
-        DateTimeOffset last = new DateTimeOffset(issuer.NotAfter).AddSeconds(-1),
-            end = DateTimeOffset.UtcNow + s_lifetime;
+        using ECDsa signer = issuer.GetECDsaPrivateKey()!;
+        // The overload that takes the CA's certificate rejects a start before the CA's own, which certificate validation permits.
         using X509Certificate2 certificate = request.Create(
-            issuer,
-            DateTimeOffset.UtcNow - s_clockSkew,
-            end < last ? end : last,
+            issuer.SubjectName,
+            X509SignatureGenerator.CreateForECDsa(signer),
+            s_validFrom,
+            new DateTimeOffset(issuer.NotAfter).AddSeconds(-1),
             RandomNumberGenerator.GetBytes(16)
         );
         Write(into, leaf.Name, certificate, key, "");
@@ -200,14 +223,16 @@ internal sealed class Certificates(string directory, ClusterTopology topology)
         using ECDsa key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         // A person tells two of them apart by the day.
         string name = string.Create(CultureInfo.InvariantCulture, $"CN={topology.Name} CA {DateTime.UtcNow:yyyy-MM-dd}");
+        WriteAuthority(into, new(name), key, others);
+    }
+
+    private static void WriteAuthority(string into, X500DistinguishedName name, ECDsa key, string others)
+    {
         CertificateRequest request = new(name, key, HashAlgorithmName.SHA256);
         request.CertificateExtensions.Add(new X509BasicConstraintsExtension(true, true, 0, true));
         request.CertificateExtensions.Add(new X509KeyUsageExtension(X509KeyUsageFlags.KeyCertSign | X509KeyUsageFlags.CrlSign, true));
         request.CertificateExtensions.Add(new X509SubjectKeyIdentifierExtension(request.PublicKey, false));
-        using X509Certificate2 certificate = request.CreateSelfSigned(
-            DateTimeOffset.UtcNow - s_clockSkew,
-            DateTimeOffset.UtcNow + s_authorityLifetime
-        );
+        using X509Certificate2 certificate = request.CreateSelfSigned(s_validFrom, DateTimeOffset.UtcNow + s_lifetime);
         Write(into, Path.GetFileNameWithoutExtension(AuthorityFile), certificate, key, others);
     }
 

@@ -1,0 +1,72 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Swarm;
+
+namespace HAPostgres.Runtime.Postgres;
+
+/// <summary>Whether a member's PostgreSQL accepts logins and writes, as read by access.py without Patroni or a proxy.</summary>
+internal sealed record ServerAccess(string Name)
+{
+    /// <summary>Why the server could not be read; null if it was.</summary>
+    public string? Error { get; init; }
+
+    public bool Primary { get; init; }
+
+    /// <summary>The end of a replica's WAL.</summary>
+    public long Position { get; init; }
+
+    /// <summary>Whether a configuration file enables default_transaction_read_only.</summary>
+    public bool ReadOnly { get; init; }
+
+    /// <summary>Whether commits require a synchronous replica and none is connected.</summary>
+    public bool CommitsWait { get; init; }
+
+    /// <summary>Parameters of ALTER SYSTEM that are invalid or wait for a restart.</summary>
+    public IReadOnlyList<string> Unapplied { get; init; } = [];
+
+    /// <summary>Roles whose password differs from their Swarm secret.</summary>
+    public IReadOnlyList<string> WrongPasswords { get; init; } = [];
+
+    public IReadOnlyList<AccessBarrier> Barriers { get; init; } = [];
+
+    /// <param name="deployed">Supplies the roles and databases, which the manifest may be about to change.</param>
+    public static async Task<ServerAccess[]> ReadAsync(CommandContext context, ClusterTopology deployed, CancellationToken cancel)
+    {
+        SwarmSecrets secrets = await SwarmSecrets.ReadAsync(context.Swarm, cancel);
+        HashSet<string> mountable = [.. context.Credentials.Where(s => secrets.Find(s.Name) is not null).Select(static s => s.Target)];
+        RolePassword[] roles = [.. RolePassword.All(deployed).Where(r => mountable.Contains(r.Target))];
+        Dictionary<string, string> environment = new()
+        {
+            ["HAPG_ROLES"] = string.Join(' ', roles.AsEnumerable()),
+            ["HAPG_DATABASES"] = string.Join(' ', deployed.Postgres.Databases.Select(static d => d.Name)),
+        };
+        SwarmJobResult result = await InternalJob.AsSuperuserAsync(
+            context,
+            "access",
+            "access.py",
+            environment,
+            roles.Select(static r => r.Target).Except(InternalJob.Superuser),
+            cancel,
+            // A member keeps an application's previous password until it restarts.
+            acceptLocal: static r => Parse(r).All(static s => s is { Error: null, WrongPasswords: [] })
+        );
+        return result.Succeeded ? Parse(result) : throw DeployException.Failed(result.Error);
+    }
+
+    internal static ServerAccess[] Parse(SwarmJobResult result) =>
+        JsonSerializer.Deserialize<ServerAccess[]>(result.Output, JsonSerializerOptions.Web)!;
+}
+
+/// <summary>An attribute of a role or database that prevents logins or writes.</summary>
+internal sealed record AccessBarrier(BarrierKind Kind, string? Role, string? Database);
+
+[JsonConverter(typeof(JsonStringEnumConverter<BarrierKind>))]
+internal enum BarrierKind
+{
+    Missing,
+    Disabled,
+    Expired,
+    Limit,
+    ReadOnly,
+}
