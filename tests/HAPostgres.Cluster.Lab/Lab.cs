@@ -6,7 +6,7 @@ internal sealed class Lab(string name, string subnet)
     private static readonly TimeSpan s_bound = TimeSpan.FromMinutes(8);
 
     /// <summary>For lab.sh: which lab.</summary>
-    public IReadOnlyDictionary<string, string> Environment { get; } =
+    public Dictionary<string, string> Environment { get; } =
         new Dictionary<string, string> { ["HAPG_LAB"] = name, ["HAPG_LAB_SUBNET"] = subnet };
 
     public string AddressOf(string host) => $"{subnet}.{10 + int.Parse(host.AsSpan(4), System.Globalization.CultureInfo.InvariantCulture)}";

@@ -17,21 +17,19 @@ public abstract class UpdateTests(string release) : IAsyncDisposable
     public async Task A_cluster_of_an_earlier_release_is_updated_rolled_back_and_updated_again_under_writes()
     {
         ClusterTests.SkipUnlessWanted();
-        Assert.SkipUnless(
-            (await Shell.Run("git", ["cat-file", "-e", release], s_bound)).ExitCode == 0,
-            $"this clone is without the commit {release}: git fetch --unshallow"
-        );
+        await SkipUnlessInHistory(release);
         ExampleSwarm.ForgetSecrets();
         await _swarm.Lab.Up();
         (await Script($"git archive {release} | tar -x -C \"$clone\"")).Succeeded();
-        await (release == "c8723b09" ? LoadImagesNamedByContent() : LoadImagesNamedByVersion());
+        bool older = release is "711f517" or "699db6d";
+        await (older ? LoadImagesNamedByVersion() : LoadImagesNamedByContent());
         await Build();
         (await Deploy("up", "--yes")).Succeeded();
 
         await Update();
         await _swarm.Lab.Load(_swarm.Images);
         // The older releases lack certificates and passwords, which only setup creates.
-        if (release != "c8723b09")
+        if (older)
             (await Deploy("setup", "--yes")).Succeeded();
         LabCluster cluster = new(_swarm.Lab, _swarm.Topology);
         await using MeasuringWriter writer = await MeasuringWriter.Start(cluster.ConnectionString(cluster.Topology.PgBouncer.Port));
@@ -52,6 +50,12 @@ public abstract class UpdateTests(string release) : IAsyncDisposable
         Assert.Empty(await writer.LostRows(cluster.ConnectionString(cluster.Topology.HAProxy.PrimaryPort)));
         (await Deploy("verify")).Succeeded();
     }
+
+    internal static async Task SkipUnlessInHistory(string commit) =>
+        Assert.SkipUnless(
+            (await Shell.Run("git", ["cat-file", "-e", commit], s_bound)).ExitCode == 0,
+            $"this clone is without the commit {commit}: git fetch --unshallow"
+        );
 
     public async ValueTask DisposeAsync()
     {
@@ -126,3 +130,5 @@ public sealed class UpdateFrom711f517Tests() : UpdateTests("711f517");
 public sealed class UpdateFrom699db6dTests() : UpdateTests("699db6d");
 
 public sealed class UpdateFromC8723b09Tests() : UpdateTests("c8723b09");
+
+public sealed class UpdateFromAade93c3Tests() : UpdateTests("aade93c3");
