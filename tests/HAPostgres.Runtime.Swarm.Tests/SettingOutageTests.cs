@@ -1,5 +1,3 @@
-using Xunit;
-
 namespace HAPostgres.Cluster;
 
 /// <summary>Mistakes in settings, passwords and the stack.</summary>
