@@ -47,7 +47,7 @@ public sealed class TimeOutageTests(OutageLab lab) : OutageTest(lab)
         await Repair("certificates: etcd.crt.* expired on", options: await Lab.EnableSsh(), shell: HostOutageTests.WithBuildEngine);
     }
 
-    [LongFact, Outage("A host's clock is a day ahead", Person = "Correct the clock.")]
+    [LongFact, Outage("A host's clock is a day ahead", "hapg restart --poolers", Person = "Correct the clock.")]
     public async Task Clock_a_day_ahead()
     {
         await Break(
@@ -60,7 +60,7 @@ public sealed class TimeOutageTests(OutageLab lab) : OutageTest(lab)
         await Repair("node2: the clock is .* ahead", "clock node2 +0");
     }
 
-    /// <summary>etcd and this process keep the real time, so the certificates are also made five years older.</summary>
+    /// <summary>etcd, HAProxy and this process keep the real time, so the certificates are also made five years older.</summary>
     [LongFact]
     public async Task Five_years_later_the_cluster_accepts_writes_fails_over_and_takes_a_backup()
     {

@@ -35,7 +35,13 @@ internal static class HostFindings
         // If all hosts agree with each other, this machine's clock may be the wrong one.
         if (skew > ClockError && all.Any(other => Math.Abs(other.ClockSkew - host.ClockSkew) > ClockError))
             yield return Finding.Of(
-                new(host.Node, what) { Manual = "Correct the clock, and enable chrony or systemd-timesyncd.", HasConsequences = false }
+                new(host.Node, what)
+                {
+                    Manual = "Correct the clock, and enable chrony or systemd-timesyncd.",
+                    // A pooler can keep rejecting logins after its clock has been set back.
+                    Command = "restart --poolers",
+                    HasConsequences = false,
+                }
             );
         else if (skew > ClockTolerance)
             yield return Finding.Warning(host.Node, what, "Run chrony or systemd-timesyncd on every host.");
