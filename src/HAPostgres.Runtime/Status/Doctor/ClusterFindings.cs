@@ -119,10 +119,7 @@ internal static class ClusterFindings
     private static IEnumerable<Finding> History(ClusterTopology topology, ClusterState cluster)
     {
         if (cluster.History.IsSeen(out FollowedHistory? history, out _) && !history.Follows)
-            yield return Finding.Problem(topology.Name, $"{history}", FollowedHistory.Remedy(topology)) with
-            {
-                Role = FindingRole.Cause,
-            };
+            yield return Finding.Problem(topology.Name, $"{history}", FollowedHistory.Remedy(topology));
     }
 
     private static IEnumerable<Finding> Etcd(ClusterTopology topology, ClusterState cluster)

@@ -27,7 +27,9 @@ internal static class Diagnosis
         Finding[] findings =
         [
             .. causes,
-            .. facts.StartupFaults.Select(Finding.Of).Select(f => causes.Any(static c => c.Role == FindingRole.Cause) ? f.AsSymptom() : f),
+            .. facts
+                .StartupFaults.Select(Finding.Of)
+                .Select(f => f.Role != FindingRole.Cause || causes.Any(static c => c.Role == FindingRole.Cause) ? f.AsSymptom() : f),
             .. new SwarmFindings(topology, cluster, facts).All(),
             // The advice is for dedicated database hosts.
             .. hosts.Where(f => f.Role != FindingRole.Cause && (!topology.IsDevelopment || f.Severity != Severity.Advice)),
