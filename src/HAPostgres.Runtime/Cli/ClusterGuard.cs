@@ -52,7 +52,6 @@ internal static class ClusterGuard
         try
         {
             await PrepareAsync(context, request, held.DeadOwner, held.Held);
-
             return await work(held.Held);
         }
         catch (OperationCanceledException) when (held.Lost)

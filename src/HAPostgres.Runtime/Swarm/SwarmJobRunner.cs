@@ -109,7 +109,7 @@ internal sealed class SwarmJobRunner(SwarmClient swarm, string cluster)
         }
     }
 
-    /// <returns>The name of a one-shot service of this purpose that has not ended; null where there is none.</returns>
+    /// <returns>The name of an unfinished job with this purpose; null if there is none.</returns>
     public async Task<string?> RunningAsync(string purpose, CancellationToken cancel)
     {
         foreach (SwarmService service in (await swarm.AllServicesAsync(cancel)).Where(s => IsOfCluster(s, cluster)))
@@ -301,7 +301,7 @@ internal sealed class SwarmJobRunner(SwarmClient swarm, string cluster)
             },
         };
 
-    /// <summary>Whether a one-shot service of this purpose has a task that runs.</summary>
+    /// <summary>Whether a job with this purpose has a running task.</summary>
     public async Task<bool> StartedAsync(string purpose, CancellationToken cancel) =>
         (
             await swarm.Api.Tasks.ListAsync(

@@ -70,7 +70,10 @@ internal sealed class Examination(CommandContext context, bool forPage = false, 
                     .. evidence
                         .Servers.Where(s => s.Error is not null && evidence.Serves(s.Name))
                         .Select(static s => $"logins on {s.Name}: {s.Error}"),
-                    .. !explained && state.Database.IsSeen(out _, out _) ? await PoolerLogins.FailuresAsync(context, cancel) : [],
+                    // The poolers of a standby cluster have no server.
+                    .. !explained && evidence.View is { IsStandby: false } && state.Database.IsSeen(out _, out _)
+                        ? await PoolerLogins.FailuresAsync(context, cancel)
+                        : [],
                 ],
                 Heartbeat = await context.Swarm.HeartbeatAsync(cancel),
                 TaskHistory = await context.Swarm.TaskHistoryAsync(cancel),

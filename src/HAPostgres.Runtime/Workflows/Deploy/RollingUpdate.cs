@@ -268,7 +268,12 @@ internal sealed class RollingUpdate(
         ServiceKind kind = KindOf(step);
         // Without a quorum, an etcd member cannot become healthy before the others have been updated too.
         bool together =
-            kind == ServiceKind.Etcd && DueOf(kind).Count > 1 && _state.Etcd.Count > 0 && !_state.Etcd.Any(static m => m.Healthy);
+            kind == ServiceKind.Etcd
+            && DueOf(kind).Count > 1
+            && _state.Etcd.Count > 0
+            && !_state.Etcd.Any(static m => m.Healthy)
+            // If Patroni can read etcd, the probe has failed, not the quorum.
+            && !_before.Members.IsSeen(out _, out _);
         // Without a leader, the members restart together.
         if (kind == ServiceKind.Patroni && due.Restarts && _leads == true)
             await Members.RestartAsync(_state.Members!, step.Subject, due.Wanted, cancel);
