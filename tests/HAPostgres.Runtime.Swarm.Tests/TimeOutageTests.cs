@@ -43,7 +43,7 @@ public sealed class TimeOutageTests(OutageLab lab) : OutageTest(lab)
         Lab.Reusable = true;
         await Begin();
         await Lab.Expire(withCa: false);
-        await Lab.Bash("await '[[ $(docker stack ps --no-trunc $cluster | grep --count patroni-.*unhealthy) -ge 3 ]]'");
+        await Lab.Bash("await '[[ $(docker stack services $cluster | grep --count _patroni-.*0/1) == 3 ]]'");
         await Repair("certificates: etcd.crt.* expired on", options: await Lab.EnableSsh(), shell: HostOutageTests.WithBuildEngine);
     }
 
