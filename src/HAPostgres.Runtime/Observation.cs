@@ -117,7 +117,7 @@ internal static class Observation
                 or TimeoutException
                 or OperationCanceledException;
 
-    private static string Reason(Exception e) =>
+    public static string Reason(Exception e) =>
         e switch
         {
             DockerApiException refused => $"{Rejected}: {EngineRefusal.Explain(refused)}",

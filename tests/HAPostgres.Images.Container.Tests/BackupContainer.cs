@@ -208,7 +208,7 @@ internal static class BackupContainer
         files["/restore.sh"] = Recovery.RestoreScript;
         foreach (string file in new[] { "aside.sh", "discard.sh", "undo.sh" })
             files[$"/{file}"] = MemberData.Script(file);
-        foreach (string file in new[] { "last-timeline.sh", "restore-point-note.sh" })
+        foreach (string file in new[] { "last-timeline.sh", "restore-point-note.sh", "switch-wal.sh", "push-wal.sh" })
             files[$"/{file}"] = SwarmJobScripts.Read(file);
         (int code, string output) = await ToolImage.Run(
             Image(version),

@@ -175,6 +175,7 @@ internal sealed class InMemoryCluster : IDisposable
             "pools" => Poolers.Pools(),
             "backups" => Repository.List(),
             "recovery-path" => new JobAnswer(Repository.Path),
+            "switch-wal" or "push-wal" => Repository.Archive(job, $"{Patroni.Leader}.{_topology!.Domain}"),
             "last-timeline" => new JobAnswer("4"),
             "verify-backup" => Repository.Verify(job),
             "archive-owner" => Repository.Own(job),

@@ -25,7 +25,9 @@ internal class InMemoryEngine : DispatchProxy
     protected override object? Invoke(MethodInfo? targetMethod, object?[]? args)
     {
         object?[] a = args ?? [];
-        return (targetMethod!.DeclaringType!.Name, targetMethod.Name) switch
+        if (targetMethod!.Name.EndsWith("Async", StringComparison.Ordinal))
+            _swarm.BeforeRequest(targetMethod.Name);
+        return (targetMethod.DeclaringType!.Name, targetMethod.Name) switch
         {
             (_, "Dispose") => null,
             (_, "get_Swarm") => Of<ISwarmOperations>(_swarm),

@@ -56,6 +56,9 @@ internal sealed class InMemoryRepository(InMemorySwarm swarm)
         return new JobAnswer("");
     }
 
+    public JobAnswer Archive(JobRequest job, string leader) =>
+        Faults.TryGetValue(job.Purpose, out string? fault) ? new("", 1, fault) : new($"leader={leader}");
+
     public JobAnswer List() => new(Info.ReplaceLineEndings("") + "\n");
 
     public JobAnswer Verify(JobRequest job)

@@ -39,6 +39,9 @@ internal sealed class InMemorySwarm
     /// <summary>Called with the name of a call and its object before the call changes something; may throw in the engine's place.</summary>
     public Action<string, string> BeforeChange { get; set; } = static (_, _) => { };
 
+    /// <summary>Called with the name of each request, including reads; may throw in the engine's place.</summary>
+    public Action<string> BeforeRequest { get; set; } = static _ => { };
+
     /// <summary>Called as <see cref="BeforeChange"/>, once the swarm has changed.</summary>
     public Action<string, string> AfterChange { get; set; } = static (_, _) => { };
 

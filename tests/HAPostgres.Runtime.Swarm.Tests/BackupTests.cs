@@ -34,14 +34,9 @@ public class BackupTests
         await Execute(leader, "INSERT INTO kept SELECT g FROM generate_series(1001, 2000) g");
         string before = await Ask(leader, "SELECT to_char(clock_timestamp() AT TIME ZONE 'UTC', 'YYYY-MM-DD HH24:MI:SS.US') || '+00'");
         await Execute(leader, "DROP TABLE kept");
-        string file = await Ask(leader, "SELECT pg_walfile_name(pg_current_wal_lsn())");
-        await DeployedCluster.Until(
-            async () => await Ask(leader, $"SELECT last_archived_wal >= '{file}' FROM pg_stat_archiver") == "True",
-            $"{file} is not archived"
-        );
 
         ShellResult restored = await swarm.Run(Manifest, "restore", "--time", before, "--confirm", "orders");
-        Assert.True(restored.ExitCode == 0, restored.Output);
+        Assert.True(restored.ExitCode == 0 && !restored.Output.Contains("could not archive", StringComparison.Ordinal), restored.Output);
         Assert.Equal("2000", await Ask(leader, "SELECT count(*) FROM kept"));
         (await swarm.Run(Manifest, "verify")).Succeeded();
         (await swarm.Run(Manifest, "restore", "--discard", "--confirm", "orders")).Succeeded();
@@ -96,11 +91,16 @@ public class BackupTests
         Assert.True(check.ExitCode == 1, check.Output);
 
         Stopwatch clock = Stopwatch.StartNew();
-        (await swarm.Run(Manifest, "restore", "--confirm", "orders")).Succeeded();
+        ShellResult restored = (await swarm.Run(Manifest, "restore", "--confirm", "orders")).Succeeded();
+        Assert.Contains("could not archive the last WAL", restored.Output, StringComparison.Ordinal);
         Measured.Note($"all data lost: restored from the repository in {clock.Elapsed.TotalSeconds:0} s");
         Assert.Equal("3000", await Ask(leader, "SELECT count(*) FROM kept"));
         (await swarm.Run(Manifest, "verify")).Succeeded();
-        (await swarm.Run(Manifest, "restore", "--name", "the last", "--confirm", "orders")).Succeeded();
+        // The first member leads alone, so Patroni's failsafe key does not list the second.
+        string[] restore = ["restore", "--name", "the last", "--confirm", "orders", "--member"];
+        await swarm.KillAt(Manifest, "rename the data directories", [.. restore, "patroni-node1"]);
+        (await swarm.Run(Manifest, [.. restore, "patroni-node2"])).Succeeded();
+        Assert.Equal("node2", await swarm.LeaderHost(s_hosts));
         Assert.Equal("2000", await Ask(leader, "SELECT count(*) FROM kept"));
         await IsWhole(swarm);
     }

@@ -53,9 +53,9 @@ public class CommandOutputTests
 
             await RunAsync(cluster, Restore, output);
 
-            Assert.Matches("(?s)20261130-100000F.*1 of 8: stop.*2 of 8: restore patroni-a", printed["restore"]);
-            Assert.DoesNotContain("of 8: rename", printed["restore"], StringComparison.Ordinal);
-            Assert.Contains("of 8: rename", printed["aside"], StringComparison.Ordinal);
+            Assert.Matches("(?s)20261130-100000F.*2 of 10: stop.*4 of 10: restore patroni-a", printed["restore"]);
+            Assert.DoesNotContain("of 10: rename", printed["restore"], StringComparison.Ordinal);
+            Assert.Contains("of 10: rename", printed["aside"], StringComparison.Ordinal);
         });
 
     [Theory]

@@ -61,7 +61,7 @@ public class RestoreCommandTests
             Assert.Equal(CommandRun.Members, cluster.Patroni.Running);
             // What Patroni remembers of the time after the target would hold the restored member back.
             Assert.Equal(
-                ["leader", "status", "sync", "failover", "initialize"],
+                ["leader", "status", "sync", "failover", "failsafe", "initialize"],
                 cluster.Etcd!.DeletedKeys.Select(static k => k["/service/orders/".Length..])
             );
         });

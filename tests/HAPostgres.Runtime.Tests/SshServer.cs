@@ -16,7 +16,7 @@ internal sealed class SshServer : IDisposable
     private readonly string _directory = Directory.CreateTempSubdirectory("hapg").FullName;
     private readonly Socket _engine = new(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
     private readonly int _port = TestPorts.Reserve();
-    private readonly Process _sshd;
+    private Process _sshd;
     private int _connections;
 
     /// <param name="setting">A line of sshd_config.</param>
@@ -49,8 +49,7 @@ internal sealed class SshServer : IDisposable
         _engine.Bind(new UnixDomainSocketEndPoint(PathOf("docker.sock")));
         _engine.Listen();
         _ = Task.Run(AcceptAsync);
-        _sshd = Process.Start(new ProcessStartInfo(Sshd, ["-D", "-e", "-f", PathOf("sshd_config")]) { RedirectStandardError = true })!;
-        Assert.Contains("Server listening", _sshd.StandardError.ReadLine(), StringComparison.Ordinal);
+        _sshd = Listen();
     }
 
     public SshHost Host
@@ -73,12 +72,27 @@ internal sealed class SshServer : IDisposable
         _sshd.WaitForExit();
     }
 
+    public void Restart()
+    {
+        _sshd.Dispose();
+        _sshd = Listen();
+    }
+
     public void Dispose()
     {
         Stop();
         _sshd.Dispose();
         _engine.Dispose();
         Directory.Delete(_directory, recursive: true);
+    }
+
+    private Process Listen()
+    {
+        Process sshd = Process.Start(
+            new ProcessStartInfo(Sshd, ["-D", "-e", "-f", PathOf("sshd_config")]) { RedirectStandardError = true }
+        )!;
+        Assert.Contains("Server listening", sshd.StandardError.ReadLine(), StringComparison.Ordinal);
+        return sshd;
     }
 
     private async Task AcceptAsync()

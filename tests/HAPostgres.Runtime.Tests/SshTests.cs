@@ -103,6 +103,28 @@ public sealed class SshTests : IDisposable
         Assert.Contains("Connection refused", failure.Message, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task A_retried_request_logs_in_again_after_the_connection_drops()
+    {
+        using SshServer server = new();
+        using SwarmClient swarm = new(EngineEndpoint.OverSsh(server.Host, []), "ssh", TimeProvider.System);
+        await swarm.Api.System.PingAsync(Cancel);
+        server.Stop();
+        int attempts = 0;
+
+        await swarm.Retries.DuringAsync(() => swarm.Retries.SendAsync(PingAsync, Cancel), null, Cancel);
+
+        Assert.Equal(3, attempts);
+
+        async Task<bool> PingAsync()
+        {
+            if (++attempts == 3)
+                server.Restart();
+            await swarm.Api.System.PingAsync(Cancel);
+            return true;
+        }
+    }
+
     [Theory]
     [InlineData("local")]
     [InlineData("no")]

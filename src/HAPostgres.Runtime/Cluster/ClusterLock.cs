@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text.Json;
 using Docker.DotNet;
 using Docker.DotNet.Models;
 using HAPostgres.Runtime.Swarm;
@@ -30,6 +31,7 @@ internal sealed class ClusterLock : IAsyncDisposable
     private readonly CancellationTokenSource _lost;
     private readonly CancellationTokenSource _stop = new();
     private Task _beating = Task.CompletedTask;
+    private long _renewed;
 
     private ClusterLock(CommandContext context, string command, CancellationToken cancel)
     {
@@ -54,6 +56,9 @@ internal sealed class ClusterLock : IAsyncDisposable
 
     /// <summary>The run that held the lock before and died; null where none did.</summary>
     public string? DeadOwner { get; private set; }
+
+    /// <summary>Whether another command is entitled to take the lock.</summary>
+    private bool IsExpired => _context.Clock.GetElapsedTime(Volatile.Read(ref _renewed)) > s_patience;
 
     public static string NameOf(ClusterTopology topology) =>
         $"{(topology.Name.Length > 50 ? topology.Name[..50] : topology.Name)}-deploy-lock";
@@ -83,12 +88,13 @@ internal sealed class ClusterLock : IAsyncDisposable
 
     /// <summary>Whether this run holds the lock.</summary>
     public static async Task<bool> IsHeldAsync(CommandContext context, CancellationToken cancel) =>
-        Label(await FindAsync(context, cancel), OwnerLabel) == context.RunId;
+        Label(await context.Swarm.Retries.SendAsync(() => FindAsync(context, cancel), cancel), OwnerLabel) == context.RunId;
 
     public async ValueTask DisposeAsync()
     {
         await _stop.CancelAsync();
         await _beating;
+        _context.Swarm.Retries.IsLockExpired = null;
         if (!Lost)
         {
             using CancellationTokenSource limit = new(TimeSpan.FromSeconds(15));
@@ -159,7 +165,8 @@ internal sealed class ClusterLock : IAsyncDisposable
 
     private async Task BeatAsync()
     {
-        long renewed = _context.Clock.GetTimestamp();
+        _renewed = _context.Clock.GetTimestamp();
+        _context.Swarm.Retries.IsLockExpired = () => IsExpired;
         while (!_stop.IsCancellationRequested)
         {
             try
@@ -169,19 +176,18 @@ internal sealed class ClusterLock : IAsyncDisposable
                 if (Label(mine, OwnerLabel) != _context.RunId)
                     Lost = true;
                 else if (await RenewAsync(mine!, _stop.Token))
-                    renewed = _context.Clock.GetTimestamp();
+                    Volatile.Write(ref _renewed, _context.Clock.GetTimestamp());
             }
             catch (OperationCanceledException) when (_stop.IsCancellationRequested)
             {
                 return;
             }
-            catch (Exception e)
-                when (e is DockerApiException or HttpRequestException or IOException or OperationCanceledException or TimeoutException)
+            catch (Exception e) when (e is DockerApiException or IOException or JsonException || EngineFailure.IsConnection(e))
             {
                 // A manager that is away for a moment is no loss yet.
             }
-            // Whoever waits may take it now.
-            Lost |= _context.Clock.GetElapsedTime(renewed) > s_patience;
+            // Work with retries is suspended until a renewal shows that no other command took the lock.
+            Lost |= IsExpired && !_context.Swarm.Retries.InUse;
             if (Lost)
             {
                 await _lost.CancelAsync();

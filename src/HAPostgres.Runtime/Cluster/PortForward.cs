@@ -88,7 +88,9 @@ internal sealed class PortForward(CommandContext context) : IDisposable
             IReadOnlyList<SwarmNode> nodes = await context.ReadyNodesAsync(ServiceNames.HAProxy, cancel);
             DnsEndPoint[] targets = [target, .. nodes.SelectMany(n => ports.Select(p => new DnsEndPoint(n.Address, p)))];
             SshHost manager = SshHost.Parse(context.Swarm.Endpoint);
-            _tunnels.Add(await SshTunnel.OpenAsync(manager, targets, WarnProhibited, cancel));
+            _tunnels.Add(
+                await context.Swarm.Retries.SendAsync(() => SshTunnel.OpenAsync(manager, targets, WarnProhibited, cancel), cancel)
+            );
             return _tunnels[^1].PortOf(target) ?? throw manager.Failure("the tunnel closed");
         }
         finally

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Net;
 using System.Text.Json;
 using Docker.DotNet.Models;
 using HAPostgres.Runtime.Swarm;
@@ -29,15 +30,20 @@ internal sealed class StoredList<T>(CommandContext context, string kind)
             Data = JsonSerializer.SerializeToUtf8Bytes(items),
             Labels = new Dictionary<string, string> { [StackLabels.Namespace] = cluster, [StackLabels.Record] = Mark },
         };
+        SwarmClient swarm = context.Swarm;
         if (items.Length > 0)
-            await context.Swarm.Api.Configs.CreateConfigAsync(new SwarmCreateConfigParameters { Config = spec }, cancel);
+            await swarm.Retries.ChangeAsync(
+                () => swarm.Api.Configs.CreateConfigAsync(new() { Config = spec }, cancel),
+                HttpStatusCode.Conflict,
+                cancel
+            );
         foreach (SwarmConfig config in before.OrderBy(NumberOf))
-            await context.Swarm.Api.Configs.RemoveConfigAsync(config.ID!, cancel);
+            await swarm.Retries.ChangeAsync(() => swarm.Api.Configs.RemoveConfigAsync(config.ID!, cancel), HttpStatusCode.NotFound, cancel);
     }
 
     private async Task<IReadOnlyList<SwarmConfig>> ConfigsAsync(CancellationToken cancel) =>
         [
-            .. (await context.Swarm.Api.Configs.ListConfigsAsync(cancel)).Where(c =>
+            .. (await context.Swarm.ConfigsAsync(cancel)).Where(c =>
                 c.Spec?.Labels?.TryGetValue(StackLabels.Record, out string? mark) == true && mark == Mark
             ),
         ];

@@ -24,7 +24,7 @@ internal sealed class DeploymentHistory(CommandContext context)
 
     public async Task<IReadOnlyList<DeploymentRecord>> ListAsync(CancellationToken cancel)
     {
-        IEnumerable<SwarmConfig> all = (await context.Swarm.Api.Configs.ListConfigsAsync(cancel)).Where(c =>
+        IEnumerable<SwarmConfig> all = (await context.Swarm.ConfigsAsync(cancel)).Where(c =>
             Label(c, StackLabels.Record) == context.Topology.Name
         );
         return
@@ -48,7 +48,7 @@ internal sealed class DeploymentHistory(CommandContext context)
     /// <summary>The <see cref="ImageRevisions"/> of the newest deployment or rollback, even if it is unfinished.</summary>
     public async Task<string[]> RevisionsAsync(CancellationToken cancel)
     {
-        SwarmConfig? newest = (await context.Swarm.Api.Configs.ListConfigsAsync(cancel))
+        SwarmConfig? newest = (await context.Swarm.ConfigsAsync(cancel))
             .Where(c => Label(c, StackLabels.Record) == context.Topology.Name)
             .MaxBy(NumberOf);
         return newest is null ? [] : Label(newest, RevisionsLabel)?.Split(' ') ?? [];
@@ -70,7 +70,7 @@ internal sealed class DeploymentHistory(CommandContext context)
         if (!record.Done)
             await WriteAsync(record, "done", [(byte)'\n'], cancel);
         HashSet<int> kept = [.. ToKeep(await ListAsync(cancel), record)];
-        foreach (SwarmConfig config in await context.Swarm.Api.Configs.ListConfigsAsync(cancel))
+        foreach (SwarmConfig config in await context.Swarm.ConfigsAsync(cancel))
         {
             if (Label(config, StackLabels.Record) == context.Topology.Name && !kept.Contains(NumberOf(config)))
                 await context.Swarm.Api.Configs.RemoveConfigAsync(config.ID!, cancel);

@@ -58,7 +58,7 @@ internal sealed class JobImages(SwarmClient swarm, string cluster)
     {
         try
         {
-            return (await swarm.Api.Images.InspectImageAsync(image, cancel)).ID;
+            return (await swarm.Retries.SendAsync(() => swarm.Api.Images.InspectImageAsync(image, cancel), cancel)).ID;
         }
         catch (DockerImageNotFoundException)
         {

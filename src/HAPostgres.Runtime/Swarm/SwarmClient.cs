@@ -19,6 +19,8 @@ internal sealed class SwarmClient(IDockerClient api, string endpoint, TimeProvid
 
     public IDockerClient Api { get; } = api;
 
+    public RequestRetries Retries { get; } = new(clock);
+
     /// <summary>As it was asked for: null for the engine that the docker command would take.</summary>
     private string? Host { get; init; }
 
@@ -59,7 +61,11 @@ internal sealed class SwarmClient(IDockerClient api, string endpoint, TimeProvid
     }
 
     public async Task<IReadOnlyList<SwarmNode>> NodesAsync(CancellationToken cancel) =>
-        [.. (await Api.Swarm.ListNodesAsync(cancel)).Select(SwarmNode.From).OrderBy(static n => n.Hostname, StringComparer.Ordinal)];
+        [
+            .. (await Retries.SendAsync(() => Api.Swarm.ListNodesAsync(cancel), cancel))
+                .Select(SwarmNode.From)
+                .OrderBy(static n => n.Hostname, StringComparer.Ordinal),
+        ];
 
     /// <summary>How often nodes report to the managers; null where the engine does not say.</summary>
     public async Task<TimeSpan?> HeartbeatAsync(CancellationToken cancel) =>
@@ -72,18 +78,24 @@ internal sealed class SwarmClient(IDockerClient api, string endpoint, TimeProvid
     public async Task<IReadOnlyList<SwarmService>> ServicesAsync(string stack, CancellationToken cancel) =>
         [
             .. (
-                await Api.Swarm.ListServicesAsync(new ServiceListParameters { Filters = Filters.Stack(stack), Status = true }, cancel)
+                await Retries.SendAsync(
+                    () => Api.Swarm.ListServicesAsync(new ServiceListParameters { Filters = Filters.Stack(stack), Status = true }, cancel),
+                    cancel
+                )
             ).OrderBy(static s => s.Spec!.Name, StringComparer.Ordinal),
         ];
 
+    public async Task<IReadOnlyList<SwarmConfig>> ConfigsAsync(CancellationToken cancel) =>
+        [.. await Retries.SendAsync(() => Api.Configs.ListConfigsAsync(cancel), cancel)];
+
     public async Task<IReadOnlyList<SwarmService>> AllServicesAsync(CancellationToken cancel) =>
-        [.. await Api.Swarm.ListServicesAsync(new ServiceListParameters(), cancel)];
+        [.. await Retries.SendAsync(() => Api.Swarm.ListServicesAsync(new ServiceListParameters(), cancel), cancel)];
 
     public async Task<IReadOnlyList<TaskResponse>> TasksAsync(string serviceId, CancellationToken cancel) =>
         await TasksAsync(new TasksListParameters { Filters = Filters.Of("service", serviceId) }, cancel);
 
     private async Task<IReadOnlyList<TaskResponse>> TasksAsync(TasksListParameters query, CancellationToken cancel) =>
-        [.. (await Api.Tasks.ListAsync(query, cancel)).OrderByDescending(static t => t.CreatedAt)];
+        [.. (await Retries.SendAsync(() => Api.Tasks.ListAsync(query, cancel), cancel)).OrderByDescending(static t => t.CreatedAt)];
 
     /// <returns>Null where there is no such service: it may have gone since it was listed.</returns>
     public async Task<IReadOnlyList<TaskResponse>?> FindTasksAsync(string serviceId, CancellationToken cancel)
@@ -111,7 +123,11 @@ internal sealed class SwarmClient(IDockerClient api, string endpoint, TimeProvid
         ServiceCreateParameters create = new() { Service = service };
         if (await RegistryCredentials.OfAsync(ImageOf(service), cancel) is { } credentials)
             create.RegistryAuth = credentials;
-        await Api.Swarm.CreateServiceAsync(create, CancellationToken.None).WaitAsync(s_creationTimeout, CancellationToken.None);
+        await Retries.ChangeAsync(
+            () => Api.Swarm.CreateServiceAsync(create, CancellationToken.None).WaitAsync(s_creationTimeout, CancellationToken.None),
+            HttpStatusCode.Conflict,
+            cancel
+        );
     }
 
     /// <summary>Updates a service from what it is now, again on fresh state where somebody else was faster.</summary>
@@ -121,7 +137,7 @@ internal sealed class SwarmClient(IDockerClient api, string endpoint, TimeProvid
             Clock,
             async () =>
             {
-                SwarmService now = await Api.Swarm.InspectServiceAsync(name, cancel);
+                SwarmService now = await Retries.SendAsync(() => Api.Swarm.InspectServiceAsync(name, cancel), cancel);
                 if (change(now.Spec!) is { } wanted)
                     await UpdateServiceAsync(now, wanted, cancel);
             },
@@ -139,7 +155,7 @@ internal sealed class SwarmClient(IDockerClient api, string endpoint, TimeProvid
             update.RegistryAuth = credentials;
         else
             update.RegistryAuthFrom = "spec";
-        await Api.Swarm.UpdateServiceAsync(now.ID!, update, cancel);
+        await Retries.SendAsync(() => Api.Swarm.UpdateServiceAsync(now.ID!, update, cancel), cancel);
     }
 
     /// <summary>
@@ -165,9 +181,12 @@ internal sealed class SwarmClient(IDockerClient api, string endpoint, TimeProvid
     private static string ImageOf(ServiceSpec service) => service.TaskTemplate?.ContainerSpec?.Image ?? "";
 
     public async Task<NetworkResponse?> FindNetworkAsync(string name, CancellationToken cancel) =>
-        (await Api.Networks.ListNetworksAsync(new NetworksListParameters { Filters = Filters.Of("name", name) }, cancel)).FirstOrDefault(
-            n => n.Name == name
-        );
+        (
+            await Retries.SendAsync(
+                () => Api.Networks.ListNetworksAsync(new NetworksListParameters { Filters = Filters.Of("name", name) }, cancel),
+                cancel
+            )
+        ).FirstOrDefault(n => n.Name == name);
 
     public void Dispose() => Api.Dispose();
 

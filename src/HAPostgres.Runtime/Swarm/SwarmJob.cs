@@ -4,7 +4,7 @@ namespace HAPostgres.Runtime.Swarm;
 
 /// <summary>
 /// A bash script that runs once, somewhere in the swarm, in an image of the cluster: the way to act on another host, or inside a
-/// network that is not published, with nothing but a manager's API. (Swarm's job mode ran its tasks again and again when tried.)
+/// network that is not published, with nothing but a manager's API. Swarm's job mode is not used, because it can repeat a task.
 /// </summary>
 internal sealed record SwarmJob
 {

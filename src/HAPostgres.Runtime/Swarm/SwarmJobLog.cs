@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using System.Text;
 using Docker.DotNet;
 using Docker.DotNet.Models;
@@ -58,6 +59,12 @@ internal sealed record SwarmJobLog(string Output, string Error, int? ExitCode)
             if (log.IsSeen(out SwarmJobLog? seen, out _) && seen.ExitCode is not null || swarm.Clock.GetElapsedTime(since) >= patience)
                 return log;
             await Task.Delay(s_pause, swarm.Clock, cancel);
+            if (!swarm.Retries.IsEnabled)
+                continue;
+            // This request waits for an unreachable manager, and that time does not count.
+            long outage = swarm.Clock.GetTimestamp();
+            await swarm.FindTasksAsync(service, cancel);
+            since += swarm.Clock.GetTimestamp() - outage;
         }
     }
 
@@ -97,7 +104,7 @@ internal sealed record SwarmJobLog(string Output, string Error, int? ExitCode)
                         + "just joined or is switching managers"
                 );
         }
-        catch (Exception e) when (e is DockerApiException or IOException or HttpRequestException)
+        catch (Exception e) when (e is DockerApiException or IOException or HttpRequestException or SocketException)
         {
             return Observation.NotSeen<SwarmJobLog>(e.GetBaseException().Message);
         }

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Net;
 using System.Security.Cryptography;
 using Docker.DotNet;
 using Docker.DotNet.Models;
@@ -19,6 +20,9 @@ internal sealed class SwarmJobRunner(SwarmClient swarm, string cluster)
 
     private static readonly TimeSpan s_hostPause = TimeSpan.FromSeconds(10);
 
+    /// <summary>A job with a higher limit survives an outage of the manager.</summary>
+    private static readonly TimeSpan s_longJob = TimeSpan.FromMinutes(30);
+
     private static readonly TimeSpan s_removalLimit = TimeSpan.FromSeconds(15);
 
     /// <summary>After a job's limit its program still reads its log, for 75 s at most, and removes it.</summary>
@@ -36,8 +40,13 @@ internal sealed class SwarmJobRunner(SwarmClient swarm, string cluster)
     /// <summary>False once the command has locked the cluster, because it may then stop or replace the members' containers.</summary>
     public bool AllowsLocalReads { get; set; } = true;
 
+    public Task<SwarmJobResult> RunAsync(SwarmJob job, CancellationToken cancel) =>
+        job.Limit > s_longJob
+            ? swarm.Retries.DuringAsync(() => RunOnAnyNodeAsync(job, cancel), null, cancel)
+            : RunOnAnyNodeAsync(job, cancel);
+
     /// <summary>Swarm may choose a node that lacks the image or disk space. A job for any node then tries each node.</summary>
-    public async Task<SwarmJobResult> RunAsync(SwarmJob job, CancellationToken cancel)
+    private async Task<SwarmJobResult> RunOnAnyNodeAsync(SwarmJob job, CancellationToken cancel)
     {
         SwarmJobResult first = await RunWithAnyImageAsync(job, cancel);
         if (job.NodeId is not null || !IsRejectedByHost(first))
@@ -188,6 +197,13 @@ internal sealed class SwarmJobRunner(SwarmClient swarm, string cluster)
             job.Limit,
             async () =>
             {
+                // The task is read last, because it may finish while another request is retried.
+                if (swarm.Clock.GetElapsedTime(looked) >= s_hostPause)
+                {
+                    looked = swarm.Clock.GetTimestamp();
+                    if ((await swarm.NodesAsync(cancel)).All(n => n.Ready || n.Id != task?.NodeID))
+                        there = looked;
+                }
                 IReadOnlyList<TaskResponse>? tasks = await swarm.FindTasksAsync(service, cancel);
                 if (tasks is null)
                     return gone = true;
@@ -203,12 +219,7 @@ internal sealed class SwarmJobRunner(SwarmClient swarm, string cluster)
                         or TaskState.Orphaned
                 )
                     return true;
-                if (swarm.Clock.GetElapsedTime(looked) < s_hostPause)
-                    return false;
-                looked = swarm.Clock.GetTimestamp();
-                if ((await swarm.NodesAsync(cancel)).All(n => n.Ready || n.Id != task?.NodeID))
-                    there = looked;
-                return lost = swarm.Clock.GetElapsedTime(there) >= s_hostLimit;
+                return lost = swarm.Clock.GetElapsedTime(there, looked) >= s_hostLimit;
             },
             cancel,
             eager: true
@@ -319,14 +330,19 @@ internal sealed class SwarmJobRunner(SwarmClient swarm, string cluster)
 
     private async Task RemoveAsync(string name)
     {
-        using CancellationTokenSource limit = new(s_removalLimit);
         try
         {
-            await swarm.Api.Swarm.RemoveServiceAsync(name, limit.Token);
+            await swarm.Retries.ChangeAsync(AttemptAsync, HttpStatusCode.NotFound, CancellationToken.None);
         }
-        catch (Exception e) when (e is DockerApiException or OperationCanceledException or HttpRequestException or IOException)
+        catch (Exception e) when (e is DockerApiException or IOException || EngineFailure.IsConnection(e))
         {
             // Gone already, or the manager is: the next run removes leftovers.
+        }
+
+        async Task AttemptAsync()
+        {
+            using CancellationTokenSource limit = new(s_removalLimit);
+            await swarm.Api.Swarm.RemoveServiceAsync(name, limit.Token);
         }
     }
 }

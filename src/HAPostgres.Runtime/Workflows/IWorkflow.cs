@@ -8,6 +8,9 @@ internal interface IWorkflow<TState>
 {
     OperationKind Kind { get; }
 
+    /// <summary>Whether the operation waits for an unreachable manager. Its service updates must be safe to apply twice.</summary>
+    bool RetriesRequests => false;
+
     /// <summary>Reads the state and checks the prerequisites. Changes nothing.</summary>
     /// <param name="unfinished">The record that an interrupted run of this kind left; null if there is none.</param>
     Task<TState> ObserveAsync(UnfinishedOperation? unfinished, CancellationToken cancel);

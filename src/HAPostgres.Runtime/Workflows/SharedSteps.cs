@@ -57,8 +57,8 @@ internal sealed class SharedSteps(CommandContext context)
         );
 
     /// <summary>
-    /// Patroni does not promote a member that is behind the position in etcd or was not synchronous. It also rejects data whose system
-    /// identifier differs from the key "initialize".
+    /// Patroni does not promote a member that is behind the position in etcd, was not synchronous, or is missing from the key "failsafe".
+    /// It also rejects data whose system identifier differs from the key "initialize".
     /// </summary>
     public Step ClearPatroniState() =>
         new(
@@ -70,7 +70,7 @@ internal sealed class SharedSteps(CommandContext context)
             {
                 string[] names = [.. context.Topology.Etcd.Members.Select(static m => m.Name)];
                 string prefix = $"{context.Topology.Patroni.Namespace}/{context.Topology.Patroni.Scope}";
-                string[] keys = ["leader", "status", "sync", "failover", "initialize"];
+                string[] keys = ["leader", "status", "sync", "failover", "failsafe", "initialize"];
                 foreach (string key in keys)
                     await new EtcdAdministration(context).ChangeAsync(names, $"del {prefix}/{key}", at: null, cancel);
             }

@@ -12,7 +12,12 @@ internal sealed class WorkflowRunner(CommandContext context)
 {
     private Reporter Report => context.Report;
 
-    public async Task<Outcome<TState>> RunAsync<TState>(IWorkflow<TState> workflow, CancellationToken cancel)
+    public Task<Outcome<TState>> RunAsync<TState>(IWorkflow<TState> workflow, CancellationToken cancel) =>
+        workflow.RetriesRequests
+            ? context.Swarm.Retries.DuringAsync(() => PlanAndExecuteAsync(workflow, cancel), text => Report.Warn("manager", text), cancel)
+            : PlanAndExecuteAsync(workflow, cancel);
+
+    private async Task<Outcome<TState>> PlanAndExecuteAsync<TState>(IWorkflow<TState> workflow, CancellationToken cancel)
     {
         UnfinishedOperation? unfinished = await UnfinishedOperation.FindAsync(context, workflow.Kind, cancel);
         if (unfinished is not null)

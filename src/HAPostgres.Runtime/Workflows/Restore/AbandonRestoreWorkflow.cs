@@ -12,6 +12,8 @@ internal sealed class AbandonRestoreWorkflow(CommandContext context, string? con
 {
     public OperationKind Kind => OperationKind.Restore;
 
+    public bool RetriesRequests => true;
+
     private string Cluster => context.Topology.Name;
 
     public Task<UnfinishedRestore> ObserveAsync(UnfinishedOperation? unfinished, CancellationToken cancel)

@@ -31,9 +31,13 @@ internal sealed class RestoreWorkflow(CommandContext context, RestoreRequest req
 {
     private readonly Recovery _recovery = new(context, origin ?? context);
     private readonly ArchiveOwnership _archives = new(context);
+    private readonly FinalWal _wal = new(context);
     private RecoveryPath? _fallback;
+    private string? _archiver;
 
     public OperationKind Kind => OperationKind.Restore;
+
+    public bool RetriesRequests => true;
 
     private string Cluster => context.Topology.Name;
 
@@ -95,7 +99,18 @@ internal sealed class RestoreWorkflow(CommandContext context, RestoreRequest req
             yield return new("leave-archive", "archives", "mark the archives of the other swarm", Effect.Nothing, _archives.LeaveAsync);
         if (!state.Started)
         {
+            bool archives = context.Topology.Backup is not null && !state.Members.All(static m => m.IsFenced);
+            if (archives)
+                yield return new("switch-wal", "leader", "archive the current WAL", Effect.Nothing, SwitchWalAsync);
             yield return shared.StopMembers(state.Members, state.Leader);
+            if (archives || restore.Archiver is not null)
+                yield return new(
+                    "push-wal",
+                    "leader",
+                    "archive the WAL written during the shutdown",
+                    Effect.Nothing,
+                    cancel => restore.Archiver is { } member ? _wal.PushAsync(member, cancel) : Task.CompletedTask
+                );
             yield return new("restore", first, $"restore {first}", Effect.DataAtRisk, cancel => RecoverAsync(restore, cancel))
             {
                 Reason = $"from {restore.BackupText}",
@@ -150,7 +165,14 @@ internal sealed class RestoreWorkflow(CommandContext context, RestoreRequest req
     public Task<RestoreState> RefreshAsync(RestoreState state, Step? finished, CancellationToken cancel)
     {
         RestoreStage stage = finished?.Kind == "restore" ? RestoreStage.Restored : state.Restore.Stage;
-        return Task.FromResult(state with { Restore = state.Restore with { Stage = stage, Path = _fallback ?? state.Restore.Path } });
+        string? archiver = finished?.Kind switch
+        {
+            "switch-wal" => _archiver ?? state.Restore.Archiver,
+            "push-wal" => null,
+            _ => state.Restore.Archiver,
+        };
+        UnfinishedRestore restore = state.Restore with { Stage = stage, Path = _fallback ?? state.Restore.Path, Archiver = archiver };
+        return Task.FromResult(state with { Restore = restore, Leader = archiver ?? state.Leader });
     }
 
     /// <summary>A restore that has not replaced anything does not leave the cluster stopped.</summary>
@@ -162,6 +184,8 @@ internal sealed class RestoreWorkflow(CommandContext context, RestoreRequest req
         await new WorkflowRunner(context).RunAsync(new AbandonRestoreWorkflow(context, null, automatic: true), CancellationToken.None);
         return true;
     }
+
+    private async Task SwitchWalAsync(CancellationToken cancel) => _archiver = await _wal.SwitchAsync(cancel);
 
     private async Task RecoverAsync(UnfinishedRestore restore, CancellationToken cancel)
     {

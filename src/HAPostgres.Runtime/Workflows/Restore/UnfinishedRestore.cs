@@ -33,6 +33,9 @@ internal sealed record UnfinishedRestore(
     [property: JsonRequired] bool Replaces
 )
 {
+    /// <summary>The previous leader, until its remaining WAL is archived. Always null once the recovery has started.</summary>
+    public string? Archiver { get; init; }
+
     [JsonIgnore]
     public bool CanAbandon => Stage != RestoreStage.Restored && !Replaces;
 

@@ -1,0 +1,52 @@
+using Docker.DotNet.Models;
+using HAPostgres.Runtime.Backups;
+using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Swarm;
+using HAPostgres.Runtime.Workflows.Members;
+
+namespace HAPostgres.Runtime.Workflows.Restore;
+
+/// <summary>Archives the last writes before a restore. A failure is only a warning, because it may be the reason for the restore.</summary>
+internal sealed class FinalWal(CommandContext context)
+{
+    private static readonly TimeSpan s_pushLimit = TimeSpan.FromMinutes(10);
+
+    /// <returns>The leader; null if there is none or it cannot archive.</returns>
+    public async Task<string?> SwitchAsync(CancellationToken cancel)
+    {
+        var result = await TryAsync(() => InternalJob.AsSuperuserAsync(context, "switch-wal", "switch-wal.sh", [], [], cancel), cancel);
+        return result?.Value("leader")?.Replace($".{context.Topology.Domain}", "", StringComparison.Ordinal);
+    }
+
+    /// <summary>Clients commit until the leader stops, and a stopping server does not wait for the repositories.</summary>
+    public Task PushAsync(string member, CancellationToken cancel) =>
+        TryAsync(
+            async () =>
+            {
+                ClusterTopology topology = context.Topology;
+                ContainerSpec container = await BackupProbe.ContainerAsync(context, member, cancel);
+                SwarmJob job = await new MemberData(context).JobAsync(member, "push-wal", SwarmJobScripts.Read("push-wal.sh"), cancel);
+                job = job with
+                {
+                    Environment = new Dictionary<string, string> { ["PGBACKREST_STANZA"] = BackupProbe.Stated(topology).Stanza },
+                    Configs = [.. container.Configs ?? []],
+                    Networks = [$"{topology.Name}_{topology.Networks.Internal}"],
+                    Limit = s_pushLimit,
+                };
+                return await context.Jobs.RunAsync(job, cancel);
+            },
+            cancel
+        );
+
+    private async Task<SwarmJobResult?> TryAsync(Func<Task<SwarmJobResult>> run, CancellationToken cancel)
+    {
+        if ((await Observation.OfAsync(run, cancel)).IsSeen(out SwarmJobResult? result, out string? reason) && result.Succeeded)
+            return result;
+        context.Report.Warn(
+            "archive",
+            $"could not archive the last WAL ({reason ?? BackupProbe.Shortened(result!.Error)}). The restore continues. Recent writes may "
+                + "exist only in the retained data directories: no restore can reach them, and 'restore --discard' deletes them"
+        );
+        return null;
+    }
+}
