@@ -7,15 +7,32 @@ public class UpgradeProgramTests
     [Theory]
     [InlineData("Checks")]
     [InlineData("Members")]
-    public async Task The_upgrade_program_passes_its_tests_with_real_servers(string group)
+    public Task The_upgrade_program_passes_its_tests_with_real_servers(string group) => RunAsync(group);
+
+    [Fact]
+    public async Task A_canceled_upgrade_resumes_the_poolers()
+    {
+        // The Patroni image has no PgBouncer, but both images have the same Debian release.
+        (int code, string archive) = await ToolImage.Run(
+            $"hapostgres/pgbouncer:{ProductVersion.Text}",
+            "cd /tmp && cp /usr/sbin/pgbouncer $(ldd /usr/sbin/pgbouncer | grep -oE '/\\S*(event|cares)\\S*') . && tar c * | base64",
+            new Dictionary<string, string>()
+        );
+        Assert.True(code == 0, archive);
+        await RunAsync("Poolers", $"base64 -d <<'END' | tar x -C /tmp\n{archive}\nEND\n");
+    }
+
+    private static async Task RunAsync(string group, string setup = "")
     {
         string path = Path.Combine(Example.Root, "tests/HAPostgres.Images.Container.Tests/test_upgrade.py");
         (int code, string output) = await ToolImage.Run(
             BackupContainer.Image(17),
-            $"PYTHONPATH=/usr/local/lib/upgrade python3 /tests/test.py {group} 2>&1",
+            $"bash /tests/setup.sh && PYTHONPATH=/usr/local/lib/upgrade python3 /tests/test.py {group} 2>&1",
             new Dictionary<string, string>
             {
                 ["/tests/test.py"] = await File.ReadAllTextAsync(path, TestContext.Current.CancellationToken),
+                ["/tests/setup.sh"] = setup,
+                ["/run/secrets/pgbouncer_password"] = "unused",
                 ["/tests/extension-check.sql"] = ObjectScript.ExtensionCheck,
             }
         );

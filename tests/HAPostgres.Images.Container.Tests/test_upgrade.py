@@ -1,7 +1,10 @@
 """The image's upgrade program with real servers. pg_upgrade accepts equal versions, so one image is enough."""
 import dataclasses
 import os
+import re
 import shutil
+import signal
+import subprocess
 import unittest
 from collections.abc import Callable
 from pathlib import Path
@@ -11,8 +14,10 @@ import checks
 import completion
 import installation
 import member
+import poolers
 import rehearsal
 import relink
+import shutdown
 import sql
 from server import CHECKPOINT, SYSTEM_ID, old_server
 from settings import DATA, HOME, WORK, Settings
@@ -116,6 +121,41 @@ class Checks(unittest.TestCase):
         named = [part.split()[0] for part in obstacle.split(f'{ODD_NAME}.public.')[1:]]
         self.assertEqual(['by_column', 'by_predicate', 'by_type', 'ranges'], named, obstacle)
 
+    def test_only_keys_that_fold_case_differently_in_version_18_are_rejected(self) -> None:
+        schema = """
+            CREATE EXTENSION pg_trgm; CREATE EXTENSION ltree; CREATE DOMAIN document AS tsvector;
+            CREATE FUNCTION parsed(t text) RETURNS tsvector IMMUTABLE RETURN to_tsvector('simple', t);
+            CREATE FUNCTION "Quoted one"(t text) RETURNS text IMMUTABLE LANGUAGE sql AS 'SELECT public.PARSED(t)::text';
+            CREATE FUNCTION nested(t text) RETURNS text IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETURN public."Quoted one"(t); END';
+            CREATE FUNCTION dynamic(t text) RETURNS text IMMUTABLE LANGUAGE plpgsql AS 'BEGIN EXECUTE t INTO t; RETURN t; END';
+            CREATE FUNCTION near(t text) RETURNS real IMMUTABLE LANGUAGE plpgsql AS $$BEGIN RETURN t<->'a'; END$$;
+            CREATE FUNCTION harmless(t text) RETURNS text IMMUTABLE LANGUAGE sql AS 'SELECT btrim(t)';
+            CREATE TABLE t (
+              body text PRIMARY KEY, j jsonb, path ltree UNIQUE, v tsvector, vs document[], g text GENERATED ALWAYS AS (nested(body)) STORED
+            );
+            CREATE MATERIALIZED VIEW m AS SELECT nested(body) FROM t;
+            CREATE INDEX by_dynamic ON t (dynamic(body));
+            CREATE INDEX by_json ON t USING gin (to_tsvector('simple', j));
+            CREATE INDEX by_ltree ON t USING gist (path);
+            CREATE INDEX by_operator ON t (near(body));
+            CREATE INDEX by_predicate ON t (body) WHERE to_tsvector('simple', body) @@ 'a';
+            CREATE INDEX by_trigram ON t USING gin (body gin_trgm_ops);
+            CREATE INDEX by_view ON m USING gist (nested gist_trgm_ops);
+            CREATE INDEX by_wrapper ON t (nested(body));
+            CREATE TABLE by_partition (body text) PARTITION BY LIST (nested(body));
+            CREATE INDEX ON t USING gin (v);
+            CREATE INDEX ON t (harmless(body))"""
+        for provider, locale in ('icu', "ICU_LOCALE 'de-DE'"), ('builtin', "BUILTIN_LOCALE 'C.UTF-8'"), ('libc', ''):
+            execute(f'CREATE DATABASE {provider} TEMPLATE template0 ENCODING UTF8 LOCALE_PROVIDER {provider} {locale}')
+            self.addCleanup(execute, f'DROP DATABASE {provider}')
+            execute(schema, database=provider)
+        to_18 = dataclasses.replace(SETTINGS, new_version=18)
+        for check, names in (checks.obstacles, re.findall(r'by_\w+', schema)), (checks.warnings, ['m', 't.g', 't.v', 't.vs']):
+            [message] = check(to_18, SERVER)
+            expected = [f'{database}.public.{name}' for database in ('builtin', 'icu') for name in names]
+            self.assertCountEqual(expected, re.findall(r'\w+\.public[\w.]*\w', message))
+            self.assertEqual([], check(SETTINGS, SERVER))
+
     def test_a_noexec_mount_is_rejected(self) -> None:
         self.assertGreater(installation.usable_space(HOME), 0)
         # Docker mounts this directory with noexec.
@@ -141,6 +181,47 @@ class Checks(unittest.TestCase):
         with mock.patch('sql.new_leader', return_value=SERVER):
             self.assertRaisesRegex(Failure, 'pg_prewarm.*lock timeout', completion.update_catalogs, SETTINGS)
         self.assertEqual([('pg_prewarm',)], execute(OUTDATED))
+
+
+class Poolers(unittest.TestCase):
+    """The job "stop" with a real PgBouncer."""
+
+    def setUp(self) -> None:
+        create()
+        self.addCleanup(lambda: shutdown.leader_serves() and stop())
+        with_programs(WORK)
+        Path('/tmp/users').write_text('"postgres" ""\n')
+        Path('/tmp/pooler.ini').write_text(
+            '[databases]\n* = host=/tmp\n[pgbouncer]\nlisten_addr = 127.0.0.1\npool_mode = transaction\nauth_type = trust\n'
+            'auth_file = /tmp/users\nadmin_users = postgres\n'
+        )
+        pooler = self.enterContext(subprocess.Popen(['/tmp/pgbouncer', '-q', '/tmp/pooler.ini'], env={'LD_LIBRARY_PATH': '/tmp'}))
+        self.addCleanup(pooler.kill)
+        self.settings = dataclasses.replace(SETTINGS, poolers='127.0.0.1', pooler_console='port=6432 dbname=pgbouncer user=postgres')
+        self.assertTrue(member.wait_until(lambda: 'active' in self.state(), 120))
+        self.enterContext(mock.patch('shutdown.Store')).return_value.patroni.return_value = '{"pause": true}'
+        self.enterContext(mock.patch('sql.remote', return_value=SERVER))
+
+    def state(self) -> str:
+        return poolers.send(self.settings, '127.0.0.1', 'SHOW STATE').communicate()[0]
+
+    def assert_failure(self, message: str, paused: str) -> None:
+        self.assertRaisesRegex(Failure, message, shutdown.stop, self.settings)
+        self.assertRegex(self.state(), rf'paused +\| {paused}')
+
+    def test_a_failure_resumes_the_pooler_unless_the_leader_has_stopped(self) -> None:
+        with sql.Endpoint(host='127.0.0.1', port='6432', user='postgres').connect() as client:
+            client.rows('BEGIN')
+            self.assert_failure('long-running transactions', paused='no')
+            client.rows('COMMIT')
+        self.enterContext(mock.patch('poolers.DRAIN', 120))
+        execute("BEGIN; PREPARE TRANSACTION 'late'")
+        self.assert_failure('prepared transactions', paused='no')
+        execute("ROLLBACK PREPARED 'late'")
+        with mock.patch('shutdown.archive', lambda _: signal.raise_signal(signal.SIGTERM)):
+            self.assert_failure('SIGTERM', paused='no')
+        with mock.patch('shutdown.stop_replicas', side_effect=Failure('a replica lags')):
+            self.assert_failure('a replica lags', paused='yes')
 
 
 class Killed(BaseException):

@@ -1,3 +1,4 @@
+using Npgsql;
 using Xunit;
 using static HAPostgres.Cluster.UpgradeLab;
 
@@ -32,7 +33,7 @@ public class InterruptedUpgradeTests
             Assert.Empty(await writer.LostRows(lab.Pool));
         }
 
-        await lab.KillAtAsync("pause the poolers", s_deploy);
+        await CancelByTransactionAsync(lab);
         await lab.KillAtAsync("run pg_upgrade", s_deploy);
         await AssertWritableAsync(lab, "", Hosts);
         await lab.KillAtAsync("update the repositories", s_deploy);
@@ -57,6 +58,33 @@ public class InterruptedUpgradeTests
         await lab.KillAtAsync("wait for the replicas", [.. s_deploy, "--finish"]);
         await lab.FinishAsync(checksum);
         await lab.SucceedAsync("restore", "--verify");
+    }
+
+    /// <summary>The command is killed, so only its job can resume the poolers.</summary>
+    private static async Task CancelByTransactionAsync(UpgradeLab lab)
+    {
+        await using NpgsqlConnection connection = new(lab.Pool);
+        await connection.OpenAsync();
+        await using NpgsqlCommand begin = new("BEGIN; SET LOCAL idle_in_transaction_session_timeout = 0", connection);
+        await begin.ExecuteNonQueryAsync();
+        string[] earlier = await JobsAsync();
+        await lab.KillAtAsync(
+            "pause the poolers",
+            s_deploy,
+            () => LabCluster.Until(async () => (await JobsAsync()).Except(earlier).Any(), "the job was not created")
+        );
+        string job = Assert.Single((await JobsAsync()).Except(earlier));
+        await LabCluster.Until(
+            async () => (await lab.Swarm.Lab.Docker("node1", "service", "ps", job)).Output.Contains("Failed", StringComparison.Ordinal),
+            "the transaction did not cancel the upgrade"
+        );
+        foreach (string host in Hosts)
+            Assert.Equal("1", await BackupTests.Ask(lab.Swarm.ConnectionString(6432, host), "SELECT 1"));
+
+        async Task<string[]> JobsAsync() =>
+            (await lab.Swarm.Lab.Docker("node1", "service", "ls", "--quiet", "--filter", "name=orders-upgrade-"))
+                .Succeeded()
+                .Output.Split('\n', StringSplitOptions.RemoveEmptyEntries);
     }
 
     private static async Task CutPowerDuringUpgradeAsync(UpgradeLab lab)

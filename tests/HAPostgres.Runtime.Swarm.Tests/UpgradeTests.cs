@@ -72,6 +72,7 @@ public class UpgradeTests
             "the client did not commit"
         );
         await lab.BackdateTablesAsync();
+        await lab.SqlAsync(leader, "ANALYZE t1");
         // An automatic analysis would leave unconsumed changes in the slot.
         await lab.SqlAsync(leader, "VACUUM ANALYZE", "feed");
         await lab.SqlAsync(leader, "SELECT pg_replication_slot_advance('changes', pg_current_wal_lsn())", "feed");
@@ -91,6 +92,7 @@ public class UpgradeTests
         Assert.Contains("relinked the data", log, StringComparison.Ordinal);
         Assert.Equal("", await lab.SqlAsync(leader, "SELECT name FROM pg_available_extensions WHERE installed_version <> default_version"));
         Assert.Equal("2", await lab.SqlAsync(leader, "SELECT count(DISTINCT tablename) FROM pg_stats WHERE tablename IN ('t1', 'parts')"));
+        Assert.Equal("t", await lab.SqlAsync(leader, "SELECT n_live_tup > 0 FROM pg_stat_user_tables WHERE relname = 't1'"));
         Assert.Equal("changes", await lab.SqlAsync(leader, "SELECT slot_name FROM pg_replication_slots WHERE slot_type = 'logical'"));
     }
 

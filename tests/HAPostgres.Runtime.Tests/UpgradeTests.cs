@@ -61,16 +61,53 @@ public class UpgradeTests
             Assert.Equal([17, 18], cluster.Upgrade.Writers);
         });
 
-    [LongFact]
-    public void Finishing_retries_a_failed_backup() =>
+    [Fact]
+    public void Archiving_resumes_before_the_slow_steps() =>
         VirtualTime.Run(static async clock =>
         {
             using InMemoryCluster cluster = await ReadyAsync(clock);
-            cluster.Repository.Faults["stanza"] = "timed out";
+            cluster.Repository.During = job => cluster.Upgrade.Done.Add(job.Purpose);
+            await cluster.RunAsync(Upgrade);
+            Assert.Equal(["wait", "stanza", "extensions", "analyze", "first-backup"], cluster.Upgrade.Done[^5..]);
+        });
+
+    [Fact]
+    public void The_poolers_are_resumed_even_if_the_cancellation_fails() =>
+        VirtualTime.Run(static async clock =>
+        {
+            using InMemoryCluster cluster = await ReadyAsync(clock);
+            (cluster.Upgrade.Faults["stop"], cluster.Upgrade.Faults["cancel"]) = ("killed", "no etcd member responded");
+            await cluster.FailsAsync(Upgrade, "killed");
+            Assert.NotEmpty(cluster.Poolers.Pauses);
+            Assert.Empty(cluster.Poolers.Paused);
+        });
+
+    [Theory, InlineData("stanza", Finish), InlineData("first-backup", Rollback)]
+    public void Without_a_backup_the_old_data_is_kept_and_both_decisions_remain(string job, string decision) =>
+        VirtualTime.Run(async clock =>
+        {
+            using InMemoryCluster cluster = await ReadyAsync(clock);
+            cluster.Repository.Faults[job] = "timed out";
             await cluster.FailsAsync(Upgrade, "backup-c has no backup of the running version");
+            await cluster.FailsAsync(Finish, "The old data of patroni-c was not deleted");
+            Assert.Equal(17, cluster.Upgrade.Disks["patroni-c"].Version);
             cluster.Repository.Faults.Clear();
-            await cluster.RunAsync(Finish);
-            await cluster.AssertCompleteAsync(17, 18);
+            await cluster.RunAsync(decision);
+            await cluster.AssertCompleteAsync(decision == Finish ? [17, 18] : [17, 18, 17]);
+        });
+
+    [Fact]
+    public void Finishing_without_a_backup_requires_the_override_and_the_typed_name() =>
+        VirtualTime.Run(static async clock =>
+        {
+            using InMemoryCluster cluster = await ReadyAsync(clock);
+            cluster.Repository.Faults["first-backup"] = "no space";
+            await cluster.FailsAsync(Upgrade, "no space");
+            await cluster.FailsAsync(Finish, "'deploy --finish --unchecked'");
+            await cluster.RefusesAsync("deploy --finish --unchecked", "NO BACKUP");
+            await cluster.RunAsync($"{Finish} --unchecked");
+            Assert.Equal(18, cluster.Upgrade.Disks["patroni-c"].Version);
+            Assert.Equal((18, false), cluster.Upgrade.Stanza);
         });
 
     [Fact]

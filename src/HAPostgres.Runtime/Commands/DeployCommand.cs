@@ -51,12 +51,15 @@ internal static class DeployCommand
     {
         Description =
             "Roll back to the previous deployment, including its settings, with a rolling update. During a major "
-            + "upgrade, return to the old version. During an import, undo the cutover or, before the cutover, abandon the import.",
+            + "upgrade, return to the old version and discard all writes since the upgrade. During an import, undo the cutover or, before "
+            + "the cutover, abandon the import and empty the cluster's imported databases.",
     };
 
     private static readonly Option<bool> s_finish = new("--finish")
     {
-        Description = "Make a major upgrade or an import permanent, then apply any remaining changes.",
+        Description =
+            "Make a major upgrade or an import permanent, then apply any remaining changes. After an upgrade, this deletes the old "
+            + "version's data. No rollback is possible afterward.",
     };
 
     private static readonly Option<bool> s_rebuild = new("--rebuild")
@@ -71,7 +74,8 @@ internal static class DeployCommand
         Description =
             "Deploy even if the previous deployment or the features that its databases use cannot be read. This skips the safety "
             + "checks that compare them with the manifest. With --finish or --rollback, end an import even if its source cannot be "
-            + "cleaned up. Prompts for the cluster name.",
+            + "cleaned up. With --finish, delete the old data of a major upgrade even if the new version has no backup. "
+            + "Prompts for the cluster name.",
     };
 
     public static CommandDefinition Definition { get; } =
@@ -167,6 +171,7 @@ internal static class DeployCommand
                 return upgrade;
             context.Report.Good(upgrade.Subject, upgrade.Text);
             steps.AddRange(upgrade.Steps);
+            options = options with { Unchecked = false };
         }
         if (rebuild)
             steps.Add(await ImageRebuild.RunAsync(context, cancel));

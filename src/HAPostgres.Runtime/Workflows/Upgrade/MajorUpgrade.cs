@@ -46,7 +46,12 @@ internal static class MajorUpgrade
             );
         }
         if (options.Finish)
-            return await ExecuteAsync(new UpgradeFinish(context, confirm), [], "finished", static r => $"{r.To} on all members");
+            return await ExecuteAsync(
+                new UpgradeFinish(context, confirm, options.Unchecked),
+                [],
+                "finished",
+                static r => $"{r.To} on all members"
+            );
         bool resumes = await UnfinishedOperation.FindAsync(context, OperationKind.Upgrade, cancel) is not null;
         IReadOnlyList<Step> images = resumes ? [] : await ImageSupply.RunAsync(context, hosts: null, cancel);
         UpgradeWorkflow upgrade = new(context, confirm, hasImages: !context.Options.DryRun || images.Count == 0);

@@ -6,8 +6,11 @@ namespace HAPostgres.Runtime.Workflows.Upgrade;
 
 /// <summary>Replaces the data of the kept member, which makes the upgrade permanent.</summary>
 /// <param name="confirm">The cluster's name; null to prompt for it.</param>
-internal sealed class UpgradeFinish(CommandContext context, string? confirm) : IWorkflow<UpgradeState>
+/// <param name="withoutBackup">Whether to delete the old data even if the new version has no backup.</param>
+internal sealed class UpgradeFinish(CommandContext context, string? confirm, bool withoutBackup) : IWorkflow<UpgradeState>
 {
+    private bool _requiresBackup;
+
     public OperationKind Kind => OperationKind.Upgrade;
 
     private string Cluster => context.Topology.Name;
@@ -25,18 +28,28 @@ internal sealed class UpgradeFinish(CommandContext context, string? confirm) : I
                 $"Set it to {record.To} to finish the upgrade, or run 'deploy --rollback'."
             );
         UpgradeState state = await UpgradeState.ReadAsync(context, unfinished, cancel);
-        if (record.Stage == UpgradeStage.Serving || await IsStoppedAsync(record.Kept, cancel))
+        bool hasOldData = record.Stage == UpgradeStage.Serving || await IsStoppedAsync(record.Kept, cancel);
+        if (hasOldData)
             await RequireLeaderAsync(state, cancel);
-        return state.At(UpgradeStage.Finishing);
+        _requiresBackup = hasOldData && !withoutBackup && record.Pending.Contains("backups");
+        // A rollback remains possible until the backup has succeeded.
+        return _requiresBackup ? state : state.At(UpgradeStage.Finishing);
     }
 
     public IEnumerable<Step> Plan(UpgradeState state)
     {
         UpgradeSteps steps = new(context, state);
         string kept = state.Record.Kept;
+        Step backup = steps.BackUp(state.New, state.Record.Archives);
+        if (_requiresBackup)
+            yield return backup with
+            {
+                DefersFailure = false,
+                Run = cancel => RequireAsync(backup, kept, cancel),
+            };
         // No later command updates the stanza.
-        if (state.Record.Pending.Contains("backups"))
-            yield return steps.BackUp(state.New);
+        else if (state.Record.Pending.Contains("backups") && !state.Record.Archives)
+            yield return steps.Archive(state.New);
         yield return new("finish", kept, $"delete the old data of {kept}, and start it", Effect.DataAtRisk, FinishAsync);
         yield return new SharedSteps(context).WaitForReplicas();
         yield return steps.Clean(state.New);
@@ -57,14 +70,45 @@ internal sealed class UpgradeFinish(CommandContext context, string? confirm) : I
     public IEnumerable<Confirmation> Confirmations(UpgradeState state)
     {
         UpgradeRecord record = state.Record;
-        string pending =
-            record.Pending.Count > 0 ? $" The {string.Join(" and ", record.Pending)} are NOT updated; 'deploy' retries that." : "";
+        string skipped = string.Join(" and ", record.Pending.Except(["backups"]));
+        string pending = skipped.Length > 0 ? $" The {skipped} are NOT updated. Only a 'deploy' before the finish retries that." : "";
+        if (!_requiresBackup && record.Pending.Contains("backups"))
+            pending += $" Version {record.To} may have NO BACKUP, so writes since the upgrade could not be restored.";
         string warning =
             $"The PostgreSQL {record.From} data of {record.Kept} will be deleted, so the upgrade cannot be rolled back afterward.";
         return [new(warning + pending, Cluster, confirm)];
     }
 
     public Checkpoint Checkpoint(UpgradeState state) => state.Record.Checkpoint(Cluster);
+
+    public Task<UpgradeState> RefreshAsync(UpgradeState state, Step? finished, CancellationToken cancel)
+    {
+        if (finished?.Kind != "backup")
+            return Task.FromResult(state);
+        UpgradeRecord record = state.Record with
+        {
+            Stage = UpgradeStage.Finishing,
+            Pending = [.. state.Record.Pending.Except(["backups"])],
+        };
+        return Task.FromResult(state with { Record = record });
+    }
+
+    private static async Task RequireAsync(Step backup, string kept, CancellationToken cancel)
+    {
+        try
+        {
+            await backup.Run(cancel);
+        }
+        catch (DeployException e)
+        {
+            throw new DeployException(
+                e.ExitCode,
+                $"{e.Message} The old data of {kept} was not deleted.",
+                "Repair the repository, then run 'deploy --finish' again. To delete the old data without a backup of the new version, run "
+                    + "'deploy --finish --unchecked'."
+            );
+        }
+    }
 
     /// <summary>The kept member deletes its old data when it starts.</summary>
     private async Task<bool> IsStoppedAsync(string kept, CancellationToken cancel) =>

@@ -30,6 +30,8 @@ internal sealed class UpgradeJobs(CommandContext context, UpgradeState state)
             IsExactImage = true,
             Networks = command == "stop" ? [inner, Topology.Networks.Application] : [inner],
             Limit = LimitOf(command),
+            // If this job is removed, it resumes the poolers.
+            StopGracePeriod = command == "stop" ? TimeSpan.FromSeconds(20) : job.StopGracePeriod,
             Environment = new Dictionary<string, string>
             {
                 ["HAPG_COMMAND"] = command,

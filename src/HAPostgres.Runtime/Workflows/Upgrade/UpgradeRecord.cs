@@ -47,6 +47,9 @@ internal sealed record UpgradeRecord
     /// <summary>The subjects of the steps after the switch that have not succeeded yet.</summary>
     public IReadOnlyList<string> Pending { get; init; } = ["extensions", "statistics", "backups"];
 
+    /// <summary>Whether the repositories accept WAL of the new version. A running backup would block a second stanza update.</summary>
+    public bool Archives { get; init; }
+
     public static UpgradeRecord Of(UnfinishedOperation operation) => operation.Data.Deserialize<UpgradeRecord>()!;
 
     public Checkpoint Checkpoint(string cluster)

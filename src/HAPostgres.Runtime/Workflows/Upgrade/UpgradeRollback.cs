@@ -54,7 +54,7 @@ internal sealed class UpgradeRollback(CommandContext command, string? confirm) :
         yield return shared.WaitForLeader(state.Progress.WasCommitted ? record.Kept : "a member", "Run 'logs <member>' to find the cause.");
         yield return new("resume", "poolers", "resume the poolers", Effect.Nothing, cancel => Poolers.ResumeAsync(context, cancel));
         if (state.Progress.WasCommitted)
-            yield return steps.BackUp(state.Old);
+            yield return steps.BackUp(state.Old, archives: false);
         // A member on an unreachable host reverts its data when it starts.
         if (state.Warnings.Count == 0)
             yield return shared.WaitForReplicas();

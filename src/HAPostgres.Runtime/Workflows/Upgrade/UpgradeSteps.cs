@@ -26,8 +26,27 @@ internal sealed class UpgradeSteps(CommandContext context, UpgradeState state)
     }
 
     /// <summary>pgBackRest requires the same release on both ends, and rejects WAL until the stanza has the cluster's identifier.</summary>
-    public Step BackUp(DesiredState version) =>
-        new("backup", "backups", "update the repositories and take a full backup", Effect.Nothing, cancel => BackUpAsync(version, cancel))
+    public Step Archive(DesiredState version) =>
+        new("archive", "archives", "update the repositories and resume archiving", Effect.Nothing, cancel => ArchiveAsync(version, cancel))
+        {
+            DefersFailure = true,
+        };
+
+    /// <param name="archives">Whether <see cref="Archive"/> has succeeded. Otherwise, a backup of the other version would count.</param>
+    public Step BackUp(DesiredState version, bool archives) =>
+        new(
+            "backup",
+            "backups",
+            "take a full backup",
+            Effect.Nothing,
+            async cancel =>
+            {
+                if (!archives)
+                    await ArchiveAsync(version, cancel);
+                foreach (BackupRepository repository in state.Deployed.Backup!.Repositories)
+                    await RunAsync(repository, "first-backup", cancel);
+            }
+        )
         {
             DefersFailure = true,
         };
@@ -48,7 +67,7 @@ internal sealed class UpgradeSteps(CommandContext context, UpgradeState state)
             DefersFailure = true,
         };
 
-    private async Task BackUpAsync(DesiredState version, CancellationToken cancel)
+    private async Task ArchiveAsync(DesiredState version, CancellationToken cancel)
     {
         EquatableArray<BackupRepository> repositories = state.Deployed.Backup!.Repositories;
         RollingUpdate update = Update(version);
@@ -57,20 +76,18 @@ internal sealed class UpgradeSteps(CommandContext context, UpgradeState state)
         foreach (ServiceSpec service in Due(version, swarm, repositories.Select(static r => r.Name)))
             await update.UpdateAsync(service, cancel);
         // Concurrently, because the first scheduled backup would lock out the other repositories.
-        await Task.WhenAll(repositories.Select(r => RunAsync(r, "stanza")));
-        foreach (BackupRepository repository in repositories)
-            await RunAsync(repository, "first-backup");
+        await Task.WhenAll(repositories.Select(r => RunAsync(r, "stanza", cancel)));
+    }
 
-        async Task RunAsync(BackupRepository repository, string script)
-        {
-            SwarmJobResult result = await BackupProbe.RunScriptAsync(context, repository, script, TimeSpan.FromDays(1), cancel);
-            if (!result.Succeeded)
-                throw DeployException.Failed(
-                    $"{repository.Name} has no backup of the running version: {BackupProbe.Shortened(result.Error)}.",
-                    $"Check 'logs {repository.Name}', then run 'deploy'. If the upgrade is finished or rolled back, also update the "
-                        + "stanza as described in docs/upgrading.md."
-                );
-        }
+    private async Task RunAsync(BackupRepository repository, string script, CancellationToken cancel)
+    {
+        SwarmJobResult result = await BackupProbe.RunScriptAsync(context, repository, script, TimeSpan.FromDays(1), cancel);
+        if (!result.Succeeded)
+            throw DeployException.Failed(
+                $"{repository.Name} has no backup of the running version: {BackupProbe.Shortened(result.Error)}.",
+                $"Check 'logs {repository.Name}', then run 'deploy'. If the upgrade is finished or rolled back, also update the "
+                    + "stanza as described in docs/upgrading.md."
+            );
     }
 
     private RollingUpdate Update(DesiredState version) => new(context, version, new(), static failure => failure.ToDeployException(""));

@@ -1,5 +1,6 @@
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Planning;
+using HAPostgres.Runtime.Proxies;
 using HAPostgres.Runtime.Workflows.Members;
 
 namespace HAPostgres.Runtime.Workflows.Upgrade;
@@ -55,11 +56,13 @@ internal sealed class UpgradeWorkflow(CommandContext context, string? confirm, b
         }
         Step[] after =
         [
+            steps.Archive(state.New),
             steps.Job("extensions", "extensions", "update extensions and collation versions"),
             steps.Job("analyze", "statistics", "collect planner statistics"),
-            steps.BackUp(state.New),
+            steps.BackUp(state.New, record.Archives),
         ];
-        foreach (Step step in after.Where(s => record.Pending.Contains(s.Subject)))
+        bool archives = record.Archives || !record.Pending.Contains("backups");
+        foreach (Step step in after.Where(s => s.Kind == "archive" ? !archives : record.Pending.Contains(s.Subject)))
             yield return step with
             {
                 DefersFailure = true,
@@ -85,7 +88,8 @@ internal sealed class UpgradeWorkflow(CommandContext context, string? confirm, b
 
     public Task<UpgradeState> RefreshAsync(UpgradeState state, Step? finished, CancellationToken cancel)
     {
-        state = state with { Record = state.Record with { Pending = [.. state.Record.Pending.Except(_succeeded)] } };
+        bool archives = state.Record.Archives || _succeeded.Contains("archives");
+        state = state with { Record = state.Record with { Pending = [.. state.Record.Pending.Except(_succeeded)], Archives = archives } };
         return Task.FromResult(finished?.Kind == "wait" ? state.At(UpgradeStage.Serving) : state);
     }
 
@@ -94,12 +98,21 @@ internal sealed class UpgradeWorkflow(CommandContext context, string? confirm, b
     {
         if (state.Record.Stage != UpgradeStage.Switching)
             return false;
-        if ((await new UpgradeJobs(context, state).RunAsync<UpgradeProgress>("cancel", null, CancellationToken.None)).WasCommitted)
-            return false;
-        context.Report.Warn("upgrade", $"the upgrade did not succeed; returning to version {state.Record.From} with all data");
-        using UpgradeRollback rollback = new(context, confirm);
-        await new WorkflowRunner(context).RunAsync(rollback, CancellationToken.None);
-        return true;
+        try
+        {
+            if ((await new UpgradeJobs(context, state).RunAsync<UpgradeProgress>("cancel", null, CancellationToken.None)).WasCommitted)
+                return false;
+            context.Report.Warn("upgrade", $"the upgrade did not succeed; returning to version {state.Record.From} with all data");
+            using UpgradeRollback rollback = new(context, confirm);
+            await new WorkflowRunner(context).RunAsync(rollback, CancellationToken.None);
+            return true;
+        }
+        catch (DeployException)
+        {
+            // The job "stop" may have been killed while the leader was still running.
+            await Poolers.ResumeAsync(context, CancellationToken.None);
+            throw;
+        }
     }
 
     private async Task<UpgradeState?> ResumeAsync(UnfinishedOperation unfinished, CancellationToken cancel)

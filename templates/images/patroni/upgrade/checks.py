@@ -2,6 +2,7 @@
 import hashlib
 from collections.abc import Iterable
 
+import text_search
 from settings import Settings
 from sql import Endpoint
 
@@ -17,6 +18,15 @@ OBSTACLES = {
     "SELECT subname FROM pg_subscription WHERE current_setting('server_version_num')::int < 170000":
         'pg_upgrade does not preserve the state of subscriptions in this version: {}. Drop them, and create them again afterward.',
 }
+
+FOLDED_KEYS = (
+    'In ICU and builtin-provider databases, version 18 folds case differently for text search, pg_trgm and ltree, which can corrupt these '
+    'indexes or partition keys: {}. Drop the indexes, and create them again after the upgrade. Change the partition keys.'
+)
+FOLDED_VALUES = (
+    'Version 18 folds case differently for text search, so searches can miss stored values such as tsvector columns. Recompute or refresh '
+    'these after the upgrade: {}.'
+)
 
 # Indexes and partition keys with the versions of their collations. A key can also use a collation in an expression, in a predicate, in a
 # component of its type, or to order jsonb strings. The OID of the default collation is 100.
@@ -52,9 +62,11 @@ def listed(names: Iterable[str]) -> str:
     return ', '.join(unique[:20]) + (f' and {len(unique) - 20} more' if len(unique) > 20 else '')
 
 
-def obstacles(leader: Endpoint) -> list[str]:
+def obstacles(settings: Settings, leader: Endpoint) -> list[str]:
     with leader.connect() as session:
-        return [message.format(listed(names)) for query, message in OBSTACLES.items() if (names := session.column(query))]
+        found = [(session.column(query), message) for query, message in OBSTACLES.items()]
+    found.append((text_search.keys(settings, leader), FOLDED_KEYS))
+    return [message.format(listed(names)) for names, message in found if names]
 
 
 def warnings(settings: Settings, leader: Endpoint) -> list[str]:
@@ -78,6 +90,7 @@ def warnings(settings: Settings, leader: Endpoint) -> list[str]:
         (logical, slots),
         (followers, 'Standby clusters and other physical replication clients stop following and need a new copy: {}.'),
         (unlogged, 'Unlogged tables and sequences are reset, as in a switchover: {}.'),
+        (text_search.stored_values(settings, leader), FOLDED_VALUES),
     ]
     return [message.format(listed(names)) for names, message in found if names]
 

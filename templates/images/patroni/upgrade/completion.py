@@ -62,8 +62,10 @@ def wait(settings: Settings) -> None:
 def analyze(settings: Settings) -> None:
     """From version 18, pg_upgrade preserves most statistics. Before that, the first stage gives the planner quick estimates."""
     leader = sql.new_leader(settings)
-    mode = ['--analyze-only', '--missing-stats-only'] if settings.new_version >= 18 else ['--analyze-in-stages']
-    run('vacuumdb', '--all', *mode, f'--jobs={min(os.cpu_count() or 1, 4)}', environment=leader.environment)
+    # The second pass restores the row counts that trigger autovacuum, which pg_upgrade does not preserve.
+    passes = [['--analyze-only', '--missing-stats-only'], ['--analyze-only']] if settings.new_version >= 18 else [['--analyze-in-stages']]
+    for options in passes:
+        run('vacuumdb', '--all', *options, f'--jobs={min(os.cpu_count() or 1, 4)}', environment=leader.environment)
     # Neither vacuumdb nor autovacuum analyzes partitioned tables.
     for _, session in leader.sessions():
         for table in session.column(

@@ -50,7 +50,7 @@ def check(settings: Settings, directory: Path) -> dict[str, object]:
     """The directory contains the old programs, and is deleted afterward."""
     leader = sql.old_leader(settings)
     try:
-        if obstacles := checks.obstacles(leader):
+        if obstacles := checks.obstacles(settings, leader):
             return {'obstacles': obstacles}
         return {'warnings': checks.warnings(settings, leader), **rehearse(settings, leader, directory)}
     except Failure as failure:

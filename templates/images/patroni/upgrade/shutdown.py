@@ -1,22 +1,20 @@
 """Stops the old version so that all members have the same shutdown checkpoint. Runs on the leader's host."""
 import contextlib
 import json
-import os
 import socket
-import subprocess
 import time
 import urllib.error
 import urllib.request
 
 import checks
+import poolers
 import sql
 from server import CHECKPOINT, STATE, SYSTEM_ID, old_server
-from settings import DATA, SECRETS, WORK, Settings
+from settings import DATA, WORK, Settings
 from store import Phase, Store
-from system import Failure, log, tail, tls, wait_until
+from system import Failure, log, tls, wait_until
 
-# Seconds that clients may wait for transactions to end, for the last WAL to be archived and replayed, and for a server to stop.
-DRAIN = 5
+# Seconds that clients may wait for the last WAL to be archived and replayed, and for a server to stop.
 ARCHIVE = 3
 REPLAY = 10
 STOP = 60
@@ -31,12 +29,15 @@ def is_paused(settings: Settings, member: str) -> bool:
         return bool(json.load(response).get('pause'))
 
 
+def require_no_obstacles(settings: Settings) -> None:
+    if obstacles := checks.obstacles(settings, sql.old_leader(settings)):
+        raise Failure(' '.join(obstacles))
+
+
 def pause_patroni(settings: Settings) -> None:
     """Disables failovers, and writes dirty pages while clients are still served."""
-    leader = sql.old_leader(settings)
-    if obstacles := checks.obstacles(leader):
-        raise Failure(' '.join(obstacles))
-    if checks.digest(checks.dependencies(leader)) != settings.collations:
+    require_no_obstacles(settings)
+    if checks.digest(checks.dependencies(sql.old_leader(settings))) != settings.collations:
         raise Failure('indexes that depend on a collation were created or dropped after the checks')
     store = Store(settings)
     store.advance((Phase.PREPARED, Phase.PAUSED), Phase.PAUSED, store.configure({'pause': True}))
@@ -47,24 +48,11 @@ def pause_patroni(settings: Settings) -> None:
             session.rows('CHECKPOINT')
 
 
-def pause_poolers(settings: Settings) -> None:
-    """PAUSE returns when a pooler has released its server connections. The poolers resume when they find the new leader."""
-    password = (SECRETS / 'pgbouncer_password').read_text().rstrip('\n')
-    environment = {**os.environ, 'PGPASSWORD': password, 'PGSSLROOTCERT': f'{SECRETS}/ca.crt', 'PGCONNECT_TIMEOUT': '3'}
-    consoles = {
-        address: subprocess.Popen(
-            ['psql', '-Xq', '--command=PAUSE', f'{settings.pooler_console} hostaddr={address}'],
-            env=environment, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
-        )
-        for address in socket.gethostbyname_ex(settings.poolers)[2]
-    }
-    # Sessions end only with the server.
-    drained = wait_until(lambda: all(c.poll() is not None for c in consoles.values()), 1 if settings.pools_sessions else DRAIN)
-    if not drained and not settings.pools_sessions:
-        raise Failure(f'the poolers could not be paused within {DRAIN} s because of long-running transactions')
-    for address, console in consoles.items():
-        if console.poll() and 'already' not in (output := console.communicate()[0]):
-            log(f'the pooler at {address} was not paused: {tail(output)}')
+def leader_serves() -> bool:
+    try:
+        return 'ready' in (DATA / 'postmaster.pid').read_text().split()
+    except FileNotFoundError:
+        return False
 
 
 def archive(leader: sql.Session) -> None:
@@ -115,8 +103,9 @@ def stop(settings: Settings) -> None:
         replicas = {m: stack.enter_context(sql.remote(settings, settings.old_version, m).connect()) for m in settings.members[1:]}
         leader.rows('CHECKPOINT')
         paused = time.time()
-        if settings.poolers:
-            pause_poolers(settings)
+        stack.enter_context(poolers.paused(settings, leader_serves))
+        # Clients could change the schema until now.
+        require_no_obstacles(settings)
         archive(leader)
         slots = leader.rows(
             "SELECT database, slot_name, plugin, two_phase FROM pg_replication_slots WHERE slot_type = 'logical' AND NOT temporary"
