@@ -20,7 +20,12 @@ internal static class FailoverCommand
     };
 
     public static CommandDefinition Definition { get; } =
-        new("failover", "Promote a replica when the cluster has no leader. If a leader is running, use 'switchover'.", RunAsync)
+        new(
+            "failover",
+            "Promote a replica when the cluster has no leader. Commits that the replica has not received are lost. "
+                + "If a leader is running, use 'switchover'.",
+            RunAsync
+        )
         {
             Guard = new(true, InMaintenance.Allowed, false, "a leader can fail during maintenance or a rolling update"),
             Options = [s_to, s_confirm],

@@ -20,8 +20,8 @@ internal static class PromoteCommand
     public static CommandDefinition Definition { get; } =
         new(
             "promote",
-            "Promote a standby cluster so that it accepts writes. If the primary cluster is still running, run 'demote' for it first. "
-                + "During an import, cut over from the source.",
+            "Promote a standby cluster so that it accepts writes. Commits that it has not received are lost. "
+                + "If the primary cluster is still running, run 'demote' for it first. During an import, cut over from the source.",
             static (context, parsed, cancel) => RunAsync(context, parsed.GetValue(s_confirm), cancel)
         )
         {

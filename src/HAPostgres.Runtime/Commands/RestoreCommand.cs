@@ -42,7 +42,9 @@ internal static class RestoreCommand
     };
     private static readonly Option<bool> s_discard = new("--discard")
     {
-        Description = "Delete the data directories that previous restores kept. Does not restore.",
+        Description =
+            "Permanently delete the data directories that restores, demotions and upgrade rollbacks kept, including writes that are in no "
+            + "backup. Does not restore.",
     };
     private static readonly Option<bool> s_abandon = new("--abandon")
     {
@@ -58,7 +60,7 @@ internal static class RestoreCommand
     private static readonly Option<string?> s_to = new("--to")
     {
         Description =
-            "Restore into another cluster in this swarm, without affecting this cluster. Specify its artifacts directory, or its "
+            "Replace all data of another cluster in this swarm, without affecting this cluster. Specify its artifacts directory, or its "
             + "name if both clusters' artifacts share a parent directory.",
         HelpName = "cluster",
     };
@@ -86,8 +88,8 @@ internal static class RestoreCommand
     public static CommandDefinition Definition { get; } =
         new(
             Name,
-            "Restore the cluster from its backups, with point-in-time recovery (PITR). All members stop during the restore. The "
-                + "current data directories are renamed and kept.",
+            "Restore the cluster from its backups, with point-in-time recovery (PITR). All members stop, and all databases lose "
+                + "the writes after the target. The current data directories are renamed and kept.",
             RunAsync
         )
         {
@@ -140,7 +142,8 @@ internal static class RestoreCommand
         if (parsed.GetValue(s_discard))
         {
             context.Report.ConfirmTyped(
-                "The data directories that previous restores kept will be deleted on every host.",
+                "The data directories that previous restores kept will be deleted on every host, as will those of demotions and upgrade "
+                    + "rollbacks. They may contain writes that are in no backup.",
                 context.Topology.Name,
                 request.Confirm
             );

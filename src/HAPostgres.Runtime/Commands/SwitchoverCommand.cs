@@ -24,8 +24,8 @@ internal static class SwitchoverCommand
     public static CommandDefinition Definition { get; } =
         new(
             "switchover",
-            "Promote a replica in a planned switchover, without losing acknowledged commits. PgBouncer is paused during the "
-                + "switchover, so queries wait. With session pooling, new sessions wait.",
+            "Promote a replica in a planned switchover, without losing acknowledged commits. Unlogged tables are emptied. "
+                + "PgBouncer is paused during the switchover, so queries wait. With session pooling, new sessions wait.",
             static (context, parsed, cancel) =>
                 RunAsync(context, new SwitchoverRequest { To = parsed.GetValue(s_to), Pause = !parsed.GetValue(s_noPause) }, cancel)
         )

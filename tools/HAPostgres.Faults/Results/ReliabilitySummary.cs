@@ -62,7 +62,7 @@ internal static class ReliabilitySummary
             ["Result", "Count"],
             [
                 ["Completed runs", Number(runs.Length)],
-                ["Acknowledged rows lost, by any client", Number(runs.Sum(LostRows))],
+                ["Acknowledged rows lost in these runs, by any client", Number(runs.Sum(LostRows))],
                 ["Rows present that were rejected or never sent", Number(runs.Sum(static r => r.Unasked))],
                 ["Writes acknowledged by a superseded leader (split-brain)", Number(runs.Sum(static r => r.WritesOfTwoPrimaries))],
                 ["Serialization anomalies", Number(runs.Sum(static r => r.History?.Wrong.Count ?? 0))],
