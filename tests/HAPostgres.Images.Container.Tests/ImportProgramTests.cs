@@ -2,25 +2,52 @@ namespace HAPostgres.Images.Tests;
 
 public class ImportProgramTests
 {
-    private static readonly string[] s_files = ["test_import.py", "import_servers.py", "import-source.sql"];
+    private static readonly string s_folder = Path.Combine(Example.Root, "tests/HAPostgres.Images.Container.Tests");
 
     [Theory]
-    [InlineData("Imports", 17)]
-    [InlineData("Variants", 17)]
-    [LongData("Faults", 17)]
-    [LongData("Kills", 17)]
-    [LongData("Imports", 15)]
-    [LongData("Imports", 18)]
-    public async Task The_importer_passes_its_tests_with_real_servers(string group, int version)
+    [InlineData("test_import.Imports", 17)]
+    [InlineData("test_import.Variants", 17)]
+    [InlineData("test_import_fidelity.Values", 17)]
+    [InlineData("test_import_fidelity.Activity", 17)]
+    [InlineData("test_import_sources.Sources", 17)]
+    [LongData("test_import.Faults", 17)]
+    [LongData("test_import.Kills", 17)]
+    [LongData("test_import_fidelity.Scale", 17)]
+    [LongData("test_import.Imports", 15)]
+    [LongData("test_import_fidelity.Activity", 15)]
+    [LongData("test_import.Imports", 18)]
+    [LongData("test_import_fidelity.Activity", 18)]
+    public Task The_importer_passes_its_tests_with_real_servers(string groups, int version) => RunAsync(groups, version, []);
+
+    [Fact]
+    public async Task An_import_that_the_previous_release_started_continues()
     {
-        string folder = Path.Combine(Example.Root, "tests/HAPostgres.Images.Container.Tests");
+        const string Importer = "aade93c3:templates/images/patroni/importer";
+        (int code, string names) = await Tool.Run("git", ["ls-tree", "--name-only", Importer]);
+        Assert.SkipWhen(code != 0, "This clone lacks the commit aade93c3. Run 'git fetch --unshallow'.");
+        Dictionary<string, string> files = [];
+        foreach (string name in names.Split('\n', StringSplitOptions.RemoveEmptyEntries))
+            (_, files[$"/earlier/{name}"]) = await Tool.Run("git", ["show", $"{Importer}/{name}"]);
+        await RunAsync("test_import_sources.EarlierRelease", 17, files);
+    }
+
+    private static async Task RunAsync(string groups, int version, Dictionary<string, string> files)
+    {
+        Add("*import*", "/tests");
+        Add("initial_path*", $"/usr/share/postgresql/{version}/extension");
         (int code, string output) = await ToolImage.Run(
             BackupContainer.Image(version),
-            $"python3 /tests/test_import.py {group} 2>&1",
-            s_files.ToDictionary(static f => $"/tests/{f}", f => File.ReadAllText(Path.Combine(folder, f))),
+            $"PYTHONPATH=/tests python3 -m unittest {groups} 2>&1",
+            files,
             "--init",
             "--tmpfs=/run/secrets:mode=1777"
         );
         Assert.True(code == 0, output);
+
+        void Add(string pattern, string target)
+        {
+            foreach (string file in Directory.GetFiles(s_folder, pattern))
+                files[$"{target}/{Path.GetFileName(file)}"] = File.ReadAllText(file);
+        }
     }
 }

@@ -17,9 +17,9 @@ SECRETS = Path('/run/secrets')
 PASSWORD = "it's a \\secret: ü"
 PROGRAM = '/usr/local/lib/importer'
 # Runs the service, which exits when it reaches the point with the number in /tmp/crash. Each change of the state has two points.
-CRASHING = f'''
+CRASHING = '''
 import os, pathlib, runpy, sys
-sys.path.insert(0, '{PROGRAM}')
+sys.path.insert(0, program := sys.argv.pop())
 import state
 save, file = state.Store.save, pathlib.Path('/tmp/crash')
 def point():
@@ -29,7 +29,7 @@ def point():
             file.unlink()
             os.killpg(0, 9)
 state.Store.save = lambda *arguments, **changes: (point(), save(*arguments, **changes), point())
-runpy.run_path('{PROGRAM}', run_name='__main__')
+runpy.run_path(program, run_name='__main__')
 '''
 # Runs the importer with replication connections that go to a closed port.
 WITHOUT_REPLICATION = f'''
@@ -72,7 +72,7 @@ class Server:
         run(Path(self.programs, 'pg_ctl'), '-D', self.data, '-l', f'{self.data}.log', '-t', '300', *arguments)
 
     def connect(self, database='shop', user='postgres'):
-        connection = psycopg2.connect(host='/tmp', port=self.port, dbname=database, user=user, options='-c DateStyle=ISO')
+        connection = psycopg2.connect(host='/tmp', port=self.port, dbname=database, user=user)
         connection.autocommit = True
         return contextlib.closing(connection)
 
@@ -95,7 +95,27 @@ class Server:
             lines = run('pg_dump', '-h', '/tmp', '-p', str(self.port), *options, 'shop').splitlines()
         return sorted(line for line in lines if line and not line.startswith(('--', '\\restrict', '\\unrestrict')) and 'attver' not in line)
 
+    def rows(self, database='shop'):
+        """The rows of each table and materialized view. Unlike a dump, they include generated columns."""
+        with self.opened(), self.connect(database) as connection, connection.cursor() as cursor:
+            cursor.execute("""SET extra_float_digits = 3; SELECT oid::regclass::text FROM pg_class WHERE relkind IN ('r', 'p', 'm')
+                AND NOT relispartition AND oid >= 16384 AND relnamespace::regnamespace::text !~ '^(hapostgres_import|pg_temp)'""")
+            tables = {}
+            for name, in cursor.fetchall():
+                cursor.execute(f'SELECT (t.*)::text FROM {name} t')
+                tables[name] = sorted(cursor)
+            return tables
+
+    def check_indexes(self):
+        """Checks each B-tree against its table, under the database's settings. The extension is rolled back."""
+        with self.opened():
+            run('psql', '-h', '/tmp', '-p', str(self.port), 'shop', '-c', """
+                BEGIN READ WRITE; SET session_replication_role = replica; CREATE EXTENSION amcheck;
+                SELECT bt_index_check(c.oid, heapallindexed => true) FROM pg_class c JOIN pg_am a ON a.oid = relam
+                WHERE amname = 'btree' AND relkind = 'i' AND c.oid >= 16384 AND relpersistence <> 't'""")
+
     def reset(self, *statements):
+        (self.data / 'postgresql.auto.conf').write_text('')
         self.control('restart', '-m', 'fast')
         self.sql('SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots', database='postgres')
         self.sql('DROP DATABASE IF EXISTS shop', 'DROP ROLE IF EXISTS shop, mover, report, "Report readers"', database='postgres')
@@ -144,6 +164,8 @@ class Writer(threading.Thread):
 
 class ImportCase(unittest.TestCase):
     maxDiff = 3000
+    program = PROGRAM
+    schema = Path('/tests/import-source.sql').read_text()
 
     def setUp(self):
         CLUSTER.reset("CREATE ROLE shop LOGIN PASSWORD 'declared'", 'CREATE DATABASE shop OWNER shop')
@@ -154,7 +176,7 @@ class ImportCase(unittest.TestCase):
             'ALTER ROLE report IN DATABASE shop SET search_path = "$user", "a, b", public',
             "ALTER DATABASE shop SET extra_float_digits = -3; ALTER DATABASE shop SET DateStyle = 'SQL, DMY'",
         )
-        SOURCE.sql(Path('/tests/import-source.sql').read_text())
+        SOURCE.sql(self.schema)
         self.credentials = {'password': PASSWORD, 'sslrootcert': (SECRETS / 'ca.crt').read_text()}
         self.database = {
             'name': 'shop', 'source_name': 'shop', 'owner': 'shop', 'encoding': 'UTF8', 'locale': 'C.UTF-8', 'connection_limit': -1,
@@ -167,6 +189,20 @@ class ImportCase(unittest.TestCase):
         }
         self.service = None
         self.addCleanup(self.kill)
+
+    def configure(self, server, **parameters):
+        server.sql(*(f"ALTER SYSTEM SET {name} = '{value}'" for name, value in parameters.items()))
+        server.control('restart')
+
+    def restored(self):
+        """The rows that pg_dump and psql produce under the settings of the source's database."""
+        settings = SOURCE.sql("SELECT format('SET %s = %L', name, setting) FROM pg_settings WHERE name IN ('TimeZone', 'DateStyle')")
+        CLUSTER.sql('CREATE DATABASE restored', *(f'ALTER DATABASE restored {setting}' for setting in settings))
+        dump = run('pg_dump', '-h', '/tmp', '-p', str(SOURCE.port), '--no-owner', '--no-publications', 'shop')
+        run('psql', '-h', '/tmp', 'restored', input=dump)
+        rows = CLUSTER.rows('restored')
+        CLUSTER.sql('DROP DATABASE restored')
+        return rows
 
     def environment(self, **changes):
         (SECRETS / 'import').write_text(json.dumps(self.credentials))
@@ -190,7 +226,8 @@ class ImportCase(unittest.TestCase):
     def send(self, request):
         """Starts the service if necessary."""
         if not self.service:
-            self.service = subprocess.Popen(['python3', '-c', CRASHING, 'serve'], env=self.environment(), start_new_session=True)
+            command = ['python3', '-c', CRASHING, 'serve', self.program]
+            self.service = subprocess.Popen(command, env=self.environment(), start_new_session=True)
             until(lambda: self.service.poll() is not None or f':{8440:04X} 00000000:0000 0A' in Path('/proc/net/tcp').read_text())
         tls = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
         tls.load_verify_locations(SECRETS / 'ca.crt')
@@ -212,8 +249,12 @@ class ImportCase(unittest.TestCase):
 
     def assert_same_data(self):
         self.assertEqual(*(server.dump('--data-only', '--exclude-schema=hapostgres_import') for server in (SOURCE, CLUSTER)))
-        with SOURCE.opened():
-            self.assertEqual(SOURCE.sql('TABLE doubled'), CLUSTER.sql('TABLE doubled'))
+        self.assert_same_rows()
+
+    def assert_same_rows(self):
+        self.assertEqual(SOURCE.rows(), CLUSTER.rows())
+        SOURCE.check_indexes()
+        CLUSTER.check_indexes()
 
     def assert_clean(self, server):
         self.assertEqual([], [line for line in server.dump('--schema-only') if 'hapostgres_import' in line or 'IDENTITY FULL' in line])

@@ -94,9 +94,9 @@ class Imports(ImportCase):
         self.assertIn('encoding of shop is UTF8', obstacles(databases=[{**self.database, 'encoding': 'LATIN1'}]))
         SOURCE.sql("UPDATE pg_extension SET extname = 'absent' WHERE extname = 'ltree'", 'CREATE TABLE private ()')
         self.assertRegex(obstacles(user='mover'), 'lacks extensions of shop: absent.*cannot read all data of shop: public.private')
-        SOURCE.sql('CREATE PUBLICATION everything FOR ALL TABLES', "ALTER ROLE mover SET TimeZone = 'JST-9'")
+        SOURCE.sql('CREATE PUBLICATION everything FOR ALL TABLES', 'ALTER ROLE mover SET search_path = other')
         found = str(self.examine(user='mover', superuser='shop', members=[]))
-        self.assertRegex(found, 'TimeZone = .?.JST-9.*run with superuser rights.*public.indirect.*subscribers: everything')
+        self.assertRegex(found, 'search_path = .?.other.*run with superuser rights.*public.indirect.*subscribers: everything')
         SOURCE.sql('ALTER ROLE mover CONNECTION LIMIT 6 NOREPLICATION')
         self.assertRegex(str(self.examine(user='mover')), "needs 7 connections.*'offline': .*rejects replication connections")
         CLUSTER.sql("""
@@ -115,9 +115,7 @@ class Imports(ImportCase):
 
 class Variants(ImportCase):
     def test_an_offline_import_stops_writes_only_for_its_final_copy(self):
-        SOURCE.sql('ALTER SYSTEM SET wal_level = replica')
-        self.addCleanup(SOURCE.sql, 'ALTER SYSTEM RESET wal_level', database='postgres')
-        SOURCE.control('restart')
+        self.configure(SOURCE, wal_level='replica')
         self.assertIn('wal_level is replica', self.examine()['offline'][0])
         self.assertFalse(self.request('start')['online'])
         self.assertIn('final copy', self.send('promote')['error'])

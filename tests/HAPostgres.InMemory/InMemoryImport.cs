@@ -21,6 +21,8 @@ internal sealed class InMemoryImport(InMemorySwarm swarm, Func<ClusterTopology> 
 
     public string? Problem { get; set; }
 
+    public string? RelayProblem { get; set; }
+
     /// <summary>If set, a copy fails for this reason.</summary>
     public string? CopyFailure { get; set; }
 
@@ -78,6 +80,8 @@ internal sealed class InMemoryImport(InMemorySwarm swarm, Func<ClusterTopology> 
                 Phase,
                 Online,
                 Routes = Online,
+                RelayWorks = Online && Phase is "copying" or "ready" or "failed" ? RelayProblem is null : (bool?)null,
+                RelayProblem,
                 Reversible,
                 Streams = Online,
                 Frozen,

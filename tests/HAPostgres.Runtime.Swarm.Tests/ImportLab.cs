@@ -83,7 +83,8 @@ internal sealed class ImportLab(ManifestSwarm swarm) : IAsyncDisposable
                 database,
                 $"""
                 SET ROLE {database};
-                CREATE TABLE t{table} (id serial, at timestamptz, amount numeric, body text);
+                CREATE TABLE t{table} (id serial, at timestamptz, amount numeric, body text,
+                    size int GENERATED ALWAYS AS (length(body)) STORED);
                 INSERT INTO t{table} (at, amount, body)
                 SELECT clock_timestamp(), g * 0.01, repeat(md5(g::text), 7) FROM generate_series(1, {rows}) g;
                 ALTER TABLE t{table} ADD PRIMARY KEY (id)
@@ -113,7 +114,7 @@ internal sealed class ImportLab(ManifestSwarm swarm) : IAsyncDisposable
 
     public async Task<string> SucceedAsync(params string[] arguments) => (await RunAsync(arguments)).Succeeded().Output;
 
-    /// <summary>Compares all tables except the writer's, independently of the importer.</summary>
+    /// <summary>Compares all tables except the writer's, independently of the importer, and checks the indexes.</summary>
     public async Task AssertEqualAsync(string database)
     {
         const string checksums = """
@@ -123,6 +124,15 @@ internal sealed class ImportLab(ManifestSwarm swarm) : IAsyncDisposable
             """;
         await SourceAsync("postgres", $"ALTER DATABASE {database} ALLOW_CONNECTIONS true");
         Assert.Equal(await SourceAsync(database, checksums), await BackupTests.Ask(Connect(database, 5000), checksums));
+
+        const string check = """
+            BEGIN; CREATE EXTENSION amcheck;
+            SELECT bt_index_check(c.oid, heapallindexed => true) FROM pg_class c JOIN pg_am a ON a.oid = relam
+            WHERE amname = 'btree' AND relkind = 'i' AND relnamespace = 'public'::regnamespace
+            """;
+        string leader = await swarm.LeaderHost(Hosts);
+        string container = await swarm.Lab.Container(leader, $"orders_patroni-{leader}");
+        (await swarm.Lab.Docker(leader, "exec", container, "psql", "-Xc", check, database)).Succeeded();
     }
 
     public async Task FinishAsync()

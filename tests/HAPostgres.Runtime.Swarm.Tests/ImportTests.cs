@@ -24,6 +24,8 @@ public class ImportTests
             await CopyAsync(lab, "shop");
             Assert.Empty(direct.Ledger.Failures);
         }
+        Assert.Contains("the relay works", await lab.SucceedAsync("status"), StringComparison.Ordinal);
+        await MeasureRelayAsync(lab);
         await using (MeasuringWriter pooled = await MeasuringWriter.Start(lab.Connect("shop", 6432)))
         {
             Assert.NotEqual("0", await lab.SourceAsync("shop", "SELECT count(*) FROM measured"));
@@ -68,6 +70,16 @@ public class ImportTests
         await writer.WaitForRows(5, TimeSpan.FromMinutes(1));
         TimeSpan gap = writer.Ledger.LongestGap(start, writer.Ledger.Acknowledged[^1].Ended);
         Measured.Note($"import, {title}: longest gap {gap.TotalSeconds:0.00} s, {writer.Failed} failed attempts");
+    }
+
+    private static async Task MeasureRelayAsync(ImportLab lab)
+    {
+        foreach ((int port, int clients) in new[] { (SourcePort, 1), (6432, 1), (SourcePort, 8), (6432, 8) })
+        {
+            string bench = $"pgbench -n -T 5 -c {clients} -h {lab.Address} -p {port} -U shop -f - <<<'SELECT * FROM t0 WHERE id = 1'";
+            string output = await lab.DockerAsync("exec", $"--env=PGPASSWORD={Password}", "source", "bash", "-c", bench);
+            Measured.Note($"import, {clients} clients on port {port}: {Regex.Match(output, @"tps = \d+")}");
+        }
     }
 
     private static async Task MeasureDumpAsync(ImportLab lab)

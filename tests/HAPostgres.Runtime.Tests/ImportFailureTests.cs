@@ -1,3 +1,4 @@
+using Docker.DotNet.Models;
 using HAPostgres.InMemory;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Workflows.Deploy;
@@ -41,6 +42,28 @@ public class ImportFailureTests
                 await cluster.RunAsync(line);
                 Assert.Equal((line, step, phase, false), (line, step, cluster.Import.Phase, cluster.Import.Frozen));
             }
+        });
+
+    [Fact]
+    public void The_service_gets_changed_options_but_one_of_an_earlier_release_can_still_cut_over() =>
+        VirtualTime.Run(static async clock =>
+        {
+            using InMemoryCluster cluster = await AfterAsync(clock, "deploy");
+            cluster.Use(ImportManifest(Source.Replace("{", """{ "allowUnencrypted": true,""", StringComparison.Ordinal)));
+            await cluster.RunAsync("deploy");
+            SwarmService service = cluster.Swarm.Inspect(Service);
+            TaskSpec task = service.Spec!.TaskTemplate!;
+            Assert.Contains("\"allow_unencrypted\":true", task.ContainerSpec!.Env![1], StringComparison.Ordinal);
+            Assert.Equal(4L << 30, task.Resources!.Limits!.MemoryBytes);
+
+            task.ContainerSpec.Env = [task.ContainerSpec.Env[0]];
+            using CommandContext context = cluster.Open(cluster.Manifest);
+            await context.Swarm.Api.Swarm.UpdateServiceAsync(
+                service.ID!,
+                new() { Service = service.Spec, Version = (long)service.Version!.Index! }
+            );
+            await Task.Delay(TimeSpan.FromMinutes(1), clock);
+            await cluster.SaysAsync("promote", "orders accepts writes");
         });
 
     [Fact]

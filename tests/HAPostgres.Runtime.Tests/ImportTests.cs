@@ -142,6 +142,18 @@ public class ImportTests
         });
 
     [Fact]
+    public void Applications_are_told_to_use_the_poolers_only_while_the_relay_works() =>
+        VirtualTime.Run(static async clock =>
+        {
+            using InMemoryCluster cluster = await AfterAsync(clock);
+            cluster.Import.RelayProblem = "no pg_hba.conf entry";
+            await cluster.SaysAsync("deploy", "THE RELAY FAILS");
+            Assert.Contains("no pg_hba.conf entry", await TextAsync(cluster, "status"), StringComparison.Ordinal);
+            cluster.Import.RelayProblem = null;
+            Assert.Contains("applications can use the poolers", await TextAsync(cluster, "status"), StringComparison.Ordinal);
+        });
+
+    [Fact]
     public void A_rollback_before_the_cutover_abandons_the_import_and_deploy_starts_another() =>
         VirtualTime.Run(static async clock =>
         {

@@ -14,6 +14,7 @@ internal static class AlertsPage
                     """
                     {
                       "name": "orders", "monitoring": { "statusPage": true }, "hosts": ["a", "b", "c"],
+                      "importFrom": { "host": "old.example", "databases": ["orders"] },
                       "backup": { "repositories": [{ "host": "c" }] }
                     }
                     """

@@ -35,6 +35,7 @@ internal static class Alerts
             .. HostAlerts.Of(),
             .. topology.Monitoring?.StatusPage is null ? [] : DeploymentAlerts.Of(),
             .. topology.Backup is { } backup ? BackupAlerts.Of(backup) : [],
+            .. topology.ImportFrom is { } import ? ImportAlerts.Of(import) : [],
         ];
 
     public static string Number(double value) => value.ToString(CultureInfo.InvariantCulture);

@@ -187,6 +187,7 @@ public static class RuleCatalogue
         new OldTlsRule(),
         new SecretNameLengthRule(),
         new SuperusersDatabaseRule(),
+        new UnencryptedImportRule(),
         new RecoveryTimeObjectiveRule(),
         new LosingNothingRule(),
         new OutlastedObjectiveRule(),

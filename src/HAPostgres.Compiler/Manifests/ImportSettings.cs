@@ -26,6 +26,12 @@ internal sealed class ImportSettings
     )]
     public string User { get; set; } = "";
 
+    [Setting(
+        "Whether the source may lack TLS. If true, TLS is used if the source offers it, but its certificate is not verified.",
+        Default = "false"
+    )]
+    public bool AllowUnencrypted { get; set; }
+
     [Setting("The databases to import. Each entry is a name from postgres.databases, or an object.", Required = true)]
     public List<ImportedDatabaseSettings> Databases { get; set; } = [];
 }

@@ -345,6 +345,7 @@ internal static class Resolver
             ? null
             : new(import.Host, import.Port, import.User)
             {
+                AllowUnencrypted = import.AllowUnencrypted,
                 Databases = import.Databases.Select(static d => new ImportedDatabase(d.Name!, d.SourceName ?? d.Name!)).ToEquatableArray(),
             };
 

@@ -104,7 +104,10 @@ internal static class StatusCommand
             report.Bad(operation.Operation, $"{operation.Description}. {operation.Remedy}");
         if (status.Import is { } import)
         {
-            report.Line("import", $"{import}");
+            if (import is { RelayWorks: false } or { Failure: not null })
+                report.Bad("import", $"{import}");
+            else
+                report.Line("import", $"{import}");
             foreach (string notice in import.Notices)
                 report.Warn("import", notice);
         }

@@ -10,6 +10,7 @@ internal sealed record AlertCase(string Alert, string[] Fires, string[] Silent, 
     private const string OtherCluster = """up{cluster="other"} 1x999""";
     private const string Repository = """up{$,component="backup"} 1x999""";
     private const string Finished = """patroni_primary{$,instance="b"} 0x1999""";
+    private const string ImportSlot = """pg_replication_slots_pg_wal_lsn_diff{$,slot_name="hapostgres_import_1"} 0x999""";
     private const string Failures = "pg_stat_archiver_failed_count{$}";
 
     private static readonly string[] s_roles =
@@ -158,7 +159,14 @@ internal sealed record AlertCase(string Alert, string[] Fires, string[] Silent, 
         new("ServiceDrift", [.. Drift(1, 0), Operation("import", 0)], [.. Drift(1, 0), Operation("upgrade", 0)]),
         new("OperationUnfinished", [Operation("import", 7)], [Operation("import", 6)]),
         new("PasswordExpires", Password(30), Password(31)),
+        new("ImportStalled", [Imported(0)], [Imported(0), Importer("")]),
+        new("ImportStalled", [Imported(-1), Importer(""), Importer("_stalled")], [Imported(-1)]),
+        new("ImportStalled", [ImportSlot], [ImportSlot, Importer("")]),
     ];
+
+    private static string Imported(int limit) => $"pg_database_connection_limit{{$,datname=\"orders\"}} {limit}x999";
+
+    private static string Importer(string suffix) => $"pg_stat_activity_count{{$,application_name=\"hapostgres_import{suffix}\"}} 1x999";
 
     private static string[] Members(string metric, int a, int b, int runsOnB = 1) =>
         [

@@ -112,6 +112,6 @@ internal sealed class ImportChecks(CommandContext context)
                 + "Free some space, or enlarge the disk.";
     }
 
-    /// <summary>The output of importer/examination.py.</summary>
+    /// <summary>The output of importer/findings.py.</summary>
     internal sealed record Findings(long Bytes, Dictionary<string, string> Contents, string[] Notes, string[] Obstacles, string[] Offline);
 }

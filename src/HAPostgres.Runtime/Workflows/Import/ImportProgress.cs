@@ -19,6 +19,11 @@ internal sealed record ImportProgress
     /// <summary>Whether the poolers route to the source until the cutover.</summary>
     public bool Routes { get; init; }
 
+    /// <summary>Whether the relay passed its login test. Null if the relay is not in use or was not tested.</summary>
+    public bool? RelayWorks { get; init; }
+
+    public string? RelayProblem { get; init; }
+
     public bool Reversible { get; init; }
 
     /// <summary>Whether changes are replicated from the server that accepts writes.</summary>
@@ -100,11 +105,17 @@ internal sealed record ImportProgress
             "copying" => Invariant($"copied {copied} of about {TotalBytes >> 20} MB ({Activity ?? "preparing"})"),
             "ready" when Online => Invariant($"copied in {CopySeconds:0.0} s; the source accepts writes, and {lag}"),
             "ready" => Invariant($"the {(Frozen ? "final" : "trial")} copy of the offline import took {CopySeconds:0.0} s"),
-            "failed" => $"the copy was given up: {Failure}. Run 'deploy' to copy again",
+            "failed" => $"the copy was given up: {Failure}. Fix the cause, then run 'deploy' to copy again",
             "promoted" when Streams => $"the cluster accepts writes and replicates them to the source; {lag}",
             "promoted" => "the cluster accepts writes, which are not replicated to the source",
             _ => $"the import is being {Phase}",
         };
-        return text + (Frozen ? "; WRITES ARE STOPPED" : "") + (Problem is null ? "" : $"; retrying after an error: {Problem}");
+        string relay = RelayWorks switch
+        {
+            true when Phase == "ready" => "; the relay works, so applications can use the poolers",
+            false => $"; THE RELAY FAILS, so applications must connect to the source directly: {RelayProblem}",
+            _ => "",
+        };
+        return text + relay + (Frozen ? "; WRITES ARE STOPPED" : "") + (Problem is null ? "" : $"; retrying after an error: {Problem}");
     }
 }

@@ -2,11 +2,9 @@ using System.Security.Cryptography;
 using System.Text.Json;
 using Docker.DotNet.Models;
 using HAPostgres.Artifacts.Shared;
-using HAPostgres.Objects;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Hosts;
 using HAPostgres.Runtime.Output;
-using HAPostgres.Runtime.Postgres;
 using HAPostgres.Runtime.Swarm;
 
 namespace HAPostgres.Runtime.Workflows.Import;
@@ -20,7 +18,8 @@ internal sealed class ImportService(CommandContext context)
     private const string Program = "/usr/local/lib/importer";
     private const string PasswordVariable = "HAPOSTGRES_IMPORT_PASSWORD";
 
-    private static readonly JsonSerializerOptions s_json = new() { PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower };
+    /// <summary>Sufficient for the largest change that importer/stream.py accepts.</summary>
+    private const long MemoryLimit = 4L << 30;
 
     private static readonly (string Parameter, string File)[] s_files =
     [
@@ -30,6 +29,16 @@ internal sealed class ImportService(CommandContext context)
     ];
 
     private ClusterTopology Topology => context.Topology;
+
+    private static Mount TrialDirectory =>
+        new()
+        {
+            Type = "tmpfs",
+            Target = "/var/tmp",
+            TmpfsOptions = new() { SizeBytes = MemoryLimit / 2 },
+        };
+
+    private ImporterSettings Settings => new(Topology);
 
     private string Name => NameOf(Topology);
 
@@ -50,7 +59,12 @@ internal sealed class ImportService(CommandContext context)
                 IsExactImage = true,
                 NodeId = (await context.ReadyNodesAsync("haproxy", cancel)).FirstOrDefault(static n => n.Availability == "active")?.Id,
                 Script = $"exec python3 {Program} examine",
-                Environment = new Dictionary<string, string> { ["HAPG_IMPORT"] = Settings("", deployed) },
+                Environment = new Dictionary<string, string>
+                {
+                    [ImporterSettings.RequiredVariable] = Settings.Required("", deployed),
+                    [ImporterSettings.OptionsVariable] = Settings.Options(),
+                },
+                Mounts = [TrialDirectory],
                 Networks = deployed ? [Topology.Networks.Application, Backend] : [Topology.Networks.Application],
                 Secrets = secrets,
                 Limit = context.Options.Timeout,
@@ -72,7 +86,9 @@ internal sealed class ImportService(CommandContext context)
     /// <summary>Whether the service exists with the manifest's current members, roles and databases.</summary>
     public async Task<bool> IsCurrentAsync(string id, CancellationToken cancel) =>
         (await FindAsync(cancel))?.Spec is { Mode.Replicated.Replicas: 1 } spec
-        && spec.TaskTemplate!.ContainerSpec!.Env!.Contains(Variable(id));
+        // The service of release aade93c3 has only the first variable.
+        && spec.TaskTemplate!.ContainerSpec!.Env is { } present
+        && Variables(id).Take(present.Count).All(present.Contains);
 
     /// <summary>Creates or replaces the service, with the credentials that this machine has now.</summary>
     public async Task StartAsync(string id, CancellationToken cancel)
@@ -88,6 +104,7 @@ internal sealed class ImportService(CommandContext context)
             TaskTemplate = new()
             {
                 RestartPolicy = new() { Condition = "any" },
+                Resources = new() { Limits = new() { MemoryBytes = MemoryLimit } },
                 Placement = new() { Constraints = [$"node.labels.{Topology.LabelPrefix}haproxy == true"] },
                 LogDriver = new()
                 {
@@ -103,11 +120,11 @@ internal sealed class ImportService(CommandContext context)
                 {
                     Image = await RunningImage.OfAsync(context, ServiceKind.Patroni, cancel) ?? Topology.Patroni.Image,
                     Command = ["python3", Program, "serve"],
-                    Env = [Variable(id)],
+                    Env = Variables(id),
                     Init = true,
                     ReadOnly = true,
                     CapabilityDrop = ["ALL"],
-                    Mounts = [new() { Type = "tmpfs", Target = "/tmp" }],
+                    Mounts = [new() { Type = "tmpfs", Target = "/tmp" }, TrialDirectory],
                     Secrets = await SecretsAsync(credentials, ["server.crt", "server.crt.key"], cancel),
                 },
             },
@@ -176,41 +193,9 @@ internal sealed class ImportService(CommandContext context)
         return [InternalJob.Reference("import", (await context.Swarm.Api.Secrets.CreateAsync(spec, cancel)).ID, spec.Name), .. own];
     }
 
-    private string Variable(string id) => $"HAPG_IMPORT={GoTemplate.Literal(Settings(id, deployed: true))}";
-
-    /// <summary>The fields of settings.py.</summary>
-    private string Settings(string id, bool deployed)
-    {
-        (ImportTopology source, PostgresTopology postgres) = (Topology.ImportFrom!, Topology.Postgres);
-        var databases =
-            from imported in source.Databases
-            join database in postgres.Databases on imported.Name equals database.Name
-            let encoding = database.Encoding ?? "UTF8"
-            select new
-            {
-                database.Name,
-                imported.SourceName,
-                database.Owner,
-                Encoding = encoding,
-                Locale = database.Locale ?? (encoding == "UTF8" ? "C.UTF-8" : "C"),
-                ConnectionLimit = database.ConnectionLimit ?? -1,
-                Options = DeclaredLocale.Options(database with { Template = "template0" }),
-            };
-        var settings = new
-        {
-            Id = id,
-            source.Host,
-            source.Port,
-            source.User,
-            Databases = databases,
-            postgres.Version,
-            Members = deployed ? Topology.Patroni.Members.Select(m => $"{m.Name}.{Topology.Domain}") : [],
-            MemberPort = postgres.Port,
-            postgres.Superuser,
-            ReservedRoles = RolePassword.Own(Topology).Select(static r => r.Role),
-            DeclaredRoles = postgres.Roles.Select(static r => r.Name),
-            LogicalWal = string.Equals(postgres.FindParameter("wal_level")?.Value, "logical", StringComparison.OrdinalIgnoreCase),
-        };
-        return JsonSerializer.Serialize(settings, s_json);
-    }
+    private string[] Variables(string id) =>
+        [
+            $"{ImporterSettings.RequiredVariable}={GoTemplate.Literal(Settings.Required(id, deployed: true))}",
+            $"{ImporterSettings.OptionsVariable}={GoTemplate.Literal(Settings.Options())}",
+        ];
 }

@@ -19,6 +19,7 @@ from typing import Any
 import examination
 import relay
 import sql
+import watchdog
 from context import Context
 from poolers import Poolers
 from service import Service
@@ -26,6 +27,7 @@ from settings import SECRETS, Failure, Settings, describe, log, server_tls
 
 CONTROL_PORT = 8440
 POOLER_PORT = 8441
+ROW_CHECK_SECONDS = 30
 
 
 class Control(http.server.BaseHTTPRequestHandler):
@@ -73,12 +75,15 @@ def serve(settings: Settings, source: sql.Server) -> None:
     context = connect(settings, source)
     # This is the address on the backend network. Nothing listens on the application network, which only provides egress.
     address = context.store.session.value('SELECT host(inet_client_addr())')
+    # The port is open before the relay has started, so that an early login waits for it.
+    listener = socket.create_server((address, settings.member_port))
     # In its own process, the relay does not compete with the streams for the interpreter lock.
     relaying = multiprocessing.get_context('spawn').Process(
-        target=relay.run, args=[settings, address, source.parameters['sslrootcert']], daemon=True
+        target=relay.run, args=[settings, listener, source.parameters.get('sslrootcert')], daemon=True
     )
     relaying.start()
-    service: Any = Service(context)
+    service: Any = Service(context, address)
+    threading.Thread(target=watchdog.run, args=[context.cluster, service.progress], daemon=True).start()
     control = server_tls()
     control.verify_mode = ssl.CERT_REQUIRED
     control.load_verify_locations(SECRETS / 'ca.crt')
@@ -94,12 +99,13 @@ def main() -> None:
     os.umask(0o077)
     if sys.argv[1:] not in (['examine'], ['serve']):
         sys.exit(__doc__)
-    settings = Settings.parse(os.environ['HAPG_IMPORT'])
+    settings = Settings.read()
     source = sql.source_of(settings)
     if sys.argv[1] == 'serve':
         serve(settings, source)
     else:
-        print(json.dumps(dataclasses.asdict(examination.examine(settings, source, sql.cluster_of(settings) if settings.members else None))))
+        found = examination.examine(settings, source, sql.cluster_of(settings) if settings.members else None, ROW_CHECK_SECONDS)
+        print(json.dumps(dataclasses.asdict(found)))
 
 
 if __name__ == '__main__':

@@ -9,7 +9,7 @@ from pathlib import Path
 
 from catalog import Table
 from settings import NAME, Database, Failure, in_parallel
-from sql import Server, Session, quote
+from sql import SEARCH_PATH, Server, Session, quote
 
 JOBS = min(4, max(2, os.cpu_count() or 2))
 # A table of this size has a pipe of its own.
@@ -18,12 +18,23 @@ LARGE = 16 << 20
 OPTIONS = '-c synchronous_commit=off -c lock_timeout=0'
 # The pg_dump of PostgreSQL 18.6 takes the column versions of newer minor releases for options, which its server rejects.
 COLUMN_VERSION = re.compile(rb'^ALTER (?:FOREIGN )?TABLE ONLY .* ALTER COLUMN .* SET \(pg_attver=[^,)]*\);$', re.MULTILINE)
+ERROR_LINE = re.compile('(error|ERROR|FATAL|STATEMENT|Command was):')
 OWN_OBJECTS = f"""
-    SELECT tableoid, oid FROM pg_event_trigger WHERE evtname IN ('{NAME}_ddl', '{NAME}_drop')
+    SELECT tableoid, oid FROM pg_event_trigger WHERE evtname ~ '^{NAME}_'
     UNION ALL SELECT tableoid, oid FROM pg_publication WHERE pubname = '{NAME}'
     UNION ALL SELECT r.tableoid, r.oid FROM pg_publication_rel r JOIN pg_publication p ON p.oid = prpubid WHERE pubname = '{NAME}'"""
+HINTS = {
+    '(function|operator|relation|type|dictionary).* does not exist':
+        'If a function uses an unqualified name, run ALTER FUNCTION ... SET search_path at the source',
+    'IMMUTABLE|not immutable': "A dump omits changes to an extension's functions. At the source, use an IMMUTABLE function of your own",
+    'refreshed: permission denied': "Grant that privilege at the source to the role that will own the view",
+}
 
 Command = tuple[Server, list[str | bytes]]
+
+
+def with_hint(error: str) -> str:
+    return '. '.join([error, *(hint for pattern, hint in HINTS.items() if re.search(pattern, error))])
 
 
 def recreate(cluster: Session, database: Database) -> None:
@@ -67,12 +78,12 @@ class Copy:
     def __init__(self, source: Server, cluster: Server, database: Database, check: Callable[[Database], None]) -> None:
         self._source, self._cluster, self._database, self._check = source, cluster, database, check
 
-    def run(self, reader: Session, tables: list[Table], report: Callable[[str], None]) -> list[str]:
-        """Returns warnings."""
+    def run(self, reader: Session, tables: list[Table] | None, report: Callable[[str], None]) -> list[str]:
+        """Without tables, copies only the schema. Returns warnings."""
         snapshot = reader.value('SELECT pg_export_snapshot()')
         dump: list[str | bytes] = ['pg_dump', f'--snapshot={snapshot}', f'--exclude-schema={NAME}', '--no-subscriptions', '--no-sync']
-        psql: list[str | bytes] = ['psql', '-Xq', '--set=ON_ERROR_STOP=1', '--set=VERBOSITY=terse']
-        large = [table for table in tables if table.size >= LARGE and table.streamed][:1000]
+        psql: list[str | bytes] = ['psql', '-Xq', '--set=ON_ERROR_STOP=1', '--set=VERBOSITY=terse', '--echo-errors']
+        large = [table for table in tables or [] if table.size >= LARGE and table.streamed and not table.root][:1000]
 
         def rows(table: Table | None) -> None:
             if table is None:
@@ -83,13 +94,13 @@ class Copy:
             begin = ['-c', 'BEGIN ISOLATION LEVEL REPEATABLE READ', '-c', f'SET TRANSACTION SNAPSHOT {reader.literal(snapshot)}']
             read = f'COPY {table.with_columns} TO STDOUT (FORMAT {form})'.encode(reader.codec)
             write = f'TRUNCATE ONLY {table.name}; COPY {table.with_columns} FROM STDIN (FORMAT {form}, FREEZE)'.encode(reader.codec)
-            self._pipe((self._source, [*psql, *begin, '-c', read]), (self._cluster, [*psql, '-c', write]))
+            self._pipe((self._source, [*psql, *begin, '-c', read]), (self._cluster, [*psql, '-c', f'SET {SEARCH_PATH}', '-c', write]))
 
         with tempfile.TemporaryDirectory() as directory:
             archive = Archive(Path(directory))
             report('creating the schema')
             schema = ['-Fc', '--section=pre-data', '--section=post-data', '--no-blobs', f'--file={archive.path}']
-            self._pipe((self._source, [*dump, *schema]))
+            self._pipe((self._source, [*dump, *schema, *['--lock-wait-timeout=60s'] * (tables is None)]))
             archive.read(without=reader.run(OWN_OBJECTS))
             # These would expose the members' secrets.
             files = archive.take(rb'ACL pg_catalog FUNCTION (pg_read_\w*file|pg_ls_dir|pg_stat_file|lo_import|lo_export)\(')
@@ -102,7 +113,10 @@ class Copy:
             if unexpected := [error for error in missing if ' 42883: ' not in error]:
                 raise Failure(unexpected[0])
             report('copying the rows')
-            in_parallel(rows, [None, *large], JOBS)
+            if tables is None:
+                archive.take(b'MATERIALIZED VIEW DATA ')
+            else:
+                in_parallel(rows, [None, *large], JOBS)
             report('building indexes and constraints')
             self._pipe((self._cluster, [*archive.restore(archive.entries), '--section=post-data', '--exit-on-error', f'--jobs={JOBS}']))
             self._pipe((self._cluster, [*psql, archive.script(unowned, '--no-owner')]))
@@ -134,9 +148,8 @@ class Copy:
                     with contextlib.suppress(subprocess.TimeoutExpired):
                         process.wait(0.5)
             errors.seek(0)
-            lines = [line for line in errors.read().decode(errors='replace').splitlines() if re.search('(error|ERROR|FATAL):', line)]
+            lines = [line for line in errors.read().decode(errors='replace').splitlines() if ERROR_LINE.search(line)]
         if any(process.returncode for process in processes):
             text = ' '.join(lines[:3]) or f'the programs exited with the codes {[process.returncode for process in processes]}'
-            hint = '. If a function uses an unqualified name, run ALTER FUNCTION ... SET search_path at the source'
-            raise Failure(text + hint * bool(re.search('(function|operator|relation|type).* does not exist', text)))
+            raise Failure(with_hint(text[:1000].rstrip(';')))
         return lines

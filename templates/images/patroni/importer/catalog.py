@@ -1,4 +1,4 @@
-"""Reads the tables of a database, and a fingerprint of its schema."""
+"""Reads the tables of a database."""
 import dataclasses
 
 from settings import NAME
@@ -17,6 +17,14 @@ RELATIONS = f"""
     LEFT JOIN (SELECT unnest(extconfig) AS relation, unnest(extcondition) AS condition FROM pg_extension) config ON relation = c.oid
     WHERE relation IS NOT NULL OR (relnamespace IN ({SCHEMAS}) AND {not_of_extension('pg_class', 'c.oid')})"""
 
+# Ordered so that each view comes after the views that it reads.
+MATERIALIZED_VIEWS = f"""
+    WITH RECURSIVE reads (root, relation) AS (
+        SELECT oid, oid FROM ({RELATIONS}) c WHERE relkind = 'm' AND relispopulated
+        UNION SELECT root, refobjid FROM reads JOIN pg_rewrite r ON ev_class = relation
+        JOIN pg_depend ON classid = 'pg_rewrite'::regclass AND objid = r.oid AND refclassid = 'pg_class'::regclass
+    ) SELECT root::regclass::text FROM reads GROUP BY root ORDER BY count(*)"""
+
 
 @dataclasses.dataclass(frozen=True)
 class Table:
@@ -26,8 +34,12 @@ class Table:
     size: int
     # Without generated columns.
     columns: list[str]
-    # For each column of the key: its equality operator and its type.
-    key: dict[str, list[str]]
+    # Only the stored ones.
+    generated: list[str]
+    # The type of each column. A domain is replaced with its base type.
+    types: dict[str, str]
+    # The equality operator of each column of the key.
+    key: dict[str, str]
     # If false, logical replication cannot carry the table, and the cutover copies it again.
     streamed: bool
     lacks_identity: bool
@@ -35,10 +47,16 @@ class Table:
     # Whether every version has the same binary format for all column types.
     binary: bool
     condition: str
+    # The partitioned table through which rows are read and written, if they belong to other partitions on another server.
+    root: str | None
+
+    @property
+    def target(self) -> str:
+        return self.root or f'ONLY {self.name}'
 
     @property
     def rows(self) -> str:
-        return f'ONLY {self.name} {self.condition}'
+        return f'{self.target} {self.condition}'
 
     @property
     def with_columns(self) -> str:
@@ -47,17 +65,24 @@ class Table:
 
 def tables(session: Session) -> list[Table]:
     rows = session.run(f"""
-        SELECT c.oid, nspname, relname, pg_table_size(c.oid), relpersistence = 'p', relreplident, condition, a.*, k.*
-        FROM ({RELATIONS}) c, LATERAL (
-            SELECT array_agg(attname::text ORDER BY attnum) FILTER (WHERE attgenerated = ''),
-                bool_or(attgenerated <> ''), bool_or(attidentity = 'a'),
+        WITH RECURSIVE domains (id, base) AS (
+            SELECT oid, typbasetype FROM pg_type WHERE typtype = 'd'
+            UNION ALL SELECT id, typbasetype FROM domains JOIN pg_type ON oid = base WHERE typtype = 'd'
+        ), bases AS MATERIALIZED (SELECT id, base FROM domains JOIN pg_type ON oid = base WHERE typtype <> 'd'), roots AS (
+            -- The hash of an enum value depends on its OID.
+            SELECT DISTINCT pg_partition_root(partrelid) AS root FROM pg_partitioned_table JOIN pg_opclass o ON o.oid = ANY (partclass)
+            WHERE partstrat = 'h' AND opcintype = 'anyenum'::regtype)
+        SELECT c.oid, nspname, relname, pg_table_size(c.oid), relpersistence = 'p', relreplident, condition, root::text, a.*, k.*
+        FROM ({RELATIONS}) c LEFT JOIN roots ON root = pg_partition_root(c.oid), LATERAL (
+            SELECT array_agg(ARRAY[attname::text, attgenerated::text, format_type(coalesce(base, atttypid), -1)] ORDER BY attnum),
+                bool_or(attidentity = 'a'),
                 bool_and(atttypid = ANY ('{{bool,int2,int4,int8,float4,float8,numeric,text,varchar,bpchar,bytea,uuid,json,jsonb,
                     date,time,timestamp,timestamptz}}'::regtype[]))
-            FROM pg_attribute WHERE attrelid = c.oid AND attnum > 0 AND NOT attisdropped
+            FROM pg_attribute LEFT JOIN bases ON id = atttypid WHERE attrelid = c.oid AND attnum > 0 AND NOT attisdropped
         ) a, LATERAL (
-            SELECT array_agg(ARRAY[attname::text, format('OPERATOR(%s.%s)', oprnamespace::regnamespace, oprname),
-                format_type(atttypid, -1)])
-            FROM pg_index, unnest(indkey::int2[], indclass::oid[]) AS part (number, class), pg_attribute, pg_opclass o, pg_amop,
+            SELECT array_agg(ARRAY[attname::text, format('OPERATOR(%s.%s)', oprnamespace::regnamespace, oprname)]),
+                bool_or(root IS DISTINCT FROM (SELECT indrelid FROM pg_index WHERE indexrelid = pg_partition_root(i.indexrelid)))
+            FROM pg_index i, unnest(indkey::int2[], indclass::oid[]) AS part (number, class), pg_attribute, pg_opclass o, pg_amop,
                 pg_operator p
             WHERE indrelid = c.oid AND indimmediate AND indisvalid AND CASE relreplident WHEN 'i' THEN indisreplident ELSE indisprimary END
                 AND attrelid = c.oid AND attnum = number AND o.oid = class AND amopfamily = opcfamily
@@ -66,73 +91,26 @@ def tables(session: Session) -> list[Table]:
         ) k
         WHERE relkind = 'r' ORDER BY 4 DESC""")
     found = []
-    for oid, schema, name, size, logged, identity, condition, names, generated, fixed, binary, parts in rows:
-        columns = [quote(column) for column in names or []]
-        key = {quote(part[0]): part[1:] for part in parts or []}
+    for oid, schema, name, size, logged, identity, condition, root, attributes, fixed, binary, parts, has_local_key in rows:
+        columns, generated = ([quote(column) for column, kind, _ in attributes or [] if kind == wanted] for wanted in ('', 's'))
+        types = {quote(column): base for column, _, base in attributes or []}
+        key = {quote(column): equals for column, equals in parts or []}
         by_key = bool(key) and identity in 'di'
         # PostgreSQL does not send generated columns, and version 18 rejects updates if the replica identity contains one.
-        identifiable = not generated or (by_key and key.keys() <= set(columns))
-        streamed = logged and condition is None and bool(columns) and identifiable
+        identifiable = len(types) == len(columns) or (by_key and key.keys() <= set(columns))
+        streamed = logged and condition is None and bool(columns) and identifiable and not (root and has_local_key)
         lacks_identity = streamed and not by_key and identity != 'f'
-        found.append(
-            Table(oid, f'{quote(schema)}.{quote(name)}', size or 0, columns, key, streamed, lacks_identity, fixed, binary, condition or '')
-        )
-    return found
+        found.append(Table(
+            oid, f'{quote(schema)}.{quote(name)}', size or 0, columns, generated, types, key, streamed, lacks_identity, fixed, binary,
+            condition or '', root,
+        ))
+    omitted = {table.root for table in found if table.root and not table.streamed}
+    return [dataclasses.replace(table, streamed=False, lacks_identity=False) if table.root in omitted else table for table in found]
 
 
-def checksum(session: Session, table: Table) -> tuple[int, int]:
-    """format() calls only output functions, whereas a cast could run a function of the table's owner."""
-    row = f"""format('%s', ROW({', '.join(table.columns)})) COLLATE "C" """
-    return session.run(f'SELECT count(*), sum(hashtextextended({row}, 0)) FROM {table.rows}')[0]
-
-
-# For each kind of object: what changes with its definition, and where. TRUNCATE, VACUUM FULL and REINDEX change none of these.
-DEFINITIONS = {
-    'tables, views or sequences': (
-        'oid, relname, relnamespace, relowner, relacl, relpersistence, relrowsecurity, relforcerowsecurity, reloptions, relreplident',
-        'relations',
-    ),
-    'indexes': (
-        'relname, indrelid, indisunique, indkey, indclass, indnatts, indpred IS NULL',
-        'pg_index JOIN pg_class c ON c.oid = indexrelid WHERE indisvalid AND indrelid IN (SELECT oid FROM relations)',
-    ),
-    'constraints': ('oid, conname, convalidated, condeferrable', 'pg_constraint WHERE connamespace IN (TABLE schemas)'),
-    'schemas': ('xmin', 'pg_namespace WHERE oid IN (TABLE schemas)'),
-    **{
-        kind: ('xmin', f'{catalog} WHERE {column} IN (SELECT oid FROM relations)')
-        for kind, catalog, column in [
-            ('column defaults', 'pg_attrdef', 'adrelid'), ('triggers', 'pg_trigger', 'tgrelid'), ('policies', 'pg_policy', 'polrelid'),
-            ('views or rules', 'pg_rewrite', 'ev_class'), ('partitions', 'pg_inherits', 'inhrelid'),
-            ('sequence options', 'pg_sequence', 'seqrelid'), ('statistics objects', 'pg_statistic_ext', 'stxrelid'),
-        ]
-    },
-    'columns': (
-        'attrelid, attnum, attname, atttypid, atttypmod, attnotnull, attidentity, attgenerated, attcollation, attacl',
-        'pg_attribute WHERE attnum > 0 AND attrelid IN (SELECT oid FROM relations)',
-    ),
-    'functions': ('xmin', 'pg_proc WHERE pronamespace IN (TABLE schemas)'),
-    'types': ('xmin', 'pg_type WHERE typnamespace IN (TABLE schemas)'),
-    **{
-        kind: ('xmin', catalog)
-        for kind, catalog in [
-            ('enum values', 'pg_enum'), ('extensions', 'pg_extension'), ('default privileges', 'pg_default_acl'), ('casts', 'pg_cast'),
-            ('operators', 'pg_operator'), ('operator classes', 'pg_opclass'), ('collations', 'pg_collation'),
-            ('text search dictionaries', 'pg_ts_dict'), ('text search configurations', 'pg_ts_config_map'),
-            ('event triggers', 'pg_event_trigger'), ('publications', 'pg_publication'), ('published tables', 'pg_publication_rel'),
-            ('foreign servers', 'pg_foreign_server'), ('foreign tables', 'pg_foreign_table'),
-        ]
-    },
-}
-
-
-def fingerprint(session: Session) -> dict[str, str]:
-    """Comparable only with an earlier fingerprint of the same database. Takes no table locks, and ignores temporary objects."""
-    sums = ' UNION ALL '.join(
-        f"""SELECT '{kind}', sum(hashtextextended(format('%s', ROW({columns})) COLLATE "C", 0))::text FROM {rows}"""
-        for kind, (columns, rows) in DEFINITIONS.items()
-    )
-    relations = "SELECT * FROM pg_class WHERE relnamespace IN (TABLE schemas) AND relkind NOT IN ('i', 'I')"
-    return dict(session.run(f'WITH schemas AS ({SCHEMAS}), relations AS ({relations}) {sums}'))
+def whole(found: list[Table]) -> list[Table]:
+    """Replaces the partitions that have a root with one entry for that root."""
+    return list({table.target: dataclasses.replace(table, name=table.root or table.name) for table in found}.values())
 
 
 def contents(session: Session) -> list[str]:

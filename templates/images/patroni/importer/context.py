@@ -3,8 +3,9 @@ import contextlib
 import threading
 from collections.abc import Iterator
 
-import catalog
 import fence
+import fingerprint
+import ownership
 from poolers import Poolers
 from settings import Database, Failure, Settings, listed, log
 from sql import Server, Session
@@ -24,6 +25,7 @@ class Context:
         self.verified: dict[Stream, int] | None = None
         self._gate_lock = threading.Lock()
         source.gate = self._gate
+        source.defaults = cluster.defaults = lambda database: self.state.parameters.get(database.name, {})
 
     @property
     def state(self) -> State:
@@ -37,6 +39,9 @@ class Context:
     @property
     def connections(self) -> dict[Stream, int]:
         return {stream: stream.connections for stream in self.streams.values()}
+
+    def replaced_owners(self, database: Database) -> list[str]:
+        return ownership.replaced(self.state.superusers, self.settings, database)
 
     def route(self) -> None:
         self.poolers.route('source' if self.state.routes and not self.state.is_promoted else 'cluster')
@@ -53,7 +58,7 @@ class Context:
 
     def check_schema(self, server: Server, database: Database, session: Session) -> None:
         before = (self.state.source_schemas if server.is_source else self.state.cluster_schemas)[database.name]
-        if changed := [kind for kind, value in catalog.fingerprint(session).items() if value != before[kind]]:
+        if changed := fingerprint.changes(session, before):
             raise Failure(f'the schema of {database.name} has changed in {server} ({listed(changed)})')
 
     @contextlib.contextmanager

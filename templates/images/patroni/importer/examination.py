@@ -1,21 +1,24 @@
 """Finds out what an import would do, and what prevents it. Changes nothing."""
 import contextlib
-import dataclasses
 import re
-from collections.abc import Iterable
 from pathlib import Path
 
 import catalog
+import ownership
 import publisher
+import relay_check
 import roles
 import sql
+import trial
+import validity
 from catalog import RELATIONS, SCHEMAS
-from settings import NAME, Database, Settings, describe, listed
+from findings import Findings, add
+from settings import NAME, Database, Settings, describe
 from sql import Server, Session
 
 REMEDIES = {
     'password|authentication': 'Check importFrom.user and HAPOSTGRES_IMPORT_PASSWORD.',
-    'does not support SSL': 'Enable TLS at the source (docs/importing.md).',
+    'does not support SSL': 'Enable TLS at the source. On a trusted network, you can set importFrom.allowUnencrypted instead.',
     'client certificate': 'Provide tls/import_client.crt and tls/import_client.key in the secrets directory.',
     'certificate': "Provide the source's CA as tls/import_ca.crt in the secrets directory, and use a host name that its certificate lists.",
     'pg_hba': "Allow the cluster's hosts in the source's pg_hba.conf.",
@@ -25,31 +28,24 @@ REMEDIES = {
 }
 
 # Parameters that change the results of queries, with their values in a new cluster.
-PARAMETERS = {
-    'TimeZone': 'UTC', 'DateStyle': 'ISO, MDY', 'IntervalStyle': 'postgres', 'search_path': '"$user", public', 'lc_monetary': 'C.UTF-8',
-    'default_text_search_config': 'pg_catalog.english', 'default_transaction_isolation': 'read committed',
-}
+PARAMETERS = {'search_path': '"$user", public', 'default_transaction_isolation': 'read committed'}
+
+TRANSACTION_IDS = f"""
+    WITH RECURSIVE types (id) AS (
+        SELECT oid FROM pg_type WHERE typname IN ('xid', 'xid8', 'pg_snapshot', 'txid_snapshot') AND oid < 16384
+        UNION SELECT oid FROM pg_type JOIN types ON id IN (typbasetype, typelem)
+    ), calls (pattern) AS (VALUES ('txid_current|pg_current_xact_id|pg_current_snapshot'))
+    SELECT format('%s.%I', attrelid::regclass, attname) FROM calls, pg_attribute JOIN ({RELATIONS}) c ON c.oid = attrelid
+    LEFT JOIN pg_attrdef ON adrelid = attrelid AND adnum = attnum
+    WHERE relkind IN ('r', 'p') AND NOT relispartition AND nspname <> 'hapostgres' AND attnum > 0
+        AND (atttypid IN (TABLE types) OR pg_get_expr(adbin, adrelid) ~ pattern)
+    UNION ALL SELECT oid::regprocedure::text FROM calls, pg_proc p WHERE CASE WHEN pronamespace IN ({SCHEMAS}) AND prokind IN ('f', 'p')
+        AND pronamespace::regnamespace::text <> 'hapostgres' AND {catalog.not_of_extension('pg_proc', 'p.oid')}
+        THEN coalesce(nullif(prosrc, ''), pg_get_functiondef(oid)) ~* pattern END"""
 
 
-@dataclasses.dataclass
-class Findings:
-    bytes: int = 0
-    # For each database, a summary of its contents.
-    contents: dict[str, str] = dataclasses.field(default_factory=dict)
-    notes: list[str] = dataclasses.field(default_factory=list)
-    obstacles: list[str] = dataclasses.field(default_factory=list)
-    # Why the import cannot be online.
-    offline: list[str] = dataclasses.field(default_factory=list)
-    routes: bool = False
-    reversible: bool = False
-
-
-def add(findings: list[str], text: str, names: Iterable[str], remedy: str = '') -> None:
-    if found := listed(names):
-        findings.append(f'{text}: {found}. {remedy}'.rstrip())
-
-
-def examine(settings: Settings, source: Server, cluster: Server | None) -> Findings:
+def examine(settings: Settings, source: Server, cluster: Server | None, seconds: float, superusers: list[str] | None = None) -> Findings:
+    """Rows are checked for the given time. An import that has already started passes its superusers."""
     found = Findings()
     try:
         if not 12 <= source.version <= settings.version:
@@ -66,16 +62,22 @@ def examine(settings: Settings, source: Server, cluster: Server | None) -> Findi
         check_server(session, source, databases, found)
         copied = check_roles(session, settings, found)
         is_superuser = session.is_superuser
+        found.superusers = ownership.superusers(session, settings) if superusers is None else superusers
     changes: list[str] = []
     for database in databases:
         with source.connect(database) as session:
             check_contents(session, settings, database, found)
+            check_owners(session, settings, database, found)
             changes += [f'{database.name}.{table}' for table in describe_tables(session, database, found)]
+    if not found.obstacles:
+        trial.check(settings, source, found)
+        validity.check(settings, source, seconds, found)
     if cluster:
         check_cluster(source, cluster, settings, copied, found)
     compare_parameters(source, cluster, found)
     check_connections(source, len(settings.databases), found)
     describe_method(settings, is_superuser, changes, found)
+    describe_routes(settings, source, databases, found)
     return found
 
 
@@ -173,8 +175,8 @@ def check_roles(source: Session, settings: Settings, found: Findings) -> list[ro
 
 
 def check_contents(source: Session, settings: Settings, database: Database, found: Findings) -> None:
-    def relations(condition: str, *arguments: object) -> list[str]:
-        return source.column(f'SELECT oid::regclass::text FROM ({RELATIONS}) c WHERE {condition}', *arguments)
+    def relations(condition: str) -> list[str]:
+        return source.column(f'SELECT oid::regclass::text FROM ({RELATIONS}) c WHERE {condition}')
 
     name = database.source_name
     available = {path.stem for path in Path(f'/usr/share/postgresql/{settings.version}/extension').glob('*.control')}
@@ -202,21 +204,15 @@ def check_contents(source: Session, settings: Settings, database: Database, foun
         found.offline, f"Publications of {name} would send the import's own tables to their subscribers",
         source.column('SELECT pubname FROM pg_publication WHERE puballtables'), 'Recreate them without FOR ALL TABLES.',
     )
-    add(found.obstacles, f'Objects of {name} would run with superuser rights, which their owner lacks at the source', source.column(f"""
-        WITH owner AS (SELECT oid FROM pg_roles WHERE rolname = %s AND NOT rolsuper)
-        SELECT oid::regclass::text FROM ({RELATIONS}) c WHERE relkind IN ('v', 'm') AND relowner IN (TABLE owner)
-        UNION SELECT oid::regprocedure::text FROM pg_proc p
-        WHERE prosecdef AND proowner IN (TABLE owner) AND {catalog.not_of_extension('pg_proc', 'p.oid')}
-        """, settings.superuser), 'Give them another owner.')
     add(
         found.notes, f"The cluster's superuser will own event triggers of {name}", source.column('SELECT evtname FROM pg_event_trigger'),
         'If one writes to a table, disable it until the import is finished.',
     )
     found.reversible &= not foreign and not firing
     add(
-        found.notes, f"The cluster's system roles will own tables of {name}, and applications cannot log in as those",
-        relations("relkind IN ('r', 'p') AND condition IS NULL AND pg_get_userbyid(relowner) = ANY (%s)", settings.reserved_roles),
-        'Change their owner at the source, or declare grants in the manifest.',
+        found.notes, f'Transaction IDs restart at a low value in the cluster, but {name} stores or reads them in',
+        source.column(TRANSACTION_IDS),
+        'A consumer that remembers the last ID would skip new rows. Renumber the stored IDs and its position before it starts again.',
     )
     add(found.notes, f'Members have no egress, so foreign tables of {name} cannot reach other servers', relations("relkind = 'f'"))
     add(found.notes, f'Subscriptions and replication slots of {name} are not copied', source.column("""
@@ -226,6 +222,27 @@ def check_contents(source: Session, settings: Settings, database: Database, foun
         SELECT oid::regtype::text FROM pg_type WHERE typnamespace IN ({SCHEMAS}) AND typtype <> 'd'
             AND oid IN (SELECT atttypid FROM pg_attribute JOIN ({RELATIONS}) c ON c.oid = attrelid WHERE relkind = 'r')
         """), 'After the cutover, restart applications whose driver caches types, such as Npgsql.')
+
+
+def check_owners(source: Session, settings: Settings, database: Database, found: Findings) -> None:
+    name, replaced = database.source_name, ownership.replaced(found.superusers, settings, database)
+    add(
+        found.notes, f"{database.owner} will own the objects of the source's superuser in {name}", ownership.objects(source, replaced),
+        f'Views and SECURITY DEFINER functions among them then have only the privileges of {database.owner}.',
+    )
+    add(
+        found.notes, f"The cluster's system roles will own objects of {name}, and applications cannot log in as those",
+        ownership.objects(source, [role for role in settings.reserved_roles if role not in replaced]),
+        'Change their owner at the source, or declare grants in the manifest.',
+    )
+    if settings.superuser in replaced:
+        return
+    add(found.obstacles, f'Objects of {name} would run with superuser rights, which their owner lacks at the source', source.column(f"""
+        WITH owner AS (SELECT oid FROM pg_roles WHERE rolname = %s AND NOT rolsuper)
+        SELECT oid::regclass::text FROM ({RELATIONS}) c WHERE relkind IN ('v', 'm') AND relowner IN (TABLE owner)
+        UNION SELECT oid::regprocedure::text FROM pg_proc p
+        WHERE prosecdef AND proowner IN (TABLE owner) AND {catalog.not_of_extension('pg_proc', 'p.oid')}
+        """, settings.superuser), 'Give them another owner.')
 
 
 def describe_tables(source: Session, database: Database, found: Findings) -> list[str]:
@@ -268,11 +285,11 @@ def check_cluster(source: Server, cluster: Server, settings: Settings, copied: l
 def compare_parameters(source: Server, cluster: Server | None, found: Findings) -> None:
     def read(server: Server) -> dict[str, str]:
         with server.connect(options='') as session:
-            return {name: session.value(f'SHOW {name}').removeprefix('Etc/') for name in PARAMETERS}
+            return {name: session.value(f'SHOW {name}') for name in PARAMETERS}
 
     here = read(cluster) if cluster else PARAMETERS
     add(
-        found.notes, "The source's server parameters are not copied, and these affect query results",
+        found.notes, "These server parameters of the source affect query results, but are not copied",
         (f"{name} = '{value}'" for name, value in read(source).items() if value != here[name]), 'Set them in postgres.parameters.',
     )
 
@@ -298,12 +315,22 @@ def describe_method(settings: Settings, is_superuser: bool, without_identity: li
         add(found.notes, 'At the source, these tables are locked briefly and get REPLICA IDENTITY FULL', without_identity)
     found.notes.append("'promote' disconnects the clients of these databases at the source, which then rejects all connections to them.")
     found.notes.append(
-        'Until the cutover, the poolers route these databases to the source.' if found.routes
-        else 'Applications can connect to the cluster only after the cutover, because no password verifier can be copied.'
-    )
-    found.notes.append(
         "The cutover cannot be rolled back. That requires the rights to set session_replication_role and write all tables at the source."
         if not found.reversible else 'After the cutover, writes are replicated back to the source for a rollback.'
         if settings.logical_wal and not found.offline else 'A rollback after the cutover stops writes while it copies the changed tables. '
         'Reverse replication requires an online import, and wal_level logical in postgres.parameters.'
     )
+
+
+def describe_routes(settings: Settings, source: Server, databases: list[Database], found: Findings) -> None:
+    if settings.allow_unencrypted:
+        found.notes.append("With importFrom.allowUnencrypted, the source's identity is not verified, and its data may be sent unencrypted.")
+    if not found.routes:
+        found.notes.append('Applications can connect to the cluster only after the cutover, because no password verifier can be copied.')
+    elif rejected := [role for database in databases for role in relay_check.predict(source, settings, database)]:
+        add(
+            found.notes, 'These roles cannot use the poolers before the cutover, because the source rejects the relay', rejected,
+            "Keep their applications at the source, or admit the cluster's hosts in its pg_hba.conf.",
+        )
+    else:
+        found.notes.append("Until the cutover, the poolers route these databases to the source. 'deploy' tests that route.")

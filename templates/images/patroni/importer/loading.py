@@ -1,9 +1,13 @@
 """Fills the cluster's databases from the source, replacing any earlier copy."""
+import subprocess
 import time
 
 import bulk
 import catalog
 import fence
+import fingerprint
+import ownership
+import parameters
 import publisher
 import roles
 import sql
@@ -41,6 +45,7 @@ def copy_roles(context: Context) -> None:
         copy.roles()
         for database in context.databases:
             copy.access(database, context.state.access.get(database.name) or fence.read_access(source, database))
+            copy.inherit(database, context.replaced_owners(database))
         copy.revert_removed(context.state.reversals)
         context.store.save(reversals=copy.reversals, notices=context.notices(*copy.warnings))
 
@@ -53,7 +58,7 @@ def load(context: Context) -> None:
         context.store.save(error='the import service, the source or the leader was restarted or unreachable')
         try:
             copy_all(context, witness)
-        except (Failure, sql.Error) as error:
+        except (Failure, sql.Error, OSError, subprocess.CalledProcessError) as error:
             # The next two statements raise an error if a lost connection explains the failure.
             witness.run('SELECT 1')
             fail(context, describe(error))
@@ -76,6 +81,8 @@ def copy_all(context: Context, source: Session) -> None:
     for database in context.databases:
         bulk.recreate(context.store.session, database)
     copy_roles(context)
+    values = {d.name: parameters.copy(context.source, context.cluster, context.settings, d)[0] for d in context.databases}
+    context.store.save(parameters=values)
     copies = {database: bulk.Copy(context.source, context.cluster, database, check) for database in context.databases}
     schemas = {database.name: copy_database(context, database, copy) for database, copy in copies.items()}
     context.store.save(copy_seconds=round(time.monotonic() - started, 1))
@@ -106,8 +113,9 @@ def copy_database(context: Context, database: Database, copy: bulk.Copy) -> dict
             raise Failure(f'a table was created in {database.name} while the copy started')
         if warnings := copy.run(reader, tables, report):
             context.store.save(notices=context.notices(*warnings))
+        ownership.transfer(writer, context.replaced_owners(database), database)
         if context.state.online:
             publisher.restore_identities(reader, writer)
             publisher.install(writer)
             publisher.set_position(writer, Position(lsn, 0))
-        return catalog.fingerprint(reader)
+        return fingerprint.read(reader)

@@ -3,7 +3,7 @@ import struct
 
 from catalog import Table
 from publisher import HEARTBEAT
-from settings import Failure
+from settings import Failure, Gap
 from sql import quote
 
 NULL = b'NULL'
@@ -14,26 +14,33 @@ INDEXABLE = (20, 21, 23, 25, 1043, 1082, 1114, 1184, 2950)
 
 
 class Relation:
-    def __init__(self, table: Table, types: dict[bytes, int], codec: str) -> None:
-        self.table = table
-        self.name = table.name.encode(codec)
+    def __init__(self, table: Table, types: dict[bytes, int], codec: str, printer: bytes) -> None:
+        self.table, self.printer = table, printer
+        self.target = table.target.encode(codec)
         self.columns = list(types)
         self.indexable = [name for name, oid in types.items() if oid in INDEXABLE]
-        self.key = {name.encode(codec): [part.encode(codec) for part in parts] for name, parts in table.key.items()}
-        self.insert = b'INSERT INTO %b (%b) OVERRIDING SYSTEM VALUE ' % (self.name, b','.join(types))
+        self.key, self.types = ({name.encode(codec): text.encode(codec) for name, text in d.items()} for d in (table.key, table.types))
+        self.insert = b'INSERT INTO %b (%b) OVERRIDING SYSTEM VALUE ' % ((table.root or table.name).encode(codec), b','.join(types))
 
     def matching(self, row: Row) -> bytes:
         if self.key:
-            return b' AND '.join(b'%b %b %b::%b' % (name, equals, row[name], kind) for name, (equals, kind) in self.key.items())
-        # Text is compared because some types have no equality, and others call different values equal. Only one duplicate matches.
-        tests = [b'%b = %b' % (name, row[name]) for name in self.indexable if row.get(name, NULL) is not NULL] + [
-            b'num_nulls(%b) = 1' % name if value is NULL else b'num_nulls(%b) = 0 AND concat(%b) COLLATE "C" = %b' % (name, name, value)
-            for name, value in row.items()
-        ]
-        return b'ctid = (SELECT ctid FROM ONLY %b WHERE %b LIMIT 1)' % (self.name, b' AND '.join(tests))
+            return b' AND '.join(
+                b'%b::%b %b %b::%b' % (name, self.types[name], equals, row[name], self.types[name]) for name, equals in self.key.items()
+            )
+        # Only one duplicate matches.
+        tests = b' AND '.join(self._same(name, value) for name, value in row.items())
+        place = b'tableoid, ctid' if self.table.root else b'ctid'
+        return b'(%b) = (SELECT %b FROM %b WHERE %b LIMIT 1)' % (place, place, self.target, tests)
+
+    def _same(self, name: bytes, value: bytes) -> bytes:
+        """Text is compared because some types have no equality, and others call different values equal."""
+        if value is NULL:
+            return b'num_nulls(%b) = 1' % name
+        present = b'%b = %b' % (name, value) if name in self.indexable else b'num_nulls(%b) = 0' % name
+        return b'%b AND %b(%b) COLLATE "C" = (SELECT %b(%b::%b))' % (present, self.printer, name, self.printer, value, self.types[name])
 
     def delete(self, old: Row) -> bytes:
-        return b'DELETE FROM ONLY %b WHERE %b' % (self.name, self.matching(old))
+        return b'DELETE FROM %b WHERE %b' % (self.target, self.matching(old))
 
     def update(self, old: Row, new: Row) -> bytes:
         # UPDATE cannot set a column that is GENERATED ALWAYS AS IDENTITY.
@@ -41,7 +48,7 @@ class Relation:
             values = b','.join(new.get(name, name) for name in self.columns)
             return b'WITH deleted AS (%b RETURNING *) %b SELECT %b FROM deleted' % (self.delete(old), self.insert, values)
         assignments = b','.join(b'%b=%b' % (name, new.get(name, name)) for name in self.columns)
-        return b'UPDATE ONLY %b SET %b WHERE %b' % (self.name, assignments, self.matching(old))
+        return b'UPDATE %b SET %b WHERE %b' % (self.target, assignments, self.matching(old))
 
 
 def read_row(message: bytes, at: int, columns: list[bytes]) -> tuple[Row, int]:
@@ -61,8 +68,10 @@ def read_row(message: bytes, at: int, columns: list[bytes]) -> tuple[Row, int]:
 
 
 class Translator:
-    def __init__(self, tables: list[Table], codec: str, beat: int) -> None:
-        self.beat = beat
+    def __init__(self, tables: list[Table], codec: str, beat: int, printer: bytes, truncated: set[str]) -> None:
+        """The printer is an SQL function that returns the exact text of a value. The names of truncated tables are added to the set."""
+        self.beat, self._printer, self._truncated = beat, printer, truncated
+        self.touched: set[Relation] = set()
         self.statements = bytearray()
         self._tables = {table.name: table for table in tables}
         self._codec = codec
@@ -79,17 +88,27 @@ class Translator:
         if kind == b'R':
             self._define(oid, message[5:])
         elif kind == b'T':
-            # TRUNCATE would fail if a table that is not replicated refers to this one.
-            for at in range(6, len(message), 4):
-                self._add(b'DELETE FROM ONLY ' + self._relations[message[at:at + 4]].name)
+            self._truncate([self._relations[message[at:at + 4]] for at in range(6, len(message), 4)])
         elif kind == b'U' and oid == self._heartbeat:
             self.beat += 1
             if read_row(message, 5, [b'id', b'beat'])[0][b'beat'] != b"'%d'" % self.beat:
-                raise Failure('the replication slot skipped changes, which happens if a failover recreates it')
+                raise Gap('the replication slot skipped changes, which happens if a failover recreates it')
         elif kind in b'IUD':
             self._change(kind, self._relations[oid], message)
 
+    def _truncate(self, relations: list[Relation]) -> None:
+        names = {relation.table.name for relation in relations}
+        for root in {relation.table.root for relation in relations} - {None}:
+            if any(table.root == root and table.name not in names for table in self._tables.values()):
+                raise Gap(f'a partition of {root} was truncated, and its rows are in other partitions of the copy')
+        self.touched.update(relations)
+        for relation in relations:
+            # TRUNCATE would fail if a table that is not replicated refers to this one.
+            self._add(b'DELETE FROM ' + relation.target)
+            self._truncated.add(relation.table.root or relation.table.name)
+
     def _change(self, kind: bytes, relation: Relation, message: bytes) -> None:
+        self.touched.add(relation)
         row, end = read_row(message, 5, relation.columns)
         if kind == b'D':
             self._add(relation.delete(row))
@@ -115,6 +134,6 @@ class Translator:
         if name == HEARTBEAT:
             self._heartbeat = oid
         elif name in self._tables:
-            self._relations[oid] = Relation(self._tables[name], types, self._codec)
+            self._relations[oid] = Relation(self._tables[name], types, self._codec, self._printer)
         else:
             raise Failure(f'the table {name} was renamed or dropped')

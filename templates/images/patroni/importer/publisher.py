@@ -3,30 +3,13 @@ import hashlib
 import time
 from typing import NamedTuple
 
+import ddl_block
 import sql
 from catalog import Table
 from settings import NAME, Database, Failure, wait_until
 from sql import Server, Session
 
 HEARTBEAT = f'"{NAME}"."heartbeat"'
-
-BLOCK_DDL = f"""
-    CREATE FUNCTION {NAME}.block_ddl() RETURNS event_trigger LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
-    BEGIN
-        IF current_setting('application_name') = '{NAME}' OR tg_tag IN ('REFRESH MATERIALIZED VIEW', 'REINDEX') THEN
-            RETURN;
-        ELSIF tg_event = 'sql_drop' THEN
-            PERFORM FROM pg_event_trigger_dropped_objects() WHERE original AND NOT is_temporary;
-        ELSE
-            PERFORM FROM pg_event_trigger_ddl_commands() WHERE coalesce(schema_name, object_identity, '') !~ 'pg_temp';
-        END IF;
-        IF FOUND THEN
-            RAISE 'schema changes are blocked during an import' USING ERRCODE = 'object_not_in_prerequisite_state',
-                HINT = 'Finish or abandon the import first. "hapg status" shows how.';
-        END IF;
-    END $$;
-    CREATE EVENT TRIGGER {NAME}_ddl ON ddl_command_end EXECUTE FUNCTION {NAME}.block_ddl();
-    CREATE EVENT TRIGGER {NAME}_drop ON sql_drop EXECUTE FUNCTION {NAME}.block_ddl()"""
 
 
 class Position(NamedTuple):
@@ -82,8 +65,6 @@ def alter(session: Session, statements: str) -> None:
 
 
 def publish(session: Session, tables: list[Table]) -> None:
-    if session.is_superuser:
-        session.run(BLOCK_DDL)
     # This must come first: a published table without a replica identity rejects UPDATE and DELETE.
     for table in tables:
         if table.lacks_identity:
@@ -96,6 +77,8 @@ def publish(session: Session, tables: list[Table]) -> None:
     names = [f'ONLY {table.name}' for table in tables if table.streamed]
     for start in range(0, len(names), 200):
         session.run(f"ALTER PUBLICATION {NAME} ADD TABLE {', '.join(names[start:start + 200])}")
+    if session.is_superuser:
+        ddl_block.install(session)
 
 
 def restore_identities(published: Session, session: Session) -> None:
@@ -106,7 +89,8 @@ def restore_identities(published: Session, session: Session) -> None:
 
 def unpublish(session: Session) -> None:
     if is_installed(session):
-        session.run(f'DROP PUBLICATION IF EXISTS {NAME}; DROP FUNCTION IF EXISTS {NAME}.block_ddl CASCADE')
+        session.run(f'DROP PUBLICATION IF EXISTS {NAME}')
+        ddl_block.remove(session)
         restore_identities(session, session)
         session.run(f'DELETE FROM {NAME}.undo')
 

@@ -44,12 +44,15 @@ def read(source: Session, settings: Settings) -> list[Role]:
         WHERE rolname !~ '^pg_' AND rolname <> ALL (%s) ORDER BY rolname""", settings.reserved_roles)]
 
 
+def secret_of(role: Role) -> str:
+    file = SECRETS / f'role_{role.name}_password'
+    return file.read_text().rstrip('\n') if file.exists() else ''
+
+
 def matches_secret(role: Role) -> bool:
     """Whether the cluster's secret for a declared role is the role's password at the source."""
-    file = SECRETS / f'role_{role.name}_password'
-    if not role.verifier or not file.exists():
+    if not role.verifier or not (secret := secret_of(role)):
         return False
-    secret = file.read_text().rstrip('\n')
     _, iterations, salt, _, server_key = role.verifier.replace('$', ':').split(':')
     salted = hashlib.pbkdf2_hmac('sha256', secret.encode(), base64.b64decode(salt), int(iterations))
     return secret == role.verifier or hmac.digest(salted, b'Server Key', 'sha256') == base64.b64decode(server_key)
@@ -142,6 +145,15 @@ class Copy:
             statement = f"ALTER {subject} SET {quote(name)} = {', '.join(map(self._cluster.literal, values))}"
             self._attempt(statement, f'The setting {name} of {subject} was not copied')
             self.reversals.append(f'ALTER {subject} RESET {quote(name)}')
+
+    def inherit(self, database: Database, former_owners: list[str]) -> None:
+        """A copied superuser keeps access to its former objects, unless that would affect the cluster's other databases."""
+        for name in set(former_owners) & set(self._names):
+            warning = f'{name} has no access to its former objects in {database.name}'
+            if name in self._shared or database.owner in self._shared:
+                self.warnings.append(f'{warning}. Log in as {database.owner}.')
+            else:
+                self._attempt(f'GRANT {quote(database.owner)} TO {quote(name)}', warning)
 
     def revert_removed(self, earlier: list[str]) -> None:
         for statement in sorted(set(earlier) - set(self.reversals)):

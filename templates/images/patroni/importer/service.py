@@ -9,6 +9,7 @@ import examination
 import fence
 import loading
 import publisher
+import relay_check
 import roles
 import sql
 import switch
@@ -19,11 +20,16 @@ from state import Phase, Store
 from stream import Stream
 
 SCHEMA_CHECK_SECONDS = 30
+ROW_CHECK_SECONDS = 600
+EARLIER_COPY = (
+    "An earlier release made this copy in the time zone GMT. If indexes or generated columns depend on the source's parameters, "
+    "run 'deploy --rollback' and then 'deploy' to copy again."
+)
 
 
 class Service:
-    def __init__(self, context: Context) -> None:
-        self._context = context
+    def __init__(self, context: Context, relay_address: str) -> None:
+        self._context, self._relay_address = context, relay_address
         self._lock = threading.Lock()
         self._problem: str | None = None
         self._schema_checked = 0.0
@@ -57,7 +63,17 @@ class Service:
                 self._execute(operations[name])
             elif name not in ('start', 'freeze', 'thaw'):
                 raise Failure('the copy is still in progress')
-        return self._status()
+        status = self.progress()
+        if name in ('status', 'wait', 'start', 'return') and self._relays():
+            problem = relay_check.problem(context.source, context.settings, self._relay_address)
+            # A cutover may have closed the source meanwhile.
+            if self._relays():
+                status |= {'relayWorks': not problem, 'relayProblem': problem}
+        return status
+
+    def _relays(self) -> bool:
+        state = self._context.state
+        return state.routes and state.phase in (Phase.COPYING, Phase.READY, Phase.FAILED) and not state.access
 
     def _execute(self, operation: Callable[[], None]) -> None:
         with self._lock:
@@ -79,7 +95,7 @@ class Service:
             log(describe(error))
         self._problem = describe(error)
 
-    def _status(self) -> dict[str, object]:
+    def progress(self) -> dict[str, object]:
         context, state = self._context, self._context.state
         streams = list(context.streams.values())
         copied = None
@@ -89,11 +105,12 @@ class Service:
                 copied = session.value('SELECT sum(pg_database_size(oid))::bigint FROM pg_database WHERE datname = ANY (%s)', names)
         measured = [(s.lag_bytes, s.lag_seconds) for s in streams if s.lag_bytes is not None and s.lag_seconds is not None]
         lag = max(measured) if streams and len(measured) == len(streams) else (None, None)
+        notices = state.notices + [EARLIER_COPY] * (state.phase == Phase.READY and state.online and not state.parameters)
         return {
             'phase': state.phase, 'online': state.online, 'routes': state.routes, 'reversible': state.reversible, 'streams': state.streams,
             'frozen': state.frozen, 'activity': context.activity, 'totalBytes': state.bytes, 'copiedBytes': copied,
             'lagBytes': lag[0], 'lagSeconds': lag[1], 'copySeconds': state.copy_seconds, 'pauseSeconds': state.pause_seconds,
-            'failure': state.error if state.phase == Phase.FAILED else None, 'notices': state.notices,
+            'failure': state.error if state.phase == Phase.FAILED else None, 'notices': notices,
             'problem': self._problem or next((stream.problem for stream in streams if stream.problem), None),
         }
 
@@ -124,7 +141,8 @@ class Service:
             if broken or time.monotonic() - self._schema_checked > SCHEMA_CHECK_SECONDS:
                 self._check_source_schema()
             if broken and context.state.phase == Phase.READY:
-                loading.restart(context, broken)
+                is_repairable = all(stream.has_gap for stream in context.streams.values() if stream.broken)
+                (loading.restart if is_repairable else loading.fail)(context, broken)
 
     def _check_source_schema(self) -> None:
         context = self._context
@@ -147,7 +165,8 @@ class Service:
         if context.state.phase not in (Phase.NEW, Phase.FAILED):
             return
         is_new = context.state.phase == Phase.NEW
-        found = examination.examine(context.settings, context.source, context.cluster if is_new else None)
+        superusers = None if is_new else context.state.superusers
+        found = examination.examine(context.settings, context.source, context.cluster if is_new else None, ROW_CHECK_SECONDS, superusers)
         if is_new and not found.obstacles:
             # The copy drops these databases, so no client may write between the check and the drop.
             context.store.session.run(fence.limit_cluster(context.databases, is_open=False))
@@ -159,7 +178,7 @@ class Service:
             raise Failure(' '.join(found.obstacles))
         context.store.save(
             phase=Phase.COPYING, online=not found.offline, routes=found.routes, reversible=found.reversible, bytes=found.bytes,
-            error=None, restarts=0, notices=[],
+            error=None, restarts=0, notices=[], superusers=found.superusers,
             shared_roles=roles.read_shared(context.store.session, context.settings) if is_new else context.state.shared_roles,
         )
 

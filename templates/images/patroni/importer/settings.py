@@ -1,6 +1,7 @@
 """What hapg tells the importer, and what all of its modules share."""
 import dataclasses
 import json
+import os
 import ssl
 import sys
 import time
@@ -19,6 +20,10 @@ Result = TypeVar('Result')
 
 class Failure(Exception):
     """An error whose message is shown to the operator."""
+
+
+class Gap(Failure):
+    """Changes are missing from a stream. A new copy repairs that."""
 
 
 @dataclasses.dataclass(frozen=True)
@@ -48,10 +53,18 @@ class Settings:
     reserved_roles: list[str]
     declared_roles: list[str]
     logical_wal: bool
+    allow_unencrypted: bool = False
+    # Parameters of the manifest, by their lowercase names: those of the server, and those of each database.
+    parameters: dict[str, str] = dataclasses.field(default_factory=dict)
+    database_parameters: dict[str, dict[str, str]] = dataclasses.field(default_factory=dict)
+
+    def declared(self, database: Database) -> dict[str, str]:
+        return self.parameters | self.database_parameters.get(database.name, {})
 
     @staticmethod
-    def parse(text: str) -> 'Settings':
-        fields = json.loads(text)
+    def read() -> 'Settings':
+        """The importer of release aade93c3 rejects unknown fields in HAPG_IMPORT, so later fields have their own variable."""
+        fields = json.loads(os.environ['HAPG_IMPORT']) | json.loads(os.environ.get('HAPG_IMPORT_OPTIONS', '{}'))
         fields['databases'] = [Database(**database) for database in fields['databases']]
         return Settings(**fields)
 

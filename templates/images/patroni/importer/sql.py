@@ -2,8 +2,9 @@
 import contextlib
 import json
 import os
+import re
 import socket
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
 
@@ -14,12 +15,13 @@ from settings import NAME, SECRETS, Database, Settings
 
 Error = psycopg2.Error
 
+SEARCH_PATH = 'search_path=pg_catalog,pg_temp'
 OPTIONS = {
     12: [
-        'search_path=pg_catalog,pg_temp', 'role=none', 'row_security=off', 'local_preload_libraries=', 'jit=off',
+        SEARCH_PATH, 'role=none', 'row_security=off', 'local_preload_libraries=', 'jit=off',
         'default_transaction_read_only=off', r'default_transaction_isolation=read\ committed', 'client_min_messages=error',
         'statement_timeout=0', 'lock_timeout=5s', 'idle_in_transaction_session_timeout=0', 'standard_conforming_strings=on',
-        'DateStyle=ISO,MDY', 'IntervalStyle=postgres', 'TimeZone=GMT', 'extra_float_digits=3', 'bytea_output=hex', 'lc_monetary=C',
+        'DateStyle=ISO,MDY', 'IntervalStyle=postgres', 'TimeZone=GMT', 'extra_float_digits=3', 'bytea_output=hex',
         'xmloption=content', 'array_nulls=on', 'quote_all_identifiers=off',
         'tcp_keepalives_idle=5', 'tcp_keepalives_interval=3', 'tcp_keepalives_count=5', 'tcp_user_timeout=0',
         # If a keepalive arrives in the middle of a transaction, psycopg2 can confirm earlier transactions that are not applied yet.
@@ -33,6 +35,10 @@ TIMEOUTS = {'connect_timeout': '10', 'keepalives_idle': '5', 'keepalives_interva
 
 def quote(name: str) -> str:
     return '"' + name.replace('"', '""') + '"'
+
+
+def as_option(name: str, value: str) -> str:
+    return f' -c {name}=' + re.sub(r'([\s\\])', r'\\\1', value)
 
 
 def is_transient(error: BaseException) -> bool:
@@ -73,6 +79,20 @@ class Session:
         self.run('BEGIN ISOLATION LEVEL REPEATABLE READ')
         self.run(f'SET TRANSACTION SNAPSHOT {self.literal(exported)}' if exported else 'SELECT 1')
 
+    @contextlib.contextmanager
+    def savepoint(self) -> Iterator[None]:
+        """Reverts the block, which also releases its locks. One transaction cannot lock all tables and indexes of a large schema."""
+        nested = self.connection.get_transaction_status()
+        self.run('SAVEPOINT block' if nested else 'BEGIN')
+        yield
+        self.run('ROLLBACK TO block; RELEASE block' if nested else 'ROLLBACK')
+
+    def adopt(self, values: dict[str, str]) -> dict[str, str]:
+        """Sets parameters, and returns their previous values."""
+        return {name: previous for name, previous, _ in self.run(
+            'SELECT key, current_setting(key), set_config(key, value, false) FROM json_each_text(%s)', json.dumps(values)
+        )}
+
     def duplicate_socket(self) -> socket.socket:
         """Another thread can shut this socket down to interrupt a statement, even if the server does not respond."""
         return socket.socket(fileno=os.dup(self.connection.fileno()))
@@ -93,6 +113,8 @@ class Server:
         self._primary = parameters['host']
         # Opens a fenced database while the import connects to it.
         self.gate: Callable[[Database], contextlib.AbstractContextManager[Any]] = contextlib.nullcontext
+        # The source database's own parameters. A session that writes rows must adopt them. See parameters.py.
+        self.defaults: Callable[[Database], dict[str, str]] = lambda _: {}
 
     def __str__(self) -> str:
         return 'the source' if self.is_source else 'the cluster'
@@ -121,6 +143,11 @@ class Server:
     def client(self, database: Database, options: str) -> tuple[str, dict[str, str]]:
         """The connection argument and the environment of a client program. Only the environment has the password."""
         parameters = self._parameters(database)
+        if not self.is_source:
+            # The database provides these two: a text search configuration may not exist yet, and extensions read the initial search_path.
+            parameters['options'] = parameters['options'].replace(f'-c {SEARCH_PATH}', '') + ''.join(
+                as_option(name, value) for name, value in self.defaults(database).items() if name != 'default_text_search_config'
+            )
         environment = {**os.environ, 'PGPASSWORD': parameters.pop('password'), 'PGOPTIONS': f"{parameters.pop('options')} {options}"}
         return f'--dbname={psycopg2.extensions.make_dsn(**parameters)}', environment
 
@@ -130,6 +157,8 @@ class Server:
         options += '' if self.is_source else ' -c session_replication_role=replica'
         if database is None:
             return {**self.parameters, 'options': options, 'client_encoding': 'UTF8'}
+        # Money can be parsed only in the locale that printed it.
+        options += as_option('lc_monetary', self.defaults(database).get('lc_monetary', 'C'))
         # Text is never converted. LATIN1 accepts every byte of a database without an encoding.
         encoding = 'LATIN1' if database.encoding == 'SQL_ASCII' else database.encoding
         return {**self.parameters, 'options': options, 'client_encoding': encoding, 'dbname': self.name_of(database), 'host': self._primary}
@@ -141,6 +170,9 @@ def source_of(settings: Settings) -> Server:
     for parameter, content in credentials.items():
         parameters[parameter] = f'/tmp/source.{parameter}'
         Path(parameters[parameter]).write_text(content)
+    if settings.allow_unencrypted:
+        del parameters['sslrootcert']
+        parameters['sslmode'] = 'prefer'
     maintenance = 'template1' if any(database.source_name == 'postgres' for database in settings.databases) else 'postgres'
     return Server(True, maintenance, host=settings.host, port=str(settings.port), user=settings.user, **parameters)
 

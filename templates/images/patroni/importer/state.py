@@ -40,6 +40,10 @@ class State:
     notices: list[str] = dataclasses.field(default_factory=list)
     # See roles.read_shared. They are read before the first copy, so they never include a role that this import created.
     shared_roles: list[str] = dataclasses.field(default_factory=list)
+    # See ownership.superusers. Empty if release aade93c3 started the import, because it did not change owners.
+    superusers: list[str] = dataclasses.field(default_factory=list)
+    # By database; see parameters.copy. Empty if release aade93c3 made the copy.
+    parameters: dict[str, dict[str, str]] = dataclasses.field(default_factory=dict)
     # See roles.Copy.
     reversals: list[str] = dataclasses.field(default_factory=list)
     # By database. The access is saved before the source is fenced, and cleared after it has been reopened.

@@ -13,19 +13,34 @@ import time
 from collections.abc import Iterator
 from typing import Any
 
+import bulk
 import catalog
 import publisher
 import sql
 from pgoutput import Translator
 from publisher import Position
-from settings import NAME, Database, Failure, describe, log, wait_until
+from settings import NAME, Database, Failure, Gap, describe, log, wait_until
 from sql import Server, Session
 
 # Several transactions share one commit, which waits for a synchronous replica.
 COMMIT_SECONDS = 0.2
 BATCH_BYTES = 256 * 1024
+# A transaction locks each table that it changes, and the indexes of that table.
+BATCH_TABLES = 50
+# Applying a change takes about five times its size, which must fit into the service's memory limit.
+MAX_CHANGE_BYTES = 512 << 20
+# The errors of a slot that was dropped, was invalidated, or lacks WAL.
+LOST_SLOT = ('42704', '55000', '58P01')
 # The start of the protocol's timestamps, in Unix time.
 EPOCH = 946684800
+
+
+def exact_printer(session: Session) -> bytes:
+    if int(session.value('SHOW extra_float_digits')) > 0:
+        return b'concat'
+    session.run("""
+        CREATE FUNCTION pg_temp.exact(anyelement) RETURNS text LANGUAGE sql STABLE SET extra_float_digits = 3 AS 'SELECT concat($1)'""")
+    return b'pg_temp.exact'
 
 
 class Stream(threading.Thread):
@@ -35,6 +50,8 @@ class Stream(threading.Thread):
         # Why the stream is reconnecting, and why it has ended for good.
         self.problem: str | None = None
         self.broken: str | None = None
+        self.has_gap = False
+        self.truncated: set[str] = set()
         self.lag_bytes: int | None = None
         self.lag_seconds: float | None = None
         self.connections = 0
@@ -56,6 +73,12 @@ class Stream(threading.Thread):
             reason = self.broken or self.problem or 'changes are still being applied'
             raise Failure(f'{self.destination} did not catch up with database {self.database.name} within {seconds} s: {reason}')
 
+    def catch_up(self, origin: Session, seconds: float) -> None:
+        try:
+            self.reach(origin, publisher.current_position(origin).lsn, seconds)
+        finally:
+            self.release()
+
     def release(self) -> None:
         self.limit = math.inf
 
@@ -76,6 +99,7 @@ class Stream(threading.Thread):
                 self._waiting_at, self.lag_bytes, self.lag_seconds = 0, None, None
                 self.connections += 1
                 if not sql.is_transient(error):
+                    self.has_gap = isinstance(error, Gap) or getattr(error, 'pgcode', None) in LOST_SLOT
                     self.broken = describe(error)
                     return
                 if describe(error) != self.problem:
@@ -88,11 +112,12 @@ class Stream(threading.Thread):
         # The update waits for a commit of the previous connection, and makes that commit durable.
         lsn, beat = destination.run(f'UPDATE {NAME}.position SET id = id RETURNING lsn, beat')[0]
         if lsn < self._position.lsn:
-            raise Failure(f'{self.destination} lost applied changes in a failover')
+            raise Gap(f'{self.destination} lost applied changes in a failover')
         if lsn > publisher.current_position(origin).lsn:
-            raise Failure(f'{self.origin} lost replicated changes in a failover')
+            raise Gap(f'{self.origin} lost replicated changes in a failover')
         received = self._position = Position(int(lsn), beat)
-        translator = Translator(catalog.tables(destination), destination.codec, beat)
+        destination.adopt(self.destination.defaults(self.database))
+        translator = Translator(catalog.tables(destination), destination.codec, beat, exact_printer(destination), self.truncated)
         publisher.release_slot(origin, self.database)
         options = {'proto_version': '1', 'publication_names': NAME}
         changes.start_replication(publisher.slot_of(self.database), start_lsn=received.lsn, options=options, status_interval=1)
@@ -101,7 +126,12 @@ class Stream(threading.Thread):
 
         def send(ending: bytes = b'') -> list[Any]:
             is_open = destination.connection.get_transaction_status()
-            return destination.run((b'' if is_open else b'BEGIN') + translator.take() + ending)
+            try:
+                return destination.run((b'' if is_open else b'BEGIN') + translator.take() + ending)
+            except sql.Error as error:
+                if sql.is_transient(error):
+                    raise
+                raise Failure(f'{self.destination} rejected a replicated change: {bulk.with_hint(describe(error))}') from error
 
         def commit() -> None:
             if received != self._position:
@@ -109,11 +139,12 @@ class Stream(threading.Thread):
                 if not send(f'{advance} RETURNING id'.encode()):
                     raise sql.Error('another instance of the import service has applied these changes')
                 destination.run('COMMIT')
+                translator.touched.clear()
                 self._position = received
                 changes.send_feedback(flush_lsn=received.lsn)
 
         while not self._stopping.is_set():
-            if not inside and time.monotonic() - committed > COMMIT_SECONDS:
+            if not inside and (time.monotonic() - committed > COMMIT_SECONDS or len(translator.touched) > BATCH_TABLES):
                 commit()
                 committed = time.monotonic()
             if (message := changes.read_message()) is None:
@@ -130,6 +161,8 @@ class Stream(threading.Thread):
             elif payload[:1] == b'C':
                 end, moment = struct.unpack_from('!Qq', payload, 10)
                 inside, received, self._commit_time = False, Position(end, translator.beat), EPOCH + moment / 1e6
+            elif len(payload) > MAX_CHANGE_BYTES:
+                raise Failure(f'a changed row exceeds {MAX_CHANGE_BYTES >> 20} MB as text. Do not write such rows during the import')
             else:
                 translator.read(payload)
                 if len(translator.statements) > BATCH_BYTES:

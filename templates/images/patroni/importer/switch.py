@@ -8,6 +8,7 @@ import time
 
 import catalog
 import fence
+import fingerprint
 import loading
 import publisher
 from context import Context
@@ -27,13 +28,14 @@ class Transfer:
         self._context, self._database, self._streams_back = context, database, streams_back
         self._stream = context.streams.get(database)
         self._origin, self._destination = (sessions.enter_context(server.connect(database)) for server in context.direction)
+        self._origin.run(f"SET lock_timeout = '{CATCH_UP_SECONDS}s'")
         source = self._destination if context.state.is_promoted else self._origin
         context.check_schema(context.source, database, source)
         tables = catalog.tables(source)
         # Without a stream, every table is compared after the fence, because a superuser can write during the final copy.
         omitted = [table for table in tables if not (table.streamed and self._stream)]
-        self._remainder = Remainder(self._origin, self._destination, omitted, source)
-        self._remainder.copy()
+        self._remainder = Remainder(context, database, self._origin, self._destination, catalog.whole(omitted))
+        self._remainder.copy(is_fenced=False)
         self.approach()
         with context.direction[1].connect(database, options='') as ordinary:
             self._remainder.refresh_views(ordinary)
@@ -43,18 +45,18 @@ class Transfer:
                 publisher.publish(self._destination, [table for table in catalog.tables(self._destination) if table.name in names])
             with context.direction[1].replicate(database) as replication:
                 publisher.create_slot(replication, database)
-        self.schema = catalog.fingerprint(self._destination)
+        self.schema = fingerprint.read(self._destination)
 
     def approach(self) -> None:
         if self._stream:
-            self._stream.reach(self._origin, publisher.current_position(self._origin).lsn, CATCH_UP_SECONDS)
-            self._stream.release()
+            self._stream.catch_up(self._origin, CATCH_UP_SECONDS)
 
     def complete(self) -> None:
+        self._origin.run('RESET lock_timeout')
         self._context.check_schema(self._context.direction[0], self._database, self._origin)
         if self._stream:
             self._stream.reach(self._origin, publisher.current_position(self._origin).lsn, PAUSED_CATCH_UP_SECONDS)
-        self._remainder.copy()
+        self._remainder.copy(is_fenced=True)
         if self._streams_back:
             self._origin.run('SET synchronous_commit = on')
             publisher.set_position(self._origin, publisher.current_position(self._destination))
