@@ -117,7 +117,9 @@ else
     done
   else
     echo "== everything that needs no swarm"
-    run --solution HAPostgres.sln --filter-not-trait Category=Swarm
+    run --solution HAPostgres.sln --filter-not-trait Category={Swarm,Operations}
+    echo "== restore, upgrade and import in containers"
+    HAPOSTGRES_CLUSTER_TESTS=1 run --project tests/HAPostgres.Runtime.Container.Tests
     echo "== a real swarm"
     HAPOSTGRES_CLUSTER_TESTS=1 run --project tests/HAPostgres.Runtime.Swarm.Tests
   fi
