@@ -59,19 +59,30 @@ public class BackupTests
 
     private static async Task RebuildFromBackup(ManifestSwarm swarm, string leader)
     {
-        // A WAL file is closed every 5 s, and a replica takes no backup that more than 30 % of its size in WAL follow: 100 MB are 30 s.
+        // A replica skips a backup that is followed by 30% of its size in WAL. Timed segment switches would reach that in 30 s.
+        await AlterSystem(swarm, await swarm.LeaderHost(s_hosts), "SET archive_timeout = 0");
         await Execute(leader, "CREATE TABLE large AS SELECT g, repeat('x', 1000) AS text FROM generate_series(1, 300000) g");
         // Otherwise autovacuum writes each page into the WAL once more, after the backup.
         await Execute(leader, "VACUUM large");
         (await swarm.Run(Manifest, "backup", "--full")).Succeeded();
         string replica = await Ask(leader, "SELECT application_name FROM pg_stat_replication ORDER BY 1 LIMIT 1");
         (await swarm.Run(Manifest, "reinit", replica, "--confirm", replica)).Succeeded();
+        // Neither the rebuilt replica nor the backup that is restored later may keep the setting.
+        foreach (string member in s_hosts)
+            await AlterSystem(swarm, member, "RESET archive_timeout");
+        (await swarm.Run(Manifest, "backup")).Succeeded();
         ShellResult log = await swarm.Run(Manifest, "logs", replica, "--since", "5min");
         string[] made = [.. log.Output.Split('\n').Where(static l => l.Contains("replica", StringComparison.Ordinal))];
         Assert.True(
             made.Any(static l => l.EndsWith("replica has been created using repository", StringComparison.Ordinal)),
             string.Join('\n', made)
         );
+    }
+
+    private static async Task AlterSystem(ManifestSwarm swarm, string host, string change)
+    {
+        string[] psql = ["exec", await swarm.Lab.Container(host, $"orders_patroni-{host}"), "psql", "-Xv", "ON_ERROR_STOP=1"];
+        (await swarm.Lab.Docker(host, [.. psql, "-c", $"ALTER SYSTEM {change}", "-c", "SELECT pg_reload_conf()"])).Succeeded();
     }
 
     // As on new hosts: what remains is the repository, the manifest, and the secrets on the operator's machine.
