@@ -145,10 +145,14 @@ class Checks(unittest.TestCase):
             CREATE TABLE by_partition (body text) PARTITION BY LIST (nested(body));
             CREATE INDEX ON t USING gin (v);
             CREATE INDEX ON t (harmless(body))"""
-        for provider, locale in ('icu', "ICU_LOCALE 'de-DE'"), ('builtin', "BUILTIN_LOCALE 'C.UTF-8'"), ('libc', ''):
-            execute(f'CREATE DATABASE {provider} TEMPLATE template0 ENCODING UTF8 LOCALE_PROVIDER {provider} {locale}')
-            self.addCleanup(execute, f'DROP DATABASE {provider}')
-            execute(schema, database=provider)
+        providers = {
+            'icu': "icu ICU_LOCALE 'de-DE'", 'builtin': "builtin BUILTIN_LOCALE 'C.UTF-8' LC_CTYPE 'C'", 'libc': 'libc',
+            'standard': "builtin LOCALE 'C.UTF-8'",
+        }
+        for database, provider in providers.items():
+            execute(f'CREATE DATABASE {database} TEMPLATE template0 ENCODING UTF8 LOCALE_PROVIDER {provider}')
+            self.addCleanup(execute, f'DROP DATABASE {database}')
+            execute(schema, database=database)
         to_18 = dataclasses.replace(SETTINGS, new_version=18)
         for check, names in (checks.obstacles, re.findall(r'by_\w+', schema)), (checks.warnings, ['m', 't.g', 't.v', 't.vs']):
             [message] = check(to_18, SERVER)

@@ -20,7 +20,7 @@ OBSTACLES = {
 }
 
 FOLDED_KEYS = (
-    'In ICU and builtin-provider databases, version 18 folds case differently for text search, pg_trgm and ltree, which can corrupt these '
+    'With the locale of their database, version 18 folds case differently for text search, pg_trgm and ltree, which can corrupt these '
     'indexes or partition keys: {}. Drop the indexes, and create them again after the upgrade. Change the partition keys.'
 )
 FOLDED_VALUES = (

@@ -8,6 +8,12 @@ from collections.abc import Iterator
 from settings import Settings
 from sql import Endpoint, Session
 
+# The builtin C.UTF-8, which new clusters use, folds case like libc's C.UTF-8. The column datlocale does not exist before version 17.
+DATABASES = '''
+SELECT datname FROM pg_database d WHERE datallowconn AND datconnlimit <> -2 AND datlocprovider <> 'c'
+  AND NOT (datlocprovider = 'b' AND to_jsonb(d) ->> 'datlocale' = 'C.UTF-8' AND lower(datctype) IN ('c.utf-8', 'c.utf8'))
+'''
+
 # For each function: whether it folds case or may call anything, the names that can invoke it, its parse trees, and its source text.
 FUNCTIONS = r'''
 SELECT p.oid,
@@ -86,7 +92,7 @@ def sessions(settings: Settings, leader: Endpoint) -> Iterator[tuple[str, Sessio
     if not settings.old_version < 18 <= settings.new_version:
         return
     with leader.connect() as session:
-        databases = session.column("SELECT datname FROM pg_database WHERE datlocprovider <> 'c' AND datallowconn AND datconnlimit <> -2")
+        databases = session.column(DATABASES)
     for database in databases:
         with leader.connect(database) as session:
             session.rows('SET jit = off')
