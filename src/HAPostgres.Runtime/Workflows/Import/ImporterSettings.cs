@@ -70,7 +70,8 @@ internal sealed partial class ImporterSettings(ClusterTopology topology)
     [GeneratedRegex(
         @"^(timezone|datestyle|intervalstyle|extra_float_digits|bytea_output|xmlbinary|lc_|default_text_search_config"
             + @"|shared_preload_libraries|max_locks_per_transaction|\w+\.)",
-        RegexOptions.IgnoreCase | RegexOptions.CultureInvariant
+        RegexOptions.IgnoreCase | RegexOptions.CultureInvariant,
+        matchTimeoutMilliseconds: 1000
     )]
     private static partial Regex Relevant();
 }
