@@ -32,7 +32,9 @@ class Imports(ImportCase):
             change(after)
         self.assertEqual([], self.request('verify', 'finish')['notices'])
         self.assert_clean(SOURCE)
-        self.assertEqual(SOURCE.dump('--schema-only'), CLUSTER.dump('--schema-only'))
+        # Before version 15, the superuser owns the schema public.
+        expected = [line.replace('OWNER TO postgres', 'OWNER TO shop') for line in SOURCE.dump('--schema-only')]
+        self.assertEqual(expected, CLUSTER.dump('--schema-only'))
         self.assertRaisesRegex(psycopg2.Error, 'not currently accepting', SOURCE.sql, 'SELECT')
         cursor = psycopg2.connect(host=CLUSTER.address, dbname='shop', user='report', password='changed').cursor()
         cursor.execute("SELECT current_setting('search_path'), count(*), length(lo_get(4242)) > 0 FROM orders")
