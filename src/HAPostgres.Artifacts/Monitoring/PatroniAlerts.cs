@@ -18,7 +18,7 @@ internal static class PatroniAlerts
                 $"time() - min by (cluster, kept) ({UpgradeTime}) > 86400",
                 "A major upgrade has kept {{ $labels.kept }} out of service for over a day",
                 "The cluster has one replica fewer, and that member's alerts are suppressed.",
-                "Run `hapg deploy --finish`. See \"Finish or roll back\" in docs/upgrading.md."
+                "Run `hapg deploy --finish`, which deletes the old data. See \"Finish or roll back\" in docs/upgrading.md."
             ),
         ];
 
