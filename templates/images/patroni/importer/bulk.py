@@ -26,7 +26,7 @@ OWN_OBJECTS = f"""
 HINTS = {
     '(function|operator|relation|type|dictionary).* does not exist':
         'If a function uses an unqualified name, run ALTER FUNCTION ... SET search_path at the source',
-    'IMMUTABLE|not immutable': "A dump omits changes to an extension's functions. At the source, call it through a custom IMMUTABLE function",
+    'IMMUTABLE|not immutable': "A dump omits changes to an extension's functions. At the source, use a custom IMMUTABLE wrapper",
     'refreshed: permission denied': "Grant that privilege at the source to the role that will own the view",
 }
 
