@@ -14,7 +14,7 @@ internal static class AlertsPage
                     """
                     {
                       "name": "orders", "monitoring": { "statusPage": true }, "hosts": ["a", "b", "c"],
-                      "importFrom": { "host": "old.example", "databases": ["orders"] },
+                      "importFrom": { "host": "old.example", "databases": ["app"] },
                       "backup": { "repositories": [{ "host": "c" }] }
                     }
                     """

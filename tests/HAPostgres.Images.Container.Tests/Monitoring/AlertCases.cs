@@ -164,7 +164,7 @@ internal sealed record AlertCase(string Alert, string[] Fires, string[] Silent, 
         new("ImportStalled", [ImportSlot], [ImportSlot, Importer("")]),
     ];
 
-    private static string Imported(int limit) => $"pg_database_connection_limit{{$,datname=\"orders\"}} {limit}x999";
+    private static string Imported(int limit) => $"pg_database_connection_limit{{$,datname=\"app\"}} {limit}x999";
 
     private static string Importer(string suffix) => $"pg_stat_activity_count{{$,application_name=\"hapostgres_import{suffix}\"}} 1x999";
 

@@ -13,7 +13,7 @@ public sealed partial class AlertTests : IDisposable
         """
         {
           "name": "orders", "monitoring": { "statusPage": true }, "hosts": ["a", "b", "c"],
-          "importFrom": { "host": "old.example", "databases": ["orders"] },
+          "importFrom": { "host": "old.example", "databases": ["app"] },
           "backup": { "repositories": [{ "host": "c" }] },
           "objectives": { "recoveryTime": "60s" },
           "postgres": { "roles": ["app", { "name": "jobs", "poolSize": 2 }] }
