@@ -76,7 +76,7 @@ public class ImportTests
     {
         foreach ((int port, int clients) in new[] { (SourcePort, 1), (6432, 1), (SourcePort, 8), (6432, 8) })
         {
-            string bench = $"pgbench -n -T 5 -c {clients} -h {lab.Address} -p {port} -U shop -f - <<<'SELECT * FROM t0 WHERE id = 1'";
+            string bench = $"pgbench -n -T 5 -c {clients} -h {lab.Address} -p {port} -U shop -f - shop <<<'SELECT * FROM t0 WHERE id = 1'";
             string output = await lab.DockerAsync("exec", $"--env=PGPASSWORD={Password}", "source", "bash", "-c", bench);
             Measured.Note($"import, {clients} clients on port {port}: {Regex.Match(output, @"tps = \d+")}");
         }
