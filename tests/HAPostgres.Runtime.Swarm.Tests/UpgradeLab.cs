@@ -36,6 +36,9 @@ internal sealed class UpgradeLab(ManifestSwarm swarm) : IAsyncDisposable
 
     public int Version { get; set; }
 
+    /// <summary>Whether poolers and clients wait five minutes. With many tables, a slow machine exceeds their default timeouts.</summary>
+    public bool AllowsLongPause { get; set; }
+
     public string Leader { get; private set; } = "";
 
     /// <summary>The last replica keeps the old version.</summary>
@@ -43,7 +46,7 @@ internal sealed class UpgradeLab(ManifestSwarm swarm) : IAsyncDisposable
 
     /// <summary>A connected client waits for as long as the poolers hold it.</summary>
     public string Pool =>
-        new NpgsqlConnectionStringBuilder(swarm.ConnectionString(6432, "node1")) { CommandTimeout = 120 }.ConnectionString;
+        new NpgsqlConnectionStringBuilder(swarm.ConnectionString(6432, "node1")) { CommandTimeout = 300 }.ConnectionString;
 
     public static async Task<UpgradeLab> BootAsync() => new(await ManifestSwarm.Boot(3));
 
@@ -86,6 +89,8 @@ internal sealed class UpgradeLab(ManifestSwarm swarm) : IAsyncDisposable
         manifest["postgres"]!["roles"] = JsonNode.Parse("""[{ "name": "app" }]""");
         manifest["patroni"]!["slots"] = JsonNode.Parse("""[{ "name": "changes", "database": "feed", "plugin": "test_decoding" }]""");
         manifest["pgbouncer"]!["poolMode"] = "transaction";
+        if (AllowsLongPause)
+            manifest["pgbouncer"]!["queryWaitTimeout"] = "300s";
         return manifest.ToJsonString();
     }
 

@@ -29,6 +29,7 @@ public class UpgradeTests
     {
         ClusterTests.SkipUnlessWanted();
         await using UpgradeLab lab = await BootAsync();
+        lab.AllowsLongPause = true;
         await lab.DeployAsync(17, tables: 5000, rows: 1);
         JsonNode copy = JsonNode.Parse(lab.Manifest())!;
         await lab.SqlAsync(lab.Leader, "CREATE TABLE marks (name text)");
@@ -109,7 +110,7 @@ public class UpgradeTests
         };
         await using HAPostgresDataSource client = new(
             new(cluster, "hapostgres", new("hapostgres"), RecoveryEstimate.Of(cluster).HostLost),
-            new() { ConnectionString = pooled.ConnectionString }
+            new() { ConnectionString = pooled.ConnectionString, MaxWait = lab.AllowsLongPause ? TimeSpan.FromMinutes(5) : null }
         );
         int units = 0;
         for (; !until.IsCompleted; units++)
