@@ -12,6 +12,7 @@
 #   build/load.sh reads      how long status, plan, verify and doctor take on an idle cluster
 #   build/load.sh lost-host  how long requests wait while one of three hosts drops all packets, on two servers without a lab
 #   build/load.sh units      what RunAsync of HAPostgres.Client costs beside a plain transaction, on two servers without a lab
+#   build/load.sh contexts   what queries and SaveChanges cost beside plain EF Core, on two servers without a lab
 #
 # Writes Markdown. None of it passes or fails. Ends everything that it started.
 set -euo pipefail
@@ -19,9 +20,9 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
 case $#,${1-} in
   1,hops | 1,ways | 1,commits | 1,archiving | 1,monitoring | 1,backups | 1,crowd | 1,logins | 1,reads) ;;
-  1,units | 1,lost-host) exec dotnet run --configuration Release --project tools/HAPostgres.Load -- "$1" ;;
+  1,units | 1,contexts | 1,lost-host) exec dotnet run --configuration Release --project tools/HAPostgres.Load -- "$1" ;;
   *)
-    echo "load.sh: specify a benchmark: hops, ways, commits, archiving, monitoring, backups, crowd, logins, reads, lost-host or units" >&2
+    echo "load.sh: specify hops, ways, commits, archiving, monitoring, backups, crowd, logins, reads, lost-host, units or contexts" >&2
     exit 1
     ;;
 esac

@@ -104,8 +104,8 @@ public static class ApplicationRules
     public static readonly DiagnosticDescriptor WritingQuery = new(
         "HAPG9504",
         "Data-modifying query outside RunAsync",
-        "The {0} in {1} is sent as a query, which is not protected against a failover; run it inside context.RunAsync, which commits "
-            + "exactly once",
+        "The {0} in {1} is sent as a query, which is not protected against a failover; run it inside "
+            + "IDbContextFactory<TContext>.RunAsync, which commits exactly once",
         Category,
         DiagnosticSeverity.Info,
         isEnabledByDefault: true
@@ -114,8 +114,18 @@ public static class ApplicationRules
     public static readonly DiagnosticDescriptor ExplicitTransaction = new(
         "HAPG9505",
         "An explicit transaction is not retried after a failover",
-        "A transaction that is started with {0} is not retried after a failover; use context.RunAsync, which retries and commits "
-            + "exactly once",
+        "A transaction that is started with {0} is not retried after a failover; use IDbContextFactory<TContext>.RunAsync, which "
+            + "retries and commits exactly once",
+        Category,
+        DiagnosticSeverity.Info,
+        isEnabledByDefault: true
+    );
+
+    public static readonly DiagnosticDescriptor ReusedContext = new(
+        "HAPG9506",
+        "A retry reuses the context",
+        "{0} cannot retry if the context tracks entities with unmapped state, such as domain events; use "
+            + "IDbContextFactory<TContext>.RunAsync, which gives each attempt a new context",
         Category,
         DiagnosticSeverity.Info,
         isEnabledByDefault: true
@@ -126,5 +136,5 @@ public static class ApplicationRules
     [Listen, Setting, AdvisoryLock, TemporaryTable, Prepare, Cursor];
 
     public static IReadOnlyList<DiagnosticDescriptor> All { get; } =
-    [.. OfSessions, ReplicaWrite, EntityFrameworkRetry, CommitRetry, WriteInRead, WritingQuery, ExplicitTransaction];
+    [.. OfSessions, ReplicaWrite, EntityFrameworkRetry, CommitRetry, WriteInRead, WritingQuery, ExplicitTransaction, ReusedContext];
 }

@@ -10,6 +10,13 @@ internal sealed class ContextCheck(Contexts contexts, Services services, Reports
     public void Call(OperationAnalysisContext context, IInvocationOperation call)
     {
         string name = call.TargetMethod.Name;
+        if (
+            ((IsUnit(call) && !UsesFactory(call)) || IsStrategy(call))
+            && ContextOf(call) is { } reused
+            && contexts.UsesClient(reused)
+            && UnitAround(call, reused) is null
+        )
+            context.ReportDiagnostic(reports.Of(ApplicationRules.ReusedContext, call, name));
         if (call.TargetMethod.ContainingAssembly?.Name.StartsWith("Microsoft.EntityFrameworkCore", StringComparison.Ordinal) != true)
             return;
         if (name is "BeginTransaction" or "BeginTransactionAsync")
@@ -40,11 +47,22 @@ internal sealed class ContextCheck(Contexts contexts, Services services, Reports
 
     private INamedTypeSymbol? ContextOf(IInvocationOperation call)
     {
+        if (UsesFactory(call))
+            return call.TargetMethod.TypeArguments[0] as INamedTypeSymbol;
         IOperation? receiver = call.Instance ?? call.Arguments.FirstOrDefault()?.Value;
         // An extension method converts its receiver to DbContext.
         INamedTypeSymbol? type = services.Of(receiver is IConversionOperation conversion ? conversion.Operand : receiver);
         return Services.IsContext(type) ? type : null;
     }
+
+    private static bool IsUnit(IInvocationOperation call) =>
+        call.TargetMethod is { Name: "RunAsync" or "ReadAsync", ContainingAssembly.Name: Calls.EntityFrameworkClient };
+
+    private static bool UsesFactory(IInvocationOperation call) =>
+        call.TargetMethod.ContainingType?.Name == "HAPostgresContextFactoryExtensions";
+
+    private static bool IsStrategy(IInvocationOperation call) =>
+        call.TargetMethod.ContainingType?.Name is "ExecutionStrategyExtensions" or "IExecutionStrategy";
 
     private static bool IsQuery(string method) =>
         method.StartsWith("SqlQuery", StringComparison.Ordinal) || method.StartsWith("FromSql", StringComparison.Ordinal);
@@ -66,10 +84,7 @@ internal sealed class ContextCheck(Contexts contexts, Services services, Reports
     private string? UnitAround(IInvocationOperation call, INamedTypeSymbol type) =>
         Calls
             .Around(call)
-            .FirstOrDefault(outer =>
-                outer.TargetMethod is { Name: "RunAsync" or "ReadAsync", ContainingAssembly.Name: Calls.EntityFrameworkClient }
-                && SymbolEqualityComparer.Default.Equals(ContextOf(outer), type)
-            )
+            .FirstOrDefault(outer => IsUnit(outer) && SymbolEqualityComparer.Default.Equals(ContextOf(outer), type))
             ?.TargetMethod.Name;
 
     /// <summary>A query inside an explicit transaction is not repeated.</summary>
@@ -84,10 +99,7 @@ internal sealed class ContextCheck(Contexts contexts, Services services, Reports
     }
 
     /// <summary>An execution strategy retries its whole delegate.</summary>
-    private static bool IsInStrategy(IOperation operation) =>
-        Calls
-            .Around(operation)
-            .Any(static call => call.TargetMethod.ContainingType.Name is "ExecutionStrategyExtensions" or "IExecutionStrategy");
+    private static bool IsInStrategy(IOperation operation) => Calls.Around(operation).Any(IsStrategy);
 
     private static bool IsScope(IOperation operation) =>
         operation is IObjectCreationOperation { Type: { Name: "TransactionScope", ContainingNamespace.Name: "Transactions" } };

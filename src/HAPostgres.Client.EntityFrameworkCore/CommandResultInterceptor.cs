@@ -91,11 +91,16 @@ internal sealed partial class CommandResultInterceptor : DbCommandInterceptor
         {
             // Only an error from the server proves that the command was rolled back.
             if (IsMigration(command, eventData) && !IsCheckedByMigrate(command, eventData))
-                Operation.Current?.Refuse("a migration command that runs outside a transaction may have been executed");
+                Operation.Current?.Refuse(
+                    "a migration command that runs outside a transaction may have been executed",
+                    "Check its result before you migrate again"
+                );
             // A bulk write on an NpgsqlConnection gets here only if it failed before its transaction began.
             if (!CommandInterceptor.IsBulkWrite(eventData) || command.Connection is not NpgsqlConnection)
                 NoteAutocommit(command, eventData);
         }
+        if (MissingMapping.Explain(error) is { } explained)
+            throw explained;
     }
 
     private static void NoteInTransaction(ContextSession session, DbCommand command, CommandEventData eventData)

@@ -30,6 +30,28 @@ internal sealed class ConnectionInterceptor : DbConnectionInterceptor
         return session.UsesDataSource ? InterceptionResult<DbConnection>.SuppressWithResult(pool.NewConnection()) : result;
     }
 
+    public override DbConnection ConnectionCreated(ConnectionCreatedEventData eventData, DbConnection result)
+    {
+        result.StateChange += ContextSession.Of(eventData.Context!).DirectUse.OnStateChange;
+        return result;
+    }
+
+    public override void ConnectionOpened(DbConnection connection, ConnectionEndEventData eventData) => EndOpening(eventData);
+
+    public override Task ConnectionOpenedAsync(
+        DbConnection connection,
+        ConnectionEndEventData eventData,
+        CancellationToken cancellationToken = default
+    ) => EndOpening(eventData);
+
+    public override void ConnectionFailed(DbConnection connection, ConnectionErrorEventData eventData) => EndOpening(eventData);
+
+    public override Task ConnectionFailedAsync(
+        DbConnection connection,
+        ConnectionErrorEventData eventData,
+        CancellationToken cancellationToken = default
+    ) => EndOpening(eventData);
+
     public override InterceptionResult ConnectionOpening(
         DbConnection connection,
         ConnectionEventData eventData,
@@ -69,13 +91,39 @@ internal sealed class ConnectionInterceptor : DbConnectionInterceptor
         CancellationToken cancel
     )
     {
-        if (result.IsSuppressed || connection is not NpgsqlConnection { State: ConnectionState.Closed } closed)
-            return result;
         var session = ContextSession.Of(eventData.Context!);
+        bool waits = !result.IsSuppressed && connection is NpgsqlConnection { State: ConnectionState.Closed };
+        session.DirectUse.IsOpening = true;
+        try
+        {
+            return waits ? await WaitAsync(session, (NpgsqlConnection)connection, eventData, async, cancel).ConfigureAwait(false) : result;
+        }
+        catch
+        {
+            // EF Core does not call ConnectionFailed for the exception of an interceptor.
+            session.DirectUse.IsOpening = false;
+            throw;
+        }
+    }
+
+    private static Task EndOpening(ConnectionEventData eventData)
+    {
+        ContextSession.Of(eventData.Context!).DirectUse.IsOpening = false;
+        return Task.CompletedTask;
+    }
+
+    private static async Task<InterceptionResult> WaitAsync(
+        ContextSession session,
+        NpgsqlConnection closed,
+        ConnectionEventData eventData,
+        bool async,
+        CancellationToken cancel
+    )
+    {
         if (session.Unit is { } unit && eventData.ConnectionId == session.Connection.ConnectionId)
             throw unit.Ended();
         if (session.OpenMode == OpenMode.NoWait)
-            return result;
+            return default;
         try
         {
             await session.Database.Pool.OpenAsync(closed, async, cancel).ConfigureAwait(false);
@@ -86,7 +134,7 @@ internal sealed class ConnectionInterceptor : DbConnectionInterceptor
             if (session.OpenMode == OpenMode.Open)
                 ExceptionDispatchInfo.Throw(missing);
             // EF Core's own attempt gets the same error at the place where the provider expects it.
-            return result;
+            return default;
         }
         catch (NpgsqlException e) when (Failures.IsFinal(e) && Operation.Current is { } running)
         {
@@ -96,7 +144,7 @@ internal sealed class ConnectionInterceptor : DbConnectionInterceptor
         if (session.OpenMode == OpenMode.Open)
             return InterceptionResult.Suppress();
         await closed.CloseAsync(async).ConfigureAwait(false);
-        return result;
+        return default;
     }
 
     private static PostgresException? MissingDatabase(Exception error) =>

@@ -37,6 +37,7 @@ internal sealed class ContextSession
     {
         IDbContextOptions options = context.GetService<IDbContextOptions>();
         Context = context;
+        DirectUse = new(this);
         Database = options.FindExtension<HAPostgresOptionsExtension>()!.Database;
         Connection = context.GetService<IRelationalConnection>();
         OpenMode = options.FindExtension<CoreOptionsExtension>()?.InternalServiceProvider is null ? OpenMode.Open : OpenMode.Probe;
@@ -49,6 +50,8 @@ internal sealed class ContextSession
     public HAPostgresDataSource Database { get; }
 
     public IRelationalConnection Connection { get; }
+
+    public DirectUse DirectUse { get; }
 
     public OpenMode OpenMode { get; set; }
 
@@ -137,7 +140,8 @@ internal sealed class ContextSession
     /// <summary>Commits with a token.</summary>
     public async Task CommitAsync(NpgsqlConnection connection, bool async)
     {
-        await Database.CommitAsync(connection, async).ConfigureAwait(false);
+        Operation.Current?.ThrowIfRefused();
+        await Database.CommitAsync(connection, Connection.CommandTimeout, async).ConfigureAwait(false);
         if (connection.State == ConnectionState.Open)
             return;
         // The commit was resolved and the session is gone. EF Core does not reveal whether the application holds the connection open.

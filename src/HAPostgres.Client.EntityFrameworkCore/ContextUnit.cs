@@ -23,17 +23,9 @@ internal sealed class ContextUnit : IDisposable
         session.Unit = this;
     }
 
-    public static async Task<T> RunAsync<T>(
-        DbContext context,
-        IsolationLevel level,
-        bool readOnly,
-        Func<CancellationToken, Task<T>> work,
-        CancellationToken cancel
-    )
+    /// <summary>Whether a unit joins a transaction in progress. Throws if there is one that it cannot join.</summary>
+    public static bool Joins(ContextSession session, IsolationLevel level)
     {
-        if (context.GetService<IDbContextOptions>().FindExtension<HAPostgresOptionsExtension>() is null)
-            return await RunOnOtherProviderAsync(context, level, work, cancel).ConfigureAwait(false);
-        var session = ContextSession.Of(context);
         if (session.HasSystemTransaction)
         {
             throw new InvalidOperationException(
@@ -42,18 +34,11 @@ internal sealed class ContextUnit : IDisposable
             );
         }
         if (session.HasTransaction)
-        {
             CheckJoinedLevel(session, level);
-            return await work(cancel).ConfigureAwait(false);
-        }
-        ExecutionStrategyDependencies dependencies = context.GetService<ExecutionStrategyDependencies>();
-        return await GuardedStrategy
-            .Around(new FailoverStrategy(dependencies, session.Database), dependencies)
-            .ExecuteAsync(token => AttemptAsync(session, level, readOnly, work, token), cancel)
-            .ConfigureAwait(false);
+        return session.HasTransaction;
     }
 
-    private static async Task<T> AttemptAsync<T>(
+    public static async Task<T> RunAsync<T>(
         ContextSession session,
         IsolationLevel level,
         bool readOnly,
@@ -81,39 +66,6 @@ internal sealed class ContextUnit : IDisposable
                 throw unit.Ended();
             }
         }
-    }
-
-    /// <summary>Applications test their code with other providers, such as SQLite.</summary>
-    private static Task<T> RunOnOtherProviderAsync<T>(
-        DbContext context,
-        IsolationLevel level,
-        Func<CancellationToken, Task<T>> work,
-        CancellationToken cancel
-    )
-    {
-        if (context.Database.CurrentTransaction is not null)
-            return work(cancel);
-        TrackerSnapshot snapshot = new(context);
-        bool isRetry = false;
-        return context
-            .Database.CreateExecutionStrategy()
-            .ExecuteAsync(
-                async token =>
-                {
-                    if (isRetry && !snapshot.TryRestore())
-                        throw new InvalidOperationException("RunAsync was not retried because the change tracker could not be restored.");
-                    isRetry = true;
-                    using IDisposable recording = snapshot.Record();
-                    IDbContextTransaction transaction = await context.Database.BeginTransactionAsync(level, token).ConfigureAwait(false);
-                    await using (transaction.ConfigureAwait(false))
-                    {
-                        T result = await work(token).ConfigureAwait(false);
-                        await transaction.CommitAsync(token).ConfigureAwait(false);
-                        return result;
-                    }
-                },
-                cancel
-            );
     }
 
     private static void CheckJoinedLevel(ContextSession session, IsolationLevel level)

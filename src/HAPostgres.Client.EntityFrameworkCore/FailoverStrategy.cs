@@ -1,15 +1,16 @@
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Storage;
+using Npgsql.EntityFrameworkCore.PostgreSQL;
 
 namespace HAPostgres.Client;
 
 /// <summary>Retries an operation after a transient failure, for as long as a failover may last.</summary>
 /// <remarks>
 /// Unlike other strategies, it also retries inside the delegate of another strategy. <see cref="GuardedStrategy"/> calls it only outside a
-/// transaction, where repeating one operation is safer than repeating the whole delegate.
+/// transaction, where repeating one operation is safer than repeating the whole delegate. Aspire accepts only this base class.
 /// </remarks>
 internal sealed class FailoverStrategy(ExecutionStrategyDependencies dependencies, HAPostgresDataSource database)
-    : ExecutionStrategy(dependencies, int.MaxValue, TimeSpan.FromSeconds(1))
+    : NpgsqlRetryingExecutionStrategy(dependencies, int.MaxValue, TimeSpan.FromSeconds(1), errorCodesToAdd: null)
 {
     private Retries? _retries;
 
@@ -55,6 +56,6 @@ internal sealed class FailoverStrategy(ExecutionStrategyDependencies dependencie
     /// <summary>The limit is a time, not a number of attempts.</summary>
     protected override TimeSpan? GetNextDelay(Exception lastException) => (_retries ??= database.NewRetries()).Next(lastException);
 
-    protected override bool ShouldRetryOn(Exception exception) =>
-        exception is not RetryLimitExceededException && Failures.MayPass(exception);
+    protected override bool ShouldRetryOn(Exception? exception) =>
+        exception is not (null or RetryLimitExceededException) && Failures.MayPass(exception);
 }

@@ -12,9 +12,10 @@ namespace HAPostgres.Client;
 internal sealed class GuardedStrategy(IExecutionStrategy inner, DbContext context) : IExecutionStrategy
 {
     public static IExecutionStrategy Around(IExecutionStrategy strategy, ExecutionStrategyDependencies dependencies) =>
-        // The property of an ExecutionStrategy depends on whether another strategy is running.
-        strategy is ExecutionStrategy { MaxRetryCount: > 0 }
-        || strategy.RetriesOnFailure
+        // Aspire inspects the strategy without a context. RetriesOnFailure of an ExecutionStrategy is false while another one is running.
+        dependencies.CurrentContext
+            is not null
+        && (strategy is ExecutionStrategy { MaxRetryCount: > 0 } || strategy.RetriesOnFailure)
             ? new GuardedStrategy(strategy, dependencies.CurrentContext.Context)
             : strategy;
 
@@ -38,7 +39,7 @@ internal sealed class GuardedStrategy(IExecutionStrategy inner, DbContext contex
         return running.LeavesRetriesToOuter ? Attempt(context, state) : inner.Execute(state, Attempt, verifySucceeded);
     }
 
-    public async Task<TResult> ExecuteAsync<TState, TResult>(
+    public Task<TResult> ExecuteAsync<TState, TResult>(
         TState state,
         Func<DbContext, TState, CancellationToken, Task<TResult>> operation,
         Func<DbContext, TState, CancellationToken, Task<ExecutionResult<TResult>>>? verifySucceeded,
@@ -47,13 +48,11 @@ internal sealed class GuardedStrategy(IExecutionStrategy inner, DbContext contex
     {
         Task<TResult> RunAsync(CancellationToken cancel) => operation(context, state, cancel);
         if (Start(operation) is not { } running)
-            return await OnceAsync(RunAsync, cancellationToken).ConfigureAwait(false);
+            return OnceAsync(RunAsync, cancellationToken);
         Task<TResult> AttemptAsync(DbContext _, TState __, CancellationToken cancel) => running.AttemptAsync(RunAsync, async: true, cancel);
-        return await (
-            running.LeavesRetriesToOuter
-                ? AttemptAsync(context, state, cancellationToken)
-                : inner.ExecuteAsync(state, AttemptAsync, verifySucceeded, cancellationToken)
-        ).ConfigureAwait(false);
+        return running.LeavesRetriesToOuter
+            ? AttemptAsync(context, state, cancellationToken)
+            : inner.ExecuteAsync(state, AttemptAsync, verifySucceeded, cancellationToken);
     }
 
     private Operation? Start(Delegate operation)
@@ -63,11 +62,13 @@ internal sealed class GuardedStrategy(IExecutionStrategy inner, DbContext contex
             return null;
         // EF Core uses the scoped instance, and CreateExecutionStrategy returns another one.
         if (context.GetService<IExecutionStrategy>() != this)
-            return new(session, OperationKind.Delegate);
-        bool isMigration =
-            operation.Method.DeclaringType?.Namespace?.StartsWith("Microsoft.EntityFrameworkCore.Migrations", StringComparison.Ordinal)
-            == true;
-        return new(session, isMigration ? OperationKind.Migration : OperationKind.Single);
+            return new(session, OperationKind.Delegate, new(reused: context));
+        // Delegate.Method is slow, and a lambda's target is nested in the same class.
+        Type? owner = operation.Target?.GetType() ?? operation.Method.DeclaringType;
+        bool isMigration = owner?.Namespace?.StartsWith("Microsoft.EntityFrameworkCore.Migrations", StringComparison.Ordinal) == true;
+        return isMigration
+            ? new(session, OperationKind.Migration, new(reused: context))
+            : new(session, OperationKind.Single, new(reused: null));
     }
 
     /// <summary>Unless an outer strategy may retry, a transient failure has the same exception type as with <c>UseNpgsql</c>.</summary>
@@ -76,6 +77,10 @@ internal sealed class GuardedStrategy(IExecutionStrategy inner, DbContext contex
         try
         {
             return await operation(cancel).ConfigureAwait(false);
+        }
+        catch (Exception e) when (MissingMapping.Explain(e) is { } explained)
+        {
+            throw explained;
         }
         catch (Exception e)
             when (Attempt.Current is null

@@ -58,6 +58,10 @@ public static class HAPostgresDbContextExtensions
     /// Runs several steps in one transaction that commits exactly once. After a transient failure, the change tracker is restored to its
     /// state before the call and the steps run again. If the context already has a transaction, the steps join it.
     /// </summary>
+    /// <remarks>
+    /// If a tracked entity has unmapped state, such as domain events, a transient failure causes an exception instead of a retry. Prefer
+    /// <c>RunAsync</c> of an <see cref="IDbContextFactory{TContext}"/>, which gives each attempt a new context.
+    /// </remarks>
     /// <exception cref="CommitOutcomeUnknownException">The transaction may have committed, and the cluster did not respond in time.</exception>
     public static Task<T> RunAsync<T>(
         this DbContext context,
@@ -71,7 +75,7 @@ public static class HAPostgresDbContextExtensions
         IsolationLevel isolationLevel,
         Func<CancellationToken, Task<T>> work,
         CancellationToken cancellationToken = default
-    ) => ContextUnit.RunAsync(context, isolationLevel, readOnly: false, work, cancellationToken);
+    ) => ContextUnits.RunAsync(context, isolationLevel, readOnly: false, work, cancellationToken);
 
     /// <inheritdoc cref="RunAsync{T}(DbContext, Func{CancellationToken, Task{T}}, CancellationToken)"/>
     public static Task RunAsync(
@@ -106,5 +110,5 @@ public static class HAPostgresDbContextExtensions
         IsolationLevel isolationLevel,
         Func<CancellationToken, Task<T>> read,
         CancellationToken cancellationToken = default
-    ) => ContextUnit.RunAsync(context, isolationLevel, readOnly: true, read, cancellationToken);
+    ) => ContextUnits.RunAsync(context, isolationLevel, readOnly: true, read, cancellationToken);
 }

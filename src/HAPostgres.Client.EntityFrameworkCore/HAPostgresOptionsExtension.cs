@@ -60,8 +60,8 @@ internal sealed class HAPostgresOptionsExtension(HAPostgresDataSource database) 
         where T : class
     {
         ServiceDescriptor original = services.Last(static s => s.ServiceType == typeof(T));
-        Func<IServiceProvider, object> create =
-            original.ImplementationFactory ?? (provider => ActivatorUtilities.CreateInstance(provider, original.ImplementationType!));
+        ObjectFactory? construct = original.ImplementationType is { } type ? ActivatorUtilities.CreateFactory(type, []) : null;
+        Func<IServiceProvider, object> create = original.ImplementationFactory ?? (provider => construct!(provider, null));
         services.Replace(ServiceDescriptor.Scoped(provider => decorate(provider, (T)create(provider))));
     }
 

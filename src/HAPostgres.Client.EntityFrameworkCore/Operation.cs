@@ -1,7 +1,5 @@
-using System.Collections.Concurrent;
 using System.Data;
 using System.Data.Common;
-using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Storage;
 using Npgsql;
 
@@ -15,11 +13,14 @@ internal enum OperationKind
     /// <summary>A migration of EF Core 9 or later, which opens the connection in advance and resumes after the last commit.</summary>
     Migration,
 
-    /// <summary>A delegate of the application.</summary>
+    /// <summary>A delegate that the application has passed to an execution strategy.</summary>
     Delegate,
+
+    /// <summary>A delegate of <c>RunAsync</c> or <c>ReadAsync</c>, which runs in one transaction.</summary>
+    Unit,
 }
 
-/// <summary>The attempts of one operation. Before each repetition, it checks that nothing can be committed twice or lost.</summary>
+/// <summary>The attempts of one operation on one context. It reports what they do to a <see cref="RetryGuard"/>.</summary>
 internal sealed class Operation
 {
     private static readonly AsyncLocal<Operation?> s_current = new();
@@ -27,28 +28,25 @@ internal sealed class Operation
     private readonly ContextSession _session;
     private readonly OperationKind _kind;
     private readonly Operation? _outer = Current;
-    private readonly TrackerSnapshot? _snapshot;
+    private readonly RetryGuard _guard;
     private readonly bool _wasOpen;
-
-    /// <summary>The other contexts that the operation has used, with their lease from the pool, and whether they have saved.</summary>
-    private ConcurrentDictionary<(DbContext Context, DbContextId Id), bool>? _others;
     private DbConnection? _tokenConnection;
-    private Exception? _failure;
-    private string? _refusal;
+    private bool _hasFailed;
     private bool _hasQueried;
     private bool _repeatsQueries;
     private bool _hasClosed;
     private bool _hasBroken;
 
-    public Operation(ContextSession session, OperationKind kind)
+    public Operation(ContextSession session, OperationKind kind, RetryGuard guard)
     {
-        (_session, _kind) = (session, kind);
+        (_session, _kind, _guard) = (session, kind, guard);
         _wasOpen = session.Connection.DbConnection.State == ConnectionState.Open;
         _repeatsQueries = _outer?._repeatsQueries == true;
-        _snapshot = kind == OperationKind.Single ? null : new(session.Context);
     }
 
     public static Operation? Current => s_current.Value;
+
+    public OperationKind Kind => _kind;
 
     /// <summary>The error with which the wait for a connection ended.</summary>
     public Exception? ExpiredWait { get; set; }
@@ -70,12 +68,7 @@ internal sealed class Operation
     public void NoteUse(ContextSession session, bool saves)
     {
         if (session != _session)
-        {
-            // A delegate may use several contexts concurrently.
-            LazyInitializer
-                .EnsureInitialized(ref _others, static () => new())
-                .AddOrUpdate((session.Context, session.Context.ContextId), saves, (_, hasSaved) => hasSaved || saves);
-        }
+            _guard.NoteOtherContext(session.Context, saves);
         _outer?.NoteUse(session, saves);
     }
 
@@ -90,35 +83,61 @@ internal sealed class Operation
     public void NoteBorrowedTransaction(DbConnection? connection)
     {
         if (connection != _tokenConnection)
-            Refuse("it uses a transaction that was started without EF Core, and may have committed. Use RunAsync or BeginTransaction");
+            Refuse(
+                "it uses a transaction that was started without EF Core",
+                "Use IDbContextFactory<TContext>.RunAsync or BeginTransaction"
+            );
     }
 
-    public void Refuse(string reason)
+    /// <summary>Records that this operation and the outer ones may have committed.</summary>
+    public void Refuse(string reason, string advice)
     {
-        _refusal ??= reason;
-        _outer?.Refuse(reason);
+        _guard.NoteCommit(reason, advice);
+        _outer?.Refuse(reason, advice);
+    }
+
+    /// <inheritdoc cref="RetryGuard.ThrowIfRefused"/>
+    public void ThrowIfRefused()
+    {
+        _guard.ThrowIfRefused();
+        _outer?.ThrowIfRefused();
     }
 
     public async Task<T> AttemptAsync<T>(Func<CancellationToken, Task<T>> operation, bool async, CancellationToken cancel)
     {
-        if (_failure is not null)
-            await PrepareRetryAsync(_failure, async).ConfigureAwait(false);
+        if (_hasFailed && _wasOpen && _kind != OperationKind.Migration)
+            await CheckSessionAsync(async).ConfigureAwait(false);
+        _guard.PrepareAttempt();
+        _repeatsQueries |= _hasQueried;
         s_current.Value = this;
         DbConnection connection = _session.Connection.DbConnection;
         using var attempt = Attempt.Begin();
-        using IDisposable? recording = _snapshot?.Record();
         _hasBroken = false;
         connection.StateChange += OnStateChange;
         try
         {
-            return await operation(cancel).ConfigureAwait(false);
+            if (_wasOpen && _kind == OperationKind.Delegate)
+                _session.DirectUse.Note();
+            T result = await (
+                _kind is OperationKind.Delegate or OperationKind.Migration
+                    ? _guard.RunAsync(_session.Context, operation, cancel)
+                    : operation(cancel)
+            ).ConfigureAwait(false);
+            if (
+                _outer is { _kind: not OperationKind.Migration }
+                && !_wasOpen
+                && _kind == OperationKind.Single
+                && connection.State == ConnectionState.Open
+            )
+                _session.DirectUse.NoteLeftOpen(byQuery: _hasQueried || _session.CommandTransaction is not null);
+            return result;
         }
         catch (Exception e)
         {
             if (attempt.HasCommitted && _kind != OperationKind.Migration)
-                _refusal ??= "a part of it has been or may have been committed. Use RunAsync to commit all of its steps in one transaction";
+                _guard.NoteCommit("it committed a step, or had an open connection outside a transaction");
+            (_guard.Failure, _hasFailed) = (e, true);
             await InspectAsync(connection, e, async).ConfigureAwait(false);
-            _failure = e;
             throw;
         }
         finally
@@ -135,64 +154,44 @@ internal sealed class Operation
         if (_repeatsQueries)
             await _session.EndCommandTransactionAsync(async).ConfigureAwait(false);
         await _session.InspectFailureAsync(connection, async).ConfigureAwait(false);
+        if (MissingMapping.Explain(error) is { } explained)
+            throw explained;
         Exception cause = ExecutionStrategy.CallOnWrappedException(error, static e => e);
         if (cause == ExpiredWait)
             throw new RetryLimitExceededException("No connection to the cluster could be opened in time.", error);
         // A command that timed out on a healthy connection would time out again. No interceptor sees a timeout while rows are read.
-        if (cause is NpgsqlException { InnerException: TimeoutException } && !_hasBroken && _others is null)
-            throw NotRetried("a command timed out", error);
+        if (cause is NpgsqlException { InnerException: TimeoutException } && !_hasBroken && !_guard.UsesOtherContexts)
+            throw NotRetried("a command timed out", "If the command needs more time, increase the command timeout");
         if (
             _repeatsQueries
             && _kind == OperationKind.Single
             && error is PostgresException { SqlState: PostgresErrorCodes.ReadOnlySqlTransaction }
             && !Failures.MayPass(error)
         )
-        {
-            throw NotRetried(
-                "a query in it writes, and may already have been committed. Run queries that write inside RunAsync",
-                _failure ?? error
-            );
-        }
+            throw NotRetried("a query in it writes", "Run queries that write inside IDbContextFactory<TContext>.RunAsync");
     }
 
-    private async Task PrepareRetryAsync(Exception failure, bool async)
+    private async Task CheckSessionAsync(bool async)
     {
-        if (_refusal is not null)
-            throw NotRetried(_refusal, failure);
-        if (_wasOpen && _kind != OperationKind.Migration)
-        {
-            if (_hasClosed || _session.Connection.DbConnection.State != ConnectionState.Open)
-                throw NotRetried(
-                    "its connection was already open, and was lost with its session state. If you opened it, open it again and set up the "
-                        + "session. If an unfinished or split query held it open, run that query inside ReadAsync or RunAsync",
-                    failure
-                );
-            if (await _session.HasForeignTransactionAsync(async).ConfigureAwait(false))
-                throw NotRetried("its connection has a transaction that was started without EF Core. Pass that to UseTransaction", failure);
-        }
-        if (_others?.Any(static other => ContextSession.HoldsChanges(other.Key.Context, other.Key.Id, hasSaved: other.Value)) == true)
+        if (_hasClosed || _session.Connection.DbConnection.State != ConnectionState.Open)
             throw NotRetried(
-                "it changed another DbContext that is still in use. Create and dispose that context inside the delegate",
-                failure
+                "its connection was already open, and was lost with its session state",
+                "If you opened the connection, open it again and set up the session. If an unfinished or split query held it open, "
+                    + "run that query inside IDbContextFactory<TContext>.RunAsync or ReadAsync"
             );
-        if (_snapshot?.TryRestore() == false)
+        if (await _session.HasForeignTransactionAsync(async).ConfigureAwait(false))
             throw NotRetried(
-                "the change tracker could not be restored. Use a new DbContext, and load the entities inside the delegate",
-                failure
+                "its connection has a transaction that was started without EF Core",
+                "Pass that transaction to UseTransaction"
             );
-        _others = null;
-        _repeatsQueries |= _hasQueried;
     }
 
-    private static InvalidOperationException NotRetried(string reason, Exception failure)
-    {
-        InvalidOperationException error = new($"The operation failed and was not retried, because {reason}.", failure);
-        Failures.MarkFinal(error);
-        return error;
-    }
+    private InvalidOperationException NotRetried(string reason, string advice) =>
+        _guard.NotRetried(reason, advice, mayHaveCommitted: _hasQueried || _repeatsQueries || _kind == OperationKind.Migration);
 
     private void OnStateChange(object sender, StateChangeEventArgs e)
     {
+        _session.DirectUse.OnStateChange(sender, e);
         _hasClosed |= e.CurrentState == ConnectionState.Closed;
         _hasBroken |= sender is NpgsqlConnection { FullState: ConnectionState.Broken };
     }

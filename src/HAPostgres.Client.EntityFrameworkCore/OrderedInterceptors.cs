@@ -21,14 +21,13 @@ internal sealed class OrderedInterceptors(IServiceProvider services, IEnumerable
         new EnsureCreatedInterceptor(),
     ];
 
-    private readonly Dictionary<Type, IInterceptorAggregator> _aggregators = aggregators.ToDictionary(static a => a.InterceptorType);
     private IInterceptor[]? _ordered;
 
     public static IInterceptor[] Own { get; } = [.. s_first, .. s_last];
 
     public TInterceptor? Aggregate<TInterceptor>()
         where TInterceptor : class, IInterceptor =>
-        (TInterceptor?)_aggregators[typeof(TInterceptor)].AggregateInterceptors(_ordered ??= Order());
+        (TInterceptor?)aggregators.Last(static a => a.InterceptorType == typeof(TInterceptor)).AggregateInterceptors(_ordered ??= Order());
 
     private IInterceptor[] Order()
     {

@@ -139,7 +139,7 @@ internal sealed class TransactionInterceptor : DbTransactionInterceptor
     {
         // Migrate skips the migrations that have been committed, so it may be repeated.
         using (Attempt.BeginIsolated())
-            await session.Database.CommitAsync(connection, async).ConfigureAwait(false);
+            await session.Database.CommitAsync(connection, session.Connection.CommandTimeout, async).ConfigureAwait(false);
         session.HasChangedTypes |= session.Transaction!.ChangesTypes;
         // The types are reloaded when EF Core closes the connection, which it does only if the connection is open.
         if (connection.State != ConnectionState.Open)

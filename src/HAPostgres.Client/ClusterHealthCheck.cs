@@ -5,8 +5,8 @@ using Npgsql;
 namespace HAPostgres.Client;
 
 /// <summary>
-/// Degraded while a failover may still be going on, and unhealthy when it takes longer than any should. For readiness: to restart the
-/// application helps nobody.
+/// A readiness check. It is degraded while a failover may be in progress. It is unhealthy after a longer outage, and after an error that no
+/// failover fixes.
 /// </summary>
 internal sealed class ClusterHealthCheck(HAPostgresDataSource database) : IHealthCheck
 {
@@ -24,6 +24,15 @@ internal sealed class ClusterHealthCheck(HAPostgresDataSource database) : IHealt
             await database.AskAsync(limit.Token).ConfigureAwait(false);
             _failing = null;
             return HealthCheckResult.Healthy();
+        }
+        catch (NpgsqlException e) when (!limit.IsCancellationRequested && Failures.IsPermanent(e))
+        {
+            Exception cause = Failures.Chain(e).OfType<PostgresException>().FirstOrDefault() ?? e.GetBaseException();
+            return new(
+                context.Registration.FailureStatus,
+                $"The connection was rejected: {cause.Message.TrimEnd('.')}. Check the connection settings.",
+                e
+            );
         }
         catch (Exception e) when (e is NpgsqlException || (e is OperationCanceledException && !cancellationToken.IsCancellationRequested))
         {

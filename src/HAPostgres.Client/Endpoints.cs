@@ -19,6 +19,8 @@ internal sealed class Endpoints(ClusterDatabase database, HAPostgresOptions opti
 
     public ClusterDatabase Database => database;
 
+    public bool HasConnectionString => options.ConnectionString is not null;
+
     public TimeSpan MaxWait => options.MaxWait ?? (1.5 * database.LongestFailover.TimeSpan);
 
     /// <summary>
@@ -125,6 +127,8 @@ internal sealed class Endpoints(ClusterDatabase database, HAPostgresOptions opti
         NpgsqlConnectionStringBuilder text = new(connectionString);
         if (IsTenant)
             text.Database = database.Name;
+        else if (options.DatabaseName is { } name)
+            text.Database ??= name;
         if (text.Host?.Contains(',') != true)
             return text;
         // The defaults of Npgsql would use only the first host, and would wait 15 s for a lost one.

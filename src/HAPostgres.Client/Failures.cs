@@ -29,9 +29,21 @@ internal static class Failures
     ];
 
     /// <summary>Whether a later attempt can succeed without a change to the program or its settings.</summary>
-    public static bool MayPass(Exception error) =>
-        error.Data[Retryable] as bool?
-        ?? error switch
+    public static bool MayPass(Exception error) => error.Data[Retryable] as bool? ?? IsTemporaryKind(error);
+
+    /// <summary>Whether no failover can fix the error. Unlike <see cref="MayPass"/>, it does not depend on the time that is left.</summary>
+    public static bool IsPermanent(Exception error) =>
+        !IsTemporaryKind(error)
+        // After a rejected login, PgBouncer quotes the server's error until it tries again.
+        || Chain(error)
+            .OfType<PostgresException>()
+            .Any(static e =>
+                e.MessageText.Split("cached error: ") is [_, var quoted]
+                && IsPoolerRejection(quoted.Replace(" (server_login_retry)", "", StringComparison.Ordinal))
+            );
+
+    private static bool IsTemporaryKind(Exception error) =>
+        error switch
         {
             CommitOutcomeUnknownException or OperationCanceledException => false,
             // The COMMIT of a TransactionScope has no token. Only an error from the server proves that it failed.

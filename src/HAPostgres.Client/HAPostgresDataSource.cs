@@ -175,6 +175,13 @@ public sealed class HAPostgresDataSource : IAsyncDisposable, IDisposable
         return reloaded;
     }
 
+    /// <summary>Lets Npgsql validate the application's own connection string.</summary>
+    internal void CheckConnectionString()
+    {
+        if (_endpoints.HasConnectionString)
+            _ = Pool.DataSource;
+    }
+
     internal Retries NewRetries() => new(_endpoints.MaxWait, _log);
 
     /// <inheritdoc cref="Log.Advise"/>
@@ -185,7 +192,8 @@ public sealed class HAPostgresDataSource : IAsyncDisposable, IDisposable
         _outcomes.PrepareAsync(connection, async, cancel);
 
     /// <inheritdoc cref="Outcomes.CommitAsync"/>
-    internal Task CommitAsync(NpgsqlConnection connection, bool async) => _outcomes.CommitAsync(connection, async);
+    internal Task CommitAsync(NpgsqlConnection connection, int? commandTimeout, bool async) =>
+        _outcomes.CommitAsync(connection, commandTimeout, async);
 
     /// <inheritdoc cref="Outcomes.ForgetAsync()"/>
     internal Task ForgetOutcomesAsync() => _outcomes.ForgetAsync();

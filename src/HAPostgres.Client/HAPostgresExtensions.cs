@@ -1,7 +1,6 @@
 using System.Data.Common;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Npgsql;
@@ -13,7 +12,8 @@ public static class HAPostgresExtensions
 {
     /// <summary>
     /// Registers a database as <see cref="HAPostgresDataSource"/>, <see cref="DbDataSource"/> and <see cref="NpgsqlDataSource"/>, and adds
-    /// a health check. The service key is the database's name. The first database is also registered without a key.
+    /// a health check. The service key is the database's name. The first database is also registered without a key. An
+    /// <see cref="NpgsqlDataSource"/> that the application registers takes precedence.
     /// </summary>
     /// <param name="builder">Its configuration can have <see cref="HAPostgresOptions"/> below <c>HAPostgres:&lt;cluster&gt;</c>.</param>
     /// <param name="database">A database of the class that was generated for the cluster, such as <c>Orders.Databases.Shop</c>.</param>
@@ -59,7 +59,8 @@ public static class HAPostgresExtensions
                     + $"role {database.Role.Name}) with AddKeyedHAPostgres and another key."
             );
         bool isFirst = services.All(static s => s.ServiceType != typeof(HAPostgresDataSource));
-        services.AddSingleton(new Registration(database));
+        Registration registration = new(key, database);
+        services.AddSingleton(registration).AddHostedService<StartupCheck>();
         services.AddKeyedSingleton(
             key,
             (provider, _) =>
@@ -75,15 +76,14 @@ public static class HAPostgresExtensions
                 return new HAPostgresDataSource(database, options, provider.GetService<ILogger<HAPostgresDataSource>>(), configure);
             }
         );
-        services.AddKeyedSingleton<DbDataSource>(key, static (provider, name) => Of(provider, name).Pool);
-        services.TryAddKeyedSingleton(key, static (provider, name) => Of(provider, name).Pool.DataSource);
+        services.AddKeyedSingleton<DbDataSource>(key, (provider, _) => registration.Resolve(provider).Pool);
+        LibraryDataSources.Add(services, registration);
         if (isFirst)
         {
-            services.AddSingleton(provider => Of(provider, key));
-            services.AddSingleton<DbDataSource>(provider => Of(provider, key).Pool);
-            services.TryAddSingleton(provider => Unshadowed(services, Of(provider, key)));
+            services.AddSingleton(provider => registration.Resolve(provider));
+            services.AddSingleton<DbDataSource>(provider => registration.Resolve(provider).Pool);
         }
-        services.AddKeyedSingleton(key, static (provider, name) => new ClusterHealthCheck(Of(provider, name)));
+        services.AddKeyedSingleton(key, (provider, _) => new ClusterHealthCheck(registration.Resolve(provider)));
         services
             .AddHealthChecks()
             .Add(
@@ -96,25 +96,4 @@ public static class HAPostgresExtensions
             );
         return services;
     }
-
-    private static HAPostgresDataSource Of(IServiceProvider provider, object? key) =>
-        provider.GetRequiredKeyedService<HAPostgresDataSource>(key);
-
-    /// <summary>
-    /// A later <c>AddNpgsqlDataSource</c> registers its connection but not its data source, because one already exists. Its users would
-    /// then write to the cluster's database instead of their own.
-    /// </summary>
-    private static NpgsqlDataSource Unshadowed(IServiceCollection services, HAPostgresDataSource database) =>
-        services.Any(static s =>
-            s.ServiceType == typeof(NpgsqlConnection)
-            && !s.IsKeyedService
-            && s.ImplementationFactory?.Target?.GetType().Assembly.GetName().Name == "Npgsql.DependencyInjection"
-        )
-            ? throw new InvalidOperationException(
-                "AddNpgsqlDataSource has no effect after AddHAPostgres, which also registers an NpgsqlDataSource. Call AddNpgsqlDataSource "
-                    + "first if it is for another database. Otherwise, remove the call."
-            )
-            : database.Pool.DataSource;
-
-    private sealed record Registration(ClusterDatabase Database);
 }

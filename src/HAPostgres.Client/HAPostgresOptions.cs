@@ -20,7 +20,7 @@ public sealed class HAPostgresOptions
     /// <summary>The proxy's published port for the replicas, if it differs from the manifest.</summary>
     public int? ReplicasPort { get; set; }
 
-    /// <summary>A database that replaces the manifest's, such as a test database. <see cref="ConnectionString"/> overrides it.</summary>
+    /// <summary>A database that replaces the manifest's, unless <see cref="ConnectionString"/> names one.</summary>
     public string? DatabaseName { get; set; }
 
     /// <summary>An Npgsql connection string that replaces the manifest's settings, for example for a local server.</summary>

@@ -151,13 +151,13 @@ public sealed class HostsDataSource : DbDataSource
 
     private async Task OpenOnceAsync(NpgsqlConnection connection, bool validates, bool async, CancellationToken cancel)
     {
-        // Npgsql does not report which host delays an open.
-        using Timer? slow = Sources.HasSeveralHosts
-            ? new(static sources => ((Sources)sources!).CheckHosts(), Sources, s_slowOpen, Timeout.InfiniteTimeSpan)
-            : null;
+        Timer? slow = async ? null : WatchOpen();
         try
         {
-            await connection.OpenAsync(async, cancel).ConfigureAwait(false);
+            Task opening = connection.OpenAsync(async, cancel);
+            // An idle connection from the pool needs no timer.
+            slow ??= opening.IsCompletedSuccessfully ? null : WatchOpen();
+            await opening.ConfigureAwait(false);
         }
         catch (NpgsqlException e) when (Failures.IsEveryHostSkipped(e))
         {
@@ -169,10 +169,20 @@ public sealed class HostsDataSource : DbDataSource
             // Npgsql 8 does not wrap a failed name lookup.
             throw new NpgsqlException($"Failed to connect to {connection.DataSource}: {e.Message}", e);
         }
+        finally
+        {
+            slow?.Dispose();
+        }
         // An enlisted connection cannot be replaced.
         if (validates && Transaction.Current is null && _sockets.Of(connection) is { } socket && !Sockets.IsQuiet(socket))
             await connection.ScalarAsync("SELECT 1", async, cancel).ConfigureAwait(false);
     }
+
+    /// <summary>Probes the hosts if an open is slow. Npgsql does not report which host delays it.</summary>
+    private Timer? WatchOpen() =>
+        Sources.HasSeveralHosts
+            ? new(static sources => ((Sources)sources!).CheckHosts(), Sources, s_slowOpen, Timeout.InfiniteTimeSpan)
+            : null;
 
     /// <returns>False if the application's own connection initializer prevents the reload.</returns>
     internal async Task<bool> ReloadTypesAsync(bool async, CancellationToken cancel)

@@ -31,7 +31,9 @@ internal sealed class OutcomeTable(Log log)
     /// <param name="cancel">Cancels the check.</param>
     public async Task EnsureAsync(NpgsqlConnection connection, bool async, CancellationToken cancel)
     {
-        (string, string?, int, int) session = (connection.ConnectionString, connection.Host, connection.Port, connection.ProcessID);
+        // A multiplexed connection has no host and no process outside a transaction.
+        int process = connection.Host is null ? 0 : connection.ProcessID;
+        (string, string?, int, int) session = (connection.ConnectionString, connection.Host, connection.Port, process);
         if (_checked.ContainsKey(session))
             return;
         const string Exists = "SELECT pg_catalog.to_regclass('hapostgres.outcome') IS NOT NULL";

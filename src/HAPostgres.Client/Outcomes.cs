@@ -10,7 +10,7 @@ namespace HAPostgres.Client;
 /// final: a COMMIT that arrives later fails.
 /// </summary>
 /// <param name="pool">Opens the connections that resolve a commit.</param>
-/// <param name="maxWait">Limits the wait for a commit, and for its resolution.</param>
+/// <param name="maxWait">The shortest timeout of a commit, and the limit for its resolution.</param>
 /// <param name="prepares">Whether prepared statements outlive the use of a connection.</param>
 /// <param name="log">Reports resolutions.</param>
 internal sealed class Outcomes(HostsDataSource pool, TimeSpan maxWait, bool prepares, Log log)
@@ -38,10 +38,11 @@ internal sealed class Outcomes(HostsDataSource pool, TimeSpan maxWait, bool prep
         _table.EnsureAsync(connection, async, cancel);
 
     /// <summary>Commits the connection's transaction. If the response is lost, closes the connection and resolves the outcome.</summary>
+    /// <param name="commandTimeout">The timeout in seconds that replaces the connection's, or null.</param>
     /// <exception cref="NpgsqlException">The transaction did not commit, and can be run again.</exception>
     /// <exception cref="PostgresException">PostgreSQL rejected the commit.</exception>
     /// <exception cref="CommitOutcomeUnknownException">The outcome could not be determined in time.</exception>
-    public async Task CommitAsync(NpgsqlConnection connection, bool async)
+    public async Task CommitAsync(NpgsqlConnection connection, int? commandTimeout, bool async)
     {
         // The connection broke earlier, and the application caught the exception.
         if (connection.State != ConnectionState.Open)
@@ -50,7 +51,7 @@ internal sealed class Outcomes(HostsDataSource pool, TimeSpan maxWait, bool prep
         Exception? error = null;
         try
         {
-            if (await SendAsync(connection, token, async).ConfigureAwait(false))
+            if (await SendAsync(connection, token, commandTimeout ?? connection.CommandTimeout, async).ConfigureAwait(false))
             {
                 Attempt.NoteCommit();
                 if (_table.TakesCleanup(connection))
@@ -71,12 +72,13 @@ internal sealed class Outcomes(HostsDataSource pool, TimeSpan maxWait, bool prep
     }
 
     /// <returns>False if PostgreSQL stopped waiting for a replica, so that a failover can still lose the transaction.</returns>
-    private async Task<bool> SendAsync(NpgsqlConnection connection, Guid token, bool async)
+    private async Task<bool> SendAsync(NpgsqlConnection connection, Guid token, int timeout, bool async)
     {
         using CanceledWait canceled = new(connection);
         using NpgsqlBatch batch = new(connection)
         {
-            Timeout = Seconds,
+            // A commit can wait for deferred triggers, and for a replica to return.
+            Timeout = timeout == 0 || Seconds == 0 ? 0 : Math.Max(timeout, Seconds),
             BatchCommands =
             {
                 new(Write) { Parameters = { Token.Parameter(token) } },
@@ -126,6 +128,10 @@ internal sealed class Outcomes(HostsDataSource pool, TimeSpan maxWait, bool prep
     private async Task SettleAsync(NpgsqlConnection connection, Guid token, Exception? error, bool async)
     {
         NpgsqlConnection? template = Template(connection);
+        // The server responded to the cancel request, so the commit itself is too slow.
+        bool isTooSlow = error is NpgsqlException { InnerException: TimeoutException } && connection.State == ConnectionState.Open;
+        if (isTooSlow)
+            Failures.MarkFinal(error!);
         try
         {
             // Resolving needs a connection, and every connection of the pool may be at this point.
@@ -146,7 +152,12 @@ internal sealed class Outcomes(HostsDataSource pool, TimeSpan maxWait, bool prep
                 Attempt.NoteCommit();
         }
         // For example, the error of a deferred trigger, which another attempt would repeat.
-        if (committed == false && error is PostgresException { InvariantSeverity: "ERROR" } && !Failures.MayPass(error))
+        if (
+            committed == false
+            && error is not null
+            && (isTooSlow || error is PostgresException { InvariantSeverity: "ERROR" })
+            && !Failures.MayPass(error)
+        )
             ExceptionDispatchInfo.Throw(error);
         log.Resolved(token, committed.Value);
         if (committed == false)
@@ -194,8 +205,14 @@ internal sealed class Outcomes(HostsDataSource pool, TimeSpan maxWait, bool prep
         try
         {
             await _table.EnsureAsync(connection, async, cancel).ConfigureAwait(false);
+            // A multiplexed connection receives notices only in a transaction.
+            await using NpgsqlTransaction? bound = connection.Host is null
+                ? await connection.BeginTransactionAsync(cancel).ConfigureAwait(false)
+                : null;
             // This statement waits for a replica like every commit, which shows that the replica also has the earlier commit.
             committed = await command.ScalarAsync(async, cancel).ConfigureAwait(false);
+            if (bound is not null)
+                await bound.CommitAsync(cancel).ConfigureAwait(false);
         }
         catch (PostgresException e)
         {

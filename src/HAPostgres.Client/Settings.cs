@@ -7,6 +7,7 @@ namespace HAPostgres.Client;
 /// <summary>Reads the options of one database and role. Binding by reflection would not survive trimming.</summary>
 internal sealed class Settings
 {
+    private readonly IConfiguration _configuration;
     private readonly ClusterDatabase _database;
     private readonly IConfigurationSection _cluster;
     private readonly IConfigurationSection _role;
@@ -16,18 +17,20 @@ internal sealed class Settings
 
     public Settings(IConfiguration configuration, ClusterDatabase database)
     {
-        _database = database;
+        (_configuration, _database) = (configuration, database);
         _cluster = configuration.GetSection($"HAPostgres:{database.Cluster.Name}");
         _role = _cluster.GetSection($"Roles:{database.Role.Name}");
         IConfigurationSection own = _cluster.GetSection($"Databases:{database.Name}");
         _sections = [own.GetSection($"Roles:{database.Role.Name}"), own, _role, _cluster];
     }
 
+    private IConfigurationSection? Target => With(nameof(HAPostgresOptions.ConnectionString), nameof(HAPostgresOptions.Hosts));
+
     /// <param name="registered">The application's databases in this cluster, in the order of their registration.</param>
     public HAPostgresOptions Read(IReadOnlyList<ClusterDatabase> registered)
     {
         // Each of these pairs is read from one section, so that a default cannot override the more specific alternative.
-        IConfigurationSection? target = With(nameof(HAPostgresOptions.ConnectionString), nameof(HAPostgresOptions.Hosts));
+        IConfigurationSection? target = Target;
         IConfigurationSection? Password() => With(nameof(HAPostgresOptions.Password), nameof(HAPostgresOptions.PasswordFile));
         HAPostgresOptions options = new()
         {
@@ -47,32 +50,64 @@ internal sealed class Settings
         if (options is { ConnectionString: "", Hosts: not null })
             options.ConnectionString = null;
         if (options.ConnectionString is { } shared)
-            options.ConnectionString = Adapt(new(shared), target!, Password(), registered);
+        {
+            NpgsqlConnectionStringBuilder text = new(shared);
+            SelectDatabase(text, target!, options.DatabaseName, registered);
+            SelectLogin(text, target!, Password(), registered);
+            options.ConnectionString = text.ConnectionString;
+        }
         return options;
     }
 
-    /// <summary>A connection string that several databases or roles share supplies the server, but not another one's identity.</summary>
-    private string Adapt(
+    /// <summary>Supplies the database if the connection string does not name one.</summary>
+    private void SelectDatabase(
+        NpgsqlConnectionStringBuilder text,
+        IConfigurationSection source,
+        string? name,
+        IReadOnlyList<ClusterDatabase> registered
+    )
+    {
+        if (text.Database is null)
+        {
+            // Npgsql's default is the database with the user's name. The first registration keeps it, unless it belongs to another one.
+            bool isKnown =
+                registered.Any(d => d.Name == text.Username) || _database.Cluster.Postgres.Databases.Any(d => d.Name == text.Username);
+            bool usesOwn = (source == _cluster || source == _role) && (isKnown || registered[0].Name != _database.Name);
+            text.Database = name ?? (usesOwn ? _database.Name : null);
+        }
+        else if (
+            registered.FirstOrDefault(d => d.Name != _database.Name && new Settings(_configuration, d).Target?.Path == source.Path) is
+            { } other
+        )
+        {
+            throw new InvalidOperationException(
+                $"{source.Path}:ConnectionString is ambiguous. It names the database '{text.Database}', but applies to both "
+                    + $"'{_database.Name}' and '{other.Name}'. Set {_cluster.Path}:Databases:<database>:ConnectionString for each database."
+            );
+        }
+    }
+
+    /// <summary>
+    /// If the connection string names the role of another registration, a more specific choice wins: a second registration of the same
+    /// database, or a password for this one.
+    /// </summary>
+    private void SelectLogin(
         NpgsqlConnectionStringBuilder text,
         IConfigurationSection source,
         IConfigurationSection? password,
         IReadOnlyList<ClusterDatabase> registered
     )
     {
-        string? named = text.Database ?? text.Username;
-        bool namesOther = registered.Any(d => d.Name == named) || _database.Cluster.Postgres.Databases.Any(d => d.Name == named);
-        if ((source == _cluster || source == _role) && (namesOther || registered[0].Name != _database.Name))
-            text.Database = _database.Name;
+        bool hasOwnPassword = password is not null && Array.IndexOf(_sections, password) < Array.IndexOf(_sections, source);
         bool isOtherRole =
             source != _role
             && source != _sections[0]
             && text.Username != _database.Role.Name
-            && registered.Any(d => d.Role.Name == text.Username && (source == _cluster || d.Name == _database.Name));
+            && registered.Any(d => d.Role.Name == text.Username && (d.Name == _database.Name || (source == _cluster && hasOwnPassword)));
         if (isOtherRole)
-            (text.Database, text.Username) = (text.Database ?? named, _database.Role.Name);
-        if (password is not null && (isOtherRole || Array.IndexOf(_sections, password) < Array.IndexOf(_sections, source)))
+            (text.Database, text.Username) = (text.Database ?? text.Username, _database.Role.Name);
+        if (hasOwnPassword || (isOtherRole && password is not null))
             text.Password = null;
-        return text.ConnectionString;
     }
 
     private IConfigurationSection? With(params string[] keys) =>

@@ -21,10 +21,17 @@ internal sealed class Sockets(TimeSpan limit, Action<string, int> silent, Log lo
     /// <summary>Sends several keepalives within the limit, unless the application has configured them.</summary>
     public static void KeepAlive(NpgsqlConnectionStringBuilder text, TimeSpan limit)
     {
-        if (limit <= TimeSpan.Zero || text.TcpKeepAliveTime > 0)
+        bool isConfigured = text.TcpKeepAliveTime > 0 || (!text.TcpKeepAlive && text.ShouldSerialize("TCP Keepalive"));
+        // Npgsql fails to connect if it cannot set the options, and a Unix socket does not have them.
+        bool hasUnixSocket = (text.Host ?? "")
+            .Split(',', StringSplitOptions.TrimEntries)
+            .Any(static host => Path.IsPathRooted(host) || host.StartsWith('@'));
+        if (limit <= TimeSpan.Zero || isConfigured || hasUnixSocket)
             return;
         int seconds = (int)Math.Ceiling(limit.TotalSeconds / 4);
-        (text.TcpKeepAlive, text.TcpKeepAliveTime, text.TcpKeepAliveInterval) = (true, seconds, seconds);
+        (text.TcpKeepAlive, text.TcpKeepAliveTime) = (true, seconds);
+        if (text.TcpKeepAliveInterval == 0)
+            text.TcpKeepAliveInterval = seconds;
     }
 
     /// <summary>Whether the socket is open and has received nothing. A server that ends an idle session sends an error or a FIN.</summary>

@@ -47,7 +47,8 @@ internal sealed class Sources : IDisposable
     private IEnumerable<NpgsqlDataSource> Created =>
         _others.Values.Where(static s => s.IsValueCreated).Select(static s => s.Value).Prepend(All);
 
-    public bool Owns(NpgsqlConnection connection) => Created.Any(s => s.ConnectionString == connection.ConnectionString);
+    public bool Owns(NpgsqlConnection connection) =>
+        All.ConnectionString == connection.ConnectionString || Created.Any(s => s.ConnectionString == connection.ConnectionString);
 
     /// <summary>Makes Npgsql try each host again, and check an idle connection before it is reused.</summary>
     public void ForgetHostStates()

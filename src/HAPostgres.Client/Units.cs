@@ -28,7 +28,9 @@ internal sealed class Units(HostsDataSource pool, Outcomes outcomes, TimeSpan ma
                     await connection.ScalarAsync("SET TRANSACTION READ ONLY", async: true, cancel).ConfigureAwait(false);
                 T result = await GuardAsync(connection, transaction, work, cancel).ConfigureAwait(false);
                 cancel.ThrowIfCancellationRequested();
-                await (readOnly ? transaction.CommitAsync(cancel) : outcomes.CommitAsync(connection, async: true)).ConfigureAwait(false);
+                await (
+                    readOnly ? transaction.CommitAsync(cancel) : outcomes.CommitAsync(connection, commandTimeout: null, async: true)
+                ).ConfigureAwait(false);
                 return result;
             },
             cancel

@@ -245,7 +245,7 @@ public sealed class PackageTests(PackedProjects packed)
             _folder.Run("build", project, "-warnaserror", $"-p:RestoreAdditionalProjectSources={_folder.PathOf("feed")}").Succeeded();
         Assert.True(_folder.Has("deploy/artifacts/my-orders/docker-compose.infra.yml"));
         Assert.Contains("\"hosts\": [\"a\", \"b\", \"c\"]", _folder.Read("deploy/cluster.hapg.json"), StringComparison.Ordinal);
-        OnlyOfTheClient("notes/bin/Debug/net10.0");
+        OnlyOfTheClient("notes/bin/Debug/net10.0", "HAPostgres.Client.EntityFrameworkCore.dll");
     }
 
     /// <summary>Nothing of the deployment lies in an application's output.</summary>

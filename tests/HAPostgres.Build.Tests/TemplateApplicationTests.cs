@@ -11,6 +11,7 @@ namespace HAPostgres.Build;
 public sealed class TemplateApplicationTests(PackedProjects packed) : IDisposable
 {
     private const int Requests = 30;
+    private const string Provider = "Npgsql.EntityFrameworkCore.PostgreSQL";
 
     /// <summary>A DNS label has at most 63 characters, so the resolver rejects this name without sending a query.</summary>
     private static readonly string s_unresolvable = $"{new string('x', 64)}.invalid";
@@ -19,16 +20,16 @@ public sealed class TemplateApplicationTests(PackedProjects packed) : IDisposabl
     private readonly LocalPostgres _postgres = new();
 
     [Theory]
-    [LongData("8.0.9")]
-    [LongData("9.0.2")]
+    [LongData("8.0.11")]
+    [LongData("9.0.4")]
     [InlineData("10.0.3")]
     public async Task All_requests_succeed_while_a_host_is_down_or_its_name_does_not_resolve(string npgsql)
     {
         Assert.Throws<SocketException>(static () => Dns.GetHostAddresses(s_unresolvable));
         string project = Create($"npgsql-{npgsql}");
         _folder.Write(
-            $"{project}/Directory.Build.props",
-            $"""<Project><ItemGroup><PackageReference Include="Npgsql" Version="[{npgsql}]" /></ItemGroup></Project>"""
+            $"{project}/Directory.Build.targets",
+            $"""<Project><ItemGroup><PackageReference Update="{Provider}" Version="[{npgsql}]" /></ItemGroup></Project>"""
         );
         Build(project);
 

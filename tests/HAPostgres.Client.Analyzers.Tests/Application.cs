@@ -41,6 +41,7 @@ internal static class Application
         IHostApplicationBuilder builder = null!;
         HAPostgresDataSource shop = null!;
         Shop context = null!;
+        IDbContextFactory<Shop> contexts = null!;
         string password = "";
         #line 1
         """;

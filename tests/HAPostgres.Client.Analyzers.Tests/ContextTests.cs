@@ -24,6 +24,8 @@ public sealed class ContextTests
             { "HAPG9505", $"context.Database.BeginTransaction(); context.Orders.FromSqlRaw({Insert}).ToList();" },
             { "HAPG9505", $"using var scope = {Scope}(); context.SaveChanges();" },
             { "HAPG9505", $"using ({Scope}()) context.SaveChanges();" },
+            { "HAPG9506", $"await context.RunAsync(cancel => context.Orders.FromSqlRaw({Insert}).ToListAsync(cancel));" },
+            { "HAPG9506", "context.Database.CreateExecutionStrategy().Execute(() => context.Database.BeginTransaction());" },
         };
 
     [Theory]
@@ -33,7 +35,7 @@ public sealed class ContextTests
         Diagnostic found = Assert.Single(Application.Check(Connect + code));
 
         Assert.Equal((id, DiagnosticSeverity.Info), (found.Id, found.Severity));
-        Assert.Contains("context.RunAsync", found.GetMessage(null), StringComparison.Ordinal);
+        Assert.Contains("IDbContextFactory<TContext>.RunAsync", found.GetMessage(null), StringComparison.Ordinal);
     }
 
     [Theory]
@@ -51,8 +53,8 @@ public sealed class ContextTests
     [Theory]
     [InlineData("context.Orders.FromSqlRaw(\"SELECT * FROM orders FOR UPDATE\").ToList();")]
     [InlineData($"context.Database.ExecuteSqlRaw({Insert});")]
-    [InlineData($"await context.RunAsync(cancel => context.Orders.FromSqlRaw({Insert}).ToListAsync(cancel));")]
-    [InlineData("context.Database.CreateExecutionStrategy().Execute(() => context.Database.BeginTransaction());")]
+    [InlineData($"await contexts.RunAsync((db, cancel) => db.Orders.FromSqlRaw({Insert}).ToListAsync(cancel));")]
+    [InlineData("await contexts.RunAsync((db, cancel) => db.RunAsync(db.SaveChangesAsync, cancel));")]
     [InlineData("shop.Pool.OpenConnection().BeginTransaction();")]
     [InlineData($"using ({Scope}()) shop.Pool.OpenConnection(); context.SaveChanges();")]
     [InlineData($"context.SaveChanges(); using var scope = {Scope}(); shop.Pool.OpenConnection();")]

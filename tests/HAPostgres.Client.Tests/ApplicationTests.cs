@@ -3,6 +3,7 @@ using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Migrations;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Npgsql;
 
 namespace HAPostgres.Client;
@@ -58,6 +59,17 @@ public sealed class ApplicationTests : IClassFixture<Servers>, IDisposable
         _server.Sql("SELECT pg_terminate_backend(pid, 60000) FROM pg_stat_activity WHERE usename = 'shop'");
 
         Assert.Equal(2, await shop.RunAsync("SELECT 2"));
+    }
+
+    [Fact]
+    public async Task A_wrong_password_is_unhealthy()
+    {
+        _configuration[Password] = "wrong";
+
+        HealthCheckResult result = await _services.GetRequiredService<HAPostgresDataSource>().CheckHealthAsync();
+
+        Assert.Equal(HealthStatus.Unhealthy, result.Status);
+        Assert.Contains("password authentication failed", result.Description, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -7,11 +7,11 @@ namespace HAPostgres.Client;
 public sealed class CommitTests(Servers servers) : IClassFixture<Servers>
 {
     /// <summary>PostgreSQL answers such a COMMIT with success and a warning, and a failover loses it.</summary>
-    [Theory, InlineData("notice"), InlineData("error")]
-    public async Task A_commit_that_no_replica_has_is_not_taken_for_done(string clientMinMessages)
+    [Theory, InlineData(""), InlineData("Options=-c client_min_messages=error")]
+    public async Task A_commit_that_no_replica_has_is_not_taken_for_done(string settings)
     {
         HAPostgresOptions options = servers.Options(TimeSpan.FromSeconds(2));
-        options.ConnectionString += $"{Servers.LongTimeouts};Options=-c client_min_messages={clientMinMessages}";
+        options.ConnectionString += $"{Servers.LongTimeouts};Command Timeout=5;{settings}";
         await using HAPostgresDataSource shop = servers.Connect(),
             impatient = new(Servers.Shop, options);
         await shop.RunAsync("CREATE TABLE IF NOT EXISTS payments (id int)");

@@ -112,6 +112,13 @@ public sealed class HostTests(Servers servers) : IClassFixture<Servers>
         Assert.Equal(HealthStatus.Healthy, await Status());
     }
 
+    [Theory]
+    [InlineData("SASL authentication failed", true)]
+    [InlineData("server login has been failing, cached error: database \"shop\" does not exist (server_login_retry)", true)]
+    [InlineData("server login has been failing, cached error: connect failed (server_login_retry)", false)]
+    public void Only_a_rejection_by_the_pooler_is_permanent(string message, bool expected) =>
+        Assert.Equal(expected, Failures.IsPermanent(new PostgresException(message, "FATAL", "FATAL", "08P01")));
+
     private static Task<int> PortAsync(HAPostgresDataSource shop) =>
         shop.ReadAsync(static (connection, _) => Task.FromResult(connection.Port), TestContext.Current.CancellationToken);
 

@@ -14,6 +14,9 @@ internal sealed class Server(string folder, int port) : IDisposable
 
     public int Port => port;
 
+    /// <summary>The directory of the Unix socket.</summary>
+    public string Folder => folder;
+
     private int Postmaster => int.Parse(File.ReadLines(Path.Combine(Data, "postmaster.pid")).First());
 
     public void Make()

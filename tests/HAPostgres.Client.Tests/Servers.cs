@@ -50,13 +50,13 @@ public sealed class Servers : IDisposable
     internal HAPostgresDataSource Connect() => new(Shop, Options());
 
     /// <summary>With the settings that the client derives for a pool mode, but directly to the leader and without TLS.</summary>
-    internal HAPostgresDataSource ConnectByManifest(PoolMode mode) =>
+    internal HAPostgresDataSource ConnectByManifest(PoolMode mode, string hosts = "127.0.0.1") =>
         new(
             Shop with
             {
                 Cluster = Shop.Cluster with { PgBouncer = Shop.Cluster.PgBouncer with { PoolMode = mode, Port = LeadingServer.Port } },
             },
-            new() { Hosts = "127.0.0.1", RootCertificate = "unused" },
+            new() { Hosts = hosts, RootCertificate = "unused" },
             configure: static npgsql => npgsql.ConnectionStringBuilder.SslMode = SslMode.Disable
         );
 

@@ -13,13 +13,13 @@ public sealed class SettingsTests
     private static readonly ClusterDatabase s_report = Servers.Shop.As(new("report"));
 
     [Theory]
-    [InlineData("Username=shop;Database=shop", "shop shop, billing billing, shop report")]
-    [InlineData("Username=shop", "shop shop, billing billing, shop report")]
-    [InlineData("Username=postgres;Database=dev", "dev postgres, billing postgres, dev postgres")]
-    [InlineData("Username=billing;Database=billing", "shop shop, billing billing, shop report")]
-    public void A_shared_connection_string_does_not_select_another_database_or_role(string identity, string expected)
+    [InlineData("Username=shop", "Password", "x", "shop shop, billing shop, shop report")]
+    [InlineData("Username=shop", "Roles:billing:Password", "x", "shop shop, billing billing, shop report")]
+    [InlineData("Username=postgres", "Databases:shop:DatabaseName", "dev", "dev postgres, billing postgres, dev postgres")]
+    [InlineData("Username=shop;Database=billing", "Databases:billing:Hosts", "a", "billing shop, billing billing, billing report")]
+    public void A_shared_connection_string_yields_only_to_a_more_specific_choice(string identity, string key, string value, string expected)
     {
-        using ServiceProvider services = Register(("ConnectionString", $"Host=localhost;{identity}"));
+        using ServiceProvider services = Register(("ConnectionString", $"Host=localhost;{identity}"), (key, value));
 
         IEnumerable<string> actual = s_keys
             .Select(key => new NpgsqlConnectionStringBuilder(services.GetRequiredKeyedService<NpgsqlDataSource>(key).ConnectionString))
@@ -96,15 +96,15 @@ public sealed class SettingsTests
         Assert.StartsWith($"HAPostgres:orders:MaxWait is '{value}'", error.Message, StringComparison.Ordinal);
     }
 
-    [Theory, InlineData("", true, 5), InlineData(";LoadBalanceHosts=false;Timeout=15", false, 15)]
+    [Theory, InlineData("", true, 5), InlineData(";LoadBalanceHosts=false;Timeout=15;TcpKeepalive=false", false, 15)]
     public void A_connection_string_keeps_its_explicit_settings(string settings, bool balances, int timeout)
     {
         using ServiceProvider services = Register(("ConnectionString", $"Host=a,b;Username=shop{settings}"));
 
-        var source = Assert.IsType<NpgsqlMultiHostDataSource>(services.GetRequiredService<NpgsqlDataSource>());
+        var source = Assert.IsType<NpgsqlMultiHostDataSource>(services.GetRequiredKeyedService<NpgsqlDataSource>("shop"));
 
         NpgsqlConnectionStringBuilder text = new(source.ConnectionString);
-        Assert.Equal((balances, timeout), (text.LoadBalanceHosts, text.Timeout));
+        Assert.Equal((balances, balances, timeout), (text.LoadBalanceHosts, text.TcpKeepAlive, text.Timeout));
     }
 
     private static ServiceProvider Register(params (string, string)[] settings)

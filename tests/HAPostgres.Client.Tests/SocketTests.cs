@@ -4,12 +4,12 @@ using System.Runtime.Loader;
 
 namespace HAPostgres.Client;
 
-/// <summary>Where <see cref="Sockets"/> finds Npgsql's socket, in later versions than the one that the other tests run with.</summary>
+/// <summary>Where <see cref="Sockets"/> finds Npgsql's socket, in earlier versions than the one that the other tests run with.</summary>
 public sealed class SocketTests
 {
     [Theory]
+    [InlineData("8")]
     [InlineData("9")]
-    [InlineData("10")]
     public void Npgsql_has_its_socket_where_the_client_looks_for_it(string version)
     {
         const BindingFlags Hidden = BindingFlags.Instance | BindingFlags.NonPublic;

@@ -2,9 +2,13 @@
 using HAPostgres.Cluster;
 using HAPostgres.Load;
 
-if (args is ["units" or "lost-host"])
+if (args is ["units" or "contexts" or "lost-host"])
 {
-    await (args is ["units"] ? Units.RunAsync() : LostHost.RunAsync());
+    await (
+        args is ["units"] ? Units.RunAsync()
+        : args is ["contexts"] ? Contexts.RunAsync()
+        : LostHost.RunAsync()
+    );
     return;
 }
 (string Text, string Instead) transactions = ("\"poolMode\": \"session\"", "\"poolMode\": \"transaction\"");
@@ -18,7 +22,9 @@ if (args is ["units" or "lost-host"])
     ["backups"] => [("1 GB", []), ("10 GB", [])],
     // A crowd that shares some server connections needs a pool that gives them back after each transaction.
     ["crowd" or "logins"] => [("transaction pooling", [transactions])],
-    _ => throw new ArgumentException("hops, ways, commits, archiving, monitoring, backups, crowd, logins, reads, lost-host or units"),
+    _ => throw new ArgumentException(
+        "hops, ways, commits, archiving, monitoring, backups, crowd, logins, reads, lost-host, units or contexts"
+    ),
 };
 
 ExampleSwarm swarm = new();

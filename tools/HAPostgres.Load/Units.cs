@@ -7,7 +7,7 @@ namespace HAPostgres.Load;
 /// <summary>What it costs an application that its transactions commit exactly once, beside the same ones with Npgsql alone.</summary>
 internal static class Units
 {
-    private const int Writers = 8;
+    public const int Writers = 8;
     private const string Insert = "INSERT INTO orders (item) VALUES ('a chair')";
 
     private static readonly TimeSpan s_run = TimeSpan.FromSeconds(3);
@@ -30,10 +30,11 @@ internal static class Units
         await Comparison.RunAsync(
             $"transactions of one INSERT per CPU second, pool mode {mode}",
             [
-                ("Npgsql", () => RateAsync(servers, () => PlainAsync(plain))),
+                ("Npgsql", () => RateAsync(servers, _ => PlainAsync(plain), s_run)),
                 (
                     "RunAsync",
-                    () => RateAsync(servers, () => shop.RunAsync(static (connection, cancel) => WriteAsync(connection, Insert, cancel)))
+                    () =>
+                        RateAsync(servers, _ => shop.RunAsync(static (connection, cancel) => WriteAsync(connection, Insert, cancel)), s_run)
                 ),
             ],
             runs: 31
@@ -55,17 +56,17 @@ internal static class Units
     }
 
     /// <returns>Transactions for each second of the processor, of which others take some: in this process and in both servers.</returns>
-    private static async Task<double> RateAsync(Servers servers, Func<Task> write)
+    public static async Task<double> RateAsync(Servers servers, Func<int, Task> write, TimeSpan duration)
     {
         TimeSpan before = servers.ProcessorTime() + Environment.CpuUsage.TotalTime;
         int written = 0;
         var since = Stopwatch.StartNew();
-        async Task WriteAsync()
+        async Task WriteAsync(int writer)
         {
-            for (; since.Elapsed < s_run; Interlocked.Increment(ref written))
-                await write();
+            for (; since.Elapsed < duration; Interlocked.Increment(ref written))
+                await write(writer);
         }
-        await Task.WhenAll(Enumerable.Range(0, Writers).Select(_ => Task.Run(WriteAsync)));
+        await Task.WhenAll(Enumerable.Range(0, Writers).Select(writer => Task.Run(() => WriteAsync(writer))));
         return written / (servers.ProcessorTime() + Environment.CpuUsage.TotalTime - before).TotalSeconds;
     }
 }

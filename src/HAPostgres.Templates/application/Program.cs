@@ -1,53 +1,41 @@
 using Application;
 using HAPostgres.Client;
-using Npgsql;
+using Microsoft.EntityFrameworkCore;
 
 WebApplicationBuilder builder = WebApplication.CreateBuilder(args);
 builder.AddHAPostgres(ClusterClass.Databases.DatabaseClass);
+builder.Services.AddDbContextFactory<OrderContext>((services, options) => options.UseHAPostgres(services));
 WebApplication app = builder.Build();
 
-HAPostgresDataSource database = app.Services.GetRequiredService<HAPostgresDataSource>();
-await database.RunAsync(
-    static async (connection, cancel) =>
-    {
-        await using NpgsqlCommand command = new(
-            "CREATE TABLE IF NOT EXISTS orders (id bigserial PRIMARY KEY, item text NOT NULL)",
-            connection
-        );
-        await command.ExecuteNonQueryAsync(cancel);
-    }
+IDbContextFactory<OrderContext> contexts = app.Services.GetRequiredService<IDbContextFactory<OrderContext>>();
+await contexts.RunAsync(
+    (context, cancel) =>
+        context.Database.ExecuteSqlRawAsync("CREATE TABLE IF NOT EXISTS orders (id bigserial PRIMARY KEY, item text NOT NULL)", cancel)
 );
 
 app.MapHealthChecks("/health");
 
-// RunAsync commits exactly once. After a failover the lambda can run again, so it must change only the database.
+// RunAsync commits exactly once. After a failover the lambda can run again with a new context, so it must change only the database.
 app.MapPost(
     "/orders",
-    (OrderDetails order, CancellationToken cancel) =>
-        database.RunAsync(
-            async (connection, cancel) =>
+    (OrderDetails details, CancellationToken cancel) =>
+        contexts.RunAsync(
+            async (context, cancel) =>
             {
-                await using NpgsqlCommand command = new("INSERT INTO orders (item) VALUES ($1) RETURNING id", connection);
-                command.Parameters.AddWithValue(order.Item);
-                return (long)(await command.ExecuteScalarAsync(cancel))!;
+                StoredOrder order = new() { Item = details.Item };
+                context.Orders.Add(order);
+                await context.SaveChangesAsync(cancel);
+                return order.Id;
             },
             cancel
         )
 );
 
-// ReadAsync repeats the query after a failover.
+// A single query is repeated after a failover without RunAsync.
 app.MapGet(
     "/orders/{id:long}",
-    (long id, CancellationToken cancel) =>
-        database.ReadAsync(
-            async (connection, cancel) =>
-            {
-                await using NpgsqlCommand command = new("SELECT item FROM orders WHERE id = $1", connection);
-                command.Parameters.AddWithValue(id);
-                return await command.ExecuteScalarAsync(cancel) is string item ? Results.Ok(new OrderDetails(item)) : Results.NotFound();
-            },
-            cancel
-        )
+    async (long id, OrderContext context, CancellationToken cancel) =>
+        await context.Orders.FindAsync([id], cancel) is { } order ? Results.Ok(new OrderDetails(order.Item)) : Results.NotFound()
 );
 app.Run();
 

@@ -47,6 +47,14 @@ internal abstract class Application(string connectionString) : IAsyncDisposable
     /// <summary>One transaction of a context.</summary>
     public Task Run(DbContext context, Func<Task> work, IsolationLevel? level = null) => Transact(context, () => Count(work), level);
 
+    /// <summary>One transaction of a context that is created for it.</summary>
+    public virtual async Task Run<T>(Func<T> create, Func<T, Task> work)
+        where T : DbContext
+    {
+        await using T context = create();
+        await Run(context, () => work(context));
+    }
+
     /// <summary>Sets the result. With an isolation level, the query runs in a read-only transaction.</summary>
     public async Task Read<T>(Func<NpgsqlConnection, Task<T>> read, IsolationLevel? level = null) =>
         Result = await Query(connection => Count(() => read(connection)), level);

@@ -32,6 +32,9 @@ internal sealed class ClientApplication(string connectionString) : Application(c
             new ConfigurationManager { ["HAPostgres:orders:ConnectionString"] = ConnectionString }
         );
 
+    public override Task Run<T>(Func<T> create, Func<T, Task> work) =>
+        new Factory<T>(create).RunAsync((context, _) => Count(() => work(context)));
+
     public override ValueTask DisposeAsync() => _shop.DisposeAsync();
 
     protected override Task Transact(
@@ -55,4 +58,10 @@ internal sealed class ClientApplication(string connectionString) : Application(c
         context.ReadAsync(IsolationLevel.RepeatableRead, _ => read());
 
     protected override void Use(DbContextOptionsBuilder options) => options.UseHAPostgres(_shop);
+
+    private sealed class Factory<T>(Func<T> create) : IDbContextFactory<T>
+        where T : DbContext
+    {
+        public T CreateDbContext() => create();
+    }
 }

@@ -149,7 +149,7 @@ internal static class ContextTransactionScenarios
     ];
 
     /// <summary>The pattern that the EF Core documentation gives for transactions with a retrying strategy.</summary>
-    private static Task InStrategy(Application app, Store store, Func<Task> work) =>
+    public static Task InStrategy(Application app, DbContext store, Func<Task> work) =>
         store
             .Database.CreateExecutionStrategy()
             .ExecuteAsync(async () =>

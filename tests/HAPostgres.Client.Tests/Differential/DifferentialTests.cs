@@ -35,6 +35,21 @@ public sealed partial class DifferentialTests(Bench bench) : ScenarioTests
     [LongTheory, MemberData(nameof(Names))]
     public Task With_broken_connections_in_the_pool(string name) => CompareAsync(Scenarios[name], new(BreaksPool: true));
 
+    public static TheoryData<string> Retries => [.. RetryScenarios.All.Select(static s => s.Name)];
+
+    [Theory, MemberData(nameof(Retries))]
+    public async Task With_a_lost_insert_the_work_is_retried_or_the_error_says_why_not(string name)
+    {
+        Scenario scenario = Scenarios[name];
+        Fault fault = new(LosesResponse: static sent => sent.Contains("INSERT 0", StringComparison.Ordinal));
+
+        Execution client = await bench.ClientAsync(scenario, fault);
+
+        AssertNotWorse(scenario, (await bench.ReferenceAsync(scenario)).Outcome, [await bench.PlainAsync(scenario, fault)], client);
+        if (scenario.Refusal is { } reason)
+            Assert.Contains($"{reason}. Use IDbContextFactory<TContext>.RunAsync", client.Exception?.Message, StringComparison.Ordinal);
+    }
+
     [Fact]
     public Task Migrate_creates_the_database_while_a_host_is_down() => With_one_host_down("Migrate after EnsureDeleted");
 

@@ -9,6 +9,9 @@ internal sealed record Scenario(string Name, Func<Application, Task> Code)
     /// <summary>If set, the client rejects the code immediately, with a message that contains this alternative.</summary>
     public string? Instead { get; init; }
 
+    /// <summary>If set, the client does not retry after a lost INSERT, and its error contains this text.</summary>
+    public string? Refusal { get; init; }
+
     /// <summary>The exception that plain Npgsql throws without a fault. It keeps a broken scenario from passing on both sides.</summary>
     public string? Throws { get; init; }
 

@@ -7,7 +7,7 @@ namespace HAPostgres.Client.Differential;
 public abstract class ScenarioTests : IClassFixture<Bench>
 {
     private protected static Dictionary<string, Scenario> Scenarios { get; } =
-        new[] { ConnectionScenarios.All, UnitScenarios.All, ContextScenarios.All, ContextTransactionScenarios.All }
+        new[] { ConnectionScenarios.All, UnitScenarios.All, ContextScenarios.All, ContextTransactionScenarios.All, RetryScenarios.All }
             .SelectMany(static all => all)
             .ToDictionary(static s => s.Name);
 

@@ -134,6 +134,28 @@ public sealed class ChangeTrackerTests(Servers servers) : StoreTests(servers)
     }
 
     [Fact]
+    public async Task An_entity_of_the_failed_attempt_is_not_reachable_through_a_shadow_navigation()
+    {
+        await using Store store = NewStore();
+        Label label = store.Add(new Label()).Entity;
+        await store.SaveChangesAsync(Cancel);
+        int runs = 0;
+
+        await store.RunAsync(
+            async cancel =>
+            {
+                store.Update(label);
+                await store.Add(new Order { Name = "a", Labels = { label } }).Context.SaveChangesAsync(cancel);
+                if (runs++ == 0)
+                    Cut();
+            },
+            Cancel
+        );
+
+        Assert.Equal((2, "a"), (runs, Names()));
+    }
+
+    [Fact]
     public async Task A_delegate_may_clear_the_tracker()
     {
         await using Store store = NewStore();

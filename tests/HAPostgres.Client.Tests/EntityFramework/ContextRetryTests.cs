@@ -1,5 +1,6 @@
 using System.Data.Common;
 using System.Transactions;
+using Dapper;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Storage;
 using Npgsql;
@@ -193,6 +194,22 @@ public sealed class ContextRetryTests(Servers servers) : StoreTests(servers)
 
         Assert.IsType(isScope ? typeof(TransactionInDoubtException) : typeof(InvalidOperationException), error);
         Assert.Equal("a", Names());
+    }
+
+    [Fact]
+    public void Dapper_in_a_loop_over_query_results_is_not_repeated()
+    {
+        Seed("a");
+        using Store store = NewStore();
+        LoseResponse("INSERT");
+
+        Assert.Throws<InvalidOperationException>(() =>
+            store
+                .Database.CreateExecutionStrategy()
+                .Execute(() => store.Orders.AsEnumerable().Sum(_ => store.Database.GetDbConnection().Execute(Insert)))
+        );
+
+        Assert.Equal("raw", Names("labels"));
     }
 
     [Fact]

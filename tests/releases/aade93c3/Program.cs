@@ -55,7 +55,7 @@ await shop.RunAsync(
 );
 using (NpgsqlConnection connection = shop.Pool.OpenConnection())
     Insert("sync", connection).ExecuteNonQuery();
-await using (NpgsqlConnection connection = await shop.Pool.DataSource.OpenConnectionAsync())
+await using (NpgsqlConnection connection = await host.Services.GetRequiredService<NpgsqlDataSource>().OpenConnectionAsync())
     await Insert("npgsql", connection).ExecuteNonQueryAsync();
 await shop.ReloadTypesAsync();
 

@@ -1,0 +1,74 @@
+using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.ChangeTracking;
+
+namespace HAPostgres.Client;
+
+/// <summary>
+/// The entities that a delegate adds or attaches. If a retry attaches the same object again, that object has outlived the failed attempt,
+/// and it must arrive in the same state as the first time.
+/// </summary>
+/// <param name="refuse">Returns the exception that ends the retry for the given reason.</param>
+internal sealed class AttachedEntities(Func<string, Exception> refuse)
+{
+    private readonly Dictionary<object, (ValueSnapshot State, int Attempt)> _entities = new(ReferenceEqualityComparer.Instance);
+    private int _attempt;
+
+    /// <summary>Records the entities that the context starts to track, until the result is disposed.</summary>
+    public IDisposable Watch(DbContext context) => new Watcher(this, context.ChangeTracker);
+
+    /// <summary>Records the entities that another context is about to save. Its interceptors may already have changed them.</summary>
+    public void NoteSave(DbContext other)
+    {
+        foreach (EntityEntry entry in other.ChangeTracker.Entries())
+        {
+            if (EntityLayout.Of(entry).Unmapped is not null)
+                Record(entry, isComparable: false);
+        }
+    }
+
+    /// <summary>Restores the mapped state, which includes generated keys. No context may track the entities.</summary>
+    public void Restore()
+    {
+        foreach ((ValueSnapshot state, int attempt) in _entities.Values.Reverse())
+        {
+            if (attempt == _attempt)
+                state.Restore(upTo: FieldKind.Key);
+        }
+        _attempt++;
+    }
+
+    private void Record(EntityEntry entry, bool isComparable)
+    {
+        // A delegate may use several contexts concurrently.
+        lock (_entities)
+        {
+            bool isKnown = _entities.TryGetValue(entry.Entity, out (ValueSnapshot State, int Attempt) first);
+            if (isKnown && first.Attempt == _attempt)
+                return;
+            var state = ValueSnapshot.Of(entry.Entity, EntityLayout.Of(entry));
+            if (isKnown && !(isComparable && state.Contents().SequenceEqual(first.State.Contents())))
+                throw refuse($"an entity of type {entry.Metadata.ClrType.Name} outlived the failed attempt, which may have changed it");
+            _entities[entry.Entity] = (state, _attempt);
+        }
+    }
+
+    private sealed class Watcher : IDisposable
+    {
+        private readonly AttachedEntities _owner;
+        private readonly ChangeTracker _tracker;
+
+        public Watcher(AttachedEntities owner, ChangeTracker tracker)
+        {
+            (_owner, _tracker) = (owner, tracker);
+            tracker.Tracking += OnTracking;
+        }
+
+        private void OnTracking(object? sender, EntityTrackingEventArgs e)
+        {
+            if (!e.FromQuery)
+                _owner.Record(e.Entry, isComparable: true);
+        }
+
+        public void Dispose() => _tracker.Tracking -= OnTracking;
+    }
+}

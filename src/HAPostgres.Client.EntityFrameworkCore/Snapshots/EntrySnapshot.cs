@@ -1,0 +1,114 @@
+using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.ChangeTracking;
+using Microsoft.EntityFrameworkCore.Metadata;
+
+namespace HAPostgres.Client;
+
+/// <summary>One entity, and what the change tracker knows about it.</summary>
+/// <remarks>It keeps the original entry: the application may hold it, and EF Core cannot find that of a shared type again.</remarks>
+internal sealed class EntrySnapshot
+{
+    private readonly EntityLayout _layout;
+    private readonly ValueSnapshot _entity;
+    private readonly object?[] _fieldless;
+    private readonly (bool IsLoaded, ValueSnapshot? Shadow)[] _navigations;
+    private readonly MemberEntry[] _modifiedCollections = [];
+
+    /// <summary>For an entity without pending changes, these follow from its values, and are created only for a retry.</summary>
+    private PropertySnapshot[]? _properties;
+
+    /// <param name="isDetected">Whether the tracker has detected all changes.</param>
+    public EntrySnapshot(EntityEntry entry, EntityLayout layout, bool isDetected)
+    {
+        (Entry, State, _layout) = (entry, entry.State, layout);
+        _entity = ValueSnapshot.Of(entry.Entity, layout);
+        _fieldless = layout.Fieldless is []
+            ? []
+            : Array.ConvertAll(layout.Fieldless, p => p.GetValueComparer().Snapshot(Entry.Property(p).CurrentValue));
+        _navigations = layout.Navigations is [] ? [] : Array.ConvertAll(layout.Navigations, Record);
+        if (State == EntityState.Unchanged && isDetected)
+            return;
+        _properties = [.. Properties().Select(p => PropertySnapshot.Pending(p, hasOriginal: State != EntityState.Added))];
+        _modifiedCollections = [.. ComplexCollections(entry, entry.ComplexProperties).Where(static c => c.IsModified)];
+    }
+
+    public EntityEntry Entry { get; }
+
+    public EntityState State { get; }
+
+    public bool IsJoin => Entry.Metadata.GetForeignKeys().Any(static key => key.GetReferencingSkipNavigations().Any());
+
+    public bool HasComplexValues => Entry.ComplexProperties.Any() || ComplexCollections(Entry, []).Any();
+
+    /// <summary>Restores the values other than keys and navigations.</summary>
+    public void RestoreValues() => _entity.Restore(upTo: FieldKind.Mutable);
+
+    /// <summary>Restores the current values and the navigations.</summary>
+    public void RestoreEntity()
+    {
+        // The keys of a tracked entity must change through its entry.
+        _entity.Restore(upTo: Entry.State == EntityState.Detached ? FieldKind.Key : FieldKind.Links);
+        foreach ((INavigationBase navigation, (_, ValueSnapshot? shadow)) in _layout.Navigations.Zip(_navigations))
+        {
+            shadow?.Restore(upTo: FieldKind.Links);
+            if (shadow is null && navigation.IsShadowProperty() && Entry.State == EntityState.Detached)
+                Entry.Navigation(navigation).CurrentValue = null;
+        }
+        _properties ??= [.. Properties().Select(p => PropertySnapshot.Unchanged(p, RestoredValue(p)))];
+        foreach (PropertySnapshot property in _properties)
+            property.RestoreCurrent();
+    }
+
+    public void Track() => Entry.State = State == EntityState.Modified ? EntityState.Unchanged : State;
+
+    /// <summary>Restores the original values, the flags and the state of the tracked entity.</summary>
+    public void RestoreChanges()
+    {
+        foreach (PropertySnapshot property in _properties!.Where(_ => State != EntityState.Added))
+            property.RestoreOriginal(restoreFlag: State != EntityState.Deleted);
+        foreach (MemberEntry collection in _modifiedCollections.Where(_ => State == EntityState.Modified))
+            collection.IsModified = true;
+        if (Entry.State != State)
+            Entry.State = State;
+        foreach (
+            (NavigationEntry navigation, bool isLoaded) in _layout
+                .Navigations.Select(Entry.Navigation)
+                .Zip(_navigations.Select(static n => n.IsLoaded))
+        )
+        {
+            if (navigation.IsLoaded != isLoaded)
+                navigation.IsLoaded = isLoaded;
+        }
+    }
+
+    /// <summary>EF Core clears the navigations of a deleted entity at different times, and does not save them.</summary>
+    public bool Matches() =>
+        Entry.State == State
+        && (State != EntityState.Modified || _modifiedCollections.All(static c => c.IsModified))
+        && _properties!.All(p => p.Matches(State))
+        && _entity.Matches(upTo: State == EntityState.Deleted ? FieldKind.Mutable : FieldKind.Links);
+
+    /// <summary>A unidirectional many-to-many relationship has an inverse collection that exists only in the entry.</summary>
+    private (bool, ValueSnapshot?) Record(INavigationBase navigation)
+    {
+        NavigationEntry entry = Entry.Navigation(navigation);
+        return (entry.IsLoaded, navigation.IsShadowProperty() ? ValueSnapshot.OfLinks(entry.CurrentValue) : null);
+    }
+
+    /// <summary>A temporary value of the failed attempt is visible only while the field has its default value.</summary>
+    private object? RestoredValue(PropertyEntry property) =>
+        Array.IndexOf(_layout.Fieldless, property.Metadata) is >= 0 and int index ? _fieldless[index]
+        : property.IsTemporary ? property.Metadata.Sentinel
+        : property.CurrentValue;
+
+    /// <summary>The public property <c>ComplexCollections</c> exists since EF Core 10.</summary>
+    private static IEnumerable<MemberEntry> ComplexCollections(object owner, IEnumerable<ComplexPropertyEntry> nested) =>
+        (owner.GetType().GetProperty("ComplexCollections")?.GetValue(owner) as IEnumerable<MemberEntry> ?? []).Concat(
+            nested.SelectMany(static c => ComplexCollections(c, c.ComplexProperties))
+        );
+
+    private IEnumerable<PropertyEntry> Properties() => Entry.Properties.Concat(Entry.ComplexProperties.SelectMany(Properties));
+
+    private static IEnumerable<PropertyEntry> Properties(ComplexPropertyEntry complex) =>
+        complex.Properties.Concat(complex.ComplexProperties.SelectMany(Properties));
+}
