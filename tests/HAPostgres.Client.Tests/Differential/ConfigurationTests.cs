@@ -143,9 +143,9 @@ public sealed class ConfigurationTests : IClassFixture<Servers>
     }
 
     [Theory]
-    [InlineData(1.5, 60, null, "1"), InlineData(1.5, 0, null, "1"), InlineData(4, 3, 60, "1")]
-    [InlineData(60, 1, null, "0"), InlineData(60, 60, 1, "0")]
-    public async Task A_slow_commit_has_the_command_timeout_and_runs_once(double seconds, int timeout, int? ofContext, string rows)
+    [InlineData(4, 60, null, "1"), InlineData(4, 0, null, "1"), InlineData(4, 3, 60, "1")]
+    [InlineData(60, 3, null, "0"), InlineData(60, 60, 3, "0")]
+    public async Task A_slow_commit_has_the_command_timeout_and_runs_once(int seconds, int timeout, int? ofContext, string rows)
     {
         Sql(
             $"""
@@ -155,7 +155,7 @@ public sealed class ConfigurationTests : IClassFixture<Servers>
         );
         await using HAPostgresDataSource shop = new(
             s_shop,
-            new() { ConnectionString = Text($"Command Timeout={timeout}"), MaxWait = TimeSpan.FromSeconds(1) }
+            new() { ConnectionString = Text($"Command Timeout={timeout}"), MaxWait = TimeSpan.FromSeconds(3) }
         );
         await using Store store = StoreOf(shop);
         store.Database.SetCommandTimeout(ofContext);
