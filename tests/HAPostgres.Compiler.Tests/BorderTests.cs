@@ -36,16 +36,6 @@ public class BorderTests
                 Third(""" "noFailover": true, "failoverPriority": 0 """),
                 Third(""" "noFailover": true, "failoverPriority": 1 """)
             },
-            {
-                "HAPG2011",
-                Samples.Pgdg + """ "postgres": { "version": 18 }, """ + Third(""" "syncPriority": 2 """),
-                """ "postgres": { "version": 17 }, """ + Third(""" "syncPriority": 2 """)
-            },
-            {
-                "HAPG2011",
-                """ "postgres": { "version": 17 }, """ + Third(""" "failoverPriority": 2 """),
-                """ "postgres": { "version": 15 }, """ + Third(""" "failoverPriority": 2 """)
-            },
             { "HAPG2013", Asynchronously("patroni-b"), Asynchronously("patroni-c") },
             {
                 "HAPG2013",

@@ -71,10 +71,8 @@ public class FuzzToolTests
             """
             python3 -c 'import socket, time; s = socket.create_server(("127.0.0.1", 2379), backlog=1000); time.sleep(600)' &
             until (: </dev/tcp/127.0.0.1/2379) 2>/dev/null; do sleep 0.1; done
-            # Its validator knows true and false only (validator.py of 4.0.7), though Patroni itself reads "quorum" (global_config.py).
-            known='bootstrap.dcs.synchronous_mode quorum is not a boolean'
             for folder in /etc/patroni/[0-9]*; do
-              if patroni --validate-config "$folder" >/tmp/log 2>&1 || [ "$(cat /tmp/log)" = "$known" ]; then echo "ACCEPTED $folder"; else cat /tmp/log; fi
+              if patroni --validate-config "$folder" >/tmp/log 2>&1; then echo "ACCEPTED $folder"; else cat /tmp/log; fi
             done
             kill %1
             """,

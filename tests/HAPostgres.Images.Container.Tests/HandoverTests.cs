@@ -24,12 +24,12 @@ public class HandoverTests
                 def is_running(self): return self if looks[-1] is not None or self.asked < len(looks) else None
                 def primary_stop_timeout(self): return {{limit}}
                 def children(self): return [Process('archiver last was 000000010000000000000001'), Process('walsender replicator')]
-                def is_failover_possible(self, *members, cluster_lsn):
-                    assert (members, cluster_lsn) == (('of Patroni 3.0',), 42)
+                def is_failover_possible(self, cluster_lsn):
+                    assert cluster_lsn == 42
                     self.asked += 1
                     return bool(looks[min(self.asked, len(looks)) - 1])
             leader = Leader()
-            print(hapostgres_handover.prepare(leader, 'of Patroni 3.0', cluster_lsn=42), 'after', f'{leader.asked}{leader.ended}')
+            print(hapostgres_handover.prepare(leader, cluster_lsn=42), 'after', f'{leader.asked}{leader.ended}')
             """,
             expected
         );

@@ -29,10 +29,8 @@ public class PackageSourceTests
             postgresql-15 15.1-1.pgdg13
             postgresql-16 16.2-1.pgdg13
             postgresql-17 17.0-1.pgdg13
-            patroni Debian
             pgbackrest Debian
             postgresql-18 18.1-1.pgdg13
-            patroni 4.1.9-1.pgdg13
             pgbackrest 2.99-1.pgdg13
             update: postgresql-16
             unreachable: error

@@ -9,7 +9,6 @@ public class PatroniCertificateTests
         Assert.Equal(
             "403 401 000 000 000 000",
             await Serve(
-                17,
                 """
                 change
                 change --cert /run/secrets/internal-client.crt --key /run/secrets/internal-client.key
@@ -20,15 +19,13 @@ public class PatroniCertificateTests
             )
         );
 
-    /// <summary>Patroni 4.1, that of the image for 18, serves as many at once as it has workers: five where it is not told.</summary>
-    [Theory]
-    [InlineData(17)]
-    [LongData(18)]
-    public async Task Connections_that_say_nothing_do_not_hold_up_the_next_one(int version) =>
-        Assert.Equal("403", await Serve(version, "for i in {1..12}; do exec {held}<>/dev/tcp/127.0.0.1/$port; done\nchange"));
+    /// <summary>Patroni serves as many at once as it has workers: five where it is not told.</summary>
+    [Fact]
+    public async Task Connections_that_say_nothing_do_not_hold_up_the_next_one() =>
+        Assert.Equal("403", await Serve("for i in {1..12}; do exec {held}<>/dev/tcp/127.0.0.1/$port; done\nchange"));
 
     /// <param name="requests">A script, in which "change" asks for a change and writes the status; 000 is no answer.</param>
-    private static async Task<string> Serve(int version, string requests)
+    private static async Task<string> Serve(string requests)
     {
         ClusterTopology topology = Example.Topology;
         Dictionary<string, string> files = Certificates.Files(topology);
@@ -51,7 +48,7 @@ public class PatroniCertificateTests
             }
             {{requests}}
             """;
-        (_, string output) = await ToolImage.Run($"hapostgres/patroni:{ProductVersion.Text}-pg{version}", script, files);
+        (_, string output) = await ToolImage.Run($"hapostgres/patroni:{ProductVersion.Text}-pg17", script, files);
         return output.Trim();
     }
 }

@@ -1,6 +1,6 @@
 namespace HAPostgres.Images.Tests;
 
-/// <summary>The changes to Patroni, also on the versions of it whose images are not built for every run of the tests.</summary>
+/// <summary>The pinned Patroni release and its patches.</summary>
 public class PatroniPatchTests
 {
     [Fact]
@@ -23,46 +23,58 @@ public class PatroniPatchTests
         Assert.Equal((0, "1"), (code, output.Trim()));
     }
 
-    [Fact]
-    public async Task Each_patch_has_a_test_that_passes_in_the_image()
+    [Theory]
+    [MemberData(nameof(PostgresVersions.WhereLong), MemberType = typeof(PostgresVersions))]
+    public async Task Each_patch_has_a_test_that_passes_in_the_image(int version)
     {
-        (int code, string output) = await Run("cd /test && python3 -m unittest --verbose test_patroni_patches");
+        (int code, string output) = await Run(version, "cd /test && python3 -m unittest --verbose test_patroni_patches");
 
         Assert.True(code == 0, output);
         Assert.All(Names, name => Assert.Contains($"test_{name.Replace('-', '_')} ", output, StringComparison.Ordinal));
     }
 
     [Theory]
-    [InlineData("4.2")]
-    [InlineData("4.10")]
-    public async Task An_unknown_release_series_fails_the_build(string series)
+    [MemberData(nameof(PostgresVersions.WhereLong), MemberType = typeof(PostgresVersions))]
+    public async Task Every_image_holds_the_same_release(int version)
     {
-        (int code, string output) = await Run(
-            $"""mkdir /tmp/patroni && echo '__version__ = "{series}.0"' >/tmp/patroni/version.py && bash /test/patch-patroni.sh /tmp"""
-        );
+        (int code, string output) = await Run(version, "patroni --version && patronictl --help >/dev/null && apt-mark showhold");
 
-        Assert.Equal(1, code);
-        Assert.Contains($"expected one variant of 01-addresses for {series}, found 0", output, StringComparison.Ordinal);
+        Assert.Equal((0, "patroni 4.1.5\npatroni"), (code, output.Trim()));
     }
 
-    [LongTheory]
-    [InlineData("bookworm")]
-    [InlineData("trixie")]
-    [InlineData("forky")]
-    public async Task Every_test_fails_on_the_Debian_package_and_passes_after_patching(string suite)
+    [LongFact]
+    public async Task The_snapshot_archive_supplies_a_superseded_package_if_its_checksum_matches()
     {
-        (int code, string output) = await Run(
-            $"""
-            set -eu
-            cd "$(mktemp -d)"
-            # The container cannot switch to apt's user, and a mirror of Debian testing can have an expired index.
-            echo 'APT::Sandbox::User "root"; Acquire::Check-Valid-Until "false";' >/etc/apt/apt.conf.d/test
-            apt-get update >/dev/null
+        (int code, string output) = await RunWithApt(
+            """
+            bash /test/fetch-patroni.sh "$PWD/original"
+            # A proxy that has only the archive's URL.
+            archived=http:/snapshot.debian.org/file/$(sha1sum <original.deb | cut -c 1-40)
+            install -D original.deb "$archived"
+            coproc python3 -u -m http.server --bind 127.0.0.1 0
+            read -r _ _ _ _ _ port _ <&"${COPROC[0]}"
+            export http_proxy=http://127.0.0.1:$port
+            bash /test/fetch-patroni.sh "$PWD/archived"
+            diff --recursive original archived
+            echo >>"$archived"
+            if bash /test/fetch-patroni.sh "$PWD/changed"; then exit 1; fi
+            test ! -e changed
+            """
+        );
+
+        Assert.True(code == 0, output);
+        Assert.Contains("Hash Sum mismatch", output, StringComparison.Ordinal);
+    }
+
+    [LongFact]
+    public async Task Every_test_fails_on_the_Debian_package_and_passes_after_patching()
+    {
+        (int code, string output) = await RunWithApt(
+            """
+            bash /test/fetch-patroni.sh "$PWD/package"
+            cd package
             apt-get download patch >/dev/null
-            sed -i "s/^Suites: .*/Suites: {suite}/; /^\$/,\$d" /etc/apt/sources.list.d/debian.sources
-            apt-get update >/dev/null
-            apt-get download patroni/{suite} >/dev/null
-            for package in *.deb; do dpkg-deb --extract "$package" .; done
+            dpkg-deb --extract patch_*.deb .
             export PATH=$PATH:$PWD/usr/bin PYTHONPATH=/test:$PWD/usr/lib/python3/dist-packages
             python3 -m unittest test_patroni_patches 2>&1 | tail -n 1
             cp -R usr/lib/python3/dist-packages changed
@@ -70,11 +82,7 @@ public class PatroniPatchTests
             if bash /test/patch-patroni.sh changed; then exit 1; fi
             bash /test/patch-patroni.sh usr/lib/python3/dist-packages
             python3 -m unittest test_patroni_patches
-            """,
-            "--network",
-            "host",
-            "--user",
-            "root"
+            """
         );
         Assert.True(code == 0, output);
         Assert.Contains("05-tcp-nodelay.patch does not apply", output, StringComparison.Ordinal);
@@ -84,11 +92,28 @@ public class PatroniPatchTests
     private static string Folder => Path.Combine(Example.Root, "templates/images/patroni/patches");
 
     private static IEnumerable<string> Names =>
-        Directory.GetFiles(Folder, "*.patch").Select(static f => Path.GetFileName(f).Split('.')[0]).Distinct();
+        Directory.GetFiles(Folder, "*.patch").Select(static f => Path.GetFileNameWithoutExtension(f));
 
-    private static Task<(int Code, string Output)> Run(string script, params string[] options) =>
+    private static Task<(int Code, string Output)> RunWithApt(string script) =>
+        Run(
+            17,
+            $"""
+            set -eu
+            cd "$(mktemp -d)"
+            # The container cannot switch to apt's user.
+            echo 'APT::Sandbox::User "root";' >/etc/apt/apt.conf.d/test
+            apt-get update >/dev/null
+            {script}
+            """,
+            "--network",
+            "host",
+            "--user",
+            "root"
+        );
+
+    private static Task<(int Code, string Output)> Run(int version, string script, params string[] options) =>
         ToolImage.Run(
-            BackupContainer.Image(17),
+            BackupContainer.Image(version),
             script,
             Directory
                 .GetFiles(Folder)

@@ -277,9 +277,7 @@ public class ToolTests
             [$"--add-host=etcd.{topology.Domain}:127.0.0.1"]
         );
         Assert.True(code == 0, output);
-        // The validator of Patroni 3.0 wants the lines of pg_hba in the bootstrap section alone, where no later change would reach them.
-        string[] known = version == 15 ? ["bootstrap.pg_hba  is not defined."] : [];
-        IEnumerable<string> expected = [.. known, .. topology.Patroni.Members.Select(static m => $"read /etc/patroni/{m.Host}")];
+        IEnumerable<string> expected = topology.Patroni.Members.Select(static m => $"read /etc/patroni/{m.Host}");
         Assert.Equal(
             expected.Order(StringComparer.Ordinal),
             output

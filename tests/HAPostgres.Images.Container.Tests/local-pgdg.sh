@@ -9,8 +9,8 @@ apt-get update
 apt-get install --yes --no-install-recommends apt-utils gpg gpg-agent
 mkdir -p /tmp/package/DEBIAN /repository
 cd /repository
-# PostgreSQL 17 is older than Debian's package, and Patroni and pgBackRest are newer, so only the pins give the expected result.
-for package in postgresql-{15=15.1,16=16.1,16=16.2,17=17.0,18=18.1} patroni={4.1.9,4.2.0} pgbackrest={2.99,3.0}; do
+# PostgreSQL 17 is older than Debian's package, and pgBackRest is newer, so only the pins give the expected result.
+for package in postgresql-{15=15.1,16=16.1,16=16.2,17=17.0,18=18.1} pgbackrest={2.99,3.0}; do
   printf 'Package: %s\nVersion: %s-1.pgdg13\nArchitecture: all\nMaintainer: test\nDescription: test\n' "${package%=*}" "${package#*=}" \
     >/tmp/package/DEBIAN/control
   dpkg-deb --build /tmp/package .
@@ -38,9 +38,9 @@ bash /tmp/source/configure.sh 17
 echo "key $(gpg --show-keys --with-colons "$key" | grep -m 1 ^fpr | cut -d : -f 10)" >&3
 apt-get update 2>/tmp/error || echo "another key: $(grep -o 'is not signed' /tmp/error)" >&3
 gpg --export >"$key"
-candidates postgresql-{15,16,17} patroni pgbackrest
+candidates postgresql-{15,16,17} pgbackrest
 bash /tmp/source/configure.sh 18
-candidates postgresql-18 patroni pgbackrest
+candidates postgresql-18 pgbackrest
 
 apt-get install --yes postgresql-16=16.1-1.pgdg13
 echo "update: $(bash /images/security-updates.sh | grep -x postgresql-16)" >&3

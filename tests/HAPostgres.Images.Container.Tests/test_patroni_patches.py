@@ -48,8 +48,8 @@ class Patches(unittest.TestCase):
 
     def test_02_slot_patterns(self) -> None:
         config = MagicMock(ignore_slots_matchers=[{'name': 'app_.*'}])
-        with patch.object(patroni.postgresql.slots, 'global_config', config, create=True):
-            ignored = [SlotsHandler.ignore_replication_slot(MagicMock(), MagicMock(config=config), name) for name in ('app_1', 'other')]
+        with patch.object(patroni.postgresql.slots, 'global_config', config):
+            ignored = [SlotsHandler.ignore_replication_slot(MagicMock(), MagicMock(), name) for name in ('app_1', 'other')]
         self.assertEqual([True, False], [result is True for result in ignored])
 
     def test_03_standby_name(self) -> None:
@@ -78,7 +78,7 @@ class Patches(unittest.TestCase):
 
     def test_07_shutdown(self) -> None:
         daemon = MagicMock()
-        with patch('patroni.thread_pool', create=True):
+        with patch('patroni.thread_pool'):
             Patroni._shutdown(daemon)
         self.assertEqual(['ha.shutdown', 'api.shutdown'], [name for name, *_ in daemon.mock_calls if name.endswith('shutdown')])
 
@@ -93,7 +93,6 @@ class Patches(unittest.TestCase):
 
     def test_10_disk_metrics(self) -> None:
         handler = MagicMock()
-        handler.write_response = handler._write_response  # Renamed after 3.0.
         handler.get_postgresql_status.return_value = {'state': 'running', 'role': 'replica'}
         handler.server.patroni.version = '4.0.0'
         home = Path(self.enterContext(tempfile.TemporaryDirectory()))

@@ -40,8 +40,7 @@ internal static class MemberConfiguration
                     ["cafile"] = Authority,
                     // Reading (health checks) needs no certificate; whatever changes something needs one, and the password.
                     ["verify_client"] = "optional",
-                    // Patroni 4.1 has five workers, and others than health checks may hold them all while etcd is away. Earlier ones have
-                    // no limit, and ignore it.
+                    // The default is five workers, and other requests can block all of them while etcd is unavailable.
                     ["thread_pool_size"] = 50,
                     ["authentication"] = new YamlMap { ["username"] = PatroniTopology.RestUser },
                 },

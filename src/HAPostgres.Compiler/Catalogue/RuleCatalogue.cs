@@ -37,7 +37,6 @@ public static class RuleCatalogue
         new SynchronousPairRule(),
         new CommitThatDoesNotWaitRule(),
         new ContradictingTagsRule(),
-        new TagVersionRule(),
         new NobodyServesReadsRule(),
         new ReplicationSourceRule(),
         new SynchronousSettingWithoutModeRule(),

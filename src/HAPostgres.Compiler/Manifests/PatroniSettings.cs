@@ -151,8 +151,7 @@ internal sealed class PatroniMemberSettings
     public bool NoFailover { get; set; }
 
     [Setting(
-        "The promotion priority among members with the same WAL position. The highest value wins, and 0 is equivalent to noFailover. "
-            + "Requires PostgreSQL 17 or 18.",
+        "The promotion priority among members with the same WAL position. The highest value wins, and 0 is equivalent to noFailover.",
         Derived = "1",
         Min = "0",
         Max = "1000000"
@@ -163,8 +162,7 @@ internal sealed class PatroniMemberSettings
     public bool NoSync { get; set; }
 
     [Setting(
-        "The priority for selection as a synchronous replica. Higher values are preferred, and 0 is equivalent to noSync. Requires "
-            + "PostgreSQL 18.",
+        "The priority for selection as a synchronous replica. Higher values are preferred, and 0 is equivalent to noSync.",
         Derived = "1",
         Min = "0",
         Max = "1000000"

@@ -54,7 +54,7 @@ internal static class OwnImages
             _ => "trixie",
         };
 
-    /// <summary>Whether Patroni's image is based on Debian 12, which has Patroni 3.0 and pgBackRest 2.45.</summary>
+    /// <summary>Whether Patroni's image is based on Debian 12, which has pgBackRest 2.45.</summary>
     public static bool UsesDebian12(ClusterTopology topology) => SuiteOf(topology, "patroni") == "bookworm";
 
     /// <summary>The cluster's own lines at the end of a rendered file under images/.</summary>

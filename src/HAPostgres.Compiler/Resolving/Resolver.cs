@@ -155,8 +155,8 @@ internal static class Resolver
             })
             .ToEquatableArray();
 
-    // Quorum needs Patroni 4, and a replica more than a commit waits for: else the loss of any one holds up commits, as with "on". It knows
-    // no priorities. (Patroni's manual, Replication modes.)
+    // Quorum needs one more replica than a commit waits for, and ignores priorities (Patroni's manual, Replication modes). Existing
+    // clusters before PostgreSQL 17 use "on", and an update must not change their mode.
     private static SynchronousMode DefaultSynchronousMode(Manifest manifest, EquatableArray<PatroniMember> members) =>
         members.Count < 2 ? SynchronousMode.Off
         : manifest.Postgres.Version >= 17

@@ -41,7 +41,7 @@ internal sealed record MemberView(string Name, string Role, string State, long? 
     public bool IsOfQuorum => Role is "quorum_standby";
 
     public bool Streams(int postgresVersion) =>
-        // Patroni 3.0, which comes with PostgreSQL 15, says "running" of replicas that stream.
+        // Patroni 3.0, in older PostgreSQL 15 images, says "running" of replicas that stream.
         State == "streaming"
         || (postgresVersion < 17 && State == "running" && Lag is not null);
 

@@ -143,6 +143,6 @@ public enum SynchronousMode
     Off,
     On,
 
-    /// <summary>Needs Patroni 4.0, which comes with the images of PostgreSQL 17 and 18.</summary>
+    /// <summary>Requires Patroni 4.0 or later on every member.</summary>
     Quorum,
 }

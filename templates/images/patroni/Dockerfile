@@ -26,7 +26,7 @@ ARG PG_MAJOR=17
 RUN groupadd --system --gid 999 postgres \
  && useradd --system --uid 999 --gid postgres --home-dir /var/lib/postgresql --shell /bin/bash postgres
 
-# Patroni makes the cluster, so Debian's package must not. Patroni's own sample files would be read as configuration.
+# Patroni makes the cluster, so Debian's package must not.
 # Clients name time zones such as Asia/Calcutta and US/Eastern, which are a package of their own after bookworm.
 # pgBackRest verifies cloud storage services with ca-certificates.
 RUN install --directory /etc/postgresql-common/createcluster.d \
@@ -36,33 +36,38 @@ RUN install --directory /etc/postgresql-common/createcluster.d \
  && DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends \
       ca-certificates \
       curl \
-      patroni \
       pgbackrest \
       "postgresql-${PG_MAJOR}" \
       python3-croniter \
       python3-etcd \
       python3-psycopg2 \
       '?exact-name(tzdata-legacy)' \
- && rm -rf /etc/patroni/* /etc/ssl/private/ssl-cert-snakeoil.key /etc/ssl/certs/ssl-cert-snakeoil.pem \
+ && rm -rf /etc/ssl/private/ssl-cert-snakeoil.key /etc/ssl/certs/ssl-cert-snakeoil.pem \
       /var/lib/apt/lists/* /var/cache/debconf/*-old /var/cache/ldconfig/aux-cache /var/log/apt /var/log/*.log
 
 COPY shared/require-versions.sh /tmp/
 RUN . /etc/os-release \
  && case "${VERSION_CODENAME}-${PG_MAJOR}" in \
-      bookworm-*) bash /tmp/require-versions.sh patroni 3.0 3.1 pgbackrest 2.45 2.46 ;; \
-      *-18) bash /tmp/require-versions.sh patroni 4.1 4.2 pgbackrest 2.60 3 ;; \
-      *) bash /tmp/require-versions.sh patroni 4.0 4.1 pgbackrest 2.55 2.56 ;; \
+      bookworm-*) bash /tmp/require-versions.sh pgbackrest 2.45 2.46 ;; \
+      *-18) bash /tmp/require-versions.sh pgbackrest 2.60 3 ;; \
+      *) bash /tmp/require-versions.sh pgbackrest 2.55 2.56 ;; \
     esac \
  && rm /tmp/require-versions.sh
 
+# Debian 12 has no python3-ydiff, and patronictl also works with python3-cdiff. The sample files would be read as configuration.
 COPY patroni/patches/*.py /usr/lib/python3/dist-packages/
-COPY patroni/patches/patch-patroni.sh patroni/patches/*.patch /tmp/patches/
+COPY patroni/patches/*.sh patroni/patches/*.patch /tmp/patches/
 RUN chmod 0644 /usr/lib/python3/dist-packages/hapostgres_*.py \
  && apt-get update \
- && DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends patch \
+ && bash /tmp/patches/fetch-patroni.sh /tmp/patroni \
+ && sed --in-place '/^Depends:/s/ python3-ydiff,//' /tmp/patroni/DEBIAN/control \
+ && dpkg-deb --build /tmp/patroni \
+ && DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends patch /tmp/patroni.deb \
+ && apt-mark hold patroni \
  && bash /tmp/patches/patch-patroni.sh /usr/lib/python3/dist-packages \
  && dpkg --purge patch \
- && rm -rf /tmp/patches /var/lib/apt/lists/* /var/cache/debconf/*-old /var/cache/ldconfig/aux-cache /var/log/apt /var/log/*.log
+ && rm -rf /etc/patroni/* /tmp/patches /tmp/patroni* \
+      /var/lib/apt/lists/* /var/cache/debconf/*-old /var/cache/ldconfig/aux-cache /var/log/apt /var/log/*.log
 
 COPY shared/hold-directory.sh /usr/local/bin/hold-directory
 COPY patroni/backups/hapostgres_*.py /usr/lib/python3/dist-packages/

@@ -39,7 +39,7 @@ STUCK = 5
 SSL_REQUEST = struct.pack('!ii', 8, 80877103)
 PATRONI = 'https://localhost:8008'
 AUTHORITY = '/run/secrets/ca.crt'
-# States of a replica's PostgreSQL; Patroni 3.0 has the first one only.
+# States of a replica's PostgreSQL.
 RUNNING = ('running', 'streaming')
 
 

@@ -10,14 +10,6 @@ internal static class PatroniProofs
             Break = static topology => topology with { Patroni = topology.Patroni with { Ttl = Duration.FromSeconds(10) } },
         },
         new("HAPG2001", PatroniTool.Name, "Adjusting loop_wait from 10 to 1 and retry_timeout from 10 to 9", PatroniTool.Settings),
-        new("HAPG2005", PatroniTool.Name, "synchronous_mode: quorum written, off in force", PatroniTool.Settings)
-        {
-            Consent = "synchronous_mode: quorum written, on in force",
-        },
-        new("HAPG2011", PatroniTool.Name, "patroni-d: sync_priority is ignored", PatroniTool.Tags)
-        {
-            Consent = "patroni-d: nosync is a tag",
-        },
         new("HAPG2013", PatroniTool.Name, "patroni-d is told patroni-e and follows patroni-a", PatroniTool.Sources)
         {
             Consent = "patroni-d is told patroni-b and follows patroni-b",

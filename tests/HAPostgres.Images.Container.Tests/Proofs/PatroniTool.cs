@@ -5,7 +5,7 @@ internal static class PatroniTool
 {
     public const string Name = "Patroni";
 
-    /// <summary>What Patroni logs while it takes the dynamic configuration; of an unknown mode it says nothing, and is asked.</summary>
+    /// <summary>What Patroni logs while it takes the dynamic configuration.</summary>
     public static Task<string> Settings(RuleManifest manifest) =>
         Run(
             manifest,
@@ -14,13 +14,6 @@ internal static class PatroniTool
             from patroni.config import Config
             config = Config('/etc/hapostgres/patroni', None)
             config.set_dynamic_configuration(copy.deepcopy(written))
-            try:
-                from patroni import global_config
-                global_config.update(None, written)
-                synchronous = global_config.is_synchronous_mode
-            except ImportError:  # before 4.0
-                synchronous = config.check_mode('synchronous_mode')
-            print(f"synchronous_mode: {written['synchronous_mode']} written, {'on' if synchronous else 'off'} in force")
             """
         );
 
@@ -29,24 +22,11 @@ internal static class PatroniTool
         from types import SimpleNamespace
         from patroni import global_config
         from patroni.dcs import Cluster, ClusterConfig, Leader, Member, Status, SyncState
-        from patroni.tags import Tags
         members = [Member(0, m['name'], None, {'conn_url': 'postgres://x/x', 'state': 'running', 'tags': m['tags']}) for m in configurations]
         cluster = Cluster('1', ClusterConfig(0, written, 1), Leader(0, None, members[0]), Status.empty(), members, None, SyncState.empty(), None, None, {})
         global_config.update(cluster)
 
         """;
-
-    /// <summary>Which of the members' tags this Patroni has.</summary>
-    public static Task<string> Tags(RuleManifest manifest) =>
-        Run(
-            manifest,
-            Cluster
-                + """
-                for member in members:
-                    for tag in member.tags:
-                        print(f"{member.name}: {tag} is {'a tag' if hasattr(Tags, tag) else 'ignored'}")
-                """
-        );
 
     /// <summary>Whom each member with a source streams from.</summary>
     public static Task<string> Sources(RuleManifest manifest) =>

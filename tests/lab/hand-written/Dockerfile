@@ -2,9 +2,10 @@
 ARG TAG
 FROM hapostgres/patroni:${TAG}-pg17 AS patroni
 USER root
-# The package's own files take the place of the changed ones; nothing watches PostgreSQL beside Patroni.
+# Debian 13's package replaces the patched Patroni, and only Patroni monitors PostgreSQL.
 RUN apt-get update \
- && apt-get install --reinstall --yes patroni \
+ && apt-get install --yes --no-install-recommends --allow-downgrades --allow-change-held-packages \
+      --option Dpkg::Options::=--force-confnew patroni/trixie \
  && rm -rf /var/lib/apt/lists/* /etc/patroni/* \
  && : >/usr/local/bin/watch-postmaster
 USER 999:999

@@ -67,7 +67,7 @@ internal static class PageDrawing
 
     private static bool Leads(MemberStatus member) => MemberView.Serves(member.Role, member.State);
 
-    /// <summary>Patroni 3.0, which comes with PostgreSQL 15, says "running" of replicas that stream.</summary>
+    /// <summary>Patroni 3.0, in older PostgreSQL 15 images, says "running" of replicas that stream.</summary>
     private static bool Streams(MemberStatus member) =>
         !Leads(member) && (member.State == "streaming" || (member.State == "running" && member.LagBytes is not null));
 

@@ -45,10 +45,8 @@ def state_of_silent(patroni):
     return 'crashed'
 
 
-def prepare(ha, *members, cluster_lsn):
+def prepare(ha, cluster_lsn):
     """Waits until a replica that may lead has all WAL up to this position of a leader that has written its last; returns whether one has.
-
-    Patroni 3.0 is told the members, later versions know them.
 
     The last WAL file is filled up with 16 MB of zeros when WAL is archived, and takes its time on the way to the replicas. PostgreSQL itself
     may run on for longer, until that file is archived: who asks only once waits for the archive too.
@@ -58,7 +56,7 @@ def prepare(ha, *members, cluster_lsn):
     """
     for look in itertools.count(1):
         time.sleep(0.1 if look <= 10 else 1)
-        if ha.is_failover_possible(*members, cluster_lsn=cluster_lsn):
+        if ha.is_failover_possible(cluster_lsn=cluster_lsn):
             end_replication(ha.state_handler.is_running())
             return True
         # Without PostgreSQL Patroni gives up the lock, whoever has what; the replicas find out among themselves. And where its stop has a

@@ -17,15 +17,14 @@ install --mode=0644 pgdg.sources /etc/apt/sources.list.d/
 # By default, apt only warns about an unreachable repository, and would install Debian's PostgreSQL instead.
 echo 'APT::Update::Error-Mode "any";' >/etc/apt/apt.conf.d/pgdg
 
-# PGDG moves to each new series of Patroni and pgBackRest, so use Debian's for the PostgreSQL versions that predate Debian 13.
+# PGDG moves to each new series of pgBackRest, so use Debian's for the PostgreSQL versions that predate Debian 13.
 # For each package version, the first matching pin applies.
 pgdg='release o=apt.postgresql.org'
 {
   pin 'postgresql-* libpq5' "$pgdg" 600
   if (($1 >= 18)); then
-    pin patroni 'version 4.1.*' 600
     pin pgbackrest 'version 2.*' 600
   fi
-  pin 'patroni pgbackrest' "$pgdg" -1
+  pin pgbackrest "$pgdg" -1
 } >/etc/apt/preferences.d/pgdg
 rm -rf /var/lib/apt/lists/*
