@@ -201,6 +201,27 @@ public class ImageSupplyTests
             manifest
         );
 
+    [Fact]
+    public void A_failed_rebuild_keeps_that_image_and_deploys_the_others() =>
+        Run(
+            static async (cluster, images) =>
+            {
+                await UpAsync(cluster);
+                images.Versions["patroni"] = "2";
+                await DeployAsync(cluster, "--rebuild");
+                string[] before = Deployed(cluster);
+                images.Versions["patroni"] = images.Versions["haproxy"] = "3";
+                images.FailureOf = Failing("build.sh", "no mirror");
+                await cluster.RefusesAsync(ExitCode.Failed, "no mirror", DeployCommand.Definition, "--yes", "--rebuild");
+                images.FailureOf = Failing("build.sh.* patroni", "no package");
+
+                CommandAnswer answer = await DeployAsync(cluster, "--rebuild");
+
+                Assert.Matches("patroni: not updated.*no package", answer.Said);
+                Assert.Matches("haproxy:.*-r[0-9a-f]{12}$", Assert.Single(Deployed(cluster).Except(before)));
+            }
+        );
+
     [Theory]
     [InlineData("exec cat /dev/zero", "echo no space left >&2; exit 1", "no space left")]
     [InlineData("echo part; echo connection lost >&2; exit 255", "cat; echo unexpected EOF >&2; exit 1", "connection lost")]

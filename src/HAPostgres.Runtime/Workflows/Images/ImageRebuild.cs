@@ -47,10 +47,22 @@ internal sealed class ImageRebuild(CommandContext context, ImageEngines engines,
         string[] fresh = [.. images.Select(i => ImageBuild.NameOf(context.Topology, ImageBuild.KindOf(i), tag))];
         try
         {
-            await new ImageBuild(context, engines.Programs, builder, platform).RunAsync(images, ["--no-cache", "--tag", tag], cancel);
-            List<string> chosen = [];
-            foreach ((string current, string rebuilt) in images.Zip(fresh))
-                chosen.Add(await ChooseAsync(current, rebuilt, hosts, cancel));
+            ImageBuild build = new(context, engines.Programs, builder, platform);
+            Task[] builds = [.. images.Select(i => build.RunAsync([i], ["--no-cache", "--tag", tag], cancel))];
+            await Task.WhenAll(builds)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+            string[] chosen = [.. images];
+            for (int i = 0; i < images.Length; i++)
+            {
+                // One failed build must not block the security updates of the other images.
+                if (builds[i].Exception?.InnerException is DeployException failure && builds.Any(static b => b.IsCompletedSuccessfully))
+                {
+                    context.Report.Warn(ImageBuild.KindOf(images[i]), $"not updated. {failure.Message}");
+                    continue;
+                }
+                await builds[i];
+                chosen[i] = await ChooseAsync(images[i], fresh[i], hosts, cancel);
+            }
             context.UseRevisions(chosen);
         }
         finally
