@@ -32,8 +32,6 @@ internal sealed class Operation
     private readonly bool _wasOpen;
     private DbConnection? _tokenConnection;
     private bool _hasFailed;
-    private bool _hasQueried;
-    private bool _repeatsQueries;
     private bool _hasClosed;
     private bool _hasBroken;
 
@@ -41,7 +39,7 @@ internal sealed class Operation
     {
         (_session, _kind, _guard) = (session, kind, guard);
         _wasOpen = session.Connection.DbConnection.State == ConnectionState.Open;
-        _repeatsQueries = _outer?._repeatsQueries == true;
+        guard.RepeatsQueries |= _outer?._guard.RepeatsQueries == true;
     }
 
     public static Operation? Current => s_current.Value;
@@ -56,12 +54,12 @@ internal sealed class Operation
         _wasOpen && _outer?._session == _session && (_kind != OperationKind.Migration || _outer._kind == _kind);
 
     /// <summary>Whether an earlier attempt may have executed, outside a transaction, the query that the session is about to send.</summary>
-    public bool RepeatsQueriesOf(ContextSession session) => _repeatsQueries && _kind == OperationKind.Single && _session == session;
+    public bool RepeatsQueriesOf(ContextSession session) => _guard.RepeatsQueries && _kind == OperationKind.Single && _session == session;
 
     /// <summary>Records that a query may have been executed outside a transaction.</summary>
     public void NoteQuery()
     {
-        _hasQueried = true;
+        _guard.HasQueried = true;
         _outer?.NoteQuery();
     }
 
@@ -108,7 +106,6 @@ internal sealed class Operation
         if (_hasFailed && _wasOpen && _kind != OperationKind.Migration)
             await CheckSessionAsync(async).ConfigureAwait(false);
         _guard.PrepareAttempt();
-        _repeatsQueries |= _hasQueried;
         s_current.Value = this;
         DbConnection connection = _session.Connection.DbConnection;
         using var attempt = Attempt.Begin();
@@ -129,7 +126,7 @@ internal sealed class Operation
                 && _kind == OperationKind.Single
                 && connection.State == ConnectionState.Open
             )
-                _session.DirectUse.NoteLeftOpen(byQuery: _hasQueried || _session.CommandTransaction is not null);
+                _session.DirectUse.NoteLeftOpen(byQuery: _guard.HasQueried || _session.CommandTransaction is not null);
             return result;
         }
         catch (Exception e)
@@ -144,14 +141,14 @@ internal sealed class Operation
         {
             connection.StateChange -= OnStateChange;
             // The results are buffered, so the read-only transaction around a repeated query can end before they are read.
-            if (_repeatsQueries)
+            if (_guard.RepeatsQueries)
                 await _session.EndCommandTransactionAsync(async).ConfigureAwait(false);
         }
     }
 
     private async Task InspectAsync(DbConnection connection, Exception error, bool async)
     {
-        if (_repeatsQueries)
+        if (_guard.RepeatsQueries)
             await _session.EndCommandTransactionAsync(async).ConfigureAwait(false);
         await _session.InspectFailureAsync(connection, async).ConfigureAwait(false);
         if (MissingMapping.Explain(error) is { } explained)
@@ -163,7 +160,7 @@ internal sealed class Operation
         if (cause is NpgsqlException { InnerException: TimeoutException } && !_hasBroken && !_guard.UsesOtherContexts)
             throw NotRetried("a command timed out", "If the command needs more time, increase the command timeout");
         if (
-            _repeatsQueries
+            _guard.RepeatsQueries
             && _kind == OperationKind.Single
             && error is PostgresException { SqlState: PostgresErrorCodes.ReadOnlySqlTransaction }
             && !Failures.MayPass(error)
@@ -187,7 +184,7 @@ internal sealed class Operation
     }
 
     private InvalidOperationException NotRetried(string reason, string advice) =>
-        _guard.NotRetried(reason, advice, mayHaveCommitted: _hasQueried || _repeatsQueries || _kind == OperationKind.Migration);
+        _guard.NotRetried(reason, advice, mayHaveCommitted: _guard.HasQueried || _guard.RepeatsQueries || _kind == OperationKind.Migration);
 
     private void OnStateChange(object sender, StateChangeEventArgs e)
     {

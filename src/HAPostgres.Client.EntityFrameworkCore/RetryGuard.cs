@@ -25,6 +25,12 @@ internal sealed class RetryGuard(DbContext? reused)
     /// <summary>The error of the last attempt.</summary>
     public Exception? Failure { get; set; }
 
+    /// <summary>Whether any attempt may have executed a query outside a transaction.</summary>
+    public bool HasQueried { get; set; }
+
+    /// <summary>Whether a previous attempt of this operation or an outer one may have executed a query outside a transaction.</summary>
+    public bool RepeatsQueries { get; set; }
+
     public bool UsesOtherContexts => _others is not null;
 
     /// <summary>Records that a part of the work may have been committed.</summary>
@@ -66,6 +72,7 @@ internal sealed class RetryGuard(DbContext? reused)
         if (_others?.Any(static other => ContextSession.HoldsChanges(other.Key.Context, other.Key.Id, hasSaved: other.Value)) == true)
             throw NotRetried("it changed another DbContext that is still in use");
         _others = null;
+        RepeatsQueries |= HasQueried;
         if (_tracker?.Unmapped is { } member)
             throw NotRetried($"the context tracked an entity with unmapped state ({member}), which cannot be restored");
         if (_tracker is null)

@@ -55,6 +55,30 @@ public sealed class ContextFactoryTests(Servers servers) : StoreTests(servers)
     }
 
     [Fact]
+    public async Task A_query_that_writes_on_another_context_is_not_doubled()
+    {
+        const string Insert = """INSERT INTO labels ("Name") VALUES ('raw') RETURNING "Id" """;
+        int attempts = 0;
+
+        Exception? error = await Record.ExceptionAsync(() =>
+            Contexts(isPooled: false)
+                .RunAsync(
+                    async (_, cancel) =>
+                    {
+                        await using Store other = NewStore();
+                        await other.Database.SqlQueryRaw<int>(Insert).ToListAsync(cancel);
+                        if (++attempts == 1)
+                            Cut();
+                    },
+                    Cancel
+                )
+        );
+
+        Assert.Equal("raw", Names("labels"));
+        Assert.Contains("may have been committed", error?.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task ReadAsync_is_read_only_and_uses_its_isolation_level()
     {
         const string Mode = "SELECT current_setting('transaction_read_only') || ' ' || current_setting('transaction_isolation')";
