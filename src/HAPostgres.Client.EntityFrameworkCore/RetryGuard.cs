@@ -20,6 +20,7 @@ internal sealed class RetryGuard(DbContext? reused)
     /// <summary>The other contexts that the attempt has used, with their lease from the pool, and whether they have saved.</summary>
     private ConcurrentDictionary<(DbContext Context, DbContextId Id), bool>? _others;
     private (string Reason, string Advice)? _commit;
+    private Attempt? _attempt;
     private Exception? _refusal;
 
     /// <summary>The error of the last attempt.</summary>
@@ -50,7 +51,8 @@ internal sealed class RetryGuard(DbContext? reused)
     public async Task<T> RunAsync<T>(DbContext context, Func<CancellationToken, Task<T>> work, CancellationToken cancel)
     {
         _tracker ??= reused is null ? null : new(reused);
-        _attached ??= new(reason => _refusal = NotRetried(reason));
+        _attempt = Attempt.Current;
+        _attached ??= new(reason => _refusal = NotRetried(reason, mayHaveCommitted: _attempt?.HasCommitted == true));
         using IDisposable watching = _attached.Watch(context);
         T result = await work(cancel).ConfigureAwait(false);
         ThrowIfRefused();

@@ -57,6 +57,30 @@ public sealed class ContextRetryTests(Servers servers) : StoreTests(servers)
     }
 
     [Fact]
+    public void A_rejected_retry_reports_the_step_that_it_committed()
+    {
+        using Store store = NewStore();
+        Order survivor = new();
+        int attempts = 0;
+
+        var error = Assert.Throws<InvalidOperationException>(() =>
+            store
+                .Database.CreateExecutionStrategy()
+                .Execute(() =>
+                {
+                    survivor.Count = ++attempts;
+                    if (attempts > 1)
+                        Seed("step");
+                    store.Add(survivor);
+                    throw new NpgsqlException("lost", new IOException());
+                })
+        );
+
+        Assert.Equal("step", Names());
+        Assert.Matches("outlived.*may have been committed", error.Message);
+    }
+
+    [Fact]
     public void SaveChanges_without_a_transaction_is_not_repeated()
     {
         using Store store = NewStore();
