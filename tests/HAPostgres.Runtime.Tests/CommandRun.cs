@@ -40,10 +40,19 @@ internal static class CommandRun
     public static Task<CommandAnswer> RunAsync(this InMemoryCluster cluster, CommandDefinition command, params string[] arguments) =>
         cluster.RunUntilAsync(command, arguments, CancellationToken.None);
 
-    public static async Task<CommandAnswer> RunUntilAsync(
+    public static Task<CommandAnswer> RunUntilAsync(
         this InMemoryCluster cluster,
         CommandDefinition command,
         string[] arguments,
+        CancellationToken cancel
+    ) => cluster.AnswerAsync(command, arguments, [], cancel);
+
+    /// <param name="answers">The answer to each prompt; empty for a run without a terminal.</param>
+    public static async Task<CommandAnswer> AnswerAsync(
+        this InMemoryCluster cluster,
+        CommandDefinition command,
+        string[] arguments,
+        string[] answers,
         CancellationToken cancel
     )
     {
@@ -51,10 +60,16 @@ internal static class CommandRun
         Assert.Empty(parsed.Errors);
         using StringWriter output = new(),
             said = new();
+        Terminal terminal = new(new Reporter(json: true, output, said, redirected: true).Console, answers);
         using CommandContext context = cluster.Open(cluster.Manifest) with
         {
             Options = GlobalOptions.Read(parsed),
-            Report = new Reporter(json: true, output, said, redirected: true) { Verbose = GlobalOptions.Read(parsed).Verbose },
+            Report = new Reporter(json: true, output, said, redirected: true)
+            {
+                Verbose = GlobalOptions.Read(parsed).Verbose,
+                Console = terminal,
+                Interactive = answers.Length > 0,
+            },
         };
         ExitCode code = await ClusterGuard.RunAsync(
             context,
@@ -62,6 +77,7 @@ internal static class CommandRun
             token => command.Work(context, parsed, token),
             cancel
         );
+        Assert.False(terminal.IsKeyAvailable(), $"A prompt is missing:\n{said}");
         using JsonDocument json = JsonDocument.Parse(output.ToString());
         return new CommandAnswer(code, json.RootElement.Clone(), said.ToString());
     }

@@ -46,7 +46,7 @@ public class DueCertificateTests
             CommandAnswer answer = await cluster.RunAsync(DeployCommand.Definition, "--yes");
 
             Assert.Equal(
-                ["step 1 of 3: renew certificates", "step 2 of 3: apply settings", "step 3 of 3: restart pgbouncer"],
+                ["step 1 of 5: renew certificates", "step 3 of 5: apply settings", "step 4 of 5: restart pgbouncer"],
                 Regex.Matches(answer.Said, @"step [\d.]+ of [\d.]+: \w+ \w+").Select(static m => m.Value)
             );
         });

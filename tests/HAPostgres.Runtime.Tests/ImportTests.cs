@@ -66,7 +66,11 @@ public class ImportTests
             using InMemoryCluster cluster = new(clock, "a", "b", "c");
             cluster.Use(ImportManifest().Replace("120", """120, "sqlFiles": ["a.sql"]""", StringComparison.Ordinal));
             cluster.SetPassword(InMemoryImport.Password);
-            Assert.Contains("the source of the import: run 'setup' first", await TextAsync(cluster, "plan"), StringComparison.Ordinal);
+            Assert.Contains(
+                "the source of the import: it can be examined only",
+                await TextAsync(cluster, "plan"),
+                StringComparison.Ordinal
+            );
 
             await cluster.SaysAsync("up", "Run 'promote' to cut over");
             await cluster.AssertNoChangesAsync();

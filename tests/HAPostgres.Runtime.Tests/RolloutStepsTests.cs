@@ -56,8 +56,8 @@ public class RolloutStepsTests
 
             string said = (await cluster.RunAsync(DeployCommand.Definition, "--rollback", "--yes")).Said;
 
-            // The settings, and a restart of each member.
-            Assert.Equal(4, DeployOutput.TookWhatItShowed(said));
+            // The record, the settings, a restart of each member, and the completion.
+            Assert.Equal(6, DeployOutput.TookWhatItShowed(said));
         });
 
     // The next etcd leader must be healthy. A member that is restarting during the plan can be healthy by the time of that step.

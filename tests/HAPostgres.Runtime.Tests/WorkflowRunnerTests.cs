@@ -5,8 +5,6 @@ using HAPostgres.Runtime.Commands;
 using HAPostgres.Runtime.Output;
 using HAPostgres.Runtime.Planning;
 using HAPostgres.Runtime.Workflows;
-using Spectre.Console;
-using Spectre.Console.Rendering;
 using Xunit;
 
 namespace HAPostgres.Runtime.Tests;
@@ -30,7 +28,7 @@ public class WorkflowRunnerTests
             using CommandContext context = cluster.Open(InMemoryRun.Manifest) with
             {
                 Report = answer is { } key
-                    ? new Reporter(json: false) { Console = new Terminal(report.Console, key), Interactive = true }
+                    ? new Reporter(json: false) { Console = new Terminal(report.Console, $"{key}"), Interactive = true }
                     : report,
             };
             GrowingWorkflow workflow = new(planned, added);
@@ -109,33 +107,5 @@ public class WorkflowRunnerTests
                     return Task.CompletedTask;
                 }
             );
-    }
-
-    /// <summary>A console on which one key and Enter are pressed.</summary>
-    private sealed class Terminal(IAnsiConsole output, char key) : IAnsiConsole, IAnsiConsoleInput
-    {
-        private readonly Queue<ConsoleKeyInfo> _keys = new([
-            new(key, ConsoleKey.None, false, false, false),
-            new('\r', ConsoleKey.Enter, false, false, false),
-        ]);
-
-        public Profile Profile => output.Profile;
-        public IAnsiConsoleCursor Cursor => output.Cursor;
-        public IAnsiConsoleInput Input => this;
-        public IExclusivityMode ExclusivityMode => output.ExclusivityMode;
-        public RenderPipeline Pipeline => output.Pipeline;
-
-        public void Clear(bool home) => output.Clear(home);
-
-        public void Write(IRenderable renderable) => output.Write(renderable);
-
-        public void WriteAnsi(Action<AnsiWriter> action) => output.WriteAnsi(action);
-
-        public bool IsKeyAvailable() => _keys.Count > 0;
-
-        public ConsoleKeyInfo? ReadKey(bool intercept) => _keys.Dequeue();
-
-        public Task<ConsoleKeyInfo?> ReadKeyAsync(bool intercept, CancellationToken cancellationToken) =>
-            Task.FromResult(ReadKey(intercept));
     }
 }

@@ -33,7 +33,7 @@ internal sealed record CommandContext(
     /// <summary>Null if this context does not build or copy images, as in the status service.</summary>
     public ImageEngines? Engines { get; init; }
 
-    /// <summary>In a dry run, the images that the real run would have distributed by now.</summary>
+    /// <summary>The images that earlier steps of the plan will distribute.</summary>
     public IReadOnlyList<string> PlannedImages { get; set; } = [];
 
     /// <summary>The kinds of the repair steps that preceded the current command.</summary>

@@ -2,15 +2,11 @@ using System.CommandLine;
 using HAPostgres.Runtime.Cli;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Membership;
-using HAPostgres.Runtime.Output;
 using HAPostgres.Runtime.Planning;
 using HAPostgres.Runtime.Rollout;
 using HAPostgres.Runtime.Workflows;
 using HAPostgres.Runtime.Workflows.Deploy;
-using HAPostgres.Runtime.Workflows.Images;
-using HAPostgres.Runtime.Workflows.Import;
 using HAPostgres.Runtime.Workflows.Repair;
-using HAPostgres.Runtime.Workflows.Upgrade;
 
 namespace HAPostgres.Runtime.Commands;
 
@@ -85,8 +81,9 @@ internal static class DeployCommand
                 + "poolers. Stops if a service does not become healthy. First repairs a cluster that is down.",
             static async (context, parsed, cancel) =>
             {
-                OperationResult result = await ExecuteAsync(context, Read(parsed, s_confirm), parsed.GetValue(s_rebuild), cancel);
-                return OperationOutput.Write(context, result.Steps, () => (result.Subject, result.Text, new object()));
+                using DeploySequence deploy = new(context, Read(parsed, s_confirm), cancel);
+                IReadOnlyList<Step> steps = await deploy.RunAsync(parsed.GetValue(s_rebuild));
+                return OperationOutput.Write(context, steps, () => (deploy.Result.Subject, deploy.Result.Text, new object()));
             }
         )
         {
@@ -135,66 +132,9 @@ internal static class DeployCommand
     /// <returns>The steps that were executed.</returns>
     public static async Task<IReadOnlyList<Step>> RunAsync(CommandContext context, DeployOptions options, CancellationToken cancel)
     {
-        OperationResult result = await ExecuteAsync(context, options, rebuild: false, cancel);
-        context.Report.Good(result.Subject, result.Text);
-        return result.Steps;
-    }
-
-    private static async Task<OperationResult> ExecuteAsync(
-        CommandContext context,
-        DeployOptions options,
-        bool rebuild,
-        CancellationToken cancel
-    )
-    {
-        List<Step> steps = [];
-        if (await new DatabaseImport(context).EndingAsync(options, cancel) is { } ending)
-        {
-            OperationResult ended = await ending.RunAsync(cancel);
-            if (!options.Finish || context.Options.DryRun)
-                return ended;
-            if (await UpgradeChecks.IsWantedAsync(context, cancel))
-                return ended with { Text = $"{ended.Text} Run 'deploy' to start the major upgrade." };
-            context.Report.Good(ended.Subject, ended.Text);
-            steps.AddRange(ended.Steps);
-            options = options with { Unchecked = false };
-        }
-        else if (await MajorUpgrade.AppliesAsync(context, options, cancel))
-        {
-            if (!options.Finish && (rebuild || options.Drop))
-                throw DeployException.BadUsage(
-                    "--rebuild and --drop cannot be combined with a major upgrade.",
-                    "Use them before or after it."
-                );
-            OperationResult upgrade = await MajorUpgrade.RunAsync(context, options, cancel);
-            if (!options.Finish || context.Options.DryRun)
-                return upgrade;
-            context.Report.Good(upgrade.Subject, upgrade.Text);
-            steps.AddRange(upgrade.Steps);
-            options = options with { Unchecked = false };
-        }
-        if (rebuild)
-            steps.Add(await ImageRebuild.RunAsync(context, cancel));
-        // A rollback does not use the manifest's images.
-        if (!options.Rollback)
-            steps.AddRange(await ImageSupply.RunAsync(context, hosts: null, cancel));
-        ImportWorkflow? import = options.Rollback ? null : await new DatabaseImport(context).PrepareAsync(cancel);
-        using DeployWorkflow workflow = new(context, options);
-        Outcome<Deployment> outcome = await new WorkflowRunner(context).RunAsync(workflow, cancel);
-        if (import is not null)
-        {
-            OperationResult imported = await import.RunAsync(cancel);
-            return imported with { Steps = [.. steps, .. outcome.Steps, .. imported.Steps] };
-        }
-        Plan plan = outcome.State.Plan;
-        string changes =
-            !plan.IsEmpty ? Plural.Of(plan.Changes.Count, "change")
-            : context.Repairs.Count > 0 ? "repaired"
-            : "no changes";
-        return new(
-            [.. steps, .. outcome.Steps],
-            options.Rollback ? "rolled back" : "deployed",
-            $"{context.Topology.Name} is ready ({changes})"
-        );
+        using DeploySequence deploy = new(context, options, cancel);
+        IReadOnlyList<Step> steps = await deploy.RunAsync(rebuild: false);
+        context.Report.Good(deploy.Result.Subject, deploy.Result.Text);
+        return steps;
     }
 }

@@ -34,13 +34,10 @@ internal static class PromoteCommand
             ],
         };
 
-    private static async Task<ExitCode> RunAsync(CommandContext context, string? confirm, CancellationToken cancel)
-    {
-        if (await new DatabaseImport(context).CutoverAsync(confirm, cancel) is not { } cutover)
-            return await OperationOutput.RunAsync(context, new PromoteWorkflow(context, confirm), o => Result(context, o), cancel);
-        OperationResult result = await cutover.RunAsync(cancel);
-        return OperationOutput.Write(context, result.Steps, () => (result.Subject, result.Text, new object()));
-    }
+    private static async Task<ExitCode> RunAsync(CommandContext context, string? confirm, CancellationToken cancel) =>
+        await new DatabaseImport(context).CutoverAsync(confirm, cancel) is { } cutover
+            ? await OperationOutput.RunAsync(context, cutover, o => ("import", cutover.Result(o.State), new object()), cancel)
+            : await OperationOutput.RunAsync(context, new PromoteWorkflow(context, confirm), o => Result(context, o), cancel);
 
     private static (string, string, object) Result(CommandContext context, Outcome<PromoteState> outcome)
     {

@@ -60,7 +60,7 @@ internal static class HostProbe
                 && NodeLabels.Missing(topology, host, node).Count > 0
             )
         {
-            context.Report.Warn(host, "this new host cannot be inspected until it has the images, so the dry run assumes that it is empty");
+            context.Report.Warn(host, "this new host cannot be inspected until it has the images, so the plan assumes that it is empty");
             var directories = HostNeeds
                 .Directories(topology, host)
                 .Select(static d => new DirectoryState(d.Path, "missing", "", "", "", ""));

@@ -10,14 +10,14 @@ internal static class PlanText
     /// <summary>A value that is longer is cut: a plan is read, not parsed.</summary>
     private const int Longest = 120;
 
-    public static void Write(Reporter report, Plan plan)
+    /// <param name="shown">An earlier plan of the same command, whose lines are not repeated.</param>
+    public static void Write(Reporter report, Plan plan, Plan? shown = null)
     {
-        foreach (IGrouping<(Subject, string), Change> group in plan.Changes.GroupBy(static c => (c.Subject, c.Name)))
-        {
-            foreach (Change change in group)
-                report.Plain($"{Sign(change)} {Describe(change)}", Colour(change.Effect));
-        }
-        foreach (string note in plan.Notes)
+        foreach (
+            Change change in plan.Changes.Except(shown?.Changes ?? []).GroupBy(static c => (c.Subject, c.Name)).SelectMany(static g => g)
+        )
+            report.Plain($"{Sign(change)} {Describe(change)}", Colour(change.Effect));
+        foreach (string note in plan.Notes.Except(shown?.Notes ?? []))
             report.Line("note", note);
         foreach (string unseen in plan.Unseen)
             report.Warn("could not read", unseen);

@@ -36,7 +36,11 @@ internal interface IWorkflow<TState>
 /// <param name="Text">A yes/no question or, with <paramref name="Name"/>, a warning.</param>
 /// <param name="Name">The name that must be typed; null if <c>--yes</c> is sufficient.</param>
 /// <param name="Given">The value of <c>--confirm</c>.</param>
-internal sealed record Confirmation(string Text, string? Name = null, string? Given = null);
+internal sealed record Confirmation(string Text, string? Name = null, string? Given = null)
+{
+    /// <summary>Identifies the prompt across plans, if its text contains an estimate.</summary>
+    public string Key { get; init; } = Text;
+}
 
 /// <summary>The parts of an <see cref="UnfinishedOperation"/> that the operation supplies.</summary>
 internal sealed record Checkpoint(string Name, string Remedy, object? Data = null)
@@ -47,8 +51,8 @@ internal sealed record Checkpoint(string Name, string Remedy, object? Data = nul
     public string? Standing { get; init; }
 }
 
-/// <summary>The steps of a command, and its last line.</summary>
-internal sealed record OperationResult(IReadOnlyList<Step> Steps, string Subject, string Text);
+/// <summary>An operation that is ready to be previewed, confirmed and executed, possibly together with others.</summary>
+internal sealed record PlannedOperation(IReadOnlyList<Step> Steps, IEnumerable<Confirmation> Confirmations, Func<Task> Run);
 
 /// <param name="Steps">The steps that were executed or, in a dry run, planned.</param>
 internal sealed record Outcome<TState>(TState State, IReadOnlyList<Step> Steps);

@@ -7,9 +7,17 @@ using HAPostgres.Runtime.Planning;
 
 namespace HAPostgres.Runtime.Workflows;
 
-/// <summary>Previews, confirms, records and executes an operation. It plans again before every step.</summary>
+/// <summary>Previews, confirms, records and executes operations. It plans again before every step.</summary>
 internal sealed class WorkflowRunner(CommandContext context)
 {
+    private readonly List<Step> _steps = [];
+
+    /// <summary>The number of steps that follow the running operation.</summary>
+    private int _later;
+
+    /// <summary>The steps that were executed or, in a dry run, planned.</summary>
+    public IReadOnlyList<Step> Steps => _steps;
+
     private Reporter Report => context.Report;
 
     public Task<Outcome<TState>> RunAsync<TState>(IWorkflow<TState> workflow, CancellationToken cancel) =>
@@ -17,42 +25,75 @@ internal sealed class WorkflowRunner(CommandContext context)
             ? context.Swarm.Retries.DuringAsync(() => PlanAndExecuteAsync(workflow, cancel), text => Report.Warn("manager", text), cancel)
             : PlanAndExecuteAsync(workflow, cancel);
 
-    private async Task<Outcome<TState>> PlanAndExecuteAsync<TState>(IWorkflow<TState> workflow, CancellationToken cancel)
+    /// <summary>Runs stages as one plan with one confirmation. A stage is planned again if earlier steps have changed the cluster.</summary>
+    public async Task RunAsync(params Func<Task<PlannedOperation[]>>[] stages)
+    {
+        List<PlannedOperation[]> plan = [];
+        foreach (var stage in stages)
+            plan.Add(await stage());
+        PlannedOperation[] approved = [.. plan.SelectMany(static p => p)];
+        List<Step> steps = [.. approved.SelectMany(static o => o.Steps)];
+        Approve(approved);
+        if (context.Options.DryRun)
+        {
+            _steps.AddRange(steps);
+            return;
+        }
+        int before = _steps.Count;
+        foreach ((int index, var stage) in stages.Index())
+        {
+            PlannedOperation[] operations = _steps.Count == before ? plan[index] : await stage();
+            if (Prompts(operations).Except(Prompts(approved)).Any() || operations.Any(o => !o.Steps.All(s => IsCovered(s, steps))))
+            {
+                Report.Warn("plan", "the remaining steps differ from the approved plan");
+                Approve(operations);
+            }
+            _later = plan.Skip(index + 1).Append(operations).Sum(static p => p.Sum(static o => o.Steps.Count));
+            foreach (PlannedOperation operation in operations)
+            {
+                _later -= operation.Steps.Count;
+                await operation.Run();
+            }
+        }
+
+        static IEnumerable<string> Prompts(PlannedOperation[] of) => of.SelectMany(static o => o.Confirmations).Select(static c => c.Key);
+    }
+
+    /// <param name="result">Receives the state after the last step or, in a dry run, the observed state.</param>
+    public async Task<PlannedOperation> PlanAsync<TState>(IWorkflow<TState> workflow, Action<TState> result, CancellationToken cancel)
     {
         UnfinishedOperation? unfinished = await UnfinishedOperation.FindAsync(context, workflow.Kind, cancel);
         if (unfinished is not null)
             Report.Line("found", $"{unfinished}");
         TState state = await workflow.ObserveAsync(unfinished, cancel);
-        List<Step> planned = [.. workflow.Plan(state)];
-        Preview(planned, first: 1);
+        Step[] steps = [.. workflow.Plan(state)];
         if (context.Options.DryRun)
-            return new(state, planned);
-        foreach (Confirmation confirmation in planned.Count > 0 ? workflow.Confirmations(state) : [])
-        {
-            if (confirmation.Name is null)
-                Report.Confirm(confirmation.Text, context.Options.Yes);
-            else
-                Report.ConfirmTyped(confirmation.Text, confirmation.Name, confirmation.Given);
-        }
-        DateTimeOffset started = unfinished?.Started ?? context.Clock.GetUtcNow();
-        return await Report.StepAsync("apply", () => ExecuteAsync(workflow, state, planned, started, cancel));
+            result(state);
+        return new(
+            steps,
+            steps.Length > 0 && !context.Options.DryRun ? [.. workflow.Confirmations(state)] : [],
+            async () => result(await Report.StepAsync("apply", () => ExecuteAsync(workflow, state, [.. steps], unfinished, cancel)))
+        );
     }
 
-    /// <summary>Previews, confirms and executes steps that need no record to be resumed.</summary>
+    /// <summary>Plans steps that need no record to be resumed.</summary>
     /// <param name="question">Null if the steps need no confirmation.</param>
-    public async Task RunUnrecordedAsync(IReadOnlyList<Step> steps, string? question, CancellationToken cancel)
+    public PlannedOperation PlanUnrecorded(IReadOnlyList<Step> steps, string? question, CancellationToken cancel)
     {
-        Preview(steps, first: 1);
-        if (steps.Count == 0 || context.Options.DryRun)
-            return;
-        if (question is not null)
-            Report.Confirm(question, context.Options.Yes);
-        foreach ((int index, Step step) in steps.Index())
+        return new(steps, question is null || steps.Count == 0 ? [] : [new(question)], TakeAllAsync);
+
+        async Task TakeAllAsync()
         {
-            Report.Line($"step {index + 1} of {steps.Count}", step.Brief);
-            await TakeAsync(step, [], cancel);
+            foreach ((int index, Step step) in steps.Index())
+            {
+                Report.Line(Number(steps.Count - index), step.Brief);
+                await TakeAsync(step, [], cancel);
+            }
         }
     }
+
+    public Task RunUnrecordedAsync(IReadOnlyList<Step> steps, string? question, CancellationToken cancel) =>
+        RunAsync(() => Task.FromResult<PlannedOperation[]>([PlanUnrecorded(steps, question, cancel)]));
 
     public void Preview(IEnumerable<Step> steps, int first)
     {
@@ -63,31 +104,51 @@ internal sealed class WorkflowRunner(CommandContext context)
         }
     }
 
-    private async Task<Outcome<TState>> ExecuteAsync<TState>(
+    private async Task<Outcome<TState>> PlanAndExecuteAsync<TState>(IWorkflow<TState> workflow, CancellationToken cancel)
+    {
+        Outcome<TState>? outcome = null;
+        await RunAsync(async () => [await PlanAsync(workflow, state => outcome = new(state, Steps), cancel)]);
+        return outcome!;
+    }
+
+    /// <summary>Each name is typed once. A name that is typed at the prompt also approves the rest of the plan.</summary>
+    private void Approve(PlannedOperation[] operations)
+    {
+        Preview(operations.SelectMany(static o => o.Steps), _steps.Count + 1);
+        Confirmation[] all = context.Options.DryRun ? [] : [.. operations.SelectMany(static o => o.Confirmations)];
+        foreach (var named in all.Where(static c => c.Name is not null).GroupBy(static c => c.Name!))
+            Report.ConfirmTyped(string.Join(' ', named.Select(static c => c.Text)), named.Key, named.First().Given);
+        bool isComposed = operations.Count(static o => o.Steps.Count > 0) > 1;
+        foreach (string question in all.Where(static c => c.Name is null).Select(c => isComposed ? "Apply this plan?" : c.Text).Distinct())
+            Report.Confirm(question, context.Options.Yes || all.Any(static c => c is { Name: not null, Given: null }));
+    }
+
+    private string Number(int left) => $"step {_steps.Count + 1} of {_steps.Count + left + _later}";
+
+    private async Task<TState> ExecuteAsync<TState>(
         IWorkflow<TState> workflow,
         TState state,
         List<Step> approved,
-        DateTimeOffset started,
+        UnfinishedOperation? unfinished,
         CancellationToken cancel
     )
     {
-        List<Step> done = [];
+        DateTimeOffset started = unfinished?.Started ?? context.Clock.GetUtcNow();
+        int earlier = _steps.Count;
         List<DeployException> deferred = [];
         UnfinishedOperation? record = null;
         try
         {
             state = await workflow.RefreshAsync(state, null, cancel);
-            while (workflow.Plan(state).Where(s => done.TrueForAll(d => d.Key != s.Key)).ToList() is [Step step, ..] left)
+            while (workflow.Plan(state).Where(s => _steps.Skip(earlier).All(d => d.Key != s.Key)).ToList() is [Step step, ..] left)
             {
-                string number = $"step {done.Count + 1} of {done.Count + left.Count}";
+                string number = Number(left.Count);
                 record = Record(workflow, state, started, $"{number}: {step.Title}");
                 await RecordAsync(workflow.Kind, [record], cancel);
                 if (!IsCovered(step, approved))
-                    approved.AddRange(ConfirmAgain(left, done.Count + 1));
+                    approved.AddRange(ConfirmAgain(left));
                 Report.Line(number, step.Brief);
                 bool counts = await TakeAsync(step, deferred, cancel);
-                if (counts)
-                    done.Add(step);
                 state = await workflow.RefreshAsync(state, counts ? step : null, cancel);
             }
         }
@@ -105,7 +166,7 @@ internal sealed class WorkflowRunner(CommandContext context)
         await RecordAsync(workflow.Kind, standing is null ? [] : [Record(workflow, state, started, standing)], cancel);
         if (deferred.Count > 0)
             ExceptionDispatchInfo.Throw(deferred[0]);
-        return new(state, done);
+        return state;
     }
 
     private static UnfinishedOperation Record<TState>(IWorkflow<TState> workflow, TState state, DateTimeOffset started, string step)
@@ -123,12 +184,12 @@ internal sealed class WorkflowRunner(CommandContext context)
         || approved.Exists(a => a.MayRequire >= step.Effect)
         || approved.Exists(a => a.Effect >= step.Effect && (a.Effect != Effect.DataAtRisk || a.Key == step.Key));
 
-    private List<Step> ConfirmAgain(List<Step> left, int first)
+    private List<Step> ConfirmAgain(List<Step> left)
     {
         string change =
             $"The cluster changed, and the step '{left[0].Title}' is more disruptive than the approved plan: "
             + $"{EffectText.ForClients(left[0].Effect)}.";
-        Preview(left, first);
+        Preview(left, _steps.Count + 1);
         if (!Report.Interactive)
             throw new DeployException(
                 ExitCode.NotConfirmed,
@@ -157,6 +218,7 @@ internal sealed class WorkflowRunner(CommandContext context)
             Report.Warn(step.Subject, e.Message);
             deferred.Add(e);
         }
+        _steps.Add(step);
         return true;
 
         Task RunTaggedAsync()

@@ -14,6 +14,8 @@ internal sealed class DeployWorkflow(CommandContext command, DeployOptions optio
     private readonly DeploymentHistory _history = new(command);
     private CommandContext? _rollback;
     private DeploymentRecord? _record;
+    private Plan? _shown;
+    private bool _started;
 
     /// <summary>Whether this run, or the one that it resumes, has changed more than the images on the hosts.</summary>
     private bool _changed;
@@ -47,8 +49,10 @@ internal sealed class DeployWorkflow(CommandContext command, DeployOptions optio
                 $"{Cluster} is in maintenance mode. No service was changed.",
                 "Run 'resume', then 'deploy' again."
             );
-        PlanText.Write(Context.Report, state.Plan);
-        Context.Report.Line("plan", PlanText.Summary(state.Plan));
+        PlanText.Write(Context.Report, state.Plan, _shown);
+        if (_shown?.Changes.Count != state.Plan.Changes.Count)
+            Context.Report.Line("plan", PlanText.Summary(state.Plan));
+        _shown = state.Plan;
         if (state.Plan.Blockers.Where(b => !options.Permits(b)).Select(static b => b.Text).ToList() is { Count: > 0 } blockers)
             throw DeployException.Failed(string.Join(Environment.NewLine, blockers), "Nothing was changed.");
         // In failsafe mode, a leader outlives etcd. The members are read again after etcd has been repaired.
@@ -84,7 +88,10 @@ internal sealed class DeployWorkflow(CommandContext command, DeployOptions optio
                 );
         }
         foreach ((string warning, string name) in state.Drop?.Warnings ?? [])
-            yield return Typed(warning, name);
+            yield return Typed(warning, name) with
+            {
+                Key = $"drop {name}",
+            };
         if (!state.Plan.IsEmpty && state.Before.Specs.Count > 0)
             yield return new(options.Rollback ? "Roll back to the previous deployment?" : "Apply these changes?");
 
@@ -107,23 +114,24 @@ internal sealed class DeployWorkflow(CommandContext command, DeployOptions optio
 
     public async Task<Deployment> RefreshAsync(Deployment state, Step? finished, CancellationToken cancel)
     {
-        _changed |= finished is { Kind: not "pull" };
         state = state with { Preparation = [.. state.Preparation.Where(s => s != finished)] };
-        if (state.Preparation.Count > 0)
+        _changed |= finished is { Kind: not "pull" } || state.Preparation is [] or [{ Kind: "record" }];
+        if (state.Preparation.Count > 0 || finished?.Kind == "complete")
             return state;
-        if (_record is null)
+        if (!_started)
         {
-            _changed = true;
-            _record = await _history.BeginAsync(state.Desired, options.Rollback, cancel);
-            await state.Update.PrepareAsync(cancel);
+            (_started, _record) = (true, (await _history.ListAsync(cancel))[^1]);
+            // Nothing is missing in a cluster without changes, so this only reads.
+            if (state.Completion is null)
+                await state.Update.PrepareAsync(cancel);
             state = state with { Rollout = await state.Update.StartAsync(state.Before, cancel) };
         }
         else if (finished?.Kind == "drop")
             state = state with { Drop = null };
         else
             state = state with { Rollout = await state.Update.RefreshAsync(cancel) };
-        if (state.Steps.Count == 0)
-            await CompleteAsync(_record, state.Update, cancel);
+        if (state.Steps.All(s => s == state.Completion))
+            await CheckResultAsync(state.Update, cancel);
         return state;
     }
 
@@ -131,12 +139,9 @@ internal sealed class DeployWorkflow(CommandContext command, DeployOptions optio
 
     public void Dispose() => _rollback?.Dispose();
 
-    private async Task CompleteAsync(DeploymentRecord record, RollingUpdate update, CancellationToken cancel)
+    private async Task CheckResultAsync(RollingUpdate update, CancellationToken cancel)
     {
         await update.WaitForSlotsAsync(cancel);
-        await _history.CompleteAsync(record, cancel);
-        await update.RemoveUnusedAsync(cancel);
-        await EarlierSecrets.RemoveAsync(Context, cancel);
         if ((await Observation.OfAsync(() => CertificateProbe.ReadAsync(Context, cancel), cancel)).IsSeen(out var all, out string? reason))
             CertificateProbe.Warn(Context.Report, Context.Topology, all);
         else
@@ -147,10 +152,8 @@ internal sealed class DeployWorkflow(CommandContext command, DeployOptions optio
     {
         IReadOnlyList<DeploymentRecord> all = await _history.ListAsync(cancel);
         // A rollback that was interrupted during its cleanup must not be rolled back in turn.
-        DesiredState target =
-            all is [.., var last] && unfinished?.Data.Deserialize<int?>() == last.Number
-                ? last.State
-                : RollbackTarget.Require(Cluster, all);
+        _record = all is [.., var last] && unfinished?.Data.Deserialize<int?>() == last.Number ? last : null;
+        DesiredState target = _record?.State ?? RollbackTarget.Require(Cluster, all);
         _rollback = command.With(DeployedTopologies.Of(target, command.Topology, await command.Swarm.Api.Configs.ListConfigsAsync(cancel)));
         return target;
     }

@@ -6,14 +6,14 @@ using HAPostgres.Runtime.Swarm;
 using HAPostgres.Runtime.Workflows.Images;
 using HAPostgres.Runtime.Workflows.Rotation;
 using HAPostgres.Runtime.Workflows.Setup;
+using HAPostgres.Runtime.Workflows.Upgrade;
 
 namespace HAPostgres.Runtime.Workflows.Deploy;
 
 /// <summary>The changes of a deployment and its remaining steps. <c>plan</c> prints it, and <c>deploy</c> executes it.</summary>
-/// <param name="Preparation">The remaining steps before the first service changes: setup, images and certificates.</param>
+/// <param name="Preparation">The remaining steps before the first service changes: setup, images, certificates and the record.</param>
 internal sealed record Deployment(
     ClusterState Before,
-    DesiredState Desired,
     Plan Plan,
     IReadOnlyList<Step> Preparation,
     RollingUpdate Update,
@@ -23,7 +23,10 @@ internal sealed record Deployment(
     /// <summary>What <c>--drop</c> has yet to drop.</summary>
     public ObjectRemoval? Drop { get; init; }
 
-    public IReadOnlyList<Step> Steps => [.. Preparation, .. Update.Plan(Rollout), .. Drop is null ? [] : new[] { Drop.Step }];
+    /// <summary>The last step; null if the deployment has nothing to do.</summary>
+    public Step? Completion { get; init; }
+
+    public IReadOnlyList<Step> Steps => [.. Preparation, .. Update.Plan(Rollout), .. new[] { Drop?.Step, Completion }.OfType<Step>()];
 
     public static async Task<Deployment> ReadAsync(
         CommandContext context,
@@ -35,6 +38,7 @@ internal sealed record Deployment(
     {
         ClusterTopology topology = context.Topology;
         ClusterState before = await new StackReader(context).ReadAsync(cancel);
+        before = options.Finish ? await AfterFinishAsync(context, before, cancel) : before;
         before = options.Rollback ? before with { KeepsObjects = true } : await DueCertificates.AddToAsync(context, before, cancel);
         desired = desired.WithHostNames(topology, setup?.Labeled(topology, before.Nodes) ?? before.Nodes);
         Plan plan = Planner.Make(topology, desired, setup is null ? before : before with { SetupCommand = "deploy" });
@@ -47,10 +51,29 @@ internal sealed record Deployment(
         }
         RollingUpdate update = new(context, desired, options, Explain);
         RolloutState rollout = RolloutState.Of(topology, desired, before);
-        // An edit that affects no running service, such as a role that is no longer declared, still changes what is recorded.
-        if (!plan.IsEmpty && preparation.Count == 0 && !update.Plan(rollout).Any())
-            preparation.Add(new("record", "manifest", "store the manifest in the swarm", Effect.Nothing, update.PrepareAsync));
-        return new(before, desired, plan, preparation, update, rollout);
+        Deployment deployment = new(before, plan, preparation, update, rollout);
+        if (plan.IsEmpty && deployment.Steps.Count == 0 && before.Deployed?.SameAs(desired) == true && await IsCleanAsync(context, cancel))
+            return deployment;
+        DeploymentHistory history = new(context);
+        DeploymentRecord? record = null;
+        return deployment with
+        {
+            Preparation = [.. preparation, new("record", "manifest", "store the configuration in the swarm", Effect.Nothing, BeginAsync)],
+            Completion = new("complete", "deployment", "complete the deployment and clean up", Effect.Nothing, CompleteAsync),
+        };
+
+        async Task BeginAsync(CancellationToken token)
+        {
+            record = await history.BeginAsync(desired, options.Rollback, token);
+            await update.PrepareAsync(token);
+        }
+
+        async Task CompleteAsync(CancellationToken token)
+        {
+            await history.CompleteAsync(record!, token);
+            await update.RemoveUnusedAsync(token);
+            await EarlierSecrets.RemoveAsync(context, token);
+        }
 
         DeployException Explain(ServiceFailure failure) =>
             failure.ToDeployException(
@@ -90,5 +113,30 @@ internal sealed record Deployment(
             Unseen = [.. plan.Unseen, .. unseen],
         };
         return (images.Count > 0 ? plan : await NewImages.DescribeAsync(context, plan, cancel), [.. images, .. (await reading).Steps]);
+    }
+
+    private static async Task<bool> IsCleanAsync(CommandContext context, CancellationToken cancel) =>
+        await UnfinishedOperation.FindAsync(context, OperationKind.Deploy, cancel) is null
+        && (await EarlierSecrets.ListAsync(context, cancel)).All(static s => s.User is not null);
+
+    /// <summary>Predicts the state after <c>--finish</c> has ended an upgrade or an import.</summary>
+    private static async Task<ClusterState> AfterFinishAsync(CommandContext context, ClusterState now, CancellationToken cancel)
+    {
+        if (await UnfinishedOperation.FindAsync(context, OperationKind.Upgrade, cancel) is { } unfinished)
+        {
+            var upgrade = UpgradeRecord.Of(unfinished);
+            var target = DesiredState.FromRecord(upgrade.Target);
+            var kept = target.Services.Single(s => s.Name == $"{context.Topology.Name}_{upgrade.Kept}");
+            return now with
+            {
+                Specs = [.. now.Specs.Where(s => s.Name != kept.Name), kept],
+                LastRecord = new(upgrade.Previous + 1, target, Done: true, Rollback: false),
+                DeployedTopologies = [DeployedTopologies.Of(target, context.Topology, await context.Swarm.ConfigsAsync(cancel))],
+            };
+        }
+        bool defers =
+            now.Objects.IsSeen(out var objects, out _)
+            && await UnfinishedOperation.FindAsync(context, OperationKind.Import, cancel) is not null;
+        return defers ? now with { Objects = Observation.Seen(objects! with { Deferred = null }) } : now;
     }
 }

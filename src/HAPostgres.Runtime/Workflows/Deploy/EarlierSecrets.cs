@@ -11,22 +11,20 @@ internal static class EarlierSecrets
     /// <returns>The others, each with a service that mounts it.</returns>
     public static async Task<IReadOnlyList<(string Name, string User)>> RemoveAsync(CommandContext context, CancellationToken cancel)
     {
+        (Secret Secret, string? User)[] all = await ListAsync(context, cancel);
+        foreach ((Secret secret, _) in all.Where(static s => s.User is null))
+            await context.Swarm.Api.Secrets.DeleteAsync(secret.ID!, cancel);
+        return [.. all.Where(static s => s.User is not null).Select(static s => (s.Secret.Spec!.Name!, s.User!))];
+    }
+
+    public static async Task<(Secret Secret, string? User)[]> ListAsync(CommandContext context, CancellationToken cancel)
+    {
         SwarmSecrets secrets = await SwarmSecrets.ReadAsync(context.Swarm, cancel);
         List<Secret> earlier = [.. context.Topology.Secrets.SelectMany(s => secrets.Earlier(s.Name))];
-        if (earlier.Count == 0)
-            return [];
-        IReadOnlyList<SwarmService> services = await context.Swarm.AllServicesAsync(cancel);
-        List<(string, string)> left = [];
-        foreach (Secret secret in earlier)
-        {
-            SwarmService? user = services.FirstOrDefault(s =>
-                s.Spec?.TaskTemplate?.ContainerSpec?.Secrets?.Any(m => m.SecretID == secret.ID) == true
-            );
-            if (user is null)
-                await context.Swarm.Api.Secrets.DeleteAsync(secret.ID!, cancel);
-            else
-                left.Add((secret.Spec!.Name!, user.Spec!.Name!));
-        }
-        return left;
+        IReadOnlyList<SwarmService> services = earlier.Count == 0 ? [] : await context.Swarm.AllServicesAsync(cancel);
+        return [.. earlier.Select(secret => (secret, services.FirstOrDefault(s => Mounts(s, secret))?.Spec!.Name))];
+
+        static bool Mounts(SwarmService service, Secret secret) =>
+            service.Spec?.TaskTemplate?.ContainerSpec?.Secrets?.Any(m => m.SecretID == secret.ID) == true;
     }
 }

@@ -9,11 +9,14 @@ using HAPostgres.Runtime.Swarm;
 namespace HAPostgres.Runtime.Workflows.Images;
 
 /// <summary>
-/// Builds and distributes missing images. This precedes the plan of a setup or a deployment, because their jobs need an image. Images
+/// Builds and distributes missing images. This is the first part of a setup or a deployment, because their jobs need an image. Images
 /// that it cannot supply are left to <see cref="ImagePull"/>.
 /// </summary>
 internal sealed class ImageSupply(CommandContext context, ImageEngines engines, IReadOnlyDictionary<string, SwarmNode> hosts)
 {
+    /// <summary>The images that the result of <see cref="StepsAsync"/> distributes.</summary>
+    public IReadOnlyList<string> Supplied { get; private set; } = [];
+
     /// <summary>The hosts of a deployment, without those that are down.</summary>
     public static async Task<IReadOnlyDictionary<string, SwarmNode>> HostsAsync(CommandContext context, CancellationToken cancel)
     {
@@ -35,17 +38,8 @@ internal sealed class ImageSupply(CommandContext context, ImageEngines engines, 
             ? await new ImageSupply(context, engines, hosts ?? await HostsAsync(context, cancel)).StepsAsync(cancel)
             : [];
 
-    /// <returns>The steps that were executed or, in a dry run, planned.</returns>
-    public static async Task<IReadOnlyList<Step>> RunAsync(
-        CommandContext context,
-        IReadOnlyDictionary<string, SwarmNode>? hosts,
-        CancellationToken cancel
-    )
-    {
-        IReadOnlyList<Step> steps = await PlanAsync(context, hosts, cancel);
-        await new WorkflowRunner(context).RunUnrecordedAsync(steps, "Distribute these images?", cancel);
-        return steps;
-    }
+    public static async Task RunAsync(CommandContext context, IReadOnlyDictionary<string, SwarmNode> hosts, CancellationToken cancel) =>
+        await new WorkflowRunner(context).RunUnrecordedAsync(await PlanAsync(context, hosts, cancel), "Distribute these images?", cancel);
 
     /// <returns>False unless the registry answers that it lacks the image, so that a push never replaces an image.</returns>
     public static async Task<bool> RegistryLacksAsync(CommandContext context, string image, CancellationToken cancel) =>
@@ -53,7 +47,7 @@ internal sealed class ImageSupply(CommandContext context, ImageEngines engines, 
         && Array.Exists(["manifest unknown", "name unknown", "not found"], w => reason.Contains(w, StringComparison.OrdinalIgnoreCase))
         && reason.StartsWith(Observation.Rejected, StringComparison.Ordinal);
 
-    private async Task<IReadOnlyList<Step>> StepsAsync(CancellationToken cancel)
+    public async Task<IReadOnlyList<Step>> StepsAsync(CancellationToken cancel)
     {
         ILookup<string?, string?> running = RunningImages(await context.Swarm.StackTasksAsync(context.Topology.Name, cancel));
         // A member is deployed even if it is stopped or its host is drained.
@@ -106,8 +100,7 @@ internal sealed class ImageSupply(CommandContext context, ImageEngines engines, 
             if (host.Missing.Where(i => OwnImages.IsLocal(i) && sources.ContainsKey(i)).ToList() is { Count: > 0 } images)
                 steps.Add(transfer.Copy(images, host.Engine()));
         }
-        if (context.Options.DryRun)
-            context.PlannedImages = [.. sources.Keys];
+        Supplied = steps.Count > 0 ? [.. sources.Keys] : [];
         return steps;
     }
 

@@ -24,7 +24,7 @@ internal sealed class ImportChecks(CommandContext context)
             (await ImageSupply.PlanAsync(context, hosts: null, cancel)).Count > 0
             || await context.Swarm.FindNetworkAsync(Topology.Networks.Application, cancel) is null
         )
-            unseen = ["the source of the import: run 'setup' first, which provides the image and the network for its examination"];
+            unseen = ["the source of the import: it can be examined only after the hosts have the images and 'setup' has run"];
         else
         {
             try

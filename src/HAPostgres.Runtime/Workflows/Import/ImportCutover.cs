@@ -47,7 +47,7 @@ internal sealed class ImportCutover(CommandContext context, ImportState observed
         return false;
     }
 
-    protected override string Result(ImportState state) =>
+    public override string Result(ImportState state) =>
         $"{Context.Topology.Name} accepts writes"
         + (Progress is { Online: true, PauseSeconds: { } pause } ? Invariant($" after a pause of {pause:0.00} s") : "")
         + (Progress!.Problem is { } problem ? $", but the import service reports an error: {problem}" : "")

@@ -42,7 +42,7 @@ internal sealed class ImportEnd(CommandContext context, ImportState observed, Im
         return [new(warning, Context.Topology.Name, confirm)];
     }
 
-    protected override string Result(ImportState state) =>
+    public override string Result(ImportState state) =>
         _finishes
             ? "finished. You can remove importFrom from the manifest."
             : "abandoned. Remove importFrom from the manifest, or run 'deploy' to start again.";

@@ -18,12 +18,6 @@ internal abstract class ImportWorkflow(CommandContext context, ImportState obser
     /// <summary>The last response of the service.</summary>
     protected ImportProgress? Progress { get; private set; } = observed.Progress;
 
-    public async Task<OperationResult> RunAsync(CancellationToken cancel)
-    {
-        Outcome<ImportState> outcome = await new WorkflowRunner(context).RunAsync(this, cancel);
-        return new(outcome.Steps, "import", Result(outcome.State));
-    }
-
     public Task<ImportState> ObserveAsync(UnfinishedOperation? unfinished, CancellationToken cancel)
     {
         if (Progress is not null)
@@ -67,7 +61,7 @@ internal abstract class ImportWorkflow(CommandContext context, ImportState obser
     /// <summary>Throws if the operation does not suit the state of the service.</summary>
     protected virtual void Check(ImportProgress progress) { }
 
-    protected virtual string Result(ImportState state) => $"{Progress}. {Checkpoint(state).Remedy}";
+    public virtual string Result(ImportState state) => $"{Progress}. {Checkpoint(state).Remedy}";
 
     protected IEnumerable<Step> StartService(ImportState state)
     {

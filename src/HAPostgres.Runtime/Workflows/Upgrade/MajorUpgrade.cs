@@ -30,42 +30,4 @@ internal static class MajorUpgrade
         (Plan plan, UpgradeState? state) = await new UpgradeChecks(context).RunAsync(hasImages: images.Count == 0, cancel);
         return (plan, [.. images, .. state is null ? [] : new UpgradeWorkflow(context, null).Plan(state)]);
     }
-
-    public static async Task<OperationResult> RunAsync(CommandContext context, DeployOptions options, CancellationToken cancel)
-    {
-        string cluster = context.Topology.Name;
-        string? confirm = options.Data.Typed.FirstOrDefault(name => name.Trim() == cluster);
-        if (options.Rollback)
-        {
-            using UpgradeRollback rollback = new(context, confirm);
-            return await ExecuteAsync(
-                rollback,
-                [],
-                "rolled back",
-                static r => $"{r.From}. Set postgres.version to {r.From} in the manifest"
-            );
-        }
-        if (options.Finish)
-            return await ExecuteAsync(
-                new UpgradeFinish(context, confirm, options.Unchecked),
-                [],
-                "finished",
-                static r => $"{r.To} on all members"
-            );
-        bool resumes = await UnfinishedOperation.FindAsync(context, OperationKind.Upgrade, cancel) is not null;
-        IReadOnlyList<Step> images = resumes ? [] : await ImageSupply.RunAsync(context, hosts: null, cancel);
-        UpgradeWorkflow upgrade = new(context, confirm, hasImages: !context.Options.DryRun || images.Count == 0);
-        return await ExecuteAsync(upgrade, images, "upgraded", r => $"{r.To}. {r.Checkpoint(cluster).Remedy}");
-
-        async Task<OperationResult> ExecuteAsync(
-            IWorkflow<UpgradeState> workflow,
-            IReadOnlyList<Step> earlier,
-            string subject,
-            Func<UpgradeRecord, string> version
-        )
-        {
-            Outcome<UpgradeState> outcome = await new WorkflowRunner(context).RunAsync(workflow, cancel);
-            return new([.. earlier, .. outcome.Steps], subject, $"{cluster} runs PostgreSQL {version(outcome.State.Record)}");
-        }
-    }
 }

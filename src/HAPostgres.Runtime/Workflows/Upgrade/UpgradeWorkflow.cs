@@ -7,12 +7,15 @@ namespace HAPostgres.Runtime.Workflows.Upgrade;
 
 /// <summary>Switches all members but one to the new major version. The operation stays unfinished until the user decides.</summary>
 /// <param name="confirm">The cluster's name; null to prompt for it.</param>
-/// <param name="hasImages">False in a dry run that has not distributed the new image.</param>
-internal sealed class UpgradeWorkflow(CommandContext context, string? confirm, bool hasImages = true) : IWorkflow<UpgradeState>
+internal sealed class UpgradeWorkflow(CommandContext context, string? confirm) : IWorkflow<UpgradeState>
 {
     private readonly HashSet<string> _succeeded = [];
+    private Plan? _shown;
 
     public OperationKind Kind => OperationKind.Upgrade;
+
+    /// <summary>Whether the hosts have the new image, which the trial requires.</summary>
+    private bool HasImages => context.PlannedImages.Count == 0;
 
     private string Cluster => context.Topology.Name;
 
@@ -21,8 +24,9 @@ internal sealed class UpgradeWorkflow(CommandContext context, string? confirm, b
         // The checks are repeated if the cluster has not been changed yet.
         if (unfinished is not null && await ResumeAsync(unfinished, cancel) is { } resumed)
             return resumed;
-        (Plan plan, UpgradeState? state) = await new UpgradeChecks(context).RunAsync(hasImages, cancel);
-        PlanText.Write(context.Report, plan);
+        (Plan plan, UpgradeState? state) = await new UpgradeChecks(context).RunAsync(HasImages, cancel);
+        PlanText.Write(context.Report, plan, _shown);
+        _shown = plan;
         return plan.Blockers.Count == 0
             ? state!
             : throw DeployException.Failed(
@@ -77,11 +81,12 @@ internal sealed class UpgradeWorkflow(CommandContext context, string? confirm, b
     public IEnumerable<Confirmation> Confirmations(UpgradeState state)
     {
         UpgradeRecord record = state.Record;
+        string pause = HasImages ? $"about {state.ExpectedPause.TotalSeconds:0} s" : "an unknown time ('plan --yes' estimates it)";
         string warning =
-            $"{Cluster} will be upgraded in place from PostgreSQL {record.From} to {record.To}. Reads and writes pause for about "
-            + $"{state.ExpectedPause.TotalSeconds:0} s. Only {record.Kept} keeps the old data, and it stays stopped "
-            + "until 'deploy --finish'.";
-        return record.Stage == UpgradeStage.Switching ? [new(string.Join(' ', [warning, .. state.Warnings]), Cluster, confirm)] : [];
+            $"{Cluster} will be upgraded in place from PostgreSQL {record.From} to {record.To}. Reads and writes pause for {pause}. "
+            + $"Only {record.Kept} keeps the old data, and it stays stopped until 'deploy --finish'.";
+        Confirmation prompt = new(string.Join(' ', [warning, .. state.Warnings]), Cluster, confirm);
+        return record.Stage == UpgradeStage.Switching ? [prompt with { Key = $"upgrade {string.Concat(state.Warnings)}" }] : [];
     }
 
     public Checkpoint Checkpoint(UpgradeState state) => state.Record.Checkpoint(Cluster);

@@ -1,0 +1,144 @@
+using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Hosts;
+using HAPostgres.Runtime.Output;
+using HAPostgres.Runtime.Rollout;
+using HAPostgres.Runtime.Workflows.Images;
+using HAPostgres.Runtime.Workflows.Import;
+using HAPostgres.Runtime.Workflows.Upgrade;
+using Stage = System.Func<System.Threading.Tasks.Task<HAPostgres.Runtime.Workflows.PlannedOperation[]>>;
+
+namespace HAPostgres.Runtime.Workflows.Deploy;
+
+/// <summary>Selects the operations of <c>deploy</c>, which the runner executes as one plan. Each keeps its own journal record.</summary>
+internal sealed class DeploySequence(CommandContext context, DeployOptions options, CancellationToken cancel) : IDisposable
+{
+    private readonly WorkflowRunner _runner = new(context);
+
+    // With --finish, --unchecked applies only to the upgrade or the import.
+    private readonly DeployWorkflow _deployment = new(context, options with { Unchecked = options is { Unchecked: true, Finish: false } });
+
+    /// <summary>The last line of the command.</summary>
+    public (string Subject, string Text) Result { get; private set; }
+
+    private string Cluster => context.Topology.Name;
+
+    /// <returns>The steps that were executed or, in a dry run, planned.</returns>
+    public async Task<IReadOnlyList<Step>> RunAsync(bool rebuild)
+    {
+        string? confirm = options.Data.Typed.FirstOrDefault(name => name.Trim() == Cluster);
+        using UpgradeRollback rollback = new(context, confirm);
+        if (await new DatabaseImport(context).EndingAsync(options, cancel) is { } ending)
+        {
+            if (options.Finish && !await UpgradeChecks.IsWantedAsync(context, cancel))
+                return await DeployAsync([Finish(ending, "import", ending.Result)], rebuild, imports: false);
+            string next = options.Finish ? " Run 'deploy' to start the major upgrade." : "";
+            await _runner.RunAsync(Last(ending, "import", s => ending.Result(s) + next));
+        }
+        else if (options.Finish)
+        {
+            UpgradeFinish finish = new(context, confirm, options.Unchecked);
+            return await DeployAsync([Finish(finish, "finished", s => $"{Runs(s.Record.To)} on all members")], rebuild, imports: true);
+        }
+        else if (!await MajorUpgrade.AppliesAsync(context, options, cancel))
+            return await DeployAsync([], rebuild, imports: !options.Rollback);
+        else if (rebuild || options.Drop)
+            throw DeployException.BadUsage("--rebuild and --drop cannot be combined with a major upgrade.", "Use them before or after it.");
+        else if (options.Rollback)
+            await _runner.RunAsync(
+                Last(rollback, "rolled back", s => $"{Runs(s.Record.From)}. Set postgres.version to {s.Record.From} in the manifest")
+            );
+        else
+        {
+            UpgradeWorkflow workflow = new(context, confirm);
+            Stage upgrade = Last(workflow, "upgraded", s => $"{Runs(s.Record.To)}. {workflow.Checkpoint(s).Remedy}");
+            bool resumes = await UnfinishedOperation.FindAsync(context, OperationKind.Upgrade, cancel) is not null;
+            await _runner.RunAsync(resumes ? [upgrade] : [ImagesAsync, upgrade]);
+        }
+        return _runner.Steps;
+
+        string Runs(int version) => $"{Cluster} runs PostgreSQL {version}";
+    }
+
+    public void Dispose()
+    {
+        context.PlannedImages = [];
+        _deployment.Dispose();
+    }
+
+    private async Task<IReadOnlyList<Step>> DeployAsync(Stage[] finish, bool rebuild, bool imports)
+    {
+        Stage[] stages = [Deferrable(ImagesAsync), Deferrable(() => ChangesAsync(imports))];
+        // The result of a rebuild determines the plan. A finish precedes it, because its jobs need the deployed images.
+        await _runner.RunAsync(rebuild ? finish : [.. finish, .. stages]);
+        if (!rebuild)
+            return _runner.Steps;
+        Step[] earlier = [.. _runner.Steps, await RebuildAsync()];
+        await _runner.RunAsync(stages);
+        return [.. earlier, .. _runner.Steps.Skip(earlier.Length - 1)];
+    }
+
+    /// <summary>A rebuild changes no service, so a user at a terminal confirms only the plan that follows it.</summary>
+    private async Task<Step> RebuildAsync()
+    {
+        CommandContext build = context with { Options = context.Options with { Yes = context.Options.Yes || context.Report.Interactive } };
+        Step step = await ImageRebuild.RunAsync(build, cancel);
+        context.UseRevisions([.. build.Topology.Hosts.SelectMany(h => HostNeeds.Images(build.Topology, h.Name))]);
+        return step;
+    }
+
+    private async Task<PlannedOperation[]> ImagesAsync()
+    {
+        // A rollback does not use the manifest's images.
+        if (options.Rollback || context.Engines is not { } engines)
+            return [];
+        ImageSupply supply = new(context, engines, await ImageSupply.HostsAsync(context, cancel));
+        PlannedOperation images = _runner.PlanUnrecorded(await supply.StepsAsync(cancel), "Distribute these images?", cancel);
+        context.PlannedImages = supply.Supplied;
+        return [images with { Run = DistributeAsync }];
+
+        Task DistributeAsync()
+        {
+            context.PlannedImages = [];
+            return images.Run();
+        }
+    }
+
+    /// <summary>These are one stage, so that an import is checked before the deployment changes anything.</summary>
+    private async Task<PlannedOperation[]> ChangesAsync(bool imports)
+    {
+        ImportWorkflow? import = imports ? await new DatabaseImport(context).PrepareAsync(cancel) : null;
+        Stage deploy = Last(_deployment, options.Rollback ? "rolled back" : "deployed", s => $"{Cluster} is ready ({Changes(s)})");
+        return [.. await deploy(), .. import is null ? [] : await Last(import, "import", import.Result)()];
+
+        string Changes(Deployment state) =>
+            !state.Plan.IsEmpty ? Plural.Of(state.Plan.Changes.Count, "change")
+            : context.Repairs.Count > 0 ? "repaired"
+            : "no changes";
+    }
+
+    /// <summary>An obstacle to a later stage prevents neither a finish nor the distribution of an image that the stage needs.</summary>
+    private Stage Deferrable(Stage stage) =>
+        async () =>
+        {
+            try
+            {
+                return await stage();
+            }
+            catch (DeployException e)
+                when ((options.Finish && _runner.Steps.Count == 0)
+                    || context.PlannedImages.Any(i => e.Message.Contains(i, StringComparison.Ordinal))
+                )
+            {
+                context.Report.Warn("plan", $"the remaining changes are planned after the listed steps: {e.Message}");
+                return [];
+            }
+        };
+
+    private Stage Last<TState>(IWorkflow<TState> workflow, string subject, Func<TState, string> text) =>
+        async () => [await _runner.PlanAsync(workflow, state => Result = (subject, text(state)), cancel)];
+
+    private Stage Finish<TState>(IWorkflow<TState> workflow, string subject, Func<TState, string> text) =>
+        context.Options.DryRun
+            ? Last(workflow, subject, text)
+            : async () => [await _runner.PlanAsync(workflow, state => context.Report.Good(subject, text(state)), cancel)];
+}
