@@ -8,7 +8,7 @@ internal static class Sample
     public static RunResult Run(double gap = 20) =>
         new()
         {
-            At = new DateTimeOffset(2026, 12, 1, 6, 0, 0, TimeSpan.Zero),
+            At = new DateTimeOffset(2026, 12, 28, 6, 0, 0, TimeSpan.Zero),
             Load = 1.5,
             Leader = "node1",
             Successor = "node2",

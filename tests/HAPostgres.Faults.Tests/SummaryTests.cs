@@ -61,6 +61,17 @@ public class SummaryTests
     }
 
     [Fact]
+    public void A_run_without_the_commit_module_is_marked_and_not_counted()
+    {
+        RunResult old = Sample.Run() with { At = ReliabilitySummary.CurrentDesign.AddDays(-1) };
+
+        string page = ReliabilitySummary.Of([Sample.Result(old, Sample.Run())]);
+
+        Assert.Contains("| Completed runs | 1 |", page, StringComparison.Ordinal);
+        Assert.Contains("† | 2 |", page, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void The_published_summary_is_up_to_date() =>
         Assert.Equal(
             ReliabilitySummary.Of(ResultsFile.Read(File.ReadAllText(ResultsFile.JsonPath))),

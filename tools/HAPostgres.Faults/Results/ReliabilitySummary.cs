@@ -5,6 +5,9 @@ namespace HAPostgres.Faults.Results;
 /// <summary>Generates docs/reliability.md, the manual's summary of the results, from the template reliability.md.</summary>
 internal static class ReliabilitySummary
 {
+    /// <summary>Runs since this time have the commit module. Only they count in the totals.</summary>
+    public static DateTimeOffset CurrentDesign { get; } = new(2026, 12, 27, 10, 44, 53, TimeSpan.Zero);
+
     public static IReadOnlyList<string> MainFaults { get; } =
     [
         "switchover",
@@ -24,13 +27,18 @@ internal static class ReliabilitySummary
 
     public static string Of(IReadOnlyList<FaultResult> results)
     {
-        FaultResult[] product = [.. results.Where(static r => !r.HandWritten)];
+        FaultResult[] product =
+        [
+            .. results.Where(static r => !r.HandWritten).Select(static r => r with { Runs = [.. r.Runs.Where(IsCurrent)] }),
+        ];
         return ReliabilityPage
             .Template("reliability.md")
             .Replace("{{downtime}}", Downtime(results), StringComparison.Ordinal)
             .Replace("{{totals}}", Totals(product), StringComparison.Ordinal)
             .Replace("{{applications}}", Applications(product.Where(static r => r.Series is null)), StringComparison.Ordinal);
     }
+
+    private static bool IsCurrent(RunResult run) => run.At >= CurrentDesign;
 
     private static string Downtime(IEnumerable<FaultResult> results)
     {
@@ -46,7 +54,7 @@ internal static class ReliabilitySummary
             FaultResult? baseline = defaults.SingleOrDefault(r => r.HandWritten && r.Fault == result.Fault);
             return
             [
-                char.ToUpperInvariant(description[0]) + description[1..],
+                char.ToUpperInvariant(description[0]) + description[1..] + (result.Runs.All(IsCurrent) ? "" : " †"),
                 Number(ReliabilityPage.Judged(result).Length),
                 ReliabilityPage.PoolDowntime(result),
                 baseline is null ? "" : ReliabilityPage.PoolDowntime(baseline),
@@ -62,6 +70,7 @@ internal static class ReliabilitySummary
             ["Result", "Count"],
             [
                 ["Completed runs", Number(runs.Length)],
+                ["Different faults", Number(results.Where(static r => r.Runs.Count > 0).DistinctBy(static r => r.Fault).Count())],
                 ["Acknowledged rows lost in these runs, by any client", Number(runs.Sum(LostRows))],
                 ["Rows present that were rejected or never sent", Number(runs.Sum(static r => r.Unasked))],
                 ["Writes acknowledged by a superseded leader (split-brain)", Number(runs.Sum(static r => r.WritesOfTwoPrimaries))],
