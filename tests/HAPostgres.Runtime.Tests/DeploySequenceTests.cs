@@ -88,19 +88,27 @@ public class DeploySequenceTests
         );
 
     [Fact]
-    public void Changes_that_cannot_be_planned_without_the_images_are_confirmed_after_them() =>
+    public void A_blocked_edit_does_not_prevent_a_finish() =>
+        VirtualTime.Run(static async clock =>
+        {
+            using InMemoryCluster cluster = await ImportRun.AfterAsync(clock, "deploy", "promote");
+            cluster.Use(ImportRun.ImportManifest(ImportRun.Source + """ "secrets": { "names": { "rewind_password": "x" } }, """));
+
+            await cluster.FailsAsync(UpgradeRun.Finish, "secret x is missing");
+
+            await cluster.AssertEndedAsync("finished");
+        });
+
+    [Fact]
+    public void Changes_that_cannot_be_planned_without_the_images_are_listed_after_them() =>
         ImageSupplyTests.Run(
             static async (cluster, images) =>
             {
-                await ImageSupplyTests.UpAsync(cluster);
-                cluster.Use($"{{{NewTag}{InMemoryRun.Five[1..]}");
-                cluster.Swarm.FailureOf = (spec, node) =>
-                    images.Images.ContainsKey((node.Description!.Hostname!, spec.TaskTemplate!.ContainerSpec!.Image!))
-                    || !spec.Name!.Contains("-probe-", StringComparison.Ordinal)
-                        ? null
-                        : "No such image";
+                await ImageSupplyTests.SetupAsync(cluster);
+                images.Images.Clear();
+                cluster.Swarm.FailureOf = (_, _) => images.Images.Count > 0 ? null : "No such image";
 
-                CommandAnswer run = await DeployAsync(cluster, [], "y", "y");
+                CommandAnswer run = await DeployAsync(cluster, [], "y");
 
                 Assert.Contains("planned after the listed steps", run.Said, StringComparison.Ordinal);
                 DeployOutput.TookWhatItShowed(run.Said);

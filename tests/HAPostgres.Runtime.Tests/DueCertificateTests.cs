@@ -46,7 +46,13 @@ public class DueCertificateTests
             CommandAnswer answer = await cluster.RunAsync(DeployCommand.Definition, "--yes");
 
             Assert.Equal(
-                ["step 1 of 5: renew certificates", "step 3 of 5: apply settings", "step 4 of 5: restart pgbouncer"],
+                [
+                    "step 1 of 5: renew certificates",
+                    "step 2 of 5: store the",
+                    "step 3 of 5: apply settings",
+                    "step 4 of 5: restart pgbouncer",
+                    "step 5 of 5: complete the",
+                ],
                 Regex.Matches(answer.Said, @"step [\d.]+ of [\d.]+: \w+ \w+").Select(static m => m.Value)
             );
         });

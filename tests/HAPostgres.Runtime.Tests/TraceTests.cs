@@ -40,16 +40,18 @@ public class TraceTests
         List<Collector.Span> steps = [.. ofCommand.Where(static s => s.Attributes.ContainsKey("hapostgres.member"))];
         Assert.NotEmpty(planned);
         Assert.Equal(
-            planned.Split('\n').Select(static line => line.Split(": ")[1]),
-            steps.Select(static s => s.Attributes["hapostgres.reason"])
+            planned.Split('\n').Select(static line => line.Split(": ").ElementAtOrDefault(1)),
+            steps.Select(static s => s.Attributes.GetValueOrDefault("hapostgres.reason"))
         );
         // Span names are stable, unlike the plan's text.
         Assert.Equal(
             [
+                "store the configuration in the swarm",
                 "settings change while the members run",
                 "patroni-c restarts PostgreSQL",
                 "patroni-b restarts PostgreSQL",
                 "patroni-a hands the leader's role over",
+                "complete the deployment and clean up",
             ],
             steps.Select(static s => s.Name)
         );

@@ -25,7 +25,7 @@ internal sealed class WorkflowRunner(CommandContext context)
             ? context.Swarm.Retries.DuringAsync(() => PlanAndExecuteAsync(workflow, cancel), text => Report.Warn("manager", text), cancel)
             : PlanAndExecuteAsync(workflow, cancel);
 
-    /// <summary>Runs stages as one plan with one confirmation. A stage is planned again if earlier steps have changed the cluster.</summary>
+    /// <summary>Runs stages as one plan with one confirmation. A stage is planned again if earlier steps have run.</summary>
     public async Task RunAsync(params Func<Task<PlannedOperation[]>>[] stages)
     {
         List<PlannedOperation[]> plan = [];
@@ -43,7 +43,8 @@ internal sealed class WorkflowRunner(CommandContext context)
         foreach ((int index, var stage) in stages.Index())
         {
             PlannedOperation[] operations = _steps.Count == before ? plan[index] : await stage();
-            if (Prompts(operations).Except(Prompts(approved)).Any() || operations.Any(o => !o.Steps.All(s => IsCovered(s, steps))))
+            bool exceeds = operations.SelectMany(static o => o.Steps).Any(s => plan[index] is [] || !IsCovered(s, steps));
+            if (exceeds || Prompts(operations).Except(Prompts(approved)).Any())
             {
                 Report.Warn("plan", "the remaining steps differ from the approved plan");
                 Approve(operations);
