@@ -22,11 +22,12 @@ public class PromotionTests
             sql 1 -qc 'create table kept (id int)' -c 'insert into kept values (1)' || die "no row"
             replicated() { [[ $(sql 2 -c 'table kept')$(sql 3 -c 'table kept') == 11 ]]; }
             within 30 replicated 2>/dev/null || die "a replica lacks the row"
+            # The replicas must stay synchronous, however long the leader takes to write.
+            sql 1 -qc 'alter system set wal_sender_timeout = 0' -c 'select pg_reload_conf()' || die "the timeout is still set"
             # From here on no replica receives anything: as behind a slow link, but at once.
             receivers=$(pgrep -f '^postgres: .*walreceiver')
             kill -STOP $receivers
             sql 1 -qc "begin; create table large as select repeat(md5(i::text), 10) from generate_series(1, 300000) i; select pg_sleep(100)" >/dev/null 2>&1 &
-            # Less than wal_sender_timeout: the synchronous one stays synchronous.
             within 14 holds 1 "all(x.get('lag', 0) > 40000000 for x in m if x['role'] != 'leader')" || die "the replicas do not lag"
             postmaster=$(head -n 1 /tmp/m1/data/postmaster.pid)
             kill -KILL $pid_1 $postmaster $(pgrep -P $postmaster)
