@@ -67,6 +67,8 @@ run_part() { # PART
   echo "== part $1: $((failed - before)) failed in $((SECONDS - start)) s"
 }
 
+build/packages.sh --why "the tests run the agent with it" python3
+
 echo "== format"
 dotnet tool restore
 if ! dotnet csharpier check .; then

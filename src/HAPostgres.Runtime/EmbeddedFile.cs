@@ -7,6 +7,6 @@ internal static class EmbeddedFile
     {
         Stream? stream = typeof(EmbeddedFile).Assembly.GetManifestResourceStream(name);
         using StreamReader reader = new(stream ?? throw new InvalidOperationException($"The embedded resource {name} is missing."));
-        return reader.ReadToEnd();
+        return reader.ReadToEnd().ReplaceLineEndings("\n");
     }
 }

@@ -76,6 +76,7 @@ hash_of() { # [FILE]...: as sha256sum prints it, which not every system has
 content_of() { # NAME
   local folders=("$1")
   ! grep -q 'COPY shared/' "$here/$1/Dockerfile" || folders+=(shared)
+  [[ $1 != patroni ]] || folders+=(agent/hapg_agent/common)
   (
     cd "$here"
     export LC_ALL=C

@@ -25,8 +25,11 @@ internal sealed class ArtifactsVariant : IDisposable
 
     public ClusterTopology Topology { get; }
 
+    /// <summary>If set, returns the command line of another release for the same arguments.</summary>
+    public Func<string[], string[]>? OtherProgram { get; set; }
+
     /// <summary>What runs the program against an engine.</summary>
-    public string[] Command(params string[] arguments) => [s_program, Path, .. arguments];
+    public string[] Command(params string[] arguments) => OtherProgram?.Invoke(arguments) ?? [s_program, Path, .. arguments];
 
     public void Dispose() => Directory.Delete(Path, recursive: true);
 }

@@ -1,6 +1,3 @@
-using HAPostgres.Runtime.Swarm;
-using HAPostgres.Runtime.Workflows.Members;
-using HAPostgres.Runtime.Workflows.Restore;
 using YamlDotNet.RepresentationModel;
 
 namespace HAPostgres.Images.Tests;
@@ -49,17 +46,28 @@ internal static class BackupContainer
           sql 'DROP TABLE kept'
           sql 'SELECT pg_switch_wal()' >/dev/null
         }
-        # Restores as the program does: what was decided first goes into the script.
+        # Writes the selected backup to /tmp/route. CORRUPT is a JSON array of the backups to skip.
+        route() { # [TYPE [TARGET [LABEL]]]
+          local value=${2-}
+          goal='"kind": "'${1-}'", "target": "'${value//\"/\\\"}'"'
+          agent restore.selection.select \
+            "{$goal"', "backup": "'"${3-}"'", "corrupt": '"${CORRUPT:-[]}"', "other_cluster": false, "earlier_version": null}' >/tmp/route
+          grep -q '"refusal": null' /tmp/route || { cat /tmp/route; return 1; }
+        }
         restore() ( # ID [TYPE [TARGET [LABEL]]]
-          export HAPG_ID=$1 HAPG_TYPE=${2-} HAPG_TARGET=${3-} HAPG_SET=${4-} HAPG_SUPERUSER=postgres
-          path=$(bash /recovery-path.sh) || exit
-          field() { python3 -c 'import json, sys; print(json.loads(sys.argv[1]).get(sys.argv[2], ""))' "$path" "$1"; }
-          [[ ! $(field refused) ]] || { field refused >&2; exit 1; }
-          HAPG_SET=$(field backup) HAPG_REPOSITORY=$(field number) HAPG_TIMELINE=$(field timeline) HAPG_NEWEST=$(field newest)
-          HAPG_LAST_TIMELINE=${LAST_TIMELINE:-$(field lastTimeline)}
-          export HAPG_REPOSITORY HAPG_TIMELINE HAPG_NEWEST HAPG_LAST_TIMELINE
-          exec bash /restore.sh
+          route "${@:2}" || exit
+          path() { field path "$1" </tmp/route; }
+          printf -v route '{%s, "repository": %s, "backup": "%s", "timeline": %s, "newest": "%s", "last_timeline": %s}' \
+            "$goal" "$(path number)" "$(path backup)" "$(path timeline)" "$(path newest)" "${LAST_TIMELINE:-$(path last_timeline)}"
+          agent restore.data.restore \
+            '{"id": "'"$1"'", "route": '"$route"', "passwords": {"postgres": "superuser_password"}, "earlier_version": null}'
         )
+        repository_job() { PGBACKREST_CONFIG=/etc/repository.conf HAPG_SUPERUSER=postgres agent "$@"; }
+        # Jobs can connect after the next start.
+        listen() {
+          printf '%s\n' "listen_addresses = '127.0.0.1'" 'ssl = on' "ssl_cert_file = '/run/secrets/server.crt'" \
+            "ssl_key_file = '/run/secrets/server.crt.key'" >>/var/lib/postgresql/data/postgresql.conf
+        }
         verify() { HAPG_SUPERUSER=postgres beside backup-verify >/tmp/verify.log 2>&1; }
         up() { pg_ctl -D /var/lib/postgresql/data -l /tmp/postgres.log -w start >/dev/null || die "no start"; }
         # Far above what it takes, and far below the minutes that pgBackRest would wait: a bound against hanging.
@@ -74,7 +82,7 @@ internal static class BackupContainer
         }
         byte() { printf "$3" | dd of="$1" bs=1 seek="$2" conv=notrunc status=none; } # FILE OFFSET VALUE
         # Swarm's secrets are for their user alone, which pgBackRest insists on.
-        cp -R /run/secrets /tmp/secrets && chmod -R go= /tmp/secrets
+        cp -R /secrets /tmp/secrets && chmod -R go= /tmp/secrets && cp -a /tmp/secrets/* /run/secrets
         initdb -N -D /var/lib/postgresql/data -U postgres -A trust -k >/dev/null || die initdb
         cat >>/var/lib/postgresql/data/postgresql.conf <<'CONF'
         unix_socket_directories = '/run/postgresql'
@@ -189,6 +197,7 @@ internal static class BackupContainer
             other = $"port={RepositoryPort}";
         Dictionary<string, string> files = Certificates.Files(topology, [("x", "other")]);
         files["/run/secrets/backup_passphrase"] = files["/run/secrets/monitor_password"] = "secret";
+        files["/run/secrets/superuser_password"] = files["/run/secrets/replication_password"] = "secret";
         foreach ((string file, string text) in secrets)
             files[$"/run/secrets/{file}"] = text;
         files["/etc/pgbackrest/pgbackrest.conf"] = Example
@@ -204,18 +213,14 @@ internal static class BackupContainer
             .Replace("upstream.orders-dr.internal", $"{name}.{topology.Domain}", StringComparison.Ordinal)
             .Replace($"repo1-host-{port}", $"repo1-host-{other}", StringComparison.Ordinal)
             .Replace("/run/secrets", "/tmp/secrets", StringComparison.Ordinal);
-        files["/recovery-path.sh"] = Recovery.PathScript;
-        files["/restore.sh"] = Recovery.RestoreScript;
-        foreach (string file in new[] { "aside.sh", "discard.sh", "undo.sh" })
-            files[$"/{file}"] = MemberData.Script(file);
-        foreach (string file in new[] { "last-timeline.sh", "restore-point-note.sh", "switch-wal.sh", "push-wal.sh" })
-            files[$"/{file}"] = SwarmJobScripts.Read(file);
+        files[AgentScript.Path] = AgentScript.Text(topology);
         (int code, string output) = await ToolImage.Run(
             Image(version),
-            $"{Functions}\n{script}",
-            files,
+            $"{AgentScript.Functions}{Functions}\n{script}",
+            files.ToDictionary(static f => f.Key.Replace("/run/secrets", "/secrets", StringComparison.Ordinal), static f => f.Value),
             [
                 "--init",
+                "--tmpfs=/run/secrets:mode=1777",
                 "--tmpfs",
                 "/var/lib/pgbackrest:uid=999,gid=999,mode=700,size=600m",
                 "--env",

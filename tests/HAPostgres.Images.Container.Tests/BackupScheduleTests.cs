@@ -1,5 +1,3 @@
-using HAPostgres.Runtime.Swarm;
-
 namespace HAPostgres.Images.Tests;
 
 /// <summary>When backups are taken, and for how long they are kept: by tables, by random histories, and with real repositories.</summary>
@@ -104,19 +102,16 @@ public class BackupScheduleTests
             HAPG_FULL='' HAPG_DIFFERENTIAL='' HAPG_INCREMENTAL='' HAPG_VERIFY='' beside python3 /usr/local/bin/backup-schedule --facts \
               >/tmp/facts.log || die "no facts"
             grep -qF '"damaged": [{"database": "postgres", "file": "'"$file"'", "pages": "3-4, 9"}]' /tmp/facts.log || die "$(cat /tmp/facts.log)"
-            cat >/tmp/relations.sh <<'SCRIPT'
-            {{SwarmJobScripts.ReadForSuperuser("damaged-relations.sh")}}
-            SCRIPT
+            ln -s $PGHOST /tmp/member.orders.internal
             sql "CREATE TABLE long (id int PRIMARY KEY, t text)"
             long=$(sql "SELECT pg_relation_filepath(reltoastrelid) || ' ' || pg_relation_filepath(indexrelid) || ' ' || pg_relation_filepath('long_pkey')
               FROM pg_class JOIN pg_index ON indrelid = reltoastrelid WHERE relname = 'long'")
             read -r toast toast_index key <<<"$long"
-            printf -v HAPG_FILES '%s|postgres\n' "$file" "${toast}_fsm" "$toast_index" "$key" base/5/1
-            HAPG_HOSTS=/nowhere,$PGHOST HAPG_PORT=5432 HAPG_SUPERUSER=postgres HAPG_FILES="${HAPG_FILES}global/1262|" bash /tmp/relations.sh \
-              >/tmp/relations.log 2>/tmp/relations.error
-            printf -v expected '%s\n' "$file|table public.kept" "${toast}_fsm|table public.long" "$toast_index|table public.long" \
-              "$key|index public.long_pkey" 'base/5/1|' 'global/1262|table pg_catalog.pg_database'
-            [[ $(cat /tmp/relations.log) == "${expected%$'\n'}" ]] || die "$(cat /tmp/relations.log /tmp/relations.error)"
+            printf -v files '"%s": "postgres", ' "$file" "${toast}_fsm" "$toast_index" "$key" base/5/1
+            said=$(MEMBERS='["/nowhere", "/tmp/member"]' agent postgres.contents.relations '{"files": {'"$files"'"global/1262": ""} }')
+            printf -v expected '"%s": "%s", ' "$file" 'table public.kept' "${toast}_fsm" 'table public.long' \
+              "$toast_index" 'table public.long' "$key" 'index public.long_pkey' global/1262 'table pg_catalog.pg_database'
+            [[ $said == *"{${expected%, }"'}'* ]] || die "$said"
 
             # The page is mended as a restore does it, with the file's old time.
             stop

@@ -51,6 +51,42 @@ public class BuildScriptTests
         Assert.True(code == 0, output);
     }
 
+    /// <summary>The compiler's tags match the script's only if both hash the same files.</summary>
+    [Fact]
+    public async Task Of_the_agent_only_the_common_code_changes_a_tag_and_only_that_of_Patroni()
+    {
+        using RenderedImages images = new(17, "debian");
+        ClusterTopology topology = images.Topology;
+        string agent = Path.Combine(images.Folder, "agent/hapg_agent");
+        string[] before = await Tags();
+        Assert.Superset(
+            new HashSet<string> { topology.Patroni.Image, topology.Etcd.Image, topology.PgBouncer.Image, topology.HAProxy.Image },
+            before.ToHashSet()
+        );
+
+        await Change("contract.py");
+        await Change("restore/data.py");
+        await Change("importer/service.py");
+        Assert.Equal(before, await Tags());
+
+        await Change("common/recovery.py");
+        Assert.Equal([topology.Patroni.Image], before.Except(await Tags()));
+
+        Task Change(string file)
+        {
+            string path = Path.Combine(agent, file);
+            Directory.CreateDirectory(Path.GetDirectoryName(path)!);
+            return File.AppendAllTextAsync(path, "# Changed.\n", TestContext.Current.CancellationToken);
+        }
+
+        async Task<string[]> Tags()
+        {
+            (int code, string output) = await Build(images, "--pg 17 patroni etcd pgbouncer haproxy metrics prometheus");
+            Assert.True(code == 0, output);
+            return [.. output.Split("--tag ").Skip(1).Select(static rest => rest.Split(' ')[0]).Order()];
+        }
+    }
+
     /// <param name="build">Runs instead of <c>docker build</c>.</param>
     private static Task<(int Code, string Output)> Build(RenderedImages images, string arguments, string build = "true")
     {

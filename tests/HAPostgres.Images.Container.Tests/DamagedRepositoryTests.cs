@@ -1,5 +1,6 @@
+using System.Text.Json;
+using HAPostgres.Runtime.Backups;
 using HAPostgres.Runtime.Repositories;
-using HAPostgres.Runtime.Swarm;
 
 namespace HAPostgres.Images.Tests;
 
@@ -69,23 +70,13 @@ public class DamagedRepositoryTests
                 repository
                 answers() { repo info >/dev/null 2>&1; }
                 within 30 answers || die "no answer"
-                cat >/tmp/backups <<'SCRIPT'
-                {{SwarmJobScripts.Read("backups.sh")}}
-                SCRIPT
-                # As a member asks, in a job without a configuration.
-                (
-                  while IFS='=' read -r name value; do
-                    name=${name//-/_}
-                    export "PGBACKREST_${name^^}=$value"
-                  done < <(grep '^repo1-' /etc/pgbackrest/pgbackrest.conf)
-                  HAPG_REPOSITORIES=1 bash /tmp/backups
-                )
+                {{AgentScript.Call(new BackupProbe.Request("orders", ["backup-b"], BackupContainer.RepositoryPort))}}
                 refuses 'backup_passphrase'
                 echo done
                 """
         );
         BackupRepository repository = new() { Name = "backup-b" };
-        string answer = Assert.Single(output.Split('\n'), static l => l.StartsWith("[{", StringComparison.Ordinal));
+        string answer = Assert.Single(AgentScript.Read<JsonElement[]>(AgentScript.Responses(output)[0]).Value).GetRawText();
         RepositoryState state = Assert.Single(BackupSet.Parse([answer], [repository]).Repositories);
         Assert.True(state.Unread);
         Assert.Contains("backup_passphrase", state.Fault, StringComparison.Ordinal);

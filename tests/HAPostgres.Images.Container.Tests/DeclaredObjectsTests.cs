@@ -289,13 +289,24 @@ public class DeclaredObjectsTests
             mkdir "$at/replica"
             pg_ctl --pgdata="$at/copy" --log="$at/replica.log" --wait start \
               -o "-c listen_addresses= -c unix_socket_directories=$at/replica -c recovery_min_apply_delay=1h" >/dev/null
-            export HAPG_HOSTS="$at/replica,$at" HAPG_PORT=5432 HAPG_SUPERUSER=postgres HAPG_SESSION=read-write HAPG_ROLES= HAPG_DATABASES=app
-            HAPG_SQL=$(</etc/hapostgres/sql) bash /etc/hapostgres/objects.sh | grep 'citext",'
-            """,
-            script.Begin + script.Of((await server.Look(edited)).Steps(edited, []))
+            ln -s "$at/replica" /tmp/replica.orders.internal
+            """
+        );
+        Assert.Equal("", output);
+        string sql = script.Begin + script.Of((await server.Look(edited)).Steps(edited, []));
+
+        var result = await server.Run(
+            new DeclaredObjects.ChangeObjects(
+                [],
+                ["app"],
+                sql,
+                new() { [SqlText.PasswordVariable("role_app_password")] = "role_app_password" }
+            ),
+            edited,
+            members: """["/tmp/replica", "/tmp/server"]"""
         );
 
-        Assert.Equal("""["database", "app", "extension citext", "", ""]""" + "\n", output);
+        Assert.Contains(new DeclaredObjects.Item("database", "app", "extension citext", "", ""), result.Value);
     }
 
     [Fact]
@@ -310,7 +321,7 @@ public class DeclaredObjectsTests
             "app"
         );
         await server.Query("CREATE TABLE of_report (); ALTER TABLE of_report OWNER TO report", "reports");
-        const string All = "role|report|\ndatabase|old|";
+        const string All = "role report, database old, database reports";
 
         Assert.StartsWith(All, await server.Drop("report gone", "old reports gone", drop: false), StringComparison.Ordinal);
         string used = await server.Ask(
@@ -325,7 +336,7 @@ public class DeclaredObjectsTests
         Assert.Equal("", used);
         Assert.Equal(
             "in use: the database old has 1 sessions (postgres); the role report has privileges on 1 objects in the database app; "
-                + "the role report owns 1 objects in the database app\n",
+                + "the role report owns 1 objects in the database app",
             await server.Drop("report", "old reports")
         );
         Assert.StartsWith(All, await server.Drop("report", "old reports", drop: false), StringComparison.Ordinal);

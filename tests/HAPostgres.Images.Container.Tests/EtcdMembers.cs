@@ -27,6 +27,14 @@ internal static class EtcdMembers
             printf -v "pid_$name" %s $!
           done
         }
+        agent() { # JOB ARGUMENTS: those other than the members. The response is written to /tmp/agent.log.
+          local try
+          for try in {1..300}; do { exec 7<>/dev/tcp/127.0.0.1/7000; } 2>/dev/null && break; sleep 0.2; done
+          echo "$1"' {"members": ["etcd1", "etcd2", "etcd3"]'"${2:+, $2}}" >&7
+          cat <&7 >/tmp/agent.log
+          grep -q '"result":' /tmp/agent.log
+        }
+        reported() { [[ $(grep -oF "$2" /tmp/agent.log | wc -l) == "$1" ]] || die "$2 is not reported $1 times"; }
         pid() { local name=pid_$1; echo "${!name}"; }
         stop() { kill "$(pid "$1")"; wait "$(pid "$1")"; }
         ctl() { # MEMBER ARGUMENT...
@@ -69,6 +77,15 @@ internal static class EtcdMembers
 
         """;
 
+    /// <summary>Jobs run in the Patroni image, because the etcd image has no Python.</summary>
+    private const string JobServer = $"""
+        import socket, subprocess
+        server = socket.create_server(('127.0.0.1', 7000))
+        while True:
+            with server.accept()[0] as client, client.makefile() as request:
+                subprocess.run(['bash', '{AgentScript.Path}', *request.readline().split(' ', 1)], stdout=client, stderr=client)
+        """;
+
     /// <param name="founders">The cluster as it is founded.</param>
     /// <param name="all">With those that come later; the founders keep the settings that they were made with.</param>
     /// <param name="test">Finds the settings of a member at /env/NAME; ends with 0 where all is well.</param>
@@ -88,19 +105,14 @@ internal static class EtcdMembers
             YamlMappingNode environment = (YamlMappingNode)Example.Stack(settings).At($"services/{member.Name}/environment")!;
             files[$"/env/{member.Name}"] = string.Concat(environment.Children.Select(static e => $"export {e.Key}='{e.Value}'\n"));
         }
-        foreach (string script in new[] { "Etcd/etcd-members.sh", "Etcd/etcd-free-room.sh", "Etcd/etcd-health.sh" })
-            files[$"/{Path.GetFileName(script)}"] = await File.ReadAllTextAsync(
-                Path.Combine(Example.Root, "src", "HAPostgres.Runtime", script)
-            );
-        (int code, string output) = await ToolImage.Run(
-            Image,
-            Prelude + test,
-            files,
-            [
-                .. all.Select((m, i) => $"--add-host={m.Name}.{founders.Domain}:127.0.0.{i + 1}"),
-                .. all.Select((m, i) => $"--add-host={m.Name}_host.{founders.Domain}:127.0.1.{i + 1}"),
-            ]
-        );
+        files[AgentScript.Path] = AgentScript.Text(founders);
+        string[] hosts =
+        [
+            .. all.Select((m, i) => $"--add-host={m.Name}.{founders.Domain}:127.0.0.{i + 1}"),
+            .. all.Select((m, i) => $"--add-host={m.Name}_host.{founders.Domain}:127.0.1.{i + 1}"),
+        ];
+        await using Companion jobs = await Companion.Start(BackupContainer.Image(17), hosts, files, "python3", "-c", JobServer);
+        (int code, string output) = await ToolImage.Run(Image, Prelude + test, files, jobs.Options);
         Assert.True(code == 0, output);
     }
 }

@@ -252,59 +252,79 @@ public class EtcdMembershipTests
             head -c 1000000 /dev/zero | tr '\0' x >/tmp/value
             for try in {1..40}; do ctl etcd1 put key </tmp/value >/dev/null 2>/tmp/error || break; done
             grep -q 'space exceeded' /tmp/error || die "it is not full: $(cat /tmp/error)"
-            export HAPG_ENDPOINTS
-            HAPG_ENDPOINTS=$(for name in etcd1 etcd2 etcd3; do (. "/env/$name" && echo "$ETCD_ADVERTISE_CLIENT_URLS"); done)
-            HAPG_AWAITED='' HAPG_PATIENCE=0 bash /etcd-health.sh >/tmp/look
-            [[ $(grep -c '^etcd|.*|yes|.*alarm:NOSPACE' /tmp/look) == 3 ]] || die "no alarm, or no health: $(cat /tmp/look)"
+            agent etcd.health.read '"awaited": [], "patience": 0'
+            reported 3 '"healthy": true'
+            reported 3 '"alarms": ["NOSPACE"]'
+            agent etcd.membership.read '"stored": true, "patience": 30'
+            reported 1 '"database_read": true, "full": true'
 
-            bash /etcd-free-room.sh || die "no room was made"
-            ctl etcd1 put key kept >/dev/null || die "it takes no writes"
-            HAPG_AWAITED='' HAPG_PATIENCE=0 bash /etcd-health.sh >/tmp/look
-            ! grep -q alarm /tmp/look || die "the alarm is on: $(cat /tmp/look)"
+            agent etcd.health.free_space || die "no room was made"
+            agent etcd.client.write '"key": "key", "value": "kept", "patience": 0' || die "it takes no writes"
+            agent etcd.client.read '"key": "key", "patience": 30'
+            reported 1 '"result": "kept"'
+            agent etcd.health.read '"awaited": [], "patience": 0'
+            reported 3 '"alarms": []'
             """
         );
 
-    /// <summary>
-    /// The script by which the program looks at etcd and changes it, with the databases; and the entry of the database for a member of the
-    /// list.
-    /// </summary>
-    private const string Look = """
-        look() { # CHANGE
-          HAPG_ENDPOINTS="$(for name in etcd1 etcd2 etcd3; do (. "/env/$name" && echo "$ETCD_ADVERTISE_CLIENT_URLS"); done | tr '\n' ' ')" \
-            TMPDIR=/nowhere HAPG_AT='' HAPG_CHANGE="$1" HAPG_PATIENCE=30 HAPG_STORED=yes bash /etcd-members.sh >/tmp/look || die "the look at etcd: $(cat /tmp/look)"
-          [[ $(grep -c '^read|' /tmp/look) == "$2" ]] || die "not $2 databases were read: $(cat /tmp/look)"
+    private const string Jobs = """
+        look() { agent etcd.membership.read '"stored": true, "patience": 30'; reported 1 '"database_read": true'; }
+        apply() { # ACTION ID [URLS]
+          agent etcd.membership.change '"patience": 60, "change": {"action": "'"$1"'", "id": "'"$2"'", "urls": ['"${3-}"']}' || die "$*"
         }
-        stored_as_learner() { grep -c '^stored|.*"https://etcd3[.].*"isLearner":true' /tmp/look; }
+        url=\"$(. /env/etcd3 && echo "$ETCD_INITIAL_ADVERTISE_PEER_URLS")\"
 
         """;
+
+    [Fact]
+    public Task A_job_moves_the_leadership_and_adds_a_second_address() =>
+        Members(
+            Jobs
+                + """
+                for name in etcd2 etcd3 etcd3; do
+                  apply move-leader "$(id_of $name)"
+                  grep -q '"name": "'$name'"[^}]*"leader": true' /tmp/agent.log || die "$name is not the leader"
+                done
+                apply update "$(id_of etcd3)" "$url, ${url/etcd3/etcd3_host}"
+                reported 1 '"peer_url": '"$url"', "host_url": '"${url/etcd3/etcd3_host}"
+                """
+        );
 
     // Where this etcd writes a promotion down (3.5.20 and later), the test says so, and what the product does about it may go.
     [LongFact]
     public Task A_promotion_that_etcd_does_not_write_down_is_seen_and_a_member_added_with_its_vote_has_none() =>
         Members(
-            Look
+            Jobs
                 + """
                 removed=$(id_of etcd3)
-                look "member remove $removed" 2
+                apply remove "$removed"
                 wait "$(pid etcd3)"
                 # Again, as when the first answer is lost: the removed member is asked last, and says nothing.
-                look "member remove $removed" 2
-                add etcd3
+                apply remove "$removed"
+                look
+                apply add-learner '' "$url"
+                apply add-learner '' "$url"
+                reported 1 '"learner": true, "healthy": false'
                 start etcd3
                 for try in {1..100}; do [[ $(started) == 3 ]] && break; sleep 0.2; done
-                change promote "$(id_of etcd3)"
+                look
+                reported 1 '"learner": true, "healthy": true'
+                apply promote "$(id_of etcd3)"
+                apply promote "$(id_of etcd3)"
                 healthy etcd3
-                look '' 3
-                [[ $(stored_as_learner) == 3 ]] || die "$(etcd --version | head -n 1) writes a promotion down: $(cat /tmp/look)"
-                grep -q '^list|.*isLearner' /tmp/look && die "the list has it as a learner too"
+                look
+                grep -q '"etcd3"[^}]*"stored_as_learner": true' /tmp/agent.log || die "$(etcd --version | head -n 1) stores a promotion"
+                reported 1 '"forgets_promotions": true'
+                reported 3 '"learner": false'
 
-                look "member remove $(id_of etcd3)" 2
+                apply remove "$(id_of etcd3)"
                 wait "$(pid etcd3)"
-                look "member add etcd3 --peer-urls=$(. /env/etcd3 && echo "$ETCD_INITIAL_ADVERTISE_PEER_URLS")" 2
+                apply add '' "$url"
                 start etcd3
                 healthy etcd3
-                look '' 3
-                [[ $(stored_as_learner) == 0 && $(voters) == 3 ]] || die "$(cat /tmp/look)"
+                look
+                reported 3 '"stored_as_learner": false'
+                [[ $(voters) == 3 ]] || die "$(ctl etcd1 member list)"
                 [[ $(ctl etcd3 get key --print-value-only) == kept ]] || die "etcd3 has no data"
                 """
         );

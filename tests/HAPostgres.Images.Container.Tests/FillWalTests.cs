@@ -1,5 +1,4 @@
 using System.Globalization;
-using HAPostgres.Runtime.Swarm;
 
 namespace HAPostgres.Images.Tests;
 
@@ -7,6 +6,12 @@ namespace HAPostgres.Images.Tests;
 public class FillWalTests
 {
     private const long Megabyte = 1 << 20;
+
+    private static readonly string s_fill = File.ReadAllText(
+            Path.Combine(Example.Root, "templates/images/agent/hapg_agent/patroni/switchover.py")
+        )
+        .Split("FILL_WAL = '''")[1]
+        .Split("'''")[0];
 
     [Fact]
     public async Task The_WAL_file_of_a_server_that_archives_is_nearly_filled_and_no_slot_of_an_application_sees_it()
@@ -21,7 +26,7 @@ public class FillWalTests
 
         (long file, long offset) = await FillAsync();
         Assert.InRange(offset, 15 * Megabyte, (16 * Megabyte) - (Megabyte / 4));
-        Assert.Equal("", await server.Query(SwarmJobScripts.Read("fill-wal.sql")));
+        Assert.Equal("", await server.Query(s_fill));
         Assert.Equal(file, (await PositionAsync()).File);
         string seen = await server.Query("SELECT count(*) FROM pg_logical_slot_get_changes('changes', NULL, NULL)", "shop");
         Assert.Equal("0", seen.Trim());
@@ -29,7 +34,7 @@ public class FillWalTests
         async Task<(long File, long Offset)> FillAsync()
         {
             await server.Query("SELECT pg_switch_wal()");
-            Assert.Equal("", await server.Query(SwarmJobScripts.Read("fill-wal.sql")));
+            Assert.Equal("", await server.Query(s_fill));
             return await PositionAsync();
         }
 

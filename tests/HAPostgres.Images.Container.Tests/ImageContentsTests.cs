@@ -1,3 +1,5 @@
+using HAPostgres.Runtime;
+using HAPostgres.Runtime.Agent;
 using HAPostgres.Runtime.Hosts;
 using HAPostgres.Runtime.Swarm;
 
@@ -60,7 +62,7 @@ public class ImageContentsTests
     {
         (int code, string output) = await ToolImage.Run(
             image,
-            SwarmJobScripts.Read("inspect-image.sh"),
+            EmbeddedFile.Read("inspect-image.sh"),
             new Dictionary<string, string>(),
             [
                 "--entrypoint=",
@@ -69,7 +71,7 @@ public class ImageContentsTests
                 .. ImageContents.Needs(topology, kind).Select(static v => $"--env={v.Key}={v.Value}"),
             ]
         );
-        return ImageContents.Read(new(true, code, output, output)).Need("The image", "");
+        return AgentProtocol.Read<ImageContents>(new(true, code, output, output)).Need("The image", "");
     }
 
     private static ClusterTopology Topology(string postgres) =>

@@ -1,3 +1,5 @@
+using HAPostgres.Runtime.Agent;
+
 namespace HAPostgres.Images.Tests;
 
 public class ImportProgramTests
@@ -33,11 +35,12 @@ public class ImportProgramTests
 
     private static async Task RunAsync(string groups, int version, Dictionary<string, string> files)
     {
+        files["/tests/agent"] = AgentBundle.For("importer.jobs.serve");
         Add("*import*", "/tests");
         Add("initial_path*", $"/usr/share/postgresql/{version}/extension");
         (int code, string output) = await ToolImage.Run(
             BackupContainer.Image(version),
-            $"PYTHONPATH=/tests python3 -m unittest {groups} 2>&1",
+            $"base64 -d /tests/agent >/tmp/agent.zip && PYTHONPATH=/tests:/tmp/agent.zip python3 -m unittest {groups} 2>&1",
             files,
             "--init",
             "--tmpfs=/run/secrets:mode=1777"

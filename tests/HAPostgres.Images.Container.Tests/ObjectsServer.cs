@@ -1,7 +1,7 @@
 using System.Text;
 using HAPostgres.Objects;
+using HAPostgres.Runtime.Agent;
 using HAPostgres.Runtime.Postgres;
-using HAPostgres.Runtime.Swarm;
 using HAPostgres.Runtime.Workflows.Deploy;
 
 namespace HAPostgres.Images.Tests;
@@ -10,6 +10,7 @@ namespace HAPostgres.Images.Tests;
 internal sealed class ObjectsServer : IAsyncDisposable
 {
     private const string At = "/tmp/server";
+    private static readonly string s_agent = AgentScript.Text(Example.Compile("""{ "name": "orders", "hosts": ["a"] }"""));
     private readonly ToolContainer _container;
 
     private ObjectsServer(ToolContainer container) => _container = container;
@@ -23,7 +24,7 @@ internal sealed class ObjectsServer : IAsyncDisposable
         string output = await server.Ask(
             topology,
             """
-            mkdir "$at"
+            mkdir "$at" && ln -s "$at" "$at.orders.internal"
             initdb --pgdata="$at/data" --auth=scram-sha-256 --username=postgres --locale-provider=builtin --locale=C.UTF-8 --no-sync --pwfile=<(echo superuser) >/dev/null
             printf 'local all postgres trust\nlocal replication postgres trust\nlocal all all scram-sha-256\n' >"$at/data/pg_hba.conf"
             pg_ctl --pgdata="$at/data" --log="$at/log" --wait start \
@@ -35,25 +36,30 @@ internal sealed class ObjectsServer : IAsyncDisposable
         return server;
     }
 
-    /// <returns>The output of objects.sh, with its errors.</returns>
-    private Task<string> RunObjects(ClusterTopology topology, string sql) =>
-        Ask(
-            topology,
-            $"""
-            export HAPG_HOSTS="$at" HAPG_PORT=5432 HAPG_SUPERUSER=postgres HAPG_SESSION=read-write
-            export HAPG_ROLES='{string.Join(' ', topology.Postgres.Roles.Select(static r => r.Name))}'
-            export HAPG_DATABASES='{string.Join(' ', topology.Postgres.Databases.Select(static d => d.Name))}'
-            HAPG_SQL=$(</etc/hapostgres/sql) bash /etc/hapostgres/objects.sh
-            """,
-            sql
-        );
-
-    public async Task<DeclaredObjects> Look(ClusterTopology topology, string sql = "")
+    /// <param name="members">A JSON array; see <see cref="AgentScript.Functions"/>.</param>
+    public async Task<AgentResult<T>> Run<T>(
+        IAgentRequest<T> request,
+        ClusterTopology? topology = null,
+        Dictionary<string, string>? files = null,
+        string members = $"[\"{At}\"]"
+    )
     {
-        string output = await RunObjects(topology, sql);
-        Assert.All(output.Split('\n', StringSplitOptions.RemoveEmptyEntries), l => Assert.True(l.StartsWith('['), $"{output}\n{sql}"));
-        return new(DeclaredObjects.Read(output.Split('\n', StringSplitOptions.RemoveEmptyEntries)), Follows: false);
+        files = new(files ?? []) { [AgentScript.Path] = s_agent };
+        return AgentScript.Read<T>(await Ask(topology, $"MEMBERS='{members}' {AgentScript.Call(request)}", files: files));
     }
+
+    private Task<AgentResult<DeclaredObjects.Item[]>> RunObjects(ClusterTopology topology, string sql)
+    {
+        string[] roles = [.. topology.Postgres.Roles.Select(static r => r.Name)];
+        string[] databases = [.. topology.Postgres.Databases.Select(static d => d.Name)];
+        var passwords = topology.Postgres.Roles.Select(static r => r.PasswordTarget).ToDictionary(SqlText.PasswordVariable);
+        return sql.Length == 0
+            ? Run(new DeclaredObjects.ReadObjects(roles, databases, Standby: false))
+            : Run(new DeclaredObjects.ChangeObjects(roles, databases, sql, passwords), topology);
+    }
+
+    public async Task<DeclaredObjects> Look(ClusterTopology topology, string sql = "") =>
+        new(DeclaredObjects.ByKey((await RunObjects(topology, sql)).Value), Follows: false);
 
     /// <returns>What was done.</returns>
     public async Task<IReadOnlyList<ObjectStep>> Deploy(ClusterTopology topology, ClusterTopology? deployed = null)
@@ -65,9 +71,9 @@ internal sealed class ObjectsServer : IAsyncDisposable
         return steps;
     }
 
-    /// <returns>The output of a deployment that is expected to fail.</returns>
+    /// <returns>The error of a deployment that is expected to fail.</returns>
     public async Task<string> TryDeploy(ClusterTopology topology) =>
-        await RunObjects(topology, Script((await Look(topology)).Steps(topology, [])));
+        (await RunObjects(topology, Script((await Look(topology)).Steps(topology, [])))).Error;
 
     private static string Script(IReadOnlyList<ObjectStep> steps)
     {
@@ -76,32 +82,21 @@ internal sealed class ObjectsServer : IAsyncDisposable
     }
 
     /// <returns>What the server objects to; empty where the file ran.</returns>
-    public Task<string> RunFile(ClusterTopology topology, string file, string text) =>
-        Ask(
-            topology,
-            $"""
-            export HAPG_HOSTS="$at" HAPG_PORT=5432 HAPG_SUPERUSER=postgres HAPG_DATABASE={topology.Postgres.Databases[0].Name}
-            export HAPG_OWNER={topology.Postgres.Databases[0].Owner} HAPG_FILE={file} HAPG_SUM={DatabaseFiles.SumOf(
-                Encoding.UTF8.GetBytes(text)
-            )}
-            export HAPG_BEGIN='{UnwrappedFile.Of(text).Begin}' HAPG_OVERLOAD_CHECK=$(</etc/hapostgres/sql)
-            bash /etc/hapostgres/run-file.sh || true
-            """,
-            ObjectScript.OverloadCheck,
-            new() { [$"/etc/hapostgres/{file}"] = UnwrappedFile.Of(text).Body }
-        );
+    public async Task<string> RunFile(ClusterTopology topology, string file, string text)
+    {
+        var database = topology.Postgres.Databases[0];
+        var unwrapped = UnwrappedFile.Of(text);
+        string sum = DatabaseFiles.SumOf(Encoding.UTF8.GetBytes(text));
+        SqlFileRun.Request request = new(database.Name, database.Owner, file, sum, unwrapped.Begin, ObjectScript.OverloadCheck);
+        return (await Run(request, topology, new() { [$"/etc/hapostgres/{file}"] = unwrapped.Body })).Error;
+    }
 
     /// <returns>What is there afterwards, or why nothing was dropped.</returns>
-    public Task<string> Drop(string roles, string databases, bool drop = true) =>
-        Ask(
-            null,
-            $"""
-            export HAPG_HOSTS="$at" HAPG_PORT=5432 HAPG_SUPERUSER=postgres HAPG_ROLES='{roles}' HAPG_DATABASES='{databases}' HAPG_DROP={(
-                drop ? 1 : 0
-            )}
-            bash /etc/hapostgres/drop-objects.sh || true
-            """
-        );
+    public async Task<string> Drop(string roles, string databases, bool drop = true)
+    {
+        var result = await Run(new ObjectRemoval.Request(roles.Split(' '), databases.Split(' '), drop));
+        return result.Succeeded ? string.Join(", ", result.Value.Select(static f => $"{f.Kind} {f.Name}")) : result.Error;
+    }
 
     public Task<string> Query(string sql, string database = "postgres") =>
         Ask(null, $"psql -XAtq 'host={At} user=postgres dbname={database}'", sql);
@@ -142,8 +137,6 @@ internal sealed class ObjectsServer : IAsyncDisposable
             ["/run/secrets/monitor_password"] = "monitor",
             ["/run/secrets/superuser_password"] = "superuser",
         };
-        foreach (string name in new[] { "objects.sh", "run-file.sh", "drop-objects.sh", "package-use.sh", "damaged-relations.sh" })
-            files[$"/etc/hapostgres/{name}"] = SwarmJobScripts.ReadForSuperuser(name);
         foreach (RoleTopology role in topology?.Postgres.Roles ?? [])
             files[$"/run/secrets/{role.PasswordTarget}"] = Secrets.GetValueOrDefault(role.PasswordTarget, $"secret of {role.Name}");
         return _container.Ask($"at={At}\n{{ {script}\n}} </etc/hapostgres/sql 2>&1", files);

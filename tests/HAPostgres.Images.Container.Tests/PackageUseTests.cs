@@ -13,12 +13,8 @@ public class PackageUseTests
         await server.Query("""CREATE EXTENSION hstore; CREATE TABLE words (word text COLLATE "C.utf8");""", "app");
         await server.Query($"""CREATE DATABASE "{Name}" TEMPLATE app; CREATE DATABASE plain TEMPLATE template0 LOCALE 'C';""");
 
-        string output = await server.Ask(
-            null,
-            """HAPG_HOSTS="$at" HAPG_PORT=5432 HAPG_SUPERUSER=postgres HAPG_SESSION=read-write bash /etc/hapostgres/package-use.sh"""
-        );
+        PackageUse[] found = (await server.Run(new PackageUse.Request(Standby: false))).Value;
 
-        IReadOnlyList<PackageUse> found = PackageUse.Read(output.Split('\n', StringSplitOptions.RemoveEmptyEntries));
         Assert.Equal(
             ["app", Name],
             found.Where(static u => u.Name == "hstore").Select(static u => u.Database).Order(StringComparer.Ordinal)

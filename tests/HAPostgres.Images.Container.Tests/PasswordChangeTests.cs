@@ -1,6 +1,5 @@
 using System.Text.Json.Nodes;
 using HAPostgres.Runtime.Postgres;
-using HAPostgres.Runtime.Swarm;
 
 namespace HAPostgres.Images.Tests;
 
@@ -28,7 +27,7 @@ public class PasswordChangeTests
         Dictionary<string, string> files = new()
         {
             ["/etc/hapostgres/post-bootstrap.sql"] = Example.Text("patroni/post-bootstrap.sql", topology),
-            ["/change.sh"] = SwarmJobScripts.ReadForSuperuser("change-passwords.sh"),
+            [AgentScript.Path] = AgentScript.Text(topology),
             ["/closed"] = Lines(closed),
             ["/open"] = Lines(CertificateLogins.Open(closed, topology)),
         };
@@ -57,8 +56,11 @@ public class PasswordChangeTests
               PGPASSWORD=$2 psql -XAtqw "host=patroni-a.orders.internal user=$1 dbname=postgres sslmode=verify-full sslrootcert=/run/secrets/ca.crt $client ${3-}" \
                 -c "${4-SELECT}" >/dev/null 2>&1 && echo "$1: $2" || echo "$1: not $2"
             }
-            export HAPG_MEMBERS=patroni-a HAPG_DOMAIN=orders.internal HAPG_PORT=5432 HAPG_SUPERUSER=postgres HAPG_LOOKUP=pgbouncer HAPG_DROP=
-            change() { HAPG_WAIT=$1 HAPG_ROLES=$2 HAPG_SECOND=$3 bash /change.sh; }
+            change() { # WAITS 'ROLE=SECRET...' SECOND [DROPPED]
+              printf -v request '{"leader": "patroni-a", "waits": %s, "roles": {%s}, "second": "%s", "dropped": "%s"}' \
+                "$1" "$(sed -E 's/\w+/"&"/g; y/= /:,/' <<<"$2")" "$3" "${4-}"
+              said=$(bash /etc/hapostgres/agent postgres.passwords.change "$request") || { echo "$said"; return 1; }
+            }
 
             access /open
             echo "-- open, before"
@@ -67,7 +69,7 @@ public class PasswordChangeTests
             for target in superuser replication rewind monitor pgbouncer role_shop; do
               echo "new$target" >"/run/secrets/${target}_password"
             done
-            change 1 "postgres=superuser_password replicator=replication_password rewind=rewind_password shop=role_shop_password pgbouncer_next=pgbouncer_password" pgbouncer_next
+            change true "postgres=superuser_password replicator=replication_password rewind=rewind_password shop=role_shop_password pgbouncer_next=pgbouncer_password" pgbouncer_next
             echo "-- open, after"
             logs_in replicator oldreplication replication=yes IDENTIFY_SYSTEM
             logs_in rewind oldrewind
@@ -75,17 +77,17 @@ public class PasswordChangeTests
             logs_in shop newrole_shop
             logs_in pgbouncer oldpgbouncer '' "SELECT * FROM pgbouncer.user_lookup('shop')"
             logs_in pgbouncer_next newpgbouncer '' "SELECT * FROM pgbouncer.user_lookup('shop')"
-            change 0 pgbouncer=pgbouncer_password pgbouncer_next
+            change false pgbouncer=pgbouncer_password pgbouncer_next
             access /closed
             echo "-- closed"
             for role in postgres:superuser replicator:replication rewind:rewind pgbouncer:pgbouncer; do
               logs_in "${role%:*}" "old${role#*:}"
               logs_in "${role%:*}" "new${role#*:}"
             done
-            HAPG_DROP=pgbouncer_next change 0 '' ''
+            change false '' '' pgbouncer_next
             PGPASSWORD=newsuperuser psql -XAtqw "$own" -c "SELECT rolpassword FROM pg_authid WHERE rolname = 'rewind'" \
               >/run/secrets/role_shop_password
-            change 0 shop=role_shop_password ''
+            change false shop=role_shop_password ''
             echo "-- by a verifier"
             logs_in shop newrewind
             PGPASSWORD=newsuperuser psql -XAtqw "$own" -c "SELECT count(*) FROM pg_roles WHERE rolname = 'pgbouncer_next'" \

@@ -92,7 +92,7 @@ internal static class PatroniContainer
         );
         (int code, string output) = await ToolImage.Run(
             Image,
-            Prelude + script,
+            AgentScript.Functions + Prelude + script,
             Files(topology),
             [
                 .. etcd.Options,
@@ -113,6 +113,7 @@ internal static class PatroniContainer
     {
         Dictionary<string, string> files = new()
         {
+            [AgentScript.Path] = AgentScript.Text(topology),
             ["/etc/patroni/10-bootstrap.yml"] = Example.Text("patroni/bootstrap.yml", topology),
             ["/etc/patroni/20-member.yml"] = Regex
                 .Replace(

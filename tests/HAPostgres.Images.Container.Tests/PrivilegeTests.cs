@@ -1,3 +1,5 @@
+using HAPostgres.Runtime.Backups;
+using HAPostgres.Runtime.Postgres;
 using HAPostgres.Runtime.Workflows.Deploy;
 
 namespace HAPostgres.Images.Tests;
@@ -33,28 +35,16 @@ public class PrivilegeTests
         );
         Assert.Equal("", await server.RunFile(after, "tables.sql", "CREATE TABLE orders (); RESET ROLE; RESET SESSION AUTHORIZATION;"));
         string file = (await server.QueryAs("app", "shop", "SELECT pg_catalog.pg_relation_filepath('orders')")).Trim();
-        string output = await server.Ask(
-            null,
-            $"""
-            export HAPG_HOSTS="$at" HAPG_PORT=5432 HAPG_SUPERUSER=postgres HAPG_SESSION=read-write
-            # This setting locks the owner out too, so it is not among the traps.
-            psql -Xq "host=$at user=postgres" -c 'SET ROLE app' -c 'ALTER DATABASE shop SET local_preload_libraries = missing'
-            bash /etc/hapostgres/package-use.sh | grep -v locale | grep -v plpgsql | sort
-            psql -Xq "host=$at user=postgres" -c 'ALTER DATABASE shop RESET local_preload_libraries'
-            HAPG_FILES='{file}|shop' bash /etc/hapostgres/damaged-relations.sh
-            """
-        );
+        // This setting locks the owner out too, so it is not among the traps.
+        Assert.Equal("", await server.Query("SET ROLE app; ALTER DATABASE shop SET local_preload_libraries = missing"));
+        PackageUse[] uses = (await server.Run(new PackageUse.Request(Standby: false))).Value;
+        await server.Query("ALTER DATABASE shop RESET local_preload_libraries");
 
         Assert.Equal(
-            $"""
-            ["shop", "extension", "citext"]
-            ["shop", "extension", "hstore"]
-            ["shop", "extension", "pg_buffercache"]
-            {file}|table public.orders
-
-            """.ReplaceLineEndings("\n"),
-            output
+            ["shop citext", "shop hstore", "shop pg_buffercache"],
+            uses.Where(static u => u is { Kind: "extension", Name: not "plpgsql" }).Select(static u => $"{u.Database} {u.Name}").Order()
         );
+        Assert.Equal("table public.orders", (await server.Run(new DamagedRelations.Request(new() { [file] = "shop" }))).Value[file]);
         Assert.Equal(
             "f\ncitext|public\nhstore|sales\npg_buffercache|public\n",
             await server.QueryAs(
@@ -86,14 +76,9 @@ public class PrivilegeTests
     {
         await using ObjectsServer server = await ObjectsServer.Start(Shop(""" "schemas": [] """));
 
-        // A newline in the name of a database starts another line of the list.
-        await server.Ask(
-            null,
-            """
-            HAPG_HOSTS="$at" HAPG_PORT=5432 HAPG_SUPERUSER=postgres HAPG_FILES=$'base/1/1|x\npg_tblspc/0, 0); CREATE ROLE injected; --/1|' \
-              bash /etc/hapostgres/damaged-relations.sh
-            """
-        );
+        const string Injection = "pg_tblspc/0, 0); CREATE ROLE injected; --/1";
+        DamagedRelations.Request request = new(new() { ["base/1/1"] = $"x\n{Injection}|", [Injection] = "" });
+        Assert.Empty((await server.Run(request)).Value);
 
         Assert.Equal("", await server.Query("SELECT rolname FROM pg_roles WHERE rolname = 'injected'"));
     }

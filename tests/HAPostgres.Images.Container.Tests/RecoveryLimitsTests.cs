@@ -29,15 +29,18 @@ public class RecoveryLimitsTests
     {
         const string Script = """
             set -eu
-            source /usr/local/bin/isolated-postgres
-            mkdir /tmp/run
             initdb -N -D /tmp/data -U postgres -A trust >/dev/null
-            isolate /tmp/data /tmp/run
-            echo 'FATAL:  recovery aborted because of insufficient parameter settings' >/tmp/run/log
-            # On a busy host, the script continues before the new process has opened the log.
-            isolated_limit_options() { sleep 1; }
-            isolated_recover off
-            HAPG_SUPERUSER=postgres isolated_ask "SELECT 'started'"
+            mkdir /tmp/bin
+            printf '#!/bin/bash\nsleep 1\nexec %s "$@"\n' "$(command -v postgres)" >/tmp/bin/postgres
+            chmod +x /tmp/bin/postgres
+            PATH=/tmp/bin:$PATH python3 - <<'PYTHON'
+            from pathlib import Path
+            from hapg_agent.common.recovery import Recovery
+            server = Recovery(Path('/tmp/data'), 'postgres')
+            server.log.write_text('FATAL:  recovery aborted because of insufficient parameter settings')
+            server.recover(True)
+            print(server.endpoint.value("SELECT 'started'"))
+            PYTHON
             """;
 
         (int code, string output) = await ToolImage.Run(
@@ -59,17 +62,19 @@ public class RecoveryLimitsTests
             restart 'max_worker_processes = 16'
             restart 'max_worker_processes = 8' 'max_connections = 150'
             write
-            mkdir --mode=0700 /tmp/copy /tmp/run /tmp/bin
-            export PGBACKREST_PG1_PATH=/tmp/copy PGBACKREST_ARCHIVE_ASYNC=n HAPG_SUPERUSER=postgres
+            mkdir --mode=0700 /tmp/copy /tmp/bin
+            export PGBACKREST_PG1_PATH=/tmp/copy PGBACKREST_ARCHIVE_ASYNC=n
             pgbackrest restore >/tmp/restore.log 2>&1 || die "not restored"
-            source /usr/local/bin/isolated-postgres
-            postgres() {
-              echo >>/tmp/starts
-              (($(wc -l </tmp/starts) <= 3)) && exec postgres "$@"
-            }
-            isolate /tmp/copy /tmp/run
-            isolated_recover on -c recovery_target_time="$target" || die "not recovered in three starts: $(isolated_error)"
-            [[ $(isolated_ask 'SELECT id FROM public.kept') == 1 ]] || die "it is not at the target"
+            printf '#!/bin/bash\necho >>/tmp/starts\n(($(wc -l </tmp/starts) <= 3)) && exec %s "$@"\n' "$(command -v postgres)" \
+              >/tmp/bin/postgres
+            chmod +x /tmp/bin/postgres
+            PATH=/tmp/bin:$PATH python3 - <<PYTHON || die "not at the target after three starts"
+            from pathlib import Path
+            from hapg_agent.common.recovery import Recovery
+            server = Recovery(Path('/tmp/copy'), 'postgres')
+            server.recover(True, recovery_target_time='$target')
+            assert server.endpoint.column('SELECT id FROM public.kept') == ['1']
+            PYTHON
             echo done
             """
         );
@@ -90,7 +95,7 @@ public class RecoveryLimitsTests
             verify || die "not verified"
             stop
             restore 1 time "$target" >/tmp/restore.log 2>&1 || die "no restore"
-            grep -q '^recovered|.*|2$' /tmp/restore.log || die "it is not on timeline 2"
+            grep -q '"timeline": 2,' /tmp/restore.log || die "it is not on timeline 2"
             # Patroni takes it from the manifest.
             echo 'max_locks_per_transaction = 1024' >>/var/lib/postgresql/data/postgresql.auto.conf
             up

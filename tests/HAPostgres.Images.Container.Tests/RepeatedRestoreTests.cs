@@ -1,6 +1,6 @@
 namespace HAPostgres.Images.Tests;
 
-/// <summary>The scripts of a restore after an attempt that was interrupted or failed.</summary>
+/// <summary>The jobs of a restore after an attempt that was interrupted or failed.</summary>
 public class RepeatedRestoreTests
 {
     [Fact]
@@ -18,7 +18,7 @@ public class RepeatedRestoreTests
             stop
             listed() { [[ $(ls $home | xargs) == "$1" ]] || die "$2: $(ls $home | xargs)"; }
 
-            # The script is killed when it starts the copy.
+            # The job is killed when it starts the copy.
             mkdir /tmp/bin
             printf '#!/bin/bash\n[[ ${*: -1} != restore ]] || { kill -KILL $PPID; exit; }\nexec /usr/bin/pgbackrest "$@"\n' \
               >/tmp/bin/pgbackrest
@@ -35,12 +35,17 @@ public class RepeatedRestoreTests
             listed 'data data.before-1 one one.before-1' "after the repetition"
 
             for id in 0 1 1; do
-              HAPG_ID=$id bash /undo.sh || die "not undone"
+              agent restore.data.undo '{"id": "'$id'"}' || die "not undone"
               [[ $id == 1 ]] || listed 'data data.before-1 one one.before-1' "another restore was undone"
             done
             listed 'data one' "after the undo"
             up
             [[ $(sql "SELECT count(*), to_regclass('kept') FROM there") == '2|' ]] || die "not the previous data"
+
+            # The restore continues on another member after this one was restored.
+            stop
+            restore 1 time "$target" && agent member.directory.retain '{"id": "1"}' || die "not retained a second time"
+            listed 'data.before-1 data.before-1-again one one.before-1 one.before-1-again' "after retaining twice"
             echo done
             """
         );
@@ -68,12 +73,13 @@ public class RepeatedRestoreTests
             export PGBACKREST_JOB_RETRY=0
 
             said=$(restore 1 2>&1)
-            [[ $? == 65 && $(ls /var/lib/postgresql) == data ]] || die "the differential backup of a corrupt one: $said"
-            said=$(HAPG_CORRUPT=$differential restore 1 2>&1)
-            [[ $? == 65 ]] || die "the corrupt full backup: $said"
-            export HAPG_CORRUPT="$differential $full"
+            [[ $said == *'"code": "corrupt"'* && $(ls /var/lib/postgresql) == data ]] ||
+              die "the differential backup of a corrupt one: $said"
+            said=$(CORRUPT="[\"$differential\"]" restore 1 2>&1)
+            [[ $said == *'"code": "corrupt"'* ]] || die "the corrupt full backup: $said"
+            CORRUPT="[\"$differential\", \"$full\"]"
             said=$(restore 1 immediate '' "$full" 2>&1)
-            [[ $? == 65 ]] || die "an explicit backup was replaced: $said"
+            [[ $said == *'"code": "corrupt"'* ]] || die "an explicit backup was replaced: $said"
             said=$(restore 1 2>&1) || die "no fallback to $old: $said"
             up
             [[ $(sql 'SELECT count(*) FROM later') == 701 ]] || die "the end of the archive was not reached"

@@ -28,14 +28,15 @@ public class RestoreTests
             flock --no-fork /var/lib/postgresql sleep 600 &
             within 20 eval '! flock --nonblock /var/lib/postgresql true' || die "the directory is not locked"
             said=$(HAPG_LOCK_WAIT=1 restore 1 time "$target" 2>&1)
-            [[ $? == 75 && $said == *"is in use"* && ! -e /var/lib/postgresql/data.before-1 ]] || die "it does not wait: $said"
-            said=$(HAPG_LOCK_WAIT=1 HAPG_ID=1 bash /aside.sh 2>&1)
-            [[ $? == 75 && ! -e /var/lib/postgresql/data.before-1 ]] || die "data in use was put aside: $said"
+            [[ $? == 1 && $said == *"still in use"* && ! -e /var/lib/postgresql/data.before-1 ]] || die "it does not wait: $said"
+            said=$(HAPG_LOCK_WAIT=1 agent member.directory.retain '{"id": "1"}' 2>&1)
+            [[ $said == *"still in use"* && ! -e /var/lib/postgresql/data.before-1 ]] || die "data in use was put aside: $said"
             kill $!
 
             restore 2 time "$target" >/tmp/restore.log 2>&1 ||
               die "no restore"
-            grep -q '^recovered|20.*|2$' /tmp/restore.log || die "it does not say what it recovered"
+            grep -q '"last_transaction": "20.*"timeline": 2,' /tmp/restore.log || die "it does not say what it recovered"
+            ! grep -q '"--' /var/lib/postgresql/data/postmaster.opts || die "Patroni would reuse the options of the recovery"
             up
             [[ $(sql 'SELECT count(*) FROM kept') == 1500 ]] || die "not what was there"
             [[ -e /var/lib/postgresql/data.before-2/PG_VERSION ]] || die "the previous data is gone"
@@ -147,8 +148,8 @@ public class RestoreTests
             mistake
             sql 'CREATE TABLE kept AS SELECT 42 AS g'
             position=$(psql -XAtq -v name="$name" <<<"SELECT pg_create_restore_point(:'name')")
-            export HAPG_NOTE="restore-point-$(printf %s "$name" | od -An -tx1 | tr -d ' \n')=$position 2026-11-30 10:41:58.123"
-            beside bash /restore-point-note.sh || die "not written"
+            note="restore-point-$(printf %s "$name" | od -An -tx1 | tr -d ' \n')=$position 2026-11-30 10:41:58.123"
+            repository_job backup.catalog.annotate '{"note": "'"$note"'"}' || die "not written"
             sql "SELECT pg_create_restore_point('unwritten')" >/dev/null
             sql 'DROP TABLE kept'
             repo --type=full --no-expire-auto backup >>/tmp/repository.log 2>&1 || die "no second backup"
@@ -257,7 +258,7 @@ public class RestoreTests
             within 30 archived || die "not archived"
             stop
             HAPG_PATIENCE=30 restore 1 time "$target" >/tmp/restore.log 2>&1 || die "no restore: $(cat /tmp/restore.log)"
-            grep -q '^settings|.*could not access file "gone"' /tmp/restore.log || die "nothing of the library: $(cat /tmp/restore.log)"
+            grep -q '"rejected_settings": .*access file ."gone' /tmp/restore.log || die "nothing of the library: $(cat /tmp/restore.log)"
             up
             [[ $(rows) == "1 1" ]] || die "it holds $(rows)"
             sql "COMMIT PREPARED 'open'"
@@ -281,12 +282,12 @@ public class RestoreTests
             up
             [[ $(rows) == "1 1" ]] || die "after the third restore it holds $(rows)"
 
-            bash /discard.sh >/tmp/discard.log || die "not discarded"
+            agent member.directory.discard >/tmp/discard.log || die "not discarded"
             [[ $(ls $home) == $'data\none\ntwo' ]] || die "left: $(ls $home)"
             [[ $(rows) == "1 1" ]] || die "discarded what is in use"
             # Another member makes room for its copy, with all its places.
             stop
-            HAPG_ID=4 bash /aside.sh || die "not put aside"
+            agent member.directory.retain '{"id": "4"}' || die "not put aside"
             [[ $(ls $home) == $'data.before-4\none\none.before-4\ntwo\ntwo.before-4' && ! $(ls $home/one) ]] || die "aside: $(ls $home)"
             echo done
             """
@@ -334,7 +335,7 @@ public class RestoreTests
                 PGBACKREST_LOG_LEVEL_FILE=off PGBACKREST_LOG_PATH=/tmp "$@"
             }
             for id in 1 2; do
-              LAST_TIMELINE=$(copy bash /last-timeline.sh) || die "no last timeline"
+              LAST_TIMELINE=$(copy agent backup.catalog.last_timeline | field) || die "no last timeline"
               LAST_TIMELINE=$LAST_TIMELINE restore $id time "$target" >/tmp/restore.log 2>&1 || die "no restore: $(cat /tmp/restore.log)"
               # Not into the repository of the cluster that was backed up.
               pg_ctl -D /var/lib/postgresql/data -l /tmp/copy.log -w -o "-c archive_mode=on -c archive_command=/bin/false" start >/dev/null ||

@@ -1,7 +1,8 @@
+using HAPostgres.Runtime.Agent;
 using HAPostgres.Runtime.Backups;
 using HAPostgres.Runtime.Planning;
 using HAPostgres.Runtime.Postgres;
-using HAPostgres.Runtime.Swarm;
+using HAPostgres.Runtime.Repositories;
 
 namespace HAPostgres.Images.Tests;
 
@@ -19,17 +20,9 @@ public class RestoredUpstreamTests
             $$"""
             copy=/var/lib/postgresql/copy
             monitor={{Example.Topology.Postgres.MonitorUser}}
-            [[ -e /tmp/secrets/replication_password ]] || echo secret >/tmp/secrets/replication_password
-            cat >/tmp/wal-positions <<'SCRIPT'
-            {{SwarmJobScripts.Read("wal-positions.sh").Replace("/run/secrets", "/tmp/secrets", StringComparison.Ordinal)}}
-            SCRIPT
-            cat >/tmp/upstream-archive <<'SCRIPT'
-            {{SwarmJobScripts.Read("upstream-archive.sh")}}
-            SCRIPT
-            look() { # WHEN
-              HAPG_SERVERS='own=patroni-a.orders.internal:5433 other=patroni-a.orders.internal:5432' HAPG_MONITOR=$monitor HAPG_REPLICATION=replicator \
-                bash /tmp/wal-positions | sed "s/^/$1 /"
-              beside bash /tmp/upstream-archive | sed "s/^/$1 /"
+            look() {
+              for port in 5433 5432; do agent postgres.replication.positions '{"servers": {"patroni-a.orders.internal": '$port'} }'; done
+              repository_job backup.catalog.archive_end '{"stanza": "orders"}'
             }
             write() {
               sql 'INSERT INTO kept VALUES (0)'
@@ -39,12 +32,7 @@ public class RestoredUpstreamTests
             same() { [[ $(psql -XAtq -p 5433 -c 'SELECT count(*) FROM kept') == "$(sql 'SELECT count(*) FROM kept')" ]]; }
 
             stop
-            cat >>/var/lib/postgresql/data/postgresql.conf <<'CONF'
-            listen_addresses = '127.0.0.1'
-            ssl = on
-            ssl_cert_file = '/tmp/secrets/server.crt'
-            ssl_key_file = '/tmp/secrets/server.crt.key'
-            CONF
+            listen
             up
             repository
             within 30 repo stanza-create >>/tmp/repository.log 2>&1 || die "no stanza"
@@ -67,7 +55,7 @@ public class RestoredUpstreamTests
             sql "SELECT pg_create_restore_point('half')" >/dev/null
             write
             within 60 same || die "the standby does not follow"
-            look before
+            look
 
             stop
             pgbackrest --delta --type=name --target=half --target-action=promote restore >/tmp/restore.log 2>&1 || die "no restore"
@@ -77,25 +65,32 @@ public class RestoredUpstreamTests
             write
             parted() { grep -q 'forked off current database system timeline' /tmp/standby.log; }
             within 60 parted || die "the standby went on"
-            look after
+            look
             echo done
             """
         );
-        foreach ((string when, bool follows) in new[] { ("before", true), ("after", false) })
+        string[] responses = AgentScript.Responses(output);
+        foreach ((string[] lines, bool follows) in new[] { (responses[..3], true), (responses[3..], false) })
         {
-            string[] lines =
-            [
-                .. output.Split('\n').Where(l => l.StartsWith($"{when} ", StringComparison.Ordinal)).Select(l => l[(when.Length + 1)..]),
-            ];
-            SwarmJobResult answer = new(true, 0, string.Join('\n', lines), "");
-            WalPosition own = WalPosition.Read(answer, "own").Need("The standby", output);
-            WalPosition leader = WalPosition.Read(answer, "other").Need("The leader", output);
-            WalPosition archive = UpstreamArchive.Parse(lines[^1])!;
+            WalPosition own = Position(lines[0]);
+            WalPosition leader = Position(lines[1]);
+            var end = AgentScript.Read<UpstreamArchive.Response>(lines[2]).Value;
+            WalPosition archive = UpstreamArchive.Position(
+                end.System,
+                new ArchivedWal("", end.Newest, end.Newest),
+                TimelineHistory.Of(end.Timeline, end.Past)
+            );
             Assert.Equal((true, false), (own.IsStandby, leader.IsStandby));
             Assert.Equal(follows, new FollowedHistory("orders", own, leader).Follows);
             Assert.Equal(follows, new FollowedHistory("orders", own, archive).Follows);
             // What was compared before: all that the other one has seems to be there.
             Assert.True(own.Bytes >= archive.Bytes);
         }
+    }
+
+    private static WalPosition Position(string response)
+    {
+        var found = AgentScript.Read<Readings<WalPosition.Response>>(response).Value.Of("patroni-a.orders.internal").Need("The server", "");
+        return new(found.IsStandby, found.System, TimelineHistory.Of(found.Timeline, found.Past), found.Bytes, found.LastTransaction);
     }
 }

@@ -60,9 +60,9 @@ public class SqlFileTests
     }
 
     [Theory]
-    [InlineData("BEGIN\n;\nCREATE TABLE a ();\nSELECT 1 / 0;\nCOMMIT;\n", "tables.sql:4: ERROR:  division by zero")]
+    [InlineData("BEGIN\n;\nCREATE TABLE a ();\nSELECT 1 / 0;\nCOMMIT;\n", "tables.sql:4: ERROR: division by zero")]
     [InlineData("BEGIN;\nCREATE TABLE a ();\nCOMMIT;\nBEGIN;\nCREATE TABLE b ();\nCOMMIT;\n", "runs in one transaction")]
-    [LongData("CREATE TABLE a ();\nSELECT 1 / 0;\n", "tables.sql:2: ERROR:  division by zero")]
+    [LongData("CREATE TABLE a ();\nSELECT 1 / 0;\n", "tables.sql:2: ERROR: division by zero")]
     [LongData("CREATE TABLE a ();\nCOMMIT;\nCREATE TABLE b ();\n", "runs in one transaction")]
     [InlineData("CREATE TABLE a ();\nROLLBACK;\nCREATE TABLE b ();\n", "relation \"pg_temp.hapg_end\" does not exist")]
     [InlineData("CREATE TABLE a ();\n\\connect postgres\nCREATE TABLE b ();\n", "permission denied for schema public")]

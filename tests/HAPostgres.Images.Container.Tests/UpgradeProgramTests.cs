@@ -1,4 +1,5 @@
 using HAPostgres.Objects;
+using HAPostgres.Runtime.Agent;
 
 namespace HAPostgres.Images.Tests;
 
@@ -27,12 +28,12 @@ public class UpgradeProgramTests
         string path = Path.Combine(Example.Root, "tests/HAPostgres.Images.Container.Tests/test_upgrade.py");
         (int code, string output) = await ToolImage.Run(
             BackupContainer.Image(17),
-            $"bash /tests/setup.sh && PYTHONPATH=/usr/local/lib/upgrade python3 /tests/test.py {group} 2>&1",
+            $"bash /tests/setup.sh && base64 -d /tests/agent >/tmp/agent.zip && PYTHONPATH=/tmp/agent.zip python3 /tests/test.py {group} 2>&1",
             new Dictionary<string, string>
             {
                 ["/tests/test.py"] = await File.ReadAllTextAsync(path, TestContext.Current.CancellationToken),
                 ["/tests/setup.sh"] = setup,
-                ["/run/secrets/pgbouncer_password"] = "unused",
+                ["/tests/agent"] = AgentBundle.For("upgrade.jobs.run"),
                 ["/tests/extension-check.sql"] = ObjectScript.ExtensionCheck,
             }
         );

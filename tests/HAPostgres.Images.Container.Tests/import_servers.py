@@ -15,12 +15,11 @@ import psycopg2
 
 SECRETS = Path('/run/secrets')
 PASSWORD = "it's a \\secret: ü"
-PROGRAM = '/usr/local/lib/importer'
+AGENT = 'from hapg_agent.contract import main; main()'
 # Runs the service, which exits when it reaches the point with the number in /tmp/crash. Each change of the state has two points.
-CRASHING = '''
-import os, pathlib, runpy, sys
-sys.path.insert(0, program := sys.argv.pop())
-import state
+CRASHING = f'''
+import os, pathlib
+from hapg_agent.importer import state
 save, file = state.Store.save, pathlib.Path('/tmp/crash')
 def point():
     if file.exists():
@@ -29,21 +28,19 @@ def point():
             file.unlink()
             os.killpg(0, 9)
 state.Store.save = lambda *arguments, **changes: (point(), save(*arguments, **changes), point())
-runpy.run_path(program, run_name='__main__')
+{AGENT}
 '''
 # Runs the importer with replication connections that go to a closed port.
 WITHOUT_REPLICATION = f'''
-import runpy, sys
-sys.path.insert(0, '{PROGRAM}')
-import sql
+from hapg_agent.importer import sql
 sql.Server.replicate = lambda server, database: server.connect(database, port=5499)
-runpy.run_path('{PROGRAM}', run_name='__main__')
+{AGENT}
 '''
 
 
 def run(*command, **options):
     result = subprocess.run(command, capture_output=True, text=True, **options)
-    assert result.returncode == 0, result.stderr
+    assert result.returncode == 0, result.stderr or result.stdout
     return result.stdout
 
 
@@ -164,7 +161,7 @@ class Writer(threading.Thread):
 
 class ImportCase(unittest.TestCase):
     maxDiff = 3000
-    program = PROGRAM
+    program = ('-c', CRASHING)
     schema = Path('/tests/import-source.sql').read_text()
 
     def setUp(self):
@@ -204,12 +201,15 @@ class ImportCase(unittest.TestCase):
         CLUSTER.sql('DROP DATABASE restored')
         return rows
 
-    def environment(self, **changes):
+    def environment(self, job, **changes):
         (SECRETS / 'import').write_text(json.dumps(self.credentials))
-        return {**os.environ, 'HAPG_IMPORT': json.dumps({**self.settings, **changes})}
+        settings = {'allow_unencrypted': False, 'parameters': {}, 'database_parameters': {}, **self.settings, **changes}
+        request = {'version': 1, 'job': f'importer.jobs.{job}', 'cluster': {}, 'arguments': {'settings': settings}}
+        # Release aade93c3 reads the second variable.
+        return {**os.environ, 'HAPG_REQUEST_0': json.dumps(request), 'HAPG_IMPORT': json.dumps(self.settings)}
 
-    def examine(self, program=(PROGRAM,), **changes):
-        return json.loads(run('python3', *program, 'examine', env=self.environment(**changes)))
+    def examine(self, program=('-c', AGENT), **changes):
+        return json.loads(run('python3', *program, env=self.environment('examine', **changes)))['result']
 
     def writer(self):
         writer = Writer()
@@ -226,8 +226,8 @@ class ImportCase(unittest.TestCase):
     def send(self, request):
         """Starts the service if necessary."""
         if not self.service:
-            command = ['python3', '-c', CRASHING, 'serve', self.program]
-            self.service = subprocess.Popen(command, env=self.environment(), start_new_session=True)
+            command = ['python3', *self.program]
+            self.service = subprocess.Popen(command, env=self.environment('serve'), start_new_session=True)
             until(lambda: self.service.poll() is not None or f':{8440:04X} 00000000:0000 0A' in Path('/proc/net/tcp').read_text())
         tls = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
         tls.load_verify_locations(SECRETS / 'ca.crt')

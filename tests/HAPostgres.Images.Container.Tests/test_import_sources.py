@@ -91,7 +91,7 @@ class Sources(ImportCase):
 class EarlierRelease(ImportCase):
     def test_an_import_of_release_aade93c3_continues_with_its_owners(self):
         SOURCE.sql('CREATE TABLE administered ()')
-        self.program = '/earlier'
+        self.program = ('/earlier', 'serve')
         self.request('start', 'promote')
         self.kill()
         del self.program

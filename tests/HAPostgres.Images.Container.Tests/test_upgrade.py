@@ -1,5 +1,6 @@
-"""The image's upgrade program with real servers. pg_upgrade accepts equal versions, so one image is enough."""
+"""The agent's upgrade jobs with real servers. pg_upgrade accepts equal versions, so one image is enough."""
 import dataclasses
+import json
 import os
 import re
 import shutil
@@ -10,19 +11,16 @@ from collections.abc import Callable
 from pathlib import Path
 from unittest import mock
 
-import checks
-import completion
-import installation
-import member
-import poolers
-import rehearsal
-import relink
-import shutdown
-import sql
-from server import CHECKPOINT, SYSTEM_ID, old_server
-from settings import DATA, HOME, WORK, Settings
-from store import Phase
-from system import Failure, remove, rename, run, write
+from hapg_agent.common.disk import remove
+from hapg_agent.common.server import CHECKPOINT, SYSTEM_ID
+from hapg_agent.common.system import Failure, retry, run
+from hapg_agent.member import installation
+from hapg_agent.member.directory import DATA, HOME
+from hapg_agent.pooler import control as poolers
+from hapg_agent.upgrade import checks, completion, member, rehearsal, relink, shutdown, sql
+from hapg_agent.upgrade.server import old_server
+from hapg_agent.upgrade.settings import WORK, Settings
+from hapg_agent.upgrade.store import Phase
 
 SETTINGS = Settings(**{
     **{field.name: '' for field in dataclasses.fields(Settings)},
@@ -30,7 +28,7 @@ SETTINGS = Settings(**{
     'new_configuration': {'synchronous_mode': 'quorum', 'slots': {}, 'postgresql': {'parameters': {'wal_level': 'logical'}}},
     'pinned_extensions': {}, 'extension_check': Path(__file__).with_name('extension-check.sql').read_text(),
 })
-SERVER = sql.Endpoint(host='/tmp', user='postgres', options=sql.options(17))
+SERVER = sql.Connector(host='/tmp', user='postgres', options=sql.options(17))
 PROGRAMS = HOME / 'programs'
 ODD_NAME = "a 'b' c=d"
 OUTDATED = 'SELECT name FROM pg_available_extensions WHERE installed_version <> default_version'
@@ -43,8 +41,8 @@ def setUpModule():
 
 def execute(*statements, database='postgres'):
     with SERVER.connect(database) as session:
-        session.rows('SET search_path = public')
-        return [session.rows(statement) for statement in statements][-1]
+        session.run('SET search_path = public')
+        return [session.run(statement) for statement in statements][-1]
 
 
 def start(data=DATA, port=5432):
@@ -78,7 +76,7 @@ class Checks(unittest.TestCase):
         cls.addClassCleanup(stop)
 
     def trial(self):
-        with mock.patch('sql.old_leader', return_value=SERVER):
+        with mock.patch.object(sql, 'old_leader', return_value=SERVER):
             result = rehearsal.check(SETTINGS, with_programs(HOME / 'trial'))
         self.assertFalse((HOME / 'trial').exists())
         return result
@@ -173,7 +171,7 @@ class Checks(unittest.TestCase):
             SET ROLE tenant; CREATE FUNCTION pg_buffercache_evict(text) RETURNS int RETURN 1"""
         )
         self.addCleanup(execute, 'DROP OWNED BY tenant CASCADE', 'DROP ROLE tenant')
-        with mock.patch('sql.new_leader', return_value=SERVER), mock.patch('completion.log') as log:
+        with mock.patch.object(sql, 'new_leader', return_value=SERVER), mock.patch.object(completion, 'log') as log:
             completion.update_catalogs(SETTINGS)
         self.assertEqual([('pg_buffercache',)], execute(OUTDATED))
         log.assert_called_once()
@@ -182,7 +180,7 @@ class Checks(unittest.TestCase):
     def test_an_extension_that_cannot_be_checked_fails_the_step(self) -> None:
         execute("CREATE EXTENSION pg_prewarm VERSION '1.1'", "BEGIN; PREPARE TRANSACTION 'open'")
         self.addCleanup(execute, "ROLLBACK PREPARED 'open'", 'DROP EXTENSION pg_prewarm')
-        with mock.patch('sql.new_leader', return_value=SERVER):
+        with mock.patch.object(sql, 'new_leader', return_value=SERVER):
             self.assertRaisesRegex(Failure, 'pg_prewarm.*lock timeout', completion.update_catalogs, SETTINGS)
         self.assertEqual([('pg_prewarm',)], execute(OUTDATED))
 
@@ -201,30 +199,32 @@ class Poolers(unittest.TestCase):
         )
         pooler = self.enterContext(subprocess.Popen(['/tmp/pgbouncer', '-q', '/tmp/pooler.ini'], env={'LD_LIBRARY_PATH': '/tmp'}))
         self.addCleanup(pooler.kill)
-        self.settings = dataclasses.replace(SETTINGS, poolers='127.0.0.1', pooler_console='port=6432 dbname=pgbouncer user=postgres')
-        self.assertTrue(member.wait_until(lambda: 'active' in self.state(), 120))
-        self.enterContext(mock.patch('shutdown.Store')).return_value.patroni.return_value = '{"pause": true}'
-        self.enterContext(mock.patch('sql.remote', return_value=SERVER))
+        self.cluster = mock.Mock(**{'poolers.tasks': '127.0.0.1'})
+        self.console = sql.Connector(host='127.0.0.1', port='6432', dbname='pgbouncer', user='postgres')
+        self.enterContext(mock.patch.object(poolers, 'console', return_value=self.console))
+        retry(self.state, 120)
+        self.enterContext(mock.patch.object(shutdown, 'Store')).return_value.patroni.return_value = '{"pause": true}'
+        self.enterContext(mock.patch.object(sql, 'remote', return_value=SERVER))
 
     def state(self) -> str:
-        return poolers.send(self.settings, '127.0.0.1', 'SHOW STATE').communicate()[0]
+        return self.console.psql('SHOW STATE')
 
     def assert_failure(self, message: str, paused: str) -> None:
-        self.assertRaisesRegex(Failure, message, shutdown.stop, self.settings)
+        self.assertRaisesRegex(Failure, message, shutdown.stop, self.cluster, dataclasses.replace(SETTINGS, poolers=True))
         self.assertRegex(self.state(), rf'paused +\| {paused}')
 
     def test_a_failure_resumes_the_pooler_unless_the_leader_has_stopped(self) -> None:
-        with sql.Endpoint(host='127.0.0.1', port='6432', user='postgres').connect() as client:
-            client.rows('BEGIN')
+        with sql.Connector(host='127.0.0.1', port='6432', user='postgres').connect() as client:
+            client.run('BEGIN')
             self.assert_failure('long-running transactions', paused='no')
-            client.rows('COMMIT')
-        self.enterContext(mock.patch('poolers.DRAIN', 120))
+            client.run('COMMIT')
+        self.enterContext(mock.patch.object(poolers, 'DRAIN', 120))
         execute("BEGIN; PREPARE TRANSACTION 'late'")
         self.assert_failure('prepared transactions', paused='no')
         execute("ROLLBACK PREPARED 'late'")
-        with mock.patch('shutdown.archive', lambda _: signal.raise_signal(signal.SIGTERM)):
+        with mock.patch.object(shutdown, 'archive', lambda _: signal.raise_signal(signal.SIGTERM)):
             self.assert_failure('SIGTERM', paused='no')
-        with mock.patch('shutdown.stop_replicas', side_effect=Failure('a replica lags')):
+        with mock.patch.object(shutdown, 'stop_replicas', side_effect=Failure('a replica lags')):
             self.assert_failure('a replica lags', paused='yes')
 
 
@@ -255,7 +255,7 @@ class Members(unittest.TestCase):
         shutil.copytree(HOME / 'replica', HOME / 'lagging')
         start(HOME / 'replica', 5433)
         execute("UPDATE t SET value = 'new'")
-        with sql.Endpoint(host='/tmp', port='5433').connect() as replica:
+        with sql.Connector(host='/tmp', port='5433').connect() as replica:
             assert member.wait_until(lambda: replica.value('SELECT value FROM t') == 'new', 120)
             stop()
             control = old_server(SETTINGS, with_programs(WORK)).control()
@@ -266,14 +266,14 @@ class Members(unittest.TestCase):
 
     def setUp(self):
         self.state = dict(self.stopped, revision=1)
-        self.store = self.enterContext(mock.patch('member.Store')).return_value
+        self.store = self.enterContext(mock.patch.object(member, 'Store')).return_value
         self.store.configuration_revision.return_value = 1
         self.store.read.return_value = self.state
         self.store.phase.side_effect = lambda: self.state['phase']
         self.store.advance.side_effect = lambda _, phase, *operations, **facts: self.state.update(facts, phase=phase)
-        self.enterContext(mock.patch('member.wait_until', side_effect=Killed))
-        self.enterContext(mock.patch('member.subprocess'))
-        self.enterContext(mock.patch('member.fetch', lambda *_: shutil.copy(HOME / 'package', relink.PACKAGE)))
+        self.enterContext(mock.patch.object(member, 'wait_until', side_effect=Killed))
+        self.enterContext(mock.patch.object(member, 'subprocess'))
+        self.enterContext(mock.patch.object(member, 'fetch', lambda *_: shutil.copy(HOME / 'package', relink.PACKAGE)))
 
     def become(self, name, data):
         remove(DATA)
@@ -291,7 +291,7 @@ class Members(unittest.TestCase):
 
     def test_an_interrupted_leader_continues_and_only_an_identical_replica_is_relinked(self):
         self.become('a', 'leader')
-        with mock.patch('relink.pack', side_effect=Killed), self.assertRaises(Killed):
+        with mock.patch.object(relink, 'pack', side_effect=Killed), self.assertRaises(Killed):
             member.upgrade(SETTINGS, 'a')
         self.assertFalse((DATA / 'global/pg_control').exists())
         member.upgrade(SETTINGS, 'a')
@@ -327,15 +327,15 @@ class Members(unittest.TestCase):
         self.become('b', 'replica')
         inode = (DATA / self.table).stat().st_ino
         steps = [
-            ('member.write', write, {DATA}),
-            ('os.link', os.link, {DATA, member.NEW}),
-            ('relink.unpack', relink.unpack, {DATA, member.NEW}),
-            ('member.rename', rename, {member.OLD, member.NEW}),
-            ('member.rename', rename, {member.OLD, DATA}),
-            ('member.write', write, {member.OLD, DATA, member.DONE}),
+            (member, 'write', {DATA}),
+            (os, 'link', {DATA, member.NEW}),
+            (relink, 'unpack', {DATA, member.NEW}),
+            (member, 'rename', {member.OLD, member.NEW}),
+            (member, 'rename', {member.OLD, DATA}),
+            (member, 'write', {member.OLD, DATA, member.DONE}),
         ]
-        for name, function, expected in steps:
-            with mock.patch(name, killed_after(function)):
+        for module, name, expected in steps:
+            with mock.patch.object(module, name, killed_after(getattr(module, name))):
                 self.assertRaises(Killed, member.upgrade, SETTINGS, 'b')
             self.assertEqual(expected, {path for path in (DATA, member.OLD, member.NEW, member.DONE) if path.exists()}, name)
         member.upgrade(SETTINGS, 'b')
@@ -358,6 +358,14 @@ class Members(unittest.TestCase):
         self.assert_data(upgraded=False)
         self.assertRaises(Killed, member.upgrade, SETTINGS, 'a')
         self.assertEqual(Phase.FAILED, self.state['phase'])
+
+    def test_the_stored_settings_have_the_fields_of_release_aade93c3(self):
+        self.become('c', 'replica')
+        released = (
+            'member id old_version new_version leader replicas kept domain port rest_port superuser etcd prefix old_configuration '
+            'new_configuration poolers pooler_console pools_sessions pinned_extensions extension_check collations trial_seconds timeout'
+        )
+        self.assertCountEqual(released.split(), json.loads(member.SETTINGS.read_text()))
 
     def test_the_kept_member_waits_for_the_finish(self):
         self.become('c', 'replica')

@@ -1,14 +1,27 @@
 using System.Security.Cryptography;
 using System.Text;
-using System.Text.Json;
 using System.Text.Json.Nodes;
 using Docker.DotNet.Models;
 using HAPostgres.Objects;
+using HAPostgres.Runtime.Backups;
 using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Etcd;
+using HAPostgres.Runtime.Hosts;
 using HAPostgres.Runtime.Output;
+using HAPostgres.Runtime.Patroni;
 using HAPostgres.Runtime.Postgres;
+using HAPostgres.Runtime.Proxies;
 using HAPostgres.Runtime.Secrets;
+using HAPostgres.Runtime.Status;
+using HAPostgres.Runtime.Status.Doctor;
 using HAPostgres.Runtime.Swarm;
+using HAPostgres.Runtime.Workflows.Deploy;
+using HAPostgres.Runtime.Workflows.Import;
+using HAPostgres.Runtime.Workflows.Members;
+using HAPostgres.Runtime.Workflows.Restore;
+using HAPostgres.Runtime.Workflows.Rotation;
+using HAPostgres.Runtime.Workflows.Standby;
+using HAPostgres.Runtime.Workflows.Upgrade;
 
 namespace HAPostgres.InMemory;
 
@@ -71,10 +84,10 @@ internal sealed class InMemoryCluster : IDisposable
     public List<(string Database, string File, string Sum)> SqlFiles { get; } = [];
 
     /// <summary>Which extensions and locales the databases use.</summary>
-    public JobAnswer PackageUse { get; set; } = new("");
+    public JobAnswer PackageUse { get; set; } = JobAnswer.Of(Array.Empty<PackageUse>());
 
-    /// <summary>An SQL file that fails, and the exit code of its script.</summary>
-    public (string File, int ExitCode)? BrokenFile { get; set; }
+    /// <summary>An SQL file that fails, and the error code of its job.</summary>
+    public (string File, string Code)? BrokenFile { get; set; }
 
     /// <summary>An SQL file whose COMMIT takes place and gets no answer.</summary>
     public string? UnansweredFile { get; set; }
@@ -91,7 +104,7 @@ internal sealed class InMemoryCluster : IDisposable
     public JobAnswer Updates { get; set; } = new("");
 
     /// <summary>What an image of this name says of what it lacks and has.</summary>
-    public Func<string, JobAnswer> Contents { get; set; } = static _ => new("");
+    public Func<string, JobAnswer> Contents { get; set; } = static _ => JobAnswer.Of(new ImageContents([], []));
 
     public InMemoryEtcd? Etcd { get; private set; }
 
@@ -148,93 +161,122 @@ internal sealed class InMemoryCluster : IDisposable
     private JobAnswer Answer(JobRequest job)
     {
         Settle();
-        return job.Purpose switch
-        {
-            "member-probe" => Patroni.MemberProbe(job),
-            "api" => _api.Ask(job),
-            "access" => Access(job),
-
-            "settings" => Roles.Refuses(job) ?? Patroni.Settings(job),
-            "switchover" => _switchover.Run(job),
-            "etcd" => Etcd!.Health(job),
-            "members" => Etcd!.Administer(job),
-            "free-room" => Etcd!.FreeRoom(),
-            "probe" => Hosts.Probe(job),
-            "updates" => Updates,
-            "image" => Contents(job.Image),
-            "tag" => Hosts.Tag(job),
-            "pull" => new JobAnswer(""),
-            "prepare" => Hosts.Prepare(job),
-            "remove" => Hosts.Remove(job),
-            "facts" => Hosts.Facts(job),
-            "stats" => Hosts.Stats(job),
-            "passwords" => Roles.Change(job),
-            "pooler-image" => new JobAnswer("1"),
-            "ports" => Ports(job),
-            "poolers" => Poolers.Look(job),
-            "pools" => Poolers.Pools(),
-            "backups" => Repository.List(),
-            "recovery-path" => new JobAnswer(Repository.Path),
-            "switch-wal" or "push-wal" => Repository.Archive(job, $"{Patroni.Leader}.{_topology!.Domain}"),
-            "last-timeline" => new JobAnswer("4"),
-            "verify-backup" => Repository.Verify(job),
-            "archive-owner" => Repository.Own(job),
-            "archive-facts" => Repository.Facts(),
-            "positions" => Upstream.Positions(Patroni.IsStandby),
-            "upstream-archive" => Upstream.Archive(),
-            "last-position" => InMemoryUpstream.LastPosition(),
-            "backup"
-            or "restore"
-            or "restore-point"
-            or "restore-point-note"
-            or "archive-check"
-            or "aside"
-            or "undo"
-            or "discard"
-            or "export" => Repository.Run(job),
-            "stanza" or "first-backup" => Upgrade.BackUp(job),
-            "upgrade" => Upgrade.Run(job),
-            "examine" => Import.Examine(job),
-            "import" => Import.Request(job),
-            "free-space" => new JobAnswer($"Avail\n{Import.FreeBytes}"),
-            "certificates" => new JobAnswer(string.Concat(job.Secrets.Select(static s => $"file {s.Key}\n{s.Value}\n"))),
-            "fetch" => Fetch(job),
-            "followers" => new JobAnswer(string.Join('\n', Followers)),
-            "catalogue" => Objects(),
-            "objects" => Objects(IgnoresObjectChanges ? null : _topology),
-            "package-use" => PackageUse,
-            "sql-file" => RunFile(job),
-            "drop" => Drop(job),
-            "release" or "await-slots" or "drop-slots" or "alter-system" or "damaged-relations" => new JobAnswer(""),
-            _ => throw new NotSupportedException(job.Purpose),
-        };
+        return job.Request is null
+            ? RunScript(job)
+            : AskHost(job) ?? AskEtcd(job) ?? AskRepository(job) ?? AskPostgres(job) ?? AskService(job);
     }
 
-    private JobAnswer Access(JobRequest job) =>
-        new(
-            JsonSerializer.Serialize(
-                from name in job["HAPG_HOSTS"].Split(',').Select(static h => h.Split('.')[0])
-                let primary = name == Patroni.Leader && !Patroni.IsStandby
-                select !Patroni.Runs(name)
-                    ? new ServerAccess(name) { Error = "connection refused" }
-                    : new ServerAccess(name)
-                    {
-                        Primary = primary,
-                        WrongPasswords = primary ? Roles.Differing(job) : [],
-                        Barriers = primary ? Roles.Barriers : [],
-                    }
-            )
+    private JobAnswer RunScript(JobRequest job) =>
+        job.Purpose switch
+        {
+            "updates" => Updates,
+            "image" => Contents(job.Image),
+            "pull" => new(""),
+            "pooler-image" => new("1"),
+            _ => throw new NotSupportedException(job.Purpose),
+        };
+
+    private JobAnswer? AskHost(JobRequest job) =>
+        job.Request switch
+        {
+            HostProbe.Request request => Hosts.Probe(job.NodeId!, request),
+            ImagePull.Tag request => Hosts.Tag(request),
+            HostPreparation request => Hosts.Prepare(job.NodeId!, request),
+            DataRemover.Request request => Hosts.Remove(job.NodeId!, request),
+            Examination.Request request => Hosts.Facts(job.NodeId!, request),
+            ResourceProbe.Request => Hosts.Stats(job.NodeId!),
+            ImportChecks.FreeSpace => JobAnswer.Of(Import.FreeBytes),
+            PublishedPorts.Request request => JobAnswer.Of(request.Postgres.Concat(request.Https).Where(Publishes)),
+            CertificateProbe.Request request => JobAnswer.Of(request.Files.Select(f => job.Secrets[f])),
+            SecretFetch.Request request => Fetch(job, request),
+            _ => null,
+        };
+
+    private JobAnswer? AskEtcd(JobRequest job) =>
+        job.Request switch
+        {
+            EtcdProbe.Request request => Etcd!.Health(request),
+            EtcdAdministration.FreeSpace => Etcd!.FreeRoom(),
+            EtcdAdministration.ReadMembers
+            or EtcdAdministration.ChangeMembers
+            or EtcdAdministration.ReadKey
+            or EtcdAdministration.WriteKey
+            or EtcdAdministration.ClearKeys => Etcd!.Administer(job.Request),
+            _ => null,
+        };
+
+    private JobAnswer? AskRepository(JobRequest job) =>
+        job.Request switch
+        {
+            BackupProbe.Request => Repository.List(),
+            BackupProbe.ReadFacts => Repository.Facts(),
+            Recovery.SelectBackup => JobAnswer.Of(Repository.Selection),
+            FinalWal.Switch or FinalWal.Push => Repository.Archive(job, Patroni.Leader),
+            TargetCluster.LastTimeline => JobAnswer.Of(4),
+            Verification.Request => Repository.Verify(job),
+            ArchiveOwnership.Request request => Repository.Own(job, string.Join(' ', request.Action)),
+            UpstreamArchive.Request => Upstream.Archive(),
+            ManualBackup.Request or ArchiveCheck.Request or RestorePointWriter.Create or RestorePointWriter.Annotate => Repository.Run(job),
+            Recovery.RestoreData or Recovery.Undo or Recovery.Lend or MemberData.Retain or MemberData.Discard => Repository.Run(job),
+            RepositoryJob.UpdateStanza or UpgradeSteps.BackUpIfDue => Upgrade.BackUp(job),
+            _ => null,
+        };
+
+    private JobAnswer? AskPostgres(JobRequest job) =>
+        job.Request switch
+        {
+            ServerAccess.Request request => Access(job, request),
+            ServerSettings.Request => Patroni.Settings(job.Members, Roles.MonitorError(job)),
+            PasswordChange.Request request => Roles.Change(job, request),
+            WalPosition.Request request => Upstream.Positions(request, Patroni.IsStandby),
+            DemoteWorkflow.LastPosition => InMemoryUpstream.LastPosition(),
+            Runtime.Workflows.Rotation.Followers.Request => JobAnswer.Of(Followers),
+            DeclaredObjects.ReadObjects => Objects(),
+            DeclaredObjects.ChangeObjects => Objects(IgnoresObjectChanges ? null : _topology),
+            Runtime.Postgres.PackageUse.Request => PackageUse,
+            SqlFileRun.Request request => RunFile(request),
+            ObjectRemoval.Request request => Drop(request),
+            DamagedRelations.Request => JobAnswer.Of(new Dictionary<string, string>()),
+            LogicalSlotCopies.Request or DroppedSlots.Request or AlteredSettings.Request => JobAnswer.Done,
+            _ => null,
+        };
+
+    private JobAnswer AskService(JobRequest job) =>
+        job.Request switch
+        {
+            MemberProbe.Request request => Patroni.Probe(request.Members),
+            PatroniApi.Request request => _api.Ask(request),
+            Switchover.Move request => _switchover.Run(request),
+            SyncStandbyHandover.Request => JobAnswer.Done,
+            Runtime.Proxies.Poolers.Request request => Poolers.Look(request.Resume),
+            PoolProbe.Request => Poolers.Pools(),
+            UpgradeJobs.Request<object> request => Upgrade.Run(job, request),
+            ImportService.Examine => Import.Examine(job),
+            ImportProgress.Request request => Import.Request(request.Command),
+            _ => throw new NotSupportedException(job.Purpose),
+        };
+
+    private JobAnswer Access(JobRequest job, ServerAccess.Request request) =>
+        JobAnswer.Of(
+            from name in job.Members
+            let primary = name == Patroni.Leader && !Patroni.IsStandby
+            select !Patroni.Runs(name)
+                ? new ServerAccess(name) { Error = "connection refused" }
+                : new ServerAccess(name)
+                {
+                    Primary = primary,
+                    WrongPasswords = primary ? Roles.Differing(job, request.Roles) : [],
+                    Barriers = primary ? Roles.Barriers : [],
+                }
         );
 
-    private static JobAnswer Fetch(JobRequest job)
+    private static JobAnswer Fetch(JobRequest job, SecretFetch.Request request)
     {
         using RSA key = RSA.Create();
-        key.ImportFromPem(job["HAPG_KEY"]);
-        return new(
-            string.Concat(
-                from secret in job.Secrets
-                from part in Encoding.UTF8.GetBytes(secret.Value).Chunk(256)
-                select $"{secret.Key}|{Convert.ToBase64String(key.Encrypt(part, RSAEncryptionPadding.OaepSHA256))}\n"
+        key.ImportFromPem(request.Key);
+        return JobAnswer.Of(
+            request.Files.Select(file =>
+                Encoding.UTF8.GetBytes(job.Secrets[file]).Chunk(256).Select(part => key.Encrypt(part, RSAEncryptionPadding.OaepSHA256))
             )
         );
     }
@@ -245,60 +287,49 @@ internal sealed class InMemoryCluster : IDisposable
         _objects = changed ?? _objects ?? _topology;
         RolesAndDatabases.UnionWith(_objects!.Postgres.Roles.Select(static r => $"role {r.Name}"));
         RolesAndDatabases.UnionWith(_objects.Postgres.Databases.Select(static d => $"database {d.Name}"));
-        return new(
-            string.Join(
-                '\n',
-                DeclaredItems
-                    .Of(_objects!)
-                    .Select(i => new[] { i.Key.Kind, i.Key.Name, i.Key.What, i.Key.Detail, Import.Closes(i.Key) ? "0" : i.Value })
-                    .Concat(SqlFiles.Select(static f => new[] { ItemKey.Database, f.Database, $"file {f.File}", "", f.Sum }))
-                    .Select(static l => JsonSerializer.Serialize(l))
-            )
+        return JobAnswer.Of(
+            DeclaredItems
+                .Of(_objects)
+                .Select(i => new DeclaredObjects.Item(
+                    i.Key.Kind,
+                    i.Key.Name,
+                    i.Key.What,
+                    i.Key.Detail,
+                    Import.Closes(i.Key) ? "0" : i.Value
+                ))
+                .Concat(SqlFiles.Select(static f => new DeclaredObjects.Item(ItemKey.Database, f.Database, $"file {f.File}", "", f.Sum)))
         );
     }
 
-    private JobAnswer RunFile(JobRequest job)
+    private JobAnswer RunFile(SqlFileRun.Request request)
     {
-        if (BrokenFile is { } broken && job["HAPG_FILE"] == broken.File)
-            return new JobAnswer("", broken.ExitCode, "it failed");
-        SqlFiles.Add((job["HAPG_DATABASE"], job["HAPG_FILE"], job["HAPG_SUM"]));
-        return job["HAPG_FILE"] == UnansweredFile ? new JobAnswer("", 2, "connection to server was lost") : new JobAnswer("");
+        if (BrokenFile is { } broken && request.File == broken.File)
+            return JobAnswer.Failure("it failed", broken.Code);
+        SqlFiles.Add((request.Database, request.File, request.Sum));
+        return request.File == UnansweredFile ? JobAnswer.Failure("connection to server was lost") : JobAnswer.Done;
     }
 
-    private JobAnswer Drop(JobRequest job)
+    private JobAnswer Drop(ObjectRemoval.Request request)
     {
-        string[] chosen =
+        ObjectRemoval.Found[] chosen =
         [
-            .. job.Words("HAPG_ROLES").Select(static r => $"role {r}"),
-            .. job.Words("HAPG_DATABASES").Select(static d => $"database {d}"),
+            .. request.Roles.Select(static r => new ObjectRemoval.Found("role", r, null)),
+            .. request.Databases.Select(static d => new ObjectRemoval.Found("database", d, "12 MB")),
         ];
-        if (job["HAPG_DROP"] == "1")
+        if (request.Drop)
         {
             if (Use.Length > 0)
-                return new JobAnswer("", 1, Use);
-            RolesAndDatabases.ExceptWith(chosen);
+                return JobAnswer.Failure(Use);
+            RolesAndDatabases.ExceptWith(chosen.Select(static c => $"{c.Kind} {c.Name}"));
         }
-        return new JobAnswer(
-            string.Concat(
-                chosen.Where(RolesAndDatabases.Contains).Select(static c => $"{c.Replace(' ', '|')}|{(c[0] == 'd' ? "12 MB" : "")}\n")
-            )
-        );
+        return JobAnswer.Of(chosen.Where(c => RolesAndDatabases.Contains($"{c.Kind} {c.Name}")));
     }
 
     // A port answers where a container of the service that publishes it runs on the host of that address.
-    private JobAnswer Ports(JobRequest job) =>
-        new(
-            string.Join(
-                '\n',
-                job.Words("HAPG_ENDPOINTS")
-                    .Select(static e => e.Split('|'))
-                    .Where(e => Publishes(e[1], e[2]))
-                    .Select(static e => $"port|{e[1]}|{e[2]}")
-            )
-        );
-
-    private bool Publishes(string address, string port)
+    private bool Publishes(string endpoint)
     {
+        int colon = endpoint.LastIndexOf(':');
+        (string address, string port) = (endpoint[..colon], endpoint[(colon + 1)..]);
         string service = port == $"{_topology!.PgBouncer.Port}" ? ServiceNames.PgBouncer : ServiceNames.HAProxy;
         string? node = Swarm.Nodes.FirstOrDefault(n => n.Status!.Addr == address)?.ID;
         return Swarm

@@ -1,6 +1,5 @@
 using System.Globalization;
-using System.Text.Json;
-using System.Text.Json.Nodes;
+using HAPostgres.Runtime.Etcd;
 
 namespace HAPostgres.InMemory;
 
@@ -47,83 +46,70 @@ internal sealed class InMemoryEtcd(ClusterTopology topology, Func<string, bool> 
             member.Name = NameIn(member.PeerUrl);
     }
 
-    public JobAnswer Health(JobRequest job)
+    public JobAnswer Health(EtcdProbe.Request request)
     {
         YieldLeadership();
-        return new(
-            string.Join(
-                '\n',
-                job.Words("HAPG_ENDPOINTS")
-                    .Select(e => $"etcd|{e}|{(Answers(e) is { } m && HasQuorum && m.Votes ? "yes" : "no")}|{Status(e)}")
-            )
-        );
+        return JobAnswer.Of(request.Members.ToDictionary(static name => name, State));
     }
 
     public JobAnswer FreeRoom()
     {
         Full &= !HasRoom;
-        return new JobAnswer("");
+        return JobAnswer.Done;
     }
 
-    public JobAnswer Administer(JobRequest job)
+    public JobAnswer Administer(object request)
     {
         if (!HasQuorum)
-            return new JobAnswer("", 1, "no member answers");
+            return JobAnswer.Failure("no etcd member responded");
         YieldLeadership();
-        if (Apply(job["HAPG_CHANGE"].Split(' ', StringSplitOptions.RemoveEmptyEntries), job["HAPG_VALUE"]) is { } refused)
-            return new JobAnswer("", 1, refused);
-        Settle();
-        List<string> lines = [$"list|{List()}"];
-        if (job["HAPG_CHANGE"].Split(' ') is ["get", var key, _])
-            lines.Insert(0, $"value|{Read(key)}");
-        foreach (string endpoint in job.Words("HAPG_ENDPOINTS"))
+        switch (request)
         {
-            Member? member = Answers(endpoint);
-            lines.Add($"member|{endpoint}|{(member is { Votes: true } ? "yes" : "no")}|{Status(endpoint)}");
-            if (member is null || job["HAPG_STORED"].Length == 0)
-                continue;
-            lines.AddRange(_members.Select(m => $"stored|{endpoint}|{m.Stored()}"));
-            lines.Add($"read|{endpoint}");
+            case EtcdAdministration.ReadMembers read:
+                return List(read.Members, read.Stored);
+            case EtcdAdministration.ReadKey read:
+                return JobAnswer.Of(Read(read.Key));
+            case not null when Full:
+                return JobAnswer.Failure("etcdserver: mvcc: database space exceeded");
+            case EtcdAdministration.ChangeMembers change:
+                return Apply(change.Change) is { } refused ? JobAnswer.Failure(refused) : List(change.Members, stored: false);
+            case EtcdAdministration.WriteKey write:
+                Written(write.Key, write.Value);
+                return JobAnswer.Done;
+            case EtcdAdministration.ClearKeys clear:
+                string[] keys = ["leader", "status", "sync", "failover", "failsafe", "initialize"];
+                DeletedKeys.AddRange(keys.Select(key => $"{clear.Prefix}/{key}"));
+                return JobAnswer.Done;
+            default:
+                throw new NotSupportedException($"{request}");
         }
-        return new JobAnswer(string.Join('\n', lines));
     }
 
-    private string? Apply(string[] change, string value)
+    private string? Apply(EtcdAdministration.MemberChange change)
     {
-        if (Full && change.Length > 0)
-            return "etcdserver: mvcc: database space exceeded";
-        switch (change)
+        switch (change.Action)
         {
-            case [] or ["get", _, "--print-value-only"]:
+            case "add" or "add-learner":
+                bool votes = change.Action == "add";
+                _members.Add(new Member(++_lastId, change.Urls.Single()) { Votes = votes, StoredAsLearner = !votes });
                 return null;
-            case ["put", var key]:
-                Written(key, value);
-                return null;
-            case ["del", var key]:
-                DeletedKeys.Add(key);
-                return null;
-            case ["member", "add", _, .. var options]:
-                string url = options.Single(static o => o.StartsWith("--peer-urls=", StringComparison.Ordinal))["--peer-urls=".Length..];
-                bool votes = !options.Contains("--learner");
-                _members.Add(new Member(++_lastId, url) { Votes = votes, StoredAsLearner = !votes });
-                return null;
-            case ["member", "promote", var id]:
-                Member learner = ById(id);
+            case "promote":
+                Member learner = ById(change.Id!);
                 if (!Healthy(learner))
                     return "etcdserver: can only promote a learner member which is in sync with leader";
                 learner.Votes = true;
                 return null;
-            case ["member", "update", var id, var urls]:
-                ById(id).PeerUrls = urls["--peer-urls=".Length..].Split(',');
+            case "update":
+                ById(change.Id!).PeerUrls = change.Urls;
                 return null;
-            case ["member", "remove", var id]:
-                _members.Remove(ById(id));
+            case "remove":
+                _members.RemoveAll(m => $"{m.Id:x}" == change.Id);
                 return null;
-            case ["move-leader", var id]:
-                Lead(ById(id));
+            case "move-leader":
+                Lead(ById(change.Id!));
                 return null;
             default:
-                throw new NotSupportedException(string.Join(' ', change));
+                throw new NotSupportedException(change.Action);
         }
     }
 
@@ -153,28 +139,34 @@ internal sealed class InMemoryEtcd(ClusterTopology topology, Func<string, bool> 
 
     private bool Healthy(Member member) => member.Name.Length > 0 && runs(member.Name);
 
-    private Member? Answers(string endpoint) => _members.Find(m => m.Name == NameIn(endpoint) && Healthy(m));
+    private EtcdProbe.State? State(string name) =>
+        _members.Find(m => m.Name == name && Healthy(m)) is { } member
+            ? new(HasQuorum && member.Votes, member == Leader, 20480, "3.5.16", Full ? ["NOSPACE"] : [])
+            : null;
 
-    private string Status(string endpoint) =>
-        Answers(endpoint) is not { } member
-            ? ""
-            : new JsonArray(
-                new JsonObject
-                {
-                    ["Endpoint"] = endpoint,
-                    ["Status"] = new JsonObject
-                    {
-                        ["header"] = new JsonObject { ["member_id"] = member.Id },
-                        ["version"] = "3.5.16",
-                        ["dbSize"] = 20480,
-                        ["leader"] = Leader?.Id ?? 0,
-                        ["errors"] = Full ? new JsonArray($"memberID:{member.Id} alarm:NOSPACE ") : [],
-                    },
-                }
-            ).ToJsonString();
-
-    private string List() =>
-        new JsonObject { ["members"] = new JsonArray([.. _members.Select(static m => (JsonNode)m.Listed())]) }.ToJsonString();
+    private JobAnswer List(IReadOnlyCollection<string> asked, bool stored)
+    {
+        Settle();
+        List<Member> responding = _members.FindAll(m => asked.Contains(m.Name) && Healthy(m));
+        if (responding.Count == 0)
+            return JobAnswer.Failure("no etcd member responded");
+        var members =
+            from m in _members.OrderBy(static m => m.PeerUrl, StringComparer.Ordinal)
+            let healthy = responding.Contains(m)
+            select new RegisteredMember($"{m.Id:x}", m.Name, m.PeerUrl, !m.Votes, healthy, healthy && m == Leader)
+            {
+                StoredAsLearner = stored && m.Votes && m.StoredAsLearner,
+                HostUrl = m.PeerUrls.ElementAtOrDefault(1),
+            };
+        return JobAnswer.Of(
+            new EtcdCluster([.. members])
+            {
+                DatabaseRead = stored,
+                Full = Full,
+                ForgetsPromotions = true,
+            }
+        );
+    }
 
     private string NameIn(string url) => new Uri(url).Host[..^(topology.Domain.Length + 1)];
 
@@ -192,26 +184,5 @@ internal sealed class InMemoryEtcd(ClusterTopology topology, Func<string, bool> 
 
         /// <summary>In the database, where etcd 3.5.16 does not write a promotion.</summary>
         public bool StoredAsLearner { get; set; }
-
-        public JsonObject Listed()
-        {
-            JsonObject entry = new() { ["ID"] = id, ["peerURLs"] = new JsonArray([.. PeerUrls]) };
-            if (Name.Length > 0)
-                entry["name"] = Name;
-            if (!Votes)
-                entry["isLearner"] = true;
-            return entry;
-        }
-
-        public string Stored() =>
-            JsonSerializer.Serialize(
-                new Dictionary<string, object>
-                {
-                    ["id"] = id,
-                    ["peerURLs"] = PeerUrls,
-                    ["name"] = Name,
-                    ["isLearner"] = StoredAsLearner,
-                }
-            );
     }
 }

@@ -3,8 +3,8 @@ using Docker.DotNet.Models;
 
 namespace HAPostgres.InMemory;
 
-/// <summary>Simulates <c>docker exec</c> of local-read.sh.</summary>
-/// <param name="run">Returns the script's result, or null if it hangs.</param>
+/// <summary>Simulates <c>docker exec</c> of the agent.</summary>
+/// <param name="run">Returns the agent's response, or null if it hangs.</param>
 internal sealed class InMemoryExec(Func<JobRequest, JobAnswer?> run)
 {
     private readonly Dictionary<string, JobRequest> _requests = [];
@@ -15,15 +15,13 @@ internal sealed class InMemoryExec(Func<JobRequest, JobAnswer?> run)
     {
         Containers.Add(container);
         string id = $"exec{Containers.Count}";
-        _requests[id] = new("", parameters.Env!.Select(static e => e.Split('=', 2)).ToDictionary(static e => e[0], static e => e[1]), null);
+        _requests[id] = JobRequest.Decode(parameters.Env!);
         return new() { ID = id };
     }
 
     public MultiplexedStream Start(string id) =>
         new(
-            run(_requests[id]) is { } answer
-                ? new MemoryStream(InMemoryTasks.Frame(1, answer.Output + (answer.ExitCode == 0 ? _requests[id]["HAPG_END"] : "")))
-                : new SilentStream(),
+            run(_requests[id]) is { } answer ? new MemoryStream(InMemoryTasks.Frame(1, answer.Output)) : new SilentStream(),
             multiplexed: true
         );
 }

@@ -1,6 +1,7 @@
-using System.Globalization;
-using System.Text.Json.Nodes;
 using Docker.DotNet.Models;
+using HAPostgres.Runtime.Hosts;
+using HAPostgres.Runtime.Status;
+using HAPostgres.Runtime.Status.Doctor;
 using HAPostgres.Runtime.Swarm;
 
 namespace HAPostgres.InMemory;
@@ -9,7 +10,7 @@ namespace HAPostgres.InMemory;
 /// <param name="dataVersion">The major version of a member's data; null if its directory is empty.</param>
 internal sealed class InMemoryHosts(InMemorySwarm swarm, Func<ClusterTopology> topology, Func<string, int?> dataVersion)
 {
-    private readonly Dictionary<(string Node, string Member), string> _prepared = [];
+    private readonly Dictionary<(string Node, string Path), string> _owners = [];
 
     /// <summary>Percent of a host's disks that are in use, where it is not little.</summary>
     public Dictionary<string, int> DiskUse { get; } = [];
@@ -20,102 +21,65 @@ internal sealed class InMemoryHosts(InMemorySwarm swarm, Func<ClusterTopology> t
     /// <summary>An image that every host has under a name without a registry.</summary>
     public string? UnqualifiedImage { get; set; }
 
-    public JobAnswer Tag(JobRequest job) =>
-        Lines(job.Words("HAPG_IMAGES").Where(i => i == UnqualifiedImage).Select(static i => $"tagged|{i}"));
+    /// <summary>Turns a host's state into the probe's response.</summary>
+    public Func<HostState, JobAnswer> Findings { get; set; } = JobAnswer.Of;
 
-    public JobAnswer Probe(JobRequest job) =>
-        Lines([
-            "socket=/run/docker.sock",
-            .. job.Words("HAPG_IMAGES").Select(i => $"image|{i}|{(i == MissingImage ? 404 : 200)}"),
-            .. job.Words("HAPG_VOLUMES").Select(static v => $"volume|{v}|404"),
-            .. job.Words("HAPG_DIRECTORIES").SelectMany(e => Directories(job.NodeId!, e.Split('=', 2))),
-            .. Findings,
-        ]);
+    /// <summary>In the order of deletion.</summary>
+    public List<MemberDirectory> Deleted { get; } = [];
 
-    /// <summary>Further lines of the probe's output.</summary>
-    public string[] Findings { get; set; } = [];
+    public JobAnswer Tag(ImagePull.Tag request) => JobAnswer.Of(request.Images.Where(i => i == UnqualifiedImage));
 
-    public JobAnswer Prepare(JobRequest job)
+    public JobAnswer Probe(string node, HostProbe.Request request) =>
+        Findings(
+            new(true, [.. request.Images.Where(i => i == MissingImage)], [], [.. request.Directories.Select(d => State(node, d))], [])
+        );
+
+    public JobAnswer Prepare(string node, HostPreparation request)
     {
-        string[][] entries = [.. job.Words("HAPG_DIRECTORIES").Select(static e => e.Split('=', 2))];
-        foreach (string[] entry in entries)
-            _prepared[(job.NodeId!, entry[0])] = entry[1];
-        return Lines(entries.Select(static e => $"made|{e[1]}"));
+        foreach (MemberDirectory directory in request.Directories)
+            _owners[(node, directory.Path)] = directory.Member;
+        return JobAnswer.Done;
     }
 
-    /// <summary>Of members, each with its directory, in the order in which they were deleted.</summary>
-    public List<string> Deleted { get; } = [];
-
-    public JobAnswer Remove(JobRequest job)
+    public JobAnswer Remove(string node, DataRemover.Request request)
     {
-        Deleted.AddRange(job.Words("HAPG_DIRECTORIES"));
-        foreach (string entry in job.Words("HAPG_DIRECTORIES"))
-            _prepared.Remove((job.NodeId!, entry.Split('=', 2)[0]));
-        return new JobAnswer("");
+        Deleted.AddRange(request.Directories);
+        string[] deleted = [.. request.Directories.Select(static d => d.Path).Where(path => _owners.Remove((node, path)))];
+        return JobAnswer.Of(new DataRemover.Response([], deleted, []));
     }
 
-    public JobAnswer Facts(JobRequest job)
+    public JobAnswer Facts(string node, Examination.Request request)
     {
-        int space = DiskUse.GetValueOrDefault(swarm.InspectNode(job.NodeId!).Description!.Hostname!, 20);
-        // The product holds a host's clock against that of this machine.
+        int space = DiskUse.GetValueOrDefault(swarm.InspectNode(node).Description!.Hostname!, 20);
+        string[] paths = ["/var/lib/docker", .. request.Directories.Where(d => _owners.ContainsKey((node, d)))];
+        Dictionary<string, string> kernel = new()
+        {
+            ["vm.overcommit_memory"] = "2",
+            ["vm.swappiness"] = "1",
+            ["transparent_hugepage"] = "madvise",
+        };
+        // The product compares a host's clock with that of this machine.
         double clock = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds() / 1000.0;
-        return Lines([
-            $"disk|/var/lib/docker|{space}|3",
-            .. job.Words("HAPG_DIRECTORIES")
-                .Where(d => _prepared.Any(p => p.Key.Node == job.NodeId && p.Value == d))
-                .Select(d => $"disk|{d}|{space}|3"),
-            "kernel|vm.overcommit_memory|2",
-            "kernel|vm.swappiness|1",
-            "kernel|net.ipv4.tcp_keepalive_time|7200",
-            "kernel|transparent_hugepage|madvise",
-            string.Create(CultureInfo.InvariantCulture, $"clock|{clock:0.000000}"),
-        ]);
+        return JobAnswer.Of(new Examination.Response([.. paths.Select(path => new DiskUse(path, space, 3))], kernel, [], clock));
     }
 
-    public JobAnswer Stats(JobRequest job)
+    public JobAnswer Stats(string node)
     {
         Dictionary<string, string> names = swarm.Services.ToDictionary(static s => s.ID!, static s => s.Spec!.Name!);
-        return Lines(
-            swarm
-                .ListTasks(new TasksListParameters { Filters = Filters.Stack(job["HAPG_STACK"]) })
-                .Where(t => t.NodeID == job.NodeId && t.Status!.State == TaskState.Running)
-                .Select(t => $"stats|{Use($"{names[t.ServiceID!]}.1.{t.ID}")}")
-        );
+        var containers = swarm
+            .ListTasks(new TasksListParameters { Filters = Filters.Stack(topology().Name) })
+            .Where(t => t.NodeID == node && t.Status!.State == TaskState.Running)
+            .Select(t => $"{names[t.ServiceID!]}.1.{t.ID}");
+        return JobAnswer.Of(JobAnswer.ReadEach(containers, static _ => null, static _ => new ResourceProbe.Usage(10, 100 << 20, 1 << 30)));
     }
 
-    private IEnumerable<string> Directories(string node, string[] entry)
+    private DirectoryState State(string node, string path)
     {
-        if (!_prepared.ContainsKey((node, entry[0])))
-            return [$"directory|{entry[1]}|missing||||"];
-        ClusterTopology cluster = topology();
-        return
-        [
-            $"mark|{entry[1]}|{cluster.Name}|{entry[0]}",
-            dataVersion(entry[0]) is { } version
-                ? $"directory|{entry[1]}|postgres|{version}|{cluster.Name}|7000000000000000001|999:999:700"
-                : $"directory|{entry[1]}|empty||||999:999:700",
-        ];
+        if (!_owners.TryGetValue((node, path), out string? member))
+            return new(path, "missing", "", "", "", "");
+        string cluster = topology().Name;
+        return dataVersion(member) is { } version
+            ? new(path, "postgres", $"{version}", cluster, "7000000000000000001", "999:999:700") { Mark = new(cluster, member) }
+            : new(path, "empty", "", "", "", "999:999:700") { Mark = new(cluster, member) };
     }
-
-    // A tenth of one of two processors over a second, and 100 MB that the kernel could not drop.
-    private static string Use(string container) => $"[\"{container}\",{Sample(0)},{Sample(1)}]";
-
-    private static string Sample(long second) =>
-        new JsonObject
-        {
-            ["cpu_stats"] = new JsonObject
-            {
-                ["cpu_usage"] = new JsonObject { ["total_usage"] = 5_000_000_000 + second * 100_000_000 },
-                ["system_cpu_usage"] = 100_000_000_000 + second * 2_000_000_000,
-                ["online_cpus"] = 2,
-            },
-            ["memory_stats"] = new JsonObject
-            {
-                ["usage"] = 150 << 20,
-                ["limit"] = 1L << 30,
-                ["stats"] = new JsonObject { ["inactive_file"] = 50 << 20 },
-            },
-        }.ToJsonString();
-
-    private static JobAnswer Lines(IEnumerable<string> lines) => new(string.Join('\n', lines));
 }

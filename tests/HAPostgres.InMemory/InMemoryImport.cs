@@ -1,10 +1,10 @@
-using System.Text.Json;
 using System.Text.Json.Nodes;
 using HAPostgres.Objects;
+using HAPostgres.Runtime.Workflows.Import;
 
 namespace HAPostgres.InMemory;
 
-/// <summary>Models the requests and phases of templates/images/patroni/importer/service.py. The state outlasts the service.</summary>
+/// <summary>Models the requests and phases of hapg_agent/importer/service.py. The state outlasts the service.</summary>
 internal sealed class InMemoryImport(InMemorySwarm swarm, Func<ClusterTopology> topology)
 {
     public const string Password = "password-of-the-source";
@@ -47,44 +47,46 @@ internal sealed class InMemoryImport(InMemorySwarm swarm, Func<ClusterTopology> 
 
     public JobAnswer Examine(JobRequest job) =>
         (string?)JsonNode.Parse(job.Secrets["import"])!["password"] != Password
-            ? new("", 1, "password authentication failed")
-            : Json(
-                new
-                {
-                    Bytes = 1L << 30,
-                    Contents = topology().ImportFrom!.Databases.ToDictionary(static d => d.Name, static _ => "12 tables"),
-                    Notes = (string[])["A publication is created at the source."],
+            ? JobAnswer.Failure("password authentication failed")
+            : JobAnswer.Of(
+                new ImportChecks.Findings(
+                    1L << 30,
+                    topology().ImportFrom!.Databases.ToDictionary(static d => d.Name, static _ => "12 tables"),
+                    ["A publication is created at the source."],
                     Obstacles,
-                    Offline = (string[])(Online ? [] : ["wal_level is replica."]),
-                }
+                    Online ? [] : ["wal_level is replica."]
+                )
             );
 
-    public JobAnswer Request(JobRequest job)
+    public JobAnswer Request(string request)
     {
-        (string request, string service) = (job["HAPG_REQUEST"], $"{topology().Name}-import");
+        string service = $"{topology().Name}-import";
         if (swarm.RunningTasks(service).Count == 0 || Ignores(request))
-            return new("", 7, "could not connect");
-        string settings = swarm.Inspect(service).Spec!.TaskTemplate!.ContainerSpec!.Env![0].Split('=', 2)[1];
-        string? id = (string?)JsonNode.Parse(settings)!["id"];
+            return JobAnswer.Failure("could not connect");
+        IList<string> environment = swarm.Inspect(service).Spec!.TaskTemplate!.ContainerSpec!.Env!;
+        // The service of release aade93c3 has its settings in one variable.
+        string? id = JobRequest.Decode(environment).Request is ImportService.Serve serve
+            ? serve.Settings.Id
+            : (string?)JsonNode.Parse(environment.Single()["HAPG_IMPORT=".Length..])!["id"];
         if (id != _id)
             (_id, Phase) = (id, "new");
         if (Faults.TryGetValue(request, out string? fault) || Next(request) is not { } next)
-            return Json(new { Error = fault ?? $"the import is in the phase '{Phase}'" });
+            return JobAnswer.Failure(fault ?? $"the import is in the phase '{Phase}'", "rejected");
         Phase = next;
         Frozen = (Frozen || request == "freeze") && request != "thaw" && Phase is "copying" or "ready";
         if (request is not ("status" or "wait"))
             Done.Add(request);
-        return Json(
-            new
+        return JobAnswer.Of(
+            new ImportProgress
             {
-                Phase,
-                Online,
+                Phase = Phase,
+                Online = Online,
                 Routes = Online,
-                RelayWorks = Online && Phase is "copying" or "ready" or "failed" ? RelayProblem is null : (bool?)null,
-                RelayProblem,
-                Reversible,
+                RelayWorks = Online && Phase is "copying" or "ready" or "failed" ? RelayProblem is null : null,
+                RelayProblem = RelayProblem,
+                Reversible = Reversible,
                 Streams = Online,
-                Frozen,
+                Frozen = Frozen,
                 TotalBytes = 1L << 30,
                 CopiedBytes = 1L << 29,
                 LagBytes = 64,
@@ -92,7 +94,7 @@ internal sealed class InMemoryImport(InMemorySwarm swarm, Func<ClusterTopology> 
                 CopySeconds = 30,
                 PauseSeconds = 0.25,
                 Failure = Phase == "failed" ? CopyFailure : null,
-                Problem,
+                Problem = Problem,
             }
         );
     }
@@ -114,6 +116,4 @@ internal sealed class InMemoryImport(InMemorySwarm swarm, Func<ClusterTopology> 
             ("roles" or "verify", "ready") or ("verify" or "promote", "promoted") or ("return", "ready" or "failed") => Phase,
             _ => null,
         };
-
-    private static JobAnswer Json(object value) => new(JsonSerializer.Serialize(value, JsonSerializerOptions.Web));
 }

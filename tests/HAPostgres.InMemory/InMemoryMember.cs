@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using HAPostgres.Runtime.Postgres;
 
 namespace HAPostgres.InMemory;
 
@@ -84,9 +85,10 @@ internal sealed class InMemoryMember(string task)
         }
     }
 
-    public IEnumerable<string> Rows() =>
-        _running.Select(r =>
-            new JsonArray(r.Key, "string", null, r.Value, s_restarts.Contains(r.Key), _pending.Contains(r.Key), false).ToJsonString()
+    public Dictionary<string, ServerSetting> Settings() =>
+        _running.ToDictionary(
+            static r => r.Key,
+            r => new ServerSetting("string", null, r.Value, s_restarts.Contains(r.Key), _pending.Contains(r.Key), false)
         );
 
     /// <summary>A value as PostgreSQL spells it.</summary>

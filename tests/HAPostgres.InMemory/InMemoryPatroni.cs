@@ -1,5 +1,6 @@
-using System.Text;
+using System.Text.Json;
 using System.Text.Json.Nodes;
+using HAPostgres.Runtime.Cluster;
 
 namespace HAPostgres.InMemory;
 
@@ -111,42 +112,19 @@ internal sealed class InMemoryPatroni(TimeProvider clock, Func<string, string?> 
             Elect(next);
     }
 
-    public JobAnswer MemberProbe(JobRequest job)
+    public JobAnswer Probe(IReadOnlyList<string> members)
     {
-        List<string> lines = [];
-        foreach (string name in job.Words("HAPG_MEMBERS"))
-        {
-            if (!Answers(name))
-            {
-                lines.Add($"member|{name}|silent|curl: (28) Connection timed out after 5000 milliseconds");
-                continue;
-            }
-            JsonObject status = new()
-            {
-                ["role"] =
-                    name != Leader ? "replica"
-                    : IsStandby ? "standby_leader"
-                    : "primary",
-                ["state"] = State(name),
-            };
-            lines.Add($"member|{name}|answers|{Base64(status)}");
-            lines.Add(hasQuorum() ? $"cluster|{name}|{Base64(View())}" : $"blind|{name}|etcd does not answer");
-        }
-        return new JobAnswer(string.Join('\n', lines));
+        var states = JobAnswer.ReadEach(members, m => Answers(m) ? null : Timeout(m), Life);
+        JsonElement view = JsonSerializer.SerializeToElement(View());
+        var views = JobAnswer.ReadEach(states.Values.Keys, _ => hasQuorum() ? null : "etcd does not answer", _ => view);
+        return JobAnswer.Of(new MemberProbe.Response(states, views));
     }
 
-    public JobAnswer Settings(JobRequest job)
-    {
-        List<string> lines = [];
-        foreach (string name in job.Words("HAPG_MEMBERS"))
-        {
-            if (!Runs(name))
-                lines.Add($"silent|{name}|could not connect to server");
-            else
-                lines.AddRange(_members[name].Rows().Select(r => $"setting|{name}|{r}"));
-        }
-        return new JobAnswer(string.Join('\n', lines));
-    }
+    public static string Timeout(string member) => $"could not connect to {member}: no response within 5 s";
+
+    /// <param name="loginError">Null if the monitor can log in.</param>
+    public JobAnswer Settings(string[] members, string? loginError) =>
+        JobAnswer.Of(JobAnswer.ReadEach(members, m => Runs(m) ? loginError : "could not connect to server", m => _members[m].Settings()));
 
     /// <summary>Whether a member is in Patroni's view of the cluster.</summary>
     public bool IsMember(string name) => _members.ContainsKey(name);
@@ -296,5 +274,12 @@ internal sealed class InMemoryPatroni(TimeProvider clock, Func<string, string?> 
         }
     }
 
-    private static string Base64(JsonObject json) => Convert.ToBase64String(Encoding.UTF8.GetBytes(json.ToJsonString()));
+    private MemberLife Life(string name)
+    {
+        string role =
+            name != Leader ? "replica"
+            : IsStandby ? "standby_leader"
+            : "primary";
+        return new(name == Leader && State(name) == "running", $"{role}, {State(name)}") { Paused = Paused != Unaware.Contains(name) };
+    }
 }

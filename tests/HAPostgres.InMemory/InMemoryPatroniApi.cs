@@ -1,25 +1,25 @@
 using System.Net;
-using System.Text;
 using System.Text.Json.Nodes;
+using HAPostgres.Runtime.Patroni;
 
 namespace HAPostgres.InMemory;
 
 /// <summary>The REST API of the members of an <see cref="InMemoryPatroni"/>, with Patroni's own statuses and words.</summary>
 internal sealed class InMemoryPatroniApi(InMemoryPatroni patroni)
 {
-    public JobAnswer Ask(JobRequest job)
+    public JobAnswer Ask(PatroniApi.Request request)
     {
-        List<string> answers = [];
-        foreach (string name in job.Words("HAPG_MEMBERS").Where(patroni.Answers))
+        List<PatroniAnswer> answers = [];
+        foreach (string name in request.Members.Where(patroni.Answers))
         {
-            (HttpStatusCode status, string text) = Answer(name, job["HAPG_METHOD"], job["HAPG_PATH"], job["HAPG_BODY"]);
-            answers.Add($"answer|{name}|{(int)status}|{Convert.ToBase64String(Encoding.UTF8.GetBytes(text))}");
-            if (job["HAPG_EACH"] != "1")
+            (HttpStatusCode status, string text) = Answer(name, request.Method, request.Path, request.Body);
+            answers.Add(new(name, (int)status, text));
+            if (!request.Each)
                 break;
         }
         return answers.Count > 0
-            ? new JobAnswer(string.Join('\n', answers))
-            : new JobAnswer("", 1, "curl: (28) Connection timed out after 5000 milliseconds");
+            ? JobAnswer.Of(answers)
+            : JobAnswer.Failure(string.Join("; ", request.Members.Select(InMemoryPatroni.Timeout)));
     }
 
     /// <param name="leader">Whom the role is taken from.</param>

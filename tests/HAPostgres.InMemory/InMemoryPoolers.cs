@@ -1,12 +1,12 @@
+using HAPostgres.Runtime.Status;
+
 namespace HAPostgres.InMemory;
 
 /// <summary>The poolers of a cluster in memory, by their addresses in the application network.</summary>
 /// <param name="addresses">Those of the containers that run.</param>
 internal sealed class InMemoryPoolers(Func<IReadOnlyList<string>> addresses)
 {
-    private const string Columns =
-        "database|user|cl_active|cl_waiting|cl_active_cancel_req|cl_waiting_cancel_req|sv_active|sv_active_cancel|sv_being_canceled|"
-        + "sv_idle|sv_used|sv_tested|sv_login|maxwait|maxwait_us|pool_mode|load_balance_hosts";
+    private static readonly PoolProbe.Pool[] s_pools = [new("app", "app", "4", "1", "3", "2", "7", "transaction")];
 
     public IReadOnlyList<string> Addresses => addresses();
 
@@ -27,24 +27,17 @@ internal sealed class InMemoryPoolers(Func<IReadOnlyList<string>> addresses)
         Pauses.Add(address);
     }
 
-    public JobAnswer Look(JobRequest job) =>
-        new(string.Join('\n', Addresses.Select(a => $"pooler|{a}|{State(a, resume: job["HAPG_RESUME"] == "1")}")));
+    public JobAnswer Look(bool resume) => JobAnswer.Of(JobAnswer.ReadEach(Addresses, Refusal, a => State(a, resume)));
 
-    public JobAnswer Pools() => new(string.Join('\n', Addresses.SelectMany(Rows)));
-
-    private string[] Rows(string address) =>
-        Silent.Contains(address)
-            ? [$"silent|{address}|{Refusal(address)}"]
-            : [$"pool|{address}|{Columns}", $"pool|{address}|app|app|4|1|0|0|3|0|0|2|0|0|0|7|0|transaction|"];
+    public JobAnswer Pools() => JobAnswer.Of(JobAnswer.ReadEach(Addresses, Refusal, static _ => s_pools));
 
     private string State(string address, bool resume)
     {
-        if (Silent.Contains(address))
-            return Refusal(address);
         if (!Paused.Contains(address))
             return "active";
         return resume && Paused.Remove(address) ? "resumed" : "paused";
     }
 
-    private static string Refusal(string address) => $"connection to server at \"{address}\", port 6432 failed: Connection refused";
+    private string? Refusal(string address) =>
+        !Silent.Contains(address) ? null : $"connection to server at \"{address}\", port 6432 failed: Connection refused";
 }

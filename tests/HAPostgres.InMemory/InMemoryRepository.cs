@@ -1,3 +1,8 @@
+using System.Text.Json;
+using HAPostgres.Runtime.Backups;
+using HAPostgres.Runtime.Workflows.Members;
+using HAPostgres.Runtime.Workflows.Restore;
+
 namespace HAPostgres.InMemory;
 
 /// <summary>A backup repository: what it holds, and what one-shot services did with it.</summary>
@@ -7,11 +12,8 @@ internal sealed class InMemoryRepository(InMemorySwarm swarm)
     public string Info { get; set; } = "[]";
 
     /// <summary>What recovery-path decides.</summary>
-    public string Path { get; set; } =
-        """
-            {"repository": "backup-c", "number": 1, "backup": "20261130-100000F", "damaged": false, "timeline": 2,
-              "newest": "000000030000000000000006", "lastTimeline": 3}
-            """;
+    public Recovery.Selection Selection { get; set; } =
+        new(new("backup-c", 1, "20261130-100000F", false, 2, "000000030000000000000006", 3), null);
 
     /// <summary>Why one-shot services fail, by their purpose.</summary>
     public Dictionary<string, string> Faults { get; } = [];
@@ -40,59 +42,57 @@ internal sealed class InMemoryRepository(InMemorySwarm swarm)
     /// <summary>Why it takes nothing of this cluster; empty where it does.</summary>
     public string Refusal { get; set; } = "";
 
-    public JobAnswer Own(JobRequest job)
+    public JobAnswer Own(JobRequest job, string action)
     {
-        string action = job["HAPG_ACTION"];
         if (Faults.TryGetValue(job.Purpose, out string? fault))
-            return new JobAnswer("", 1, fault);
+            return JobAnswer.Failure(fault);
         if (action == "show")
-            return new JobAnswer($$"""{"owner": "{{Owner}}"}""");
+            return JobAnswer.Of(Owner);
         Done.Add(action);
         bool takes = action.StartsWith("take", StringComparison.Ordinal);
         if (takes && HasForeignWal)
-            return new JobAnswer("", 3);
+            return JobAnswer.Failure("python3 exited with code 3", "foreign-wal");
         if (takes)
             Owner = "ours";
-        return new JobAnswer("");
+        return JobAnswer.Of("");
     }
 
-    public JobAnswer Archive(JobRequest job, string leader) =>
-        Faults.TryGetValue(job.Purpose, out string? fault) ? new("", 1, fault) : new($"leader={leader}");
+    public JobAnswer Archive(JobRequest job, string? leader) =>
+        Faults.TryGetValue(job.Purpose, out string? fault) ? JobAnswer.Failure(fault)
+        : job.Request is FinalWal.Push ? JobAnswer.Done
+        : leader is null ? JobAnswer.Failure("could not connect to server")
+        : JobAnswer.Of(leader);
 
-    public JobAnswer List() => new(Info.ReplaceLineEndings("") + "\n");
+    public JobAnswer List() => JobAnswer.Of(new[] { JsonElement.Parse(Info) });
 
     public JobAnswer Verify(JobRequest job)
     {
         Note(job);
-        return new JobAnswer(Verified);
+        return Verified.Length > 0 ? JobAnswer.Of(JsonElement.Parse(Verified)) : JobAnswer.Failure("backup-verify exited with code 1");
     }
 
-    public JobAnswer Facts() =>
-        Silence is { } reason
-            ? new JobAnswer("", 1, reason)
-            : new JobAnswer(
-                $$"""
-                {"due": null, "dueSince": null, "gaps": {{Gaps}}, "verified": {{(
-                    Verified.Length > 0 ? Verified : "null"
-                )}}, "verificationDueSince": null}
-                {{Refusal}}
-                """
-            );
+    public JobAnswer Facts()
+    {
+        if (Silence is { } reason)
+            return JobAnswer.Failure(reason);
+        string verified = Verified.Length > 0 ? Verified : "null";
+        string facts = $$"""{"due": null, "dueSince": null, "gaps": {{Gaps}}, "verified": {{verified}}, "verificationDueSince": null}""";
+        return JobAnswer.Of(new BackupProbe.FactsResponse(JsonElement.Parse(facts), Refusal.Length > 0 ? Refusal : null));
+    }
 
     public JobAnswer Run(JobRequest job)
     {
         During(job);
         if (Faults.TryGetValue(job.Purpose, out string? fault))
-            return new JobAnswer("", 1, fault);
+            return JobAnswer.Failure(fault);
         Note(job);
-        return new JobAnswer(
-            job.Purpose switch
-            {
-                "restore" => "recovered|2026-11-30 10:41:58+00|3",
-                "restore-point" => "0/6000128|2026-11-30 10:41:58.123",
-                _ => "",
-            }
-        );
+        return job.Request switch
+        {
+            Recovery.RestoreData => JobAnswer.Of(new Recovery.Recovered("2026-11-30 10:41:58+00", 3, null)),
+            RestorePointWriter.Create => JobAnswer.Of(new RestorePointWriter.Point("0/6000128", "2026-11-30 10:41:58.123")),
+            MemberData.Discard => JobAnswer.Of(Array.Empty<string>()),
+            _ => JobAnswer.Done,
+        };
     }
 
     private void Note(JobRequest job) =>

@@ -3,6 +3,7 @@ using Docker.DotNet.Models;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Postgres;
 using HAPostgres.Runtime.Swarm;
+using HAPostgres.Runtime.Workflows.Rotation;
 
 namespace HAPostgres.InMemory;
 
@@ -35,39 +36,32 @@ internal sealed class InMemoryRoles(InMemorySwarm swarm, Func<ClusterTopology> t
     public List<AccessBarrier> Barriers { get; } = [];
 
     /// <summary>The roles whose password is not the one that the job has.</summary>
-    public string[] Differing(JobRequest job) =>
-        [
-            .. job.Words("HAPG_ROLES")
-                .Select(static w => w.Split('='))
-                .Where(w => _passwords.TryGetValue(w[0], out string? password) && password != job.Secrets[w[1]])
-                .Select(static w => w[0]),
-        ];
+    public string[] Differing(JobRequest job, Dictionary<string, string> roles) =>
+        [.. roles.Keys.Where(role => _passwords.TryGetValue(role, out string? password) && password != job.Secrets[roles[role]])];
 
-    public JobAnswer Change(JobRequest job)
+    public JobAnswer Change(JobRequest job, PasswordChange.Request request)
     {
-        if (job["HAPG_WAIT"] == "1" && !LetsCertificatesIn)
-            return new JobAnswer("", 1, "does not accept certificate authentication for the superuser");
-        if (!LetsCertificatesIn && job.Secrets["superuser_password"] != _passwords[job["HAPG_SUPERUSER"]])
-            return new JobAnswer("", 1, "password authentication failed for user \"postgres\"");
-        if (job["HAPG_SECOND"] is { Length: > 0 } second)
+        if (request.Waits && !LetsCertificatesIn)
+            return JobAnswer.Failure("does not accept certificate authentication for the superuser");
+        if (!LetsCertificatesIn && job.Secrets["superuser_password"] != _passwords[topology().Postgres.Superuser])
+            return JobAnswer.Failure("password authentication failed for user \"postgres\"");
+        if (request.Second is { Length: > 0 } second)
             _passwords.TryAdd(second, "");
-        if (job["HAPG_DROP"] is { Length: > 0 } dropped)
+        if (request.Dropped is { Length: > 0 } dropped)
             _passwords.Remove(dropped);
-        foreach (string[] word in job.Words("HAPG_ROLES").Select(static w => w.Split('=')))
+        foreach ((string role, string file) in request.Roles)
         {
-            if (!_passwords.ContainsKey(word[0]))
-                return new JobAnswer("", 1, $"role \"{word[0]}\" does not exist");
-            _passwords[word[0]] = job.Secrets[word[1]];
+            if (!_passwords.ContainsKey(role))
+                return JobAnswer.Failure($"role \"{role}\" does not exist");
+            _passwords[role] = job.Secrets[file];
         }
-        return new JobAnswer("");
+        return JobAnswer.Done;
     }
 
-    /// <returns>
-    /// What a one-shot service hears that logs in at members as the monitor with another password; null where it has the right one.
-    /// </returns>
-    public JobAnswer? Refuses(JobRequest job) =>
+    /// <returns>Null if the job has the password of the monitor.</returns>
+    public string? MonitorError(JobRequest job) =>
         _passwords.TryGetValue(topology().Postgres.MonitorUser, out string? password) && job.Secrets["monitor_password"] != password
-            ? new JobAnswer(string.Join('\n', job.Words("HAPG_MEMBERS").Select(static m => $"silent|{m}|password authentication failed")))
+            ? "password authentication failed"
             : null;
 
     /// <summary>Members and poolers that run and could not log in now.</summary>

@@ -278,7 +278,7 @@ internal sealed class InMemorySwarm
                 SwarmService service = new()
                 {
                     ID = NewId("service"),
-                    Spec = Copy(spec),
+                    Spec = CopyWithoutAgent(spec),
                     Version = Next(),
                     CreatedAt = Now(),
                     UpdatedAt = Now(),
@@ -353,6 +353,20 @@ internal sealed class InMemorySwarm
     private ObjectVersion Next() => new() { Index = ++_version };
 
     public string NewId(string kind) => $"{kind}{++_ids:0000}";
+
+    /// <summary>The agent's code is large, and never runs here.</summary>
+    private static ServiceSpec CopyWithoutAgent(ServiceSpec spec)
+    {
+        if (
+            spec.TaskTemplate?.ContainerSpec is not { Env: { } environment } container
+            || spec.Labels?.ContainsKey(StackLabels.SwarmJob) != true
+        )
+            return Copy(spec);
+        container.Env = [.. environment.Where(static e => !e.StartsWith("HAPG_AGENT=", StringComparison.Ordinal))];
+        ServiceSpec copy = Copy(spec);
+        container.Env = environment;
+        return copy;
+    }
 
     public static T Copy<T>(T value) => JsonSerializer.Deserialize<T>(JsonSerializer.Serialize(value))!;
 }

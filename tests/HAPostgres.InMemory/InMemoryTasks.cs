@@ -176,11 +176,11 @@ internal sealed class InMemoryTasks(InMemorySwarm swarm)
     {
         ContainerSpec container = service.Spec!.TaskTemplate!.ContainerSpec!;
         JobAnswer answer = swarm.RunJob(
-            new JobRequest(
+            JobRequest.Decode(
+                container.Env ?? [],
                 container.Labels![StackLabels.JobPurpose],
-                (container.Env ?? []).Select(static e => e.Split('=', 2)).ToDictionary(static e => e[0], static e => e[1]),
                 service.Spec.TaskTemplate.Placement is null ? null : node.ID
-            )
+            ) with
             {
                 Secrets = swarm.Objects.MountedBy(container),
                 Image = container.Image!,

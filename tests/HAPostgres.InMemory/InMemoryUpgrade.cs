@@ -2,16 +2,17 @@ using System.Globalization;
 using System.Text.Json.Nodes;
 using HAPostgres.Objects;
 using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Workflows.Upgrade;
 
 namespace HAPostgres.InMemory;
 
 /// <summary>
-/// Models templates/images/patroni/upgrade: its jobs, the phase in etcd, and the hook in a member's entrypoint. It omits Patroni's check
+/// Models hapg_agent/upgrade: its jobs, the phase in etcd, and the hook in a member's entrypoint. It omits Patroni's check
 /// of the system identifier, so the workflow alone must keep the versions apart.
 /// </summary>
 internal sealed class InMemoryUpgrade(InMemoryCluster cluster, TimeProvider clock)
 {
-    private JsonNode _settings = new JsonObject();
+    private UpgradeJobs.Settings? _settings;
     private string? _segment;
     private long _paused;
 
@@ -39,20 +40,20 @@ internal sealed class InMemoryUpgrade(InMemoryCluster cluster, TimeProvider cloc
 
     public long FreeBytes { get; set; } = 50L << 30;
 
-    public string Trial { get; set; } = """{"bytes": 104857600, "seconds": 4}""";
+    public UpgradeChecks.Report Trial { get; set; } = new(100 << 20, 4, [], [], "");
 
     /// <summary>While this is set, pg_upgrade does not end.</summary>
     public bool IsSlow { get; set; }
 
     private InMemoryPatroni Patroni => cluster.Patroni;
 
-    private int Old => (int)_settings["old_version"]!;
+    private int Old => _settings!.OldVersion;
 
-    private int New => (int)_settings["new_version"]!;
+    private int New => _settings!.NewVersion;
 
-    private string Leader => (string)_settings["leader"]!;
+    private string Leader => _settings!.Leader;
 
-    private string Kept => (string)_settings["kept"]!;
+    private string Kept => _settings!.Kept;
 
     private int? Serving => Patroni.Leader is { } leader && Patroni.Runs(leader) ? Disks[leader].Version : null;
 
@@ -60,30 +61,31 @@ internal sealed class InMemoryUpgrade(InMemoryCluster cluster, TimeProvider cloc
 
     public void LoseState() => (Phase, _segment) = ("prepared", null);
 
-    public JobAnswer Run(JobRequest job)
+    public JobAnswer Run(JobRequest job, UpgradeJobs.Request<object> request)
     {
-        (string command, JsonNode settings) = (job["HAPG_COMMAND"], JsonNode.Parse(job["HAPG_UPGRADE"])!);
-        if ((string?)settings["id"] != (string?)_settings["id"])
+        (string command, string name, UpgradeJobs.Settings settings) = request;
+        if (settings.Id != _settings?.Id)
             LoseState();
         _settings = settings;
         if (Disks.Count == 0)
             Stanza = (Old, true);
-        foreach (string member in settings["replicas"]!.AsArray().GetValues<string>().Concat([Leader, Kept]))
+        foreach (string member in settings.Replicas.Concat([Leader, Kept]))
             Disks.TryAdd(member, new() { Version = Old });
         // The job "stop" fails at the worst time: after it has paused the poolers and stopped the servers.
         if (command == "stop" && Phase == "paused")
             Stop();
-        if (Faults.TryGetValue(command, out string? fault) || !Execute(command, Disks[job["HAPG_MEMBER"]], VersionOf(job.Image)))
-            return new("", 1, fault ?? (Phase == "failed" ? Faults.GetValueOrDefault("pg_upgrade") : null) ?? $"not possible in '{Phase}'");
+        if (Faults.TryGetValue(command, out string? fault) || !Execute(command, Disks[name], VersionOf(job.Image)))
+            return JobAnswer.Failure(
+                fault ?? (Phase == "failed" ? Faults.GetValueOrDefault("pg_upgrade") : null) ?? $"not possible in '{Phase}'"
+            );
         Done.Add(command);
-        JsonObject result = new()
+        return command switch
         {
-            ["bytes"] = FreeBytes,
-            ["phase"] = Phase,
-            ["paused"] = _paused,
-            ["segment"] = _segment,
+            "space" => JobAnswer.Of(FreeBytes),
+            "trial" => JobAnswer.Of(Trial),
+            "state" or "cancel" => JobAnswer.Of(new UpgradeProgress(Phase, _paused, _segment)),
+            _ => JobAnswer.Done,
         };
-        return new(command == "trial" ? Trial : result.ToJsonString());
     }
 
     /// <summary>The jobs "stanza" and "first-backup".</summary>
@@ -92,9 +94,9 @@ internal sealed class InMemoryUpgrade(InMemoryCluster cluster, TimeProvider cloc
         JobAnswer answer = cluster.Repository.Run(job);
         if (Disks.Count == 0 || answer.ExitCode != 0)
             return answer;
-        (int version, bool backup) = (VersionOf(job.Image), job.Purpose == "first-backup");
+        (int version, bool backup) = (VersionOf(job.Image), job.Request is UpgradeSteps.BackUpIfDue);
         if (version != Serving || (backup && version != Stanza.Version))
-            return new("", 1, "the repository does not match the leader");
+            return JobAnswer.Failure("the repository does not match the leader");
         if (backup || version != Stanza.Version)
             Stanza = (version, backup);
         return answer;
@@ -151,10 +153,10 @@ internal sealed class InMemoryUpgrade(InMemoryCluster cluster, TimeProvider cloc
                 (Phase, Patroni.Paused) = ("rolled-back", false);
                 return true;
             case "roll-back" when Phase == "committed" && Patroni.Leader is null:
-                HandOver("rolled-back", "old_configuration", Kept);
+                HandOver("rolled-back", _settings!.OldConfiguration, Kept);
                 return true;
             case "wait" when Phase == "committed" && Serving == New && Patroni.Synchronous.Any():
-                Configure("new_configuration");
+                Configure(_settings!.NewConfiguration);
                 return true;
             case "clean" when Phase == "finished" ? disk.Converted : !disk.Started:
                 disk.Discard();
@@ -168,7 +170,7 @@ internal sealed class InMemoryUpgrade(InMemoryCluster cluster, TimeProvider cloc
             "trial" => image == New && Serving == Old,
             "stop" => Advance("stopped", "paused"),
             "analyze" => Serving == New,
-            "extensions" => Serving == New && (string?)_settings["extension_check"] == ObjectScript.ExtensionCheck,
+            "extensions" => Serving == New && _settings!.ExtensionCheck == ObjectScript.ExtensionCheck,
             "check-kept" => disk.HasPrograms && disk.AtCheckpoint,
             "roll-back" => Phase == "rolled-back",
             "finish" => Advance("finished", "committed", "prepared"),
@@ -190,9 +192,9 @@ internal sealed class InMemoryUpgrade(InMemoryCluster cluster, TimeProvider cloc
         }
     }
 
-    private void Configure(string configuration) => Patroni.Replace(_settings[configuration]!.DeepClone().AsObject());
+    private void Configure(JsonObject configuration) => Patroni.Replace(configuration.DeepClone().AsObject());
 
-    private void HandOver(string phase, string configuration, string successor)
+    private void HandOver(string phase, JsonObject configuration, string successor)
     {
         (Phase, _successor) = (phase, successor);
         Configure(configuration);
@@ -221,7 +223,7 @@ internal sealed class InMemoryUpgrade(InMemoryCluster cluster, TimeProvider cloc
             else if (!IsSlow)
             {
                 _segment = "000000010000000000000008";
-                HandOver("committed", "new_configuration", Leader);
+                HandOver("committed", _settings!.NewConfiguration, Leader);
                 Patroni.Dynamic["loop_wait"] = 1;
             }
         }

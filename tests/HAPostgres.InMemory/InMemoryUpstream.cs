@@ -1,4 +1,5 @@
-using System.Globalization;
+using HAPostgres.Runtime.Backups;
+using HAPostgres.Runtime.Postgres;
 
 namespace HAPostgres.InMemory;
 
@@ -17,42 +18,37 @@ internal sealed class InMemoryUpstream
     /// <summary>Why it does not answer; null where it does.</summary>
     public string? Silence { get; set; }
 
-    /// <summary>The timeline of this cluster, and those that it left: "1|", "3|1@0/2000000 2@0/2800000".</summary>
-    public string OwnHistory { get; set; } = "1|";
+    /// <summary>Where each earlier timeline of this cluster ended. The current timeline follows the last of them.</summary>
+    public long[] OwnHistory { get; set; } = [];
 
-    /// <summary>The same of the other one.</summary>
-    public string History { get; set; } = "1|";
+    /// <summary>The same for the other cluster.</summary>
+    public long[] History { get; set; } = [];
 
     /// <param name="follows">Whether this cluster follows it.</param>
-    public JobAnswer Positions(bool follows) =>
-        new(
-            $"""
-            position|own|{(follows ? "standby" : "primary")}|{(follows ? "2026-11-30 10:41:58" : "")}|{Place(OwnHistory, End)}
-            {(
-                Silence is { } why
-                    ? $"silent|other|{why}"
-                    : $"position|other|{(IsStandby ? "standby" : "primary")}||{Place(History, End + Ahead)}"
-            )}
-            """
-        );
+    public JobAnswer Positions(WalPosition.Request request, bool follows)
+    {
+        WalPosition.Response own = new(follows, "1", OwnHistory.Length + 1, Past(OwnHistory), End, follows ? "2026-11-30 10:41:58" : "");
+        WalPosition.Response other = new(IsStandby, "1", History.Length + 1, Past(History), End + Ahead, "");
+        return JobAnswer.Of(JobAnswer.ReadEach(request.Servers.Keys, h => IsOther(h) ? Silence : null, h => IsOther(h) ? other : own));
+
+        bool IsOther(string host) => request.Servers[host] == ContainerPorts.Upstream;
+    }
 
     /// <summary>Where the newest WAL file begins that it has archived.</summary>
     public long Archived { get; set; } = End;
 
-    public JobAnswer Archive() =>
-        Silence is { } why
-            ? new("", 1, why)
-            : new(
-                $"archive|1|{long.Parse(History.Split('|')[0], CultureInfo.InvariantCulture):X8}{Archived >> 32:X8}{(Archived >> 24) & 0xff:X8}|{History}"
-            );
+    public JobAnswer Archive()
+    {
+        int timeline = History.Length + 1;
+        string newest = $"{timeline:X8}{Archived >> 32:X8}{(Archived >> 24) & 0xff:X8}";
+        return Silence is { } why
+            ? JobAnswer.Failure(why)
+            : JobAnswer.Of(new UpstreamArchive.Response("1", newest, timeline, Past(History)));
+    }
 
     /// <summary>The begin of the record that a shutdown writes.</summary>
-    public static JobAnswer LastPosition() => new($"{End - 120}");
+    public static JobAnswer LastPosition() => JobAnswer.Of(End - 120);
 
-    // The system identifier, the timeline, the position, and the timelines before.
-    private static string Place(string history, long bytes)
-    {
-        string[] parts = history.Split('|');
-        return $"1|{parts[0]}|0/{bytes:X}|{parts[1]}";
-    }
+    private static SortedDictionary<long, long> Past(long[] history) =>
+        new(history.Index().ToDictionary(static h => h.Index + 1L, static h => h.Item));
 }

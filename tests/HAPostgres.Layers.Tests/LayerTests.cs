@@ -44,6 +44,7 @@ public class LayerTests
                 "Secrets",
                 "Ssh",
                 "Swarm",
+                "Agent",
                 "Cluster",
                 "Postgres",
                 "Etcd",

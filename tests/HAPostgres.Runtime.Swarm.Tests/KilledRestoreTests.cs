@@ -48,15 +48,15 @@ public class KilledRestoreTests
 
     /// <summary>The table has 1000 rows at the restore point P, and 2000 rows when the restore starts.</summary>
     /// <returns>The connection string of the leader.</returns>
-    private static async Task<string> DeployAndKillRestoreAsync(ManifestSwarm swarm)
+    internal static async Task<string> DeployAndKillRestoreAsync(ManifestSwarm swarm, string manifest = Manifest)
     {
-        (await swarm.Run(Manifest, "up", "--yes")).Succeeded();
-        await DeployedCluster.Until(async () => (await BackupTests.Backups(swarm, Manifest)).Length > 0, "no first backup was taken");
+        (await swarm.Run(manifest, "up", "--yes")).Succeeded();
+        await DeployedCluster.Until(async () => (await BackupTests.Backups(swarm, manifest)).Length > 0, "no first backup was taken");
         string leader = swarm.ConnectionString(5000, s_hosts);
         await BackupTests.Execute(leader, "CREATE TABLE kept AS SELECT g FROM generate_series(1, 1000) g");
-        (await swarm.Run(Manifest, "restore-point", "P")).Succeeded();
+        (await swarm.Run(manifest, "restore-point", "P")).Succeeded();
         await BackupTests.Execute(leader, "INSERT INTO kept SELECT g FROM generate_series(1001, 2000) g");
-        (await swarm.Run(Manifest, "backup", "check")).Succeeded();
+        (await swarm.Run(manifest, "backup", "check")).Succeeded();
         await KillAfterSwapAsync(swarm, await swarm.LeaderHost(s_hosts));
         return leader;
     }

@@ -11,6 +11,9 @@ internal sealed class ManifestSwarm : IAsyncDisposable
 
     private readonly List<ArtifactsVariant> _variants = [];
 
+    /// <summary>The release whose program runs the commands; null for the current one.</summary>
+    public EarlierRelease? Release { get; set; }
+
     public Lab Lab => _swarm.Lab;
 
     public ClusterTopology Topology => Variant.Topology;
@@ -26,27 +29,24 @@ internal sealed class ManifestSwarm : IAsyncDisposable
     }
 
     /// <summary>Runs the program for a manifest, by way of the first host.</summary>
-    public Task<ShellResult> Run(string manifest, params string[] arguments)
-    {
-        ArtifactsVariant next = new(new ManifestFile("cluster.hapg.json", manifest));
-        _variants.Add(next);
-        return _swarm.Run(next, arguments);
-    }
+    public async Task<ShellResult> Run(string manifest, params string[] arguments) => await _swarm.Run(await Use(manifest), arguments);
 
     /// <summary>Starts the program for the last manifest. The caller reads its output.</summary>
     public Process Start(params string[] arguments) => _swarm.Start(Variant, arguments);
 
-    public Process Start(string manifest, string[] arguments)
+    private async Task<ArtifactsVariant> Use(string manifest)
     {
-        _variants.Add(new(new ManifestFile("cluster.hapg.json", manifest)));
-        return Start(arguments);
+        ArtifactsVariant next = new(new ManifestFile("cluster.hapg.json", manifest));
+        _variants.Add(next);
+        await (Release?.AdoptAsync(next) ?? Task.CompletedTask);
+        return next;
     }
 
     /// <summary>Kills the program when it prints the progress line of a step.</summary>
     /// <param name="meanwhile">Runs between that line and the kill.</param>
     public async Task KillAt(string manifest, string step, string[] arguments, Func<Task>? meanwhile = null)
     {
-        using Process process = Start(manifest, arguments);
+        using Process process = _swarm.Start(await Use(manifest), arguments);
         List<string> lines = [];
         try
         {

@@ -241,7 +241,7 @@ public class BackupFindingsTests
         Assert.Equal(new RepositoryRoom(5000000000, 2, 3), facts.Room);
         Assert.Equal(
             ["table public.items (file base/5/16384) in database shop, pages 3", "file global/1"],
-            DamagedRelations.Named(facts.Damaged, ["base/5/16384|table public.items", "global/1|"]).Select(static f => f.Text)
+            [(facts.Damaged[0] with { Relation = "table public.items" }).Text, facts.Damaged[1].Text]
         );
     }
 

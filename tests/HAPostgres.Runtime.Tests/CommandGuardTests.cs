@@ -85,7 +85,7 @@ public class CommandGuardTests
             cluster.Patroni.Silent.UnionWith(CommandRun.Members);
             string before = cluster.Picture();
             DeployException refused = await RefusedAsync(cluster, name, code, words);
-            Assert.Contains("patroni-b: curl: (28)", refused.Message, StringComparison.Ordinal);
+            Assert.Contains("patroni-b: no response", refused.Message, StringComparison.Ordinal);
             Assert.Equal(before, cluster.Picture());
         });
 

@@ -55,7 +55,8 @@ public class DeploySequenceTests
         {
             using InMemoryCluster cluster = await UpgradeRun.ReadyAsync(clock);
             WithEngines(cluster);
-            cluster.Upgrade.Trial = $$"""{"seconds": 4, "{{finding}}": ["Found by the trial."]}""";
+            string[] found = ["Found by the trial."];
+            cluster.Upgrade.Trial = finding == "obstacles" ? new(0, 4, found, [], "") : new(0, 4, [], found, "");
 
             DeployException failure = await Assert.ThrowsAsync<DeployException>(() => DeployAsync(cluster, [], "orders", "no"));
 

@@ -1,6 +1,7 @@
 using Docker.DotNet.Models;
 using HAPostgres.InMemory;
 using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Proxies;
 using HAPostgres.Runtime.Rollout;
 using HAPostgres.Runtime.Swarm;
 using Xunit;
@@ -95,10 +96,10 @@ public class DeployTests
         VirtualTime.Run(static async clock =>
         {
             using InMemoryCluster cluster = await InMemoryRun.UpAsync(clock, InMemoryRun.Manifest, "a", "b", "c");
-            cluster.BrokenFile = ("sql/b.sql", 4);
+            cluster.BrokenFile = ("sql/b.sql", "verifier");
             DeployException failed = await Assert.ThrowsAsync<DeployException>(() => cluster.DeployAsync(InMemoryRun.WithSqlFiles));
             Assert.Contains("sql/b.sql did not run in database app", failed.Message, StringComparison.Ordinal);
-            cluster.BrokenFile = ("sql/b.sql", 3);
+            cluster.BrokenFile = ("sql/b.sql", "rolled-back");
             failed = await Assert.ThrowsAsync<DeployException>(() => cluster.DeployAsync(InMemoryRun.WithSqlFiles));
             Assert.Contains("sql/b.sql failed in database app", failed.Message, StringComparison.Ordinal);
             (cluster.BrokenFile, cluster.UnansweredFile) = (null, "sql/b.sql");
@@ -140,7 +141,7 @@ public class DeployTests
             );
             Assert.Equal(3, cluster.Patroni.Starts.Count);
             await cluster.RemoveAsync(InMemoryRun.WithPrometheus);
-            Assert.Contains("prometheus=/var/lib/prometheus/orders", cluster.Hosts.Deleted);
+            Assert.Contains(new("prometheus", "/var/lib/prometheus/orders"), cluster.Hosts.Deleted);
         });
 
     [Fact]
@@ -172,8 +173,8 @@ public class DeployTests
             Func<JobRequest, JobAnswer> answer = cluster.Swarm.RunJob;
             cluster.Swarm.RunJob = job =>
             {
-                if (job.Purpose == "ports")
-                    asked.UnionWith(job.Words("HAPG_ENDPOINTS").Select(static e => e.Split('|')[2]));
+                if (job.Request is PublishedPorts.Request ports)
+                    asked.UnionWith(ports.Postgres.Concat(ports.Https).Select(static e => e.Split(':')[1]));
                 return answer(job);
             };
             await cluster.DeployAsync(OtherPort, new DeployOptions { Rollback = true });

@@ -10,33 +10,49 @@ public sealed class DirectoryOwnershipTests
 {
     private const string Path = "/var/lib/patroni/a";
 
-    private static readonly string s_postgres = $"directory|{Path}|postgres|17|orders|7301|999:999:700\n";
+    private static readonly DirectoryState s_postgres = new(Path, "postgres", "17", "orders", "7301", "999:999:700");
+    private static readonly DirectoryMark s_mark = new("orders", "patroni-a");
 
     [Theory]
-    [InlineData("directory|/var/lib/patroni/a|missing||||\n")]
-    [InlineData("directory|/var/lib/patroni/a|empty||||0:0:755\n")]
-    [InlineData("mark|/var/lib/patroni/a|orders|patroni-a\ndirectory|/var/lib/patroni/a|used||||999:999:700\n")]
-    public void A_missing_an_empty_and_a_marked_directory_are_taken(string probe) => Check(probe, labelled: false);
+    [InlineData("missing", "", false)]
+    [InlineData("empty", "0:0:755", false)]
+    [InlineData("used", "999:999:700", true)]
+    public void A_missing_an_empty_and_a_marked_directory_are_taken(string content, string owner, bool marked) =>
+        Check(new(Path, content, "", "", "", owner) { Mark = marked ? s_mark : null }, labelled: false);
 
     [Fact]
     public void What_an_older_setup_left_is_recognized_and_gets_its_mark()
     {
         Check(s_postgres, labelled: true);
-        HostState state = Read(s_postgres);
-        Assert.Equal("patroni-a=/var/lib/patroni/a", Assert.Single(DirectoryOwnership.Recognized(Example.Topology, "a", state)).ToString());
-        Assert.Equal("patroni-a=/var/lib/patroni/a", Assert.Single(DirectoryOwnership.Wanting(Example.Topology, "a", state)).ToString());
-        Assert.Empty(DirectoryOwnership.Wanting(Example.Topology, "a", Read($"mark|{Path}|orders|patroni-a\n{s_postgres}")));
+        HostState state = Host(s_postgres);
+        Assert.Equal(new("patroni-a", Path), Assert.Single(DirectoryOwnership.Recognized(Example.Topology, "a", state)));
+        Assert.Equal(new("patroni-a", Path), Assert.Single(DirectoryOwnership.Wanting(Example.Topology, "a", state)));
+        Assert.Empty(DirectoryOwnership.Wanting(Example.Topology, "a", Host(s_postgres with { Mark = s_mark })));
     }
 
     [Theory]
-    [InlineData("directory|/var/lib/patroni/a|used||||0:0:755\nother|/var/lib/patroni/a|notes.txt\n", true, "notes.txt")]
-    [InlineData("directory|/var/lib/patroni/a|used||||0:0:755\n", true, "0:0:755")]
-    [InlineData("directory|/var/lib/patroni/a|postgres|17|orders|7301|999:999:700\nother|/var/lib/patroni/a|backups\n", true, "backups")]
-    [InlineData("directory|/var/lib/patroni/a|postgres|17||7301|999:999:700\n", true, "cluster_name")]
-    [InlineData("directory|/var/lib/patroni/a|postgres|17|orders|7301|1000:1000:700\n", true, "1000:1000:700")]
-    [InlineData("directory|/var/lib/patroni/a|postgres|17|orders|7301|999:999:700\n", false, "label")]
-    public void Anything_else_is_refused_unless_the_operator_names_the_member(string probe, bool labelled, string why)
+    [InlineData("used", "", "0:0:755", "notes.txt", true, "notes.txt")]
+    [InlineData("used", "", "0:0:755", null, true, "0:0:755")]
+    [InlineData("postgres", "orders", "999:999:700", "backups", true, "backups")]
+    [InlineData("postgres", "", "999:999:700", null, true, "cluster_name")]
+    [InlineData("postgres", "orders", "1000:1000:700", null, true, "1000:1000:700")]
+    [InlineData("postgres", "orders", "999:999:700", null, false, "label")]
+    public void Anything_else_is_refused_unless_the_operator_names_the_member(
+        string content,
+        string cluster,
+        string owner,
+        string? other,
+        bool labelled,
+        string why
+    )
     {
+        DirectoryState probe = s_postgres with
+        {
+            Content = content,
+            Cluster = cluster,
+            Owner = owner,
+            Others = other is null ? [] : [other],
+        };
         DeployException refused = Assert.Throws<DeployException>(() => Check(probe, labelled));
         Assert.Contains(why, refused.Message, StringComparison.Ordinal);
         Assert.Contains("--take-data patroni-a", refused.Remedy, StringComparison.Ordinal);
@@ -48,7 +64,7 @@ public sealed class DirectoryOwnershipTests
     [InlineData("orders", "patroni-b")]
     public void The_mark_of_another_is_refused_whatever_the_operator_says(string cluster, string member)
     {
-        string probe = $"mark|{Path}|{cluster}|{member}\n{s_postgres}";
+        DirectoryState probe = s_postgres with { Mark = new(cluster, member) };
         DeployException refused = Assert.Throws<DeployException>(() => Check(probe, labelled: true, "patroni-a"));
         Assert.Contains($"member {member} of cluster '{cluster}'", refused.Message, StringComparison.Ordinal);
         Assert.Single(DirectoryOwnership.Unmarked(Example.Topology, States(probe)));
@@ -58,8 +74,8 @@ public sealed class DirectoryOwnershipTests
     public void Only_what_is_marked_may_be_deleted()
     {
         Assert.Equal(["/var/lib/patroni/a on a"], DirectoryOwnership.Unmarked(Example.Topology, States(s_postgres)));
-        Assert.Empty(DirectoryOwnership.Unmarked(Example.Topology, States($"mark|{Path}|orders|patroni-a\n{s_postgres}")));
-        Assert.Empty(DirectoryOwnership.Unmarked(Example.Topology, States($"directory|{Path}|empty||||0:0:755\n")));
+        Assert.Empty(DirectoryOwnership.Unmarked(Example.Topology, States(s_postgres with { Mark = s_mark })));
+        Assert.Empty(DirectoryOwnership.Unmarked(Example.Topology, States(new(Path, "empty", "", "", "", "0:0:755"))));
     }
 
     [Fact]
@@ -70,12 +86,12 @@ public sealed class DirectoryOwnershipTests
             StringComparison.Ordinal
         );
 
-    private static void Check(string probe, bool labelled, params string[] taken) =>
+    private static void Check(DirectoryState probe, bool labelled, params string[] taken) =>
         DirectoryOwnership.Check(Example.Topology, new Dictionary<string, SwarmNode> { ["a"] = Node(labelled) }, States(probe), taken);
 
-    private static Dictionary<string, HostState> States(string probe) => new() { ["a"] = Read(probe) };
+    private static Dictionary<string, HostState> States(DirectoryState probe) => new() { ["a"] = Host(probe) };
 
-    private static HostState Read(string probe) => HostProbe.Read(new SwarmJobResult(true, 0, probe, ""));
+    private static HostState Host(DirectoryState probe) => new(true, [], [], [probe], []);
 
     private static SwarmNode Node(bool labelled) =>
         new(

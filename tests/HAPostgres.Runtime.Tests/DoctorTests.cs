@@ -5,7 +5,6 @@ using HAPostgres.Runtime.Planning;
 using HAPostgres.Runtime.Postgres;
 using HAPostgres.Runtime.Proxies;
 using HAPostgres.Runtime.Status.Doctor;
-using HAPostgres.Runtime.Swarm;
 using Xunit;
 
 namespace HAPostgres.Runtime.Tests;
@@ -214,27 +213,11 @@ public class DoctorTests
     [Fact]
     public void A_hosts_clock_is_judged_by_when_it_was_read()
     {
-        SwarmJobResult result = new(
-            true,
-            0,
-            $"disk|/var/lib/docker|42|-\nkernel|vm.swappiness|1\nclock|{s_now.AddSeconds(10).ToUnixTimeSeconds()}.5",
-            ""
-        );
-        Assert.Equal(0, HostFindings.Read("a", result, s_now, s_now.AddSeconds(11)).ClockSkew);
-        Assert.Equal(5.5, HostFindings.Read("a", result, s_now, s_now.AddSeconds(5)).ClockSkew, 3);
-        Assert.Equal(-9.5, HostFindings.Read("a", result, s_now.AddSeconds(20), s_now.AddSeconds(25)).ClockSkew, 3);
-        Assert.Equal([new DiskUse("/var/lib/docker", 42, null)], HostFindings.Read("a", result, s_now, s_now.AddSeconds(11)).Disks);
+        double clock = s_now.ToUnixTimeSeconds() + 10.5;
+        Assert.Equal(0, HostFindings.Skew(clock, s_now, s_now.AddSeconds(11)));
+        Assert.Equal(5.5, HostFindings.Skew(clock, s_now, s_now.AddSeconds(5)), 3);
+        Assert.Equal(-9.5, HostFindings.Skew(clock, s_now.AddSeconds(20), s_now.AddSeconds(25)), 3);
     }
-
-    [Theory]
-    [InlineData("disk|/var/lib/docker|42|-")] // A missing time is not taken for a right one.
-    [InlineData("disk|/var/lib/docker|\nclock|1.5")]
-    public void A_truncated_answer_is_not_taken_for_a_host_without_faults(string lines) =>
-        Assert.StartsWith(
-            "a did not report",
-            Assert.Throws<DeployException>(() => HostFindings.Read("a", new SwarmJobResult(true, 0, lines, ""), s_now, s_now)).Message,
-            StringComparison.Ordinal
-        );
 
     /// <summary>A member's task that no node has taken yet.</summary>
     private static IReadOnlyList<Finding> Waiting(string reason) =>

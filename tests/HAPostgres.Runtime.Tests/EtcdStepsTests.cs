@@ -107,63 +107,6 @@ public class EtcdStepsTests
         Assert.Contains("--remove-members", refused.Remedy, StringComparison.Ordinal);
     }
 
-    [Fact]
-    public void The_list_of_etcdctl_is_read()
-    {
-        EtcdCluster cluster = EtcdAdministration.Read([
-            """list|{"header":{"cluster_id":7},"members":[{"ID":10276657743932975437,"name":"etcd1","peerURLs":["https://etcd1.orders.internal:2380"],"clientURLs":["https://etcd1.orders.internal:2379"]},{"ID":10501334649042878790,"peerURLs":["https://etcd2.orders.internal:2380"],"isLearner":true}]}""",
-            """member|https://etcd1.orders.internal:2379|yes|[{"Endpoint":"https://etcd1.orders.internal:2379","Status":{"header":{"member_id":10276657743932975437},"version":"3.5.16","leader":10276657743932975437}}]""",
-            "member|https://etcd2.orders.internal:2379|no|",
-            "something else",
-        ]);
-        Assert.Equal(
-            new RegisteredMember(
-                "8e9e05c52164694d",
-                "etcd1",
-                "https://etcd1.orders.internal:2380",
-                Learner: false,
-                Healthy: true,
-                Leader: true
-            ),
-            cluster.Members[0]
-        );
-        Assert.Equal(
-            new RegisteredMember(
-                "91bc3c398fb3c146",
-                "",
-                "https://etcd2.orders.internal:2380",
-                Learner: true,
-                Healthy: false,
-                Leader: false
-            ),
-            cluster.Members[1]
-        );
-        Assert.False(cluster.DatabaseRead);
-    }
-
-    [Fact]
-    public void A_second_address_is_that_of_the_host()
-    {
-        EtcdCluster cluster = EtcdAdministration.Read([
-            """list|{"members":[{"ID":12,"name":"e1","peerURLs":["http://e1:2380","http://e1_host:2380"]}]}""",
-        ]);
-        Assert.Equal(("http://e1:2380", "http://e1_host:2380"), (cluster.Members[0].PeerUrl, cluster.Members[0].HostUrl));
-    }
-
-    // Both as etcd 3.5.16 writes them: the list after a promotion, and the database.
-    [Fact]
-    public void A_member_that_votes_and_is_a_learner_in_the_database_is_found()
-    {
-        EtcdCluster cluster = EtcdAdministration.Read([
-            """list|{"members":[{"ID":11946525427856344717,"name":"e3","peerURLs":["http://e3:2380"]},{"ID":12,"name":"e4","peerURLs":["http://e4:2380"],"isLearner":true}]}""",
-            """stored|http://e3:2379|{"id":11946525427856344717,"peerURLs":["http://e3:2380"],"isLearner":true}""",
-            """stored|http://e3:2379|{"id":12,"peerURLs":["http://e4:2380"],"isLearner":true}""",
-            "read|http://e3:2379",
-        ]);
-        Assert.True(cluster.DatabaseRead);
-        Assert.Equal(["e3"], cluster.Members.Where(static m => m.StoredAsLearner).Select(static m => m.Name));
-    }
-
     private static string Steps(string live, string wanted, MayLeave leave)
     {
         List<RegisteredMember> members = [];

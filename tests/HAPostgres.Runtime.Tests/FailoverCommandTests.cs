@@ -176,7 +176,7 @@ public class FailoverCommandTests
         {
             using InMemoryCluster cluster = await CommandRun.LeaderlessAsync(clock);
             cluster.Patroni.Silent.Add("patroni-b");
-            await cluster.RefusesAsync(ExitCode.Failed, "on patroni-b: curl: (28)", FailoverCommand.Definition, "--yes");
+            await cluster.RefusesAsync(ExitCode.Failed, "on patroni-b: could not connect", FailoverCommand.Definition, "--yes");
             Assert.Null(cluster.Patroni.Leader);
         });
 

@@ -15,7 +15,7 @@ public sealed class HostEnvironmentTests
         VirtualTime.Run(static async clock =>
         {
             using InMemoryCluster cluster = new(clock, "a", "b", "c");
-            cluster.Hosts.Findings = ["selinux=confined", "volume|data|000"];
+            cluster.Hosts.Findings = static _ => JobAnswer.Failure("Permission denied", "confined");
 
             DeployException failure = await Assert.ThrowsAsync<DeployException>(() => cluster.SetupAsync(InMemoryRun.Manifest));
 

@@ -1,23 +1,22 @@
 using System.Diagnostics;
+using HAPostgres.Runtime.Agent;
 using HAPostgres.Runtime.Hosts;
-using HAPostgres.Runtime.Swarm;
+using HAPostgres.Runtime.Status.Doctor;
 using Xunit;
 
 namespace HAPostgres.Runtime.Tests;
 
-/// <summary>
-/// The scripts that act on a host's directories, run by the real bash on a host of their own: a scratch directory in place of /host.
-/// </summary>
+/// <summary>The real jobs that act on a host's directories, with a scratch directory in place of /host.</summary>
 public sealed class HostScriptTests : IDisposable
 {
-    private const string Directories = "patroni-a=/srv/a";
+    private static readonly MemberDirectory s_directory = new("patroni-a", "/srv/a");
 
     private readonly string _host = Directory.CreateTempSubdirectory("hapg-host").FullName;
 
     public HostScriptTests() =>
         Assert.SkipUnless(
             !OperatingSystem.IsWindows() && Environment.IsPrivilegedProcess,
-            "the scripts give directories to uid 999, which root alone can do"
+            "the jobs give directories to uid 999, which root alone can do"
         );
 
     private string Member => Path.Combine(_host, "srv/a");
@@ -27,17 +26,15 @@ public sealed class HostScriptTests : IDisposable
     [Fact]
     public async Task A_missing_directory_is_made_private_and_marked_and_a_second_run_changes_nothing()
     {
-        Assert.Equal(0, (await Prepare()).Code);
+        Assert.Null((await Prepare()).Code);
         Assert.Equal(
             "cluster=orders\nmember=patroni-a\n",
             await File.ReadAllTextAsync(Path.Combine(Member, ".hapostgres"), TestContext.Current.CancellationToken)
         );
-        Assert.Equal("directory|/srv/a|empty||||999:999:700", await Probe());
-        Assert.Equal(0, (await Prepare()).Code);
-        Assert.Contains(DirectoryMarkLine, (await Run("probe-host.sh")).Output, StringComparison.Ordinal);
+        Assert.True(await Probe() is { Content: "empty", Owner: "999:999:700" });
+        Assert.Null((await Prepare()).Code);
+        Assert.Equal(new("orders", "patroni-a"), (await Probe()).Mark);
     }
-
-    private const string DirectoryMarkLine = "mark|/srv/a|orders|patroni-a";
 
     [Fact]
     public async Task An_empty_file_system_is_taken()
@@ -46,8 +43,8 @@ public sealed class HostScriptTests : IDisposable
         // By the lock and by the watch over a disk that hangs.
         File.WriteAllText(Path.Combine(Member, ".hapostgres.lock"), "");
         File.WriteAllText(Path.Combine(Member, ".hapostgres.page"), "");
-        Assert.StartsWith("directory|/srv/a|empty|", await Probe(), StringComparison.Ordinal);
-        Assert.Equal(0, (await Prepare()).Code);
+        Assert.Equal("empty", (await Probe()).Content);
+        Assert.Null((await Prepare()).Code);
         Assert.True(File.Exists(Path.Combine(Member, ".hapostgres")));
     }
 
@@ -57,17 +54,12 @@ public sealed class HostScriptTests : IDisposable
         Directory.CreateDirectory(Member);
         File.WriteAllText(Path.Combine(Member, "notes.txt"), "mine");
         UnixFileMode mode = OperatingSystem.IsWindows() ? default : File.GetUnixFileMode(Member);
-        (int code, string output) = await Prepare();
-
-        Assert.Equal(1, code);
-        Assert.Contains("notes.txt", output, StringComparison.Ordinal);
+        Assert.Contains("notes.txt", (await Prepare()).Error, StringComparison.Ordinal);
         Assert.False(File.Exists(Path.Combine(Member, ".hapostgres")));
         Assert.Equal(mode, OperatingSystem.IsWindows() ? default : File.GetUnixFileMode(Member));
-        Assert.Contains("other|/srv/a|notes.txt", (await Run("probe-host.sh")).Output, StringComparison.Ordinal);
+        Assert.Equal(["notes.txt"], (await Probe()).Others);
 
-        (code, output) = await Run("delete-data.sh");
-        Assert.Equal(1, code);
-        Assert.Contains("no mark", output, StringComparison.Ordinal);
+        Assert.Contains("no mark", Assert.Single((await Delete()).Errors), StringComparison.Ordinal);
         Assert.Equal("mine", await File.ReadAllTextAsync(Path.Combine(Member, "notes.txt"), TestContext.Current.CancellationToken));
     }
 
@@ -77,9 +69,9 @@ public sealed class HostScriptTests : IDisposable
         Directory.CreateDirectory(Path.Combine(Member, "data"));
         File.WriteAllText(Path.Combine(Member, "data/PG_VERSION"), "17\n");
         File.WriteAllText(Path.Combine(Member, "data/postgresql.conf"), "cluster_name = 'orders'\n");
-        Assert.StartsWith("directory|/srv/a|postgres|17|orders|", await Probe(), StringComparison.Ordinal);
-        Assert.Equal(1, (await Prepare()).Code);
-        Assert.Equal(0, (await Prepare(recognized: Directories)).Code);
+        Assert.True(await Probe() is { Content: "postgres", Version: "17", Cluster: "orders" });
+        Assert.Equal("failed", (await Prepare()).Code);
+        Assert.Null((await Prepare(recognized: s_directory)).Code);
         Assert.True(File.Exists(Path.Combine(Member, "data/PG_VERSION")));
     }
 
@@ -88,14 +80,13 @@ public sealed class HostScriptTests : IDisposable
     {
         await Prepare();
         File.WriteAllText(Path.Combine(Member, "data"), "");
-        foreach (string script in new[] { "prepare-host.sh", "delete-data.sh" })
+        foreach ((string cluster, string member) in new[] { ("stock", "patroni-a"), ("orders", "patroni-b") })
         {
-            (int code, string output) = await Run(script, cluster: "stock");
-            Assert.Equal(1, code);
-            Assert.Contains("cluster=orders", output, StringComparison.Ordinal);
-            (code, output) = await Run(script, directories: "patroni-b=/srv/a");
-            Assert.Equal(1, code);
-            Assert.Contains("member=patroni-a", output, StringComparison.Ordinal);
+            const string Owner = "belongs to cluster=orders member=patroni-a";
+            MemberDirectory[] directories = [s_directory with { Member = member }];
+            Assert.Contains(Owner, (await Run(new HostPreparation(directories, []), cluster)).Error, StringComparison.Ordinal);
+            DataRemover.Response deleted = (await Run(new DataRemover.Request([], directories), cluster)).Value;
+            Assert.Contains(Owner, Assert.Single(deleted.Errors), StringComparison.Ordinal);
         }
         Assert.True(File.Exists(Path.Combine(Member, "data")));
     }
@@ -106,10 +97,9 @@ public sealed class HostScriptTests : IDisposable
         await Prepare();
         Directory.CreateDirectory(Path.Combine(Member, "data/base"));
         File.WriteAllText(Path.Combine(Member, "data/base/1"), "");
-        (int code, string output) = await Run("delete-data.sh");
-        Assert.Equal((0, "removed|directory|/srv/a\n"), (code, output));
+        Assert.True(await Delete() is { Directories: ["/srv/a"], Errors: [] });
         Assert.False(Directory.Exists(Member));
-        Assert.Equal((0, ""), await Run("delete-data.sh"));
+        Assert.True(await Delete() is { Directories: [], Errors: [] });
     }
 
     /// <summary>Of a member whose host was cut off, a container may still run that nobody sees.</summary>
@@ -127,63 +117,31 @@ public sealed class HostScriptTests : IDisposable
             }
         )!;
         Assert.Equal("held", await holder.StandardOutput.ReadLineAsync(TestContext.Current.CancellationToken));
-        (int code, string output) = await Run("delete-data.sh");
-        Assert.Equal(1, code);
-        Assert.Contains("/srv/a is still in use by patroni-a on node1", output, StringComparison.Ordinal);
+        Assert.Contains("/srv/a is still in use by patroni-a on node1", Assert.Single((await Delete()).Errors), StringComparison.Ordinal);
         Assert.True(File.Exists(Path.Combine(Member, "data")));
 
         holder.StandardInput.Close();
         await holder.WaitForExitAsync(TestContext.Current.CancellationToken);
-        Assert.Equal(0, (await Run("delete-data.sh")).Code);
+        Assert.Empty((await Delete()).Errors);
         Assert.False(Directory.Exists(Member));
     }
 
     [Fact]
-    public async Task The_probe_reports_the_platform_of_an_image()
+    public async Task The_facts_contain_the_disks_of_existing_directories()
     {
-        const string Engine = """socket=s HAPG_IMAGES=etcd:1; curl() { printf '{"Architecture":"arm64","Os":"linux"}\n200'; }; """;
-
-        (_, string output) = await Run("probe-host.sh", prelude: Engine);
-
-        Assert.Contains("image|etcd:1|200\nplatform|etcd:1|linux/arm64\n", output, StringComparison.Ordinal);
+        await Prepare();
+        Examination.Response facts = (await Run(new Examination.Request(["/srv/a", "/srv/b"], [], 0))).Value;
+        Assert.Equal("/srv/a", Assert.Single(facts.Disks).Path);
+        Assert.InRange(facts.Disks[0].Space, 1, 100);
     }
 
-    private Task<(int Code, string Output)> Prepare(string recognized = "") => Run("prepare-host.sh", recognized: recognized);
+    private Task<AgentResult<Done>> Prepare(params MemberDirectory[] recognized) => Run(new HostPreparation([s_directory], recognized));
 
-    private async Task<string> Probe() =>
-        (await Run("probe-host.sh")).Output.Split('\n').Single(static l => l.StartsWith("directory|", StringComparison.Ordinal));
+    private async Task<DataRemover.Response> Delete() => (await Run(new DataRemover.Request([], [s_directory]))).Value;
 
-    private async Task<(int Code, string Output)> Run(
-        string script,
-        string cluster = "orders",
-        string recognized = "",
-        string directories = Directories,
-        string prelude = ""
-    )
-    {
-        ProcessStartInfo start = new(
-            "bash",
-            ["-c", prelude + SwarmJobScripts.Read(script).Replace(HostProbe.HostRoot, _host, StringComparison.Ordinal)]
-        )
-        {
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-            Environment =
-            {
-                ["HAPG_CLUSTER"] = cluster,
-                ["HAPG_STACK"] = cluster,
-                ["HAPG_DIRECTORIES"] = directories,
-                ["HAPG_RECOGNIZED"] = recognized,
-                ["HAPG_IMAGES"] = "",
-                ["HAPG_VOLUMES"] = "",
-                ["HAPG_LOCK_WAIT"] = "0",
-                ["socket"] = "",
-            },
-        };
-        using Process bash = Process.Start(start)!;
-        Task<string> output = bash.StandardOutput.ReadToEndAsync(TestContext.Current.CancellationToken);
-        string errors = await bash.StandardError.ReadToEndAsync(TestContext.Current.CancellationToken);
-        await bash.WaitForExitAsync(TestContext.Current.CancellationToken);
-        return (bash.ExitCode, await output + errors);
-    }
+    private async Task<DirectoryState> Probe() =>
+        Assert.Single((await Run(new HostProbe.Request([], [], [s_directory.Path]))).Value.Directories);
+
+    private Task<AgentResult<T>> Run<T>(IAgentRequest<T> request, string cluster = "orders") =>
+        LocalAgent.RunAsync(request, LocalAgent.Host(_host), cluster);
 }

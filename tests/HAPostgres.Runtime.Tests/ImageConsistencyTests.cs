@@ -71,7 +71,8 @@ public class ImageConsistencyTests
                 await UpAsync(cluster);
                 string[] before = Deployed(cluster);
                 cluster.Open("""{ "name": "orders", "hosts": ["a", "b", "c"], "etcd": { "image": "example.org/etcd:2" } }""").Dispose();
-                cluster.Hosts.Findings = ["platform|example.org/etcd:2|linux/amd64"];
+                cluster.Hosts.Findings = static state =>
+                    JobAnswer.Of(state with { Platforms = new() { ["example.org/etcd:2"] = "linux/amd64" } });
 
                 await RefusesAsync(cluster, "etcd:2 on c is for linux/amd64");
                 await RejectsDeploymentAsync(cluster, "etcd:2 on c is for linux/amd64");

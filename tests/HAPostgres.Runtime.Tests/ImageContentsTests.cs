@@ -1,6 +1,7 @@
 using HAPostgres.InMemory;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Commands;
+using HAPostgres.Runtime.Hosts;
 using HAPostgres.Runtime.Output;
 using HAPostgres.Runtime.Workflows.Setup;
 using Xunit;
@@ -12,17 +13,18 @@ public class ImageContentsTests
 {
     private const string Another = "hapostgres/patroni:another-pg17";
 
-    private static readonly JobAnswer s_running = new("version|postgres|17.6\nversion|patroni|4.0.7\n");
+    private static readonly JobAnswer s_running = Contents("17.6");
 
     [Theory]
-    [InlineData("version|postgres|17.7\nversion|patroni|4.0.7\n", 0, "postgres 17.6 -> 17.7, patroni 4.0.7 (unchanged)")]
-    [InlineData("lacks|the extension vector\n", 0, $"reject {Another}: it is missing the extension vector")]
-    [InlineData("version|postgres|17.7\n", 1, $"versions of {Another}: broken")]
-    public void A_plan_says_which_versions_run_and_which_will(string answer, int exitCode, string note) =>
+    [InlineData(null, false, "postgres 17.6 -> 17.7, patroni 4.0.7 (unchanged)")]
+    [InlineData("the extension vector", false, $"reject {Another}: it is missing the extension vector")]
+    [InlineData(null, true, $"versions of {Another}: broken")]
+    public void A_plan_says_which_versions_run_and_which_will(string? lacks, bool fails, string note) =>
         VirtualTime.Run(async clock =>
         {
             using InMemoryCluster cluster = await CommandRun.UpAsync(clock);
-            cluster.Contents = image => image == Another ? new(answer, exitCode, "broken") : s_running;
+            JobAnswer answer = fails ? new("{", 1, "broken") : Contents("17.7", lacks is null ? [] : [lacks]);
+            cluster.Contents = image => image == Another ? answer : s_running;
 
             Assert.Contains(note, await NotesAsync(cluster), StringComparison.Ordinal);
         });
@@ -49,7 +51,7 @@ public class ImageContentsTests
         VirtualTime.Run(static async clock =>
         {
             using InMemoryCluster cluster = await CommandRun.UpAsync(clock);
-            cluster.Contents = static image => image == Another ? new("lacks|patroni\nlacks|curl\n") : s_running;
+            cluster.Contents = static image => image == Another ? Contents("17.7", "patroni", "curl") : s_running;
             string before = cluster.Picture();
 
             foreach (
@@ -67,13 +69,14 @@ public class ImageContentsTests
         });
 
     [Theory]
-    [InlineData("", 127, "pg_config: not found")]
-    [InlineData("no-commit-module\n", 0, "does not contain the module hapostgres_commit")]
-    public void An_image_that_cannot_be_inspected_or_has_no_commit_module_gets_a_warning(string answer, int exitCode, string warning) =>
+    [InlineData(true, "pg_config: not found")]
+    [InlineData(false, "does not contain the module hapostgres_commit")]
+    public void An_image_that_cannot_be_inspected_or_has_no_commit_module_gets_a_warning(bool fails, string warning) =>
         VirtualTime.Run(async clock =>
         {
             using InMemoryCluster cluster = await CommandRun.UpAsync(clock);
-            cluster.Contents = _ => new(answer, exitCode, "pg_config: not found");
+            cluster.Contents = _ =>
+                fails ? new("", 127, "pg_config: not found") : JobAnswer.Of(new ImageContents([], []) { LacksCommitModule = true });
             using StringWriter said = new();
             using CommandContext context = cluster.Open(cluster.Manifest) with
             {
@@ -84,6 +87,9 @@ public class ImageContentsTests
 
             Assert.Contains(warning, $"{said}", StringComparison.Ordinal);
         });
+
+    private static JobAnswer Contents(string postgres, params string[] lacks) =>
+        JobAnswer.Of(new ImageContents(lacks, [new("postgres", postgres), new("patroni", "4.0.7")]));
 
     private static async Task<string> NotesAsync(InMemoryCluster cluster)
     {

@@ -215,10 +215,18 @@ public class ImageSupplyTests
                 await cluster.RefusesAsync(ExitCode.Failed, "no mirror", DeployCommand.Definition, "--yes", "--rebuild");
                 images.FailureOf = Failing("build.sh.* patroni", "no package");
 
-                CommandAnswer answer = await DeployAsync(cluster, "--rebuild");
+                await cluster.RefusesAsync(
+                    ExitCode.Failed,
+                    "could not be rebuilt: patroni.",
+                    DeployCommand.Definition,
+                    "--yes",
+                    "--rebuild"
+                );
 
-                Assert.Matches("patroni: not updated.*no package", answer.Said);
                 Assert.Matches("haproxy:.*-r[0-9a-f]{12}$", Assert.Single(Deployed(cluster).Except(before)));
+                images.FailureOf = Failing("no such command", "");
+                await DeployAsync(cluster, "--rebuild");
+                Assert.Equal(2, Deployed(cluster).Except(before).Count());
             }
         );
 

@@ -1,5 +1,7 @@
+using System.Text.Json;
 using Docker.DotNet.Models;
 using HAPostgres.InMemory;
+using HAPostgres.Runtime.Agent;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Workflows.Deploy;
 using Xunit;
@@ -45,7 +47,7 @@ public class ImportFailureTests
         });
 
     [Fact]
-    public void The_service_gets_changed_options_but_one_of_an_earlier_release_can_still_cut_over() =>
+    public void The_service_gets_changed_options_but_one_of_an_earlier_release_is_kept_and_can_cut_over() =>
         VirtualTime.Run(static async clock =>
         {
             using InMemoryCluster cluster = await AfterAsync(clock, "deploy");
@@ -53,18 +55,34 @@ public class ImportFailureTests
             await cluster.RunAsync("deploy");
             SwarmService service = cluster.Swarm.Inspect(Service);
             TaskSpec task = service.Spec!.TaskTemplate!;
-            Assert.Contains("\"allow_unencrypted\":true", task.ContainerSpec!.Env![1], StringComparison.Ordinal);
+            Assert.Contains("\"allow_unencrypted\":true", AgentProtocol.RequestIn(task.ContainerSpec!.Env!), StringComparison.Ordinal);
             Assert.Equal(4L << 30, task.Resources!.Limits!.MemoryBytes);
 
-            task.ContainerSpec.Env = [task.ContainerSpec.Env[0]];
+            task.ContainerSpec.Env = [EarlierVariable(task.ContainerSpec.Env!)];
             using CommandContext context = cluster.Open(cluster.Manifest);
             await context.Swarm.Api.Swarm.UpdateServiceAsync(
                 service.ID!,
                 new() { Service = service.Spec, Version = (long)service.Version!.Index! }
             );
             await Task.Delay(TimeSpan.FromMinutes(1), clock);
+            await cluster.RunAsync("deploy");
+            Assert.Equal(service.ID, cluster.Swarm.Inspect(Service).ID);
             await cluster.SaysAsync("promote", "orders accepts writes");
         });
+
+    /// <summary>The settings with the fields that release aade93c3 wrote.</summary>
+    private static string EarlierVariable(IEnumerable<string> environment)
+    {
+        JsonElement now = JsonElement.Parse(AgentProtocol.RequestIn(environment)).GetProperty("arguments").GetProperty("settings");
+        var settings = Only(now, "id host port user version members member_port superuser reserved_roles declared_roles logical_wal");
+        settings["databases"] = now.GetProperty("databases")
+            .EnumerateArray()
+            .Select(static d => Only(d, "name source_name owner encoding locale connection_limit options"));
+        return $"HAPG_IMPORT={JsonSerializer.Serialize(settings)}";
+
+        static Dictionary<string, object> Only(JsonElement json, string names) =>
+            names.Split(' ').ToDictionary(static name => name, object (name) => json.GetProperty(name));
+    }
 
     [Fact]
     public void A_stalled_or_failed_copy_is_reported_and_repeated() =>

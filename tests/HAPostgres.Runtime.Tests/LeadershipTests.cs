@@ -1,8 +1,8 @@
-using System.Text;
+using System.Text.Json;
 using HAPostgres.InMemory;
+using HAPostgres.Runtime.Agent;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Patroni;
-using HAPostgres.Runtime.Swarm;
 using Xunit;
 
 namespace HAPostgres.Runtime.Tests;
@@ -15,38 +15,27 @@ public class LeadershipTests
     private const string NobodyLeads = """{"members": [{"name": "a", "role": "replica", "state": "running"}]}""";
     private const string Recovering = """{"members": [{"name": "a", "role": "leader", "state": "starting"}]}""";
 
-    private static string Line(string kind, string member, string text) =>
-        $"{kind}|{member}|{Convert.ToBase64String(Encoding.UTF8.GetBytes(text))}";
+    private static readonly MemberLife s_replica = new(false, "replica, running");
 
-    private static string Answers(string member, string role, string state) =>
-        Line($"member|{member}", "answers", $$"""{"role": "{{role}}", "state": "{{state}}"}""");
-
-    private static Leadership Of(string[] lines, params string[] ended) =>
-        Leadership.Of(
+    /// <param name="view">The view of the member b; null if it cannot read etcd.</param>
+    /// <param name="silence">Why the member a did not respond.</param>
+    private static Leadership Of(Dictionary<string, MemberLife> states, string? view = null, string? silence = null, params string[] ended)
+    {
+        var views = JobAnswer.ReadEach(["b"], _ => view is null ? "etcd is away" : null, _ => JsonElement.Parse(view!));
+        MemberProbe.Response response = new(new(states, silence is null ? [] : new() { ["a"] = silence }), views);
+        return Leadership.Of(
             Observation.Seen(
-                MemberProbe.Read(
-                    ["a", "b"],
-                    ended.ToDictionary(static e => e, static _ => "no container of it runs"),
-                    new SwarmJobResult(true, 0, string.Join('\n', lines), "")
-                )
+                MemberProbe.Read(["a", "b"], ended.ToDictionary(static e => e, static _ => "no container of it runs"), new(response))
             )
         );
+    }
 
     [Fact]
     public void Who_leads_is_said_by_the_cluster_and_by_the_member_itself()
     {
-        Assert.Equal(new Leadership.Led("a"), Of([Answers("b", "replica", "running"), Line("cluster", "b", Leading)]));
+        Assert.Equal(new Leadership.Led("a"), Of(new() { ["b"] = s_replica }, Leading));
         // etcd is away, and failsafe mode keeps the leader up.
-        Assert.Equal(
-            new Leadership.Led("a"),
-            Of([
-                Answers("a", "primary", "running"),
-                "blind|a|The requested URL returned error: 502",
-                "member|b|unseen|Connection timed out",
-            ])
-        );
-        // Patroni 3.0's word.
-        Assert.Equal(new Leadership.Led("a"), Of([Answers("a", "master", "running"), Answers("b", "replica", "running")]));
+        Assert.Equal(new Leadership.Led("a"), Of(new() { ["a"] = new(true, "primary, running") }));
     }
 
     [Fact]
@@ -54,35 +43,26 @@ public class LeadershipTests
     {
         Assert.Contains(
             "no leader in etcd",
-            Assert
-                .IsType<Leadership.Leaderless>(
-                    Of(["member|a|silent|x", Answers("b", "replica", "running"), Line("cluster", "b", NobodyLeads)])
-                )
-                .Evidence,
+            Assert.IsType<Leadership.Leaderless>(Of(new() { ["b"] = s_replica }, NobodyLeads, "x")).Evidence,
             StringComparison.Ordinal
         );
         Assert.Contains(
             "a holds the leader lock, but PostgreSQL is starting",
-            Assert.IsType<Leadership.Leaderless>(Of([Line("cluster", "b", Recovering)])).Evidence,
+            Assert.IsType<Leadership.Leaderless>(Of([], Recovering)).Evidence,
             StringComparison.Ordinal
         );
-        Assert.IsType<Leadership.Leaderless>(
-            Of([Answers("a", "replica", "running"), "member|b|down|refuses connections to Patroni and to PostgreSQL"])
-        );
-        Assert.IsType<Leadership.Leaderless>(Of([], "a", "b")); // By the swarm.
-        Assert.IsType<Leadership.Leaderless>(Of([Answers("a", "primary", "stopped")], "b"));
+        Assert.IsType<Leadership.Leaderless>(Of(new() { ["a"] = s_replica, ["b"] = new(false, "connection refused") }));
+        Assert.IsType<Leadership.Leaderless>(Of([], ended: ["a", "b"])); // By the swarm.
+        Assert.IsType<Leadership.Leaderless>(Of(new() { ["a"] = new(false, "primary, stopped") }, ended: "b"));
     }
 
     [Theory]
-    [InlineData("member|a|silent|Connection timed out")] // One that does not answer may lead.
-    [InlineData("member|a|silent|SSL certificate problem: certificate has expired")]
-    [InlineData("")] // It was not asked at all.
-    public void A_member_whose_state_could_not_be_read_may_lead(string line)
+    [InlineData("Connection timed out")] // One that does not answer may lead.
+    [InlineData("certificate has expired")]
+    [InlineData(null)] // It was not asked at all.
+    public void A_member_whose_state_could_not_be_read_may_lead(string? silence)
     {
-        Leadership.NotSeen notSeen = Assert.IsType<Leadership.NotSeen>(
-            Of([line, Answers("b", "replica", "running"), "blind|b|etcd is away"])
-        );
-
+        Leadership.NotSeen notSeen = Assert.IsType<Leadership.NotSeen>(Of(new() { ["b"] = s_replica }, silence: silence));
         Assert.StartsWith("a: ", notSeen.Reason, StringComparison.Ordinal);
     }
 
@@ -99,7 +79,7 @@ public class LeadershipTests
                     MemberProbe.Read(
                         ["a"],
                         new Dictionary<string, string>(),
-                        new SwarmJobResult(false, -1, "", "it did not end within 120 s")
+                        new(null, AgentProtocol.Unfinished, "it did not end within 120 s")
                     )
                 )
             )

@@ -18,7 +18,7 @@ public class LocalReadTests
             {
                 cluster.Refuse("etcd");
                 Assert.Equal([true, true, true], await HealthAsync(context));
-                Assert.Equal([$"container-{cluster.Swarm.RunningTasks("orders_etcd-a").Single()}"], exec.Containers);
+                Assert.Equal([$"container-{cluster.Swarm.RunningTasks("orders_patroni-a").Single()}"], exec.Containers);
             }
         );
 
@@ -37,7 +37,9 @@ public class LocalReadTests
                         "paused" => throw new DockerApiException(HttpStatusCode.Conflict, "Container is paused"),
                         "frozen" => null,
                         "killed" => new JobAnswer("", ExitCode: 137),
-                        _ => new JobAnswer(string.Join('\n', job.Words("HAPG_ENDPOINTS").Select(static e => $"etcd|{e}|no|"))),
+                        _ => JobAnswer.Of(
+                            ((EtcdProbe.Request)job.Request!).Members.ToDictionary(static m => m, static EtcdProbe.State? (_) => null)
+                        ),
                     }
                 );
                 Assert.Equal([true, true, true], await HealthAsync(context));
@@ -99,7 +101,7 @@ public class LocalReadTests
         VirtualTime.Run(async clock =>
         {
             using InMemoryCluster cluster = await CommandRun.UpAsync(clock);
-            InMemoryExec exec = cluster.Swarm.Exec = new(job => cluster.Swarm.RunJob(job with { Purpose = "etcd" }));
+            InMemoryExec exec = cluster.Swarm.Exec = new(cluster.Swarm.RunJob);
             using CommandContext context = cluster.Open(cluster.Manifest);
             await test(cluster, context, exec);
         });

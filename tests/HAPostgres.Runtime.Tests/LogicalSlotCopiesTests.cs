@@ -1,5 +1,6 @@
 using HAPostgres.InMemory;
 using HAPostgres.Runtime.Commands;
+using HAPostgres.Runtime.Postgres;
 using Xunit;
 
 namespace HAPostgres.Runtime.Tests;
@@ -33,10 +34,11 @@ public class LogicalSlotCopiesTests
         {
             using InMemoryCluster cluster = await CommandRun.UpAsync(clock, Manifest);
             Func<JobRequest, JobAnswer> run = cluster.Swarm.RunJob;
-            cluster.Swarm.RunJob = job => job.Purpose == "await-slots" ? new("", 1, $"missing [{job["HAPG_SLOTS"]}]") : run(job);
+            cluster.Swarm.RunJob = job =>
+                job.Request is LogicalSlotCopies.Request request ? JobAnswer.Failure($"missing {request.Slots.Single()}") : run(job);
 
             CommandAnswer answer = await cluster.RunAsync(DeployCommand.Definition, "--yes");
 
-            Assert.Contains("missing [changes:postgres]", answer.Said, StringComparison.Ordinal);
+            Assert.Contains("missing [changes, postgres]", answer.Said, StringComparison.Ordinal);
         });
 }

@@ -1,5 +1,6 @@
 using HAPostgres.InMemory;
 using HAPostgres.Runtime.Membership;
+using HAPostgres.Runtime.Postgres;
 using HAPostgres.Runtime.Rollout;
 using Xunit;
 
@@ -16,15 +17,15 @@ public class LostPackageTests
     private const string Plain = """ "extensions": [] """;
 
     [Theory]
-    [InlineData(Vector, Plain, """["tenant 1", "extension", "vector"]""", "the extension vector, which is in use in tenant 1")]
-    [InlineData(Swedish, Vector, """["app", "locale", "sv_SE.UTF-8"]""", "the locale sv_SE.UTF-8, which is in use in app")]
+    [InlineData(Vector, Plain, "the extension vector, which is in use in tenant 1", "tenant 1", "extension", "vector")]
+    [InlineData(Swedish, Vector, "the locale sv_SE.UTF-8, which is in use in app", "app", "locale", "sv_SE.UTF-8")]
     // The package of another one brought it.
-    [InlineData(""" "extensions": ["pgrouting"] """, Plain, """["app", "extension", "postgis"]""", "the extension postgis")]
-    public void What_a_database_uses_stays_in_the_image(string before, string after, string use, string refusal) =>
+    [InlineData(""" "extensions": ["pgrouting"] """, Plain, "the extension postgis", "app", "extension", "postgis")]
+    public void What_a_database_uses_stays_in_the_image(string before, string after, string refusal, params string[] use) =>
         VirtualTime.Run(async clock =>
         {
             using InMemoryCluster cluster = await InMemoryRun.UpAsync(clock, Manifest(before), "a", "b", "c");
-            cluster.PackageUse = new(use);
+            cluster.PackageUse = Uses(use);
 
             DeployException refused = await Assert.ThrowsAsync<DeployException>(() => cluster.DeployAsync(Manifest(after), Unchecked));
 
@@ -33,16 +34,16 @@ public class LostPackageTests
         });
 
     [Theory]
-    [InlineData(Vector, Plain, """["app", "extension", "hstore"]""")]
-    [InlineData(Vector, Plain, """["app", "locale", "C.UTF-8"]""")]
-    [InlineData(Vector, Swedish, """["app", "locale", "de_DE"]""")]
-    [InlineData(""" "extensions": ["vector", "hypopg"] """, Vector, """["app", "extension", "vector"]""")]
-    [InlineData(Plain, Vector, "nobody asks")]
-    public void What_no_database_uses_leaves_it(string before, string after, string use) =>
+    [InlineData(Vector, Plain, "app", "extension", "hstore")]
+    [InlineData(Vector, Plain, "app", "locale", "C.UTF-8")]
+    [InlineData(Vector, Swedish, "app", "locale", "de_DE")]
+    [InlineData(""" "extensions": ["vector", "hypopg"] """, Vector, "app", "extension", "vector")]
+    [InlineData(Plain, Vector)]
+    public void What_no_database_uses_leaves_it(string before, string after, params string[] use) =>
         VirtualTime.Run(async clock =>
         {
             using InMemoryCluster cluster = await InMemoryRun.UpAsync(clock, Manifest(before), "a", "b", "c");
-            cluster.PackageUse = new(use);
+            cluster.PackageUse = Uses(use);
 
             await cluster.DeployAsync(Manifest(after));
 
@@ -54,7 +55,7 @@ public class LostPackageTests
         VirtualTime.Run(static async clock =>
         {
             using InMemoryCluster cluster = await InMemoryRun.UpAsync(clock, Manifest(Vector), "a", "b", "c");
-            cluster.PackageUse = new("", 2, "too many connections");
+            cluster.PackageUse = JobAnswer.Failure("too many connections");
 
             DeployException refused = await Assert.ThrowsAsync<DeployException>(() => cluster.DeployAsync(Manifest(Plain)));
             Assert.Matches("postgresql-17-pgvector.*Could not check.*too many connections", refused.Message);
@@ -69,12 +70,17 @@ public class LostPackageTests
         VirtualTime.Run(static async clock =>
         {
             using InMemoryCluster cluster = await InMemoryRun.UpAsync(clock, Manifest(Vector), "a", "b", "c");
-            cluster.PackageUse = new("""["app", "extension", "vector"]""");
+            cluster.PackageUse = Uses("app", "extension", "vector");
 
             await cluster.DeployAsync(Manifest(Vector, """ "image": "orders/postgres:1" """));
 
             Assert.Equal(RolledOut, cluster.Patroni.Starts.Count);
         });
+
+    private static JobAnswer Uses(params string[] use) =>
+        use is [var database, var kind, var name]
+            ? JobAnswer.Of(new PackageUse[] { new(database, kind, name) })
+            : JobAnswer.Failure("this job must not run");
 
     private static DeployOptions Unchecked => new() { Unchecked = true, Data = new DataDeletion(false, ["orders"]) };
 

@@ -1,5 +1,7 @@
 using Docker.DotNet.Models;
 using HAPostgres.InMemory;
+using HAPostgres.Runtime.Etcd;
+using HAPostgres.Runtime.Hosts;
 using HAPostgres.Runtime.Membership;
 using HAPostgres.Runtime.Rollout;
 using Xunit;
@@ -56,7 +58,7 @@ public class MembershipDeployTests
             Func<JobRequest, JobAnswer> answer = cluster.Swarm.RunJob;
             bool begun = false;
             cluster.Swarm.AfterChange = (_, name) => begun |= name.Contains("_record_", StringComparison.Ordinal);
-            cluster.Swarm.RunJob = job => job.Purpose == "members" && !begun ? new JobAnswer("", 1, "timed out") : answer(job);
+            cluster.Swarm.RunJob = job => job.Purpose == "members" && !begun ? JobAnswer.Failure("timed out") : answer(job);
             await cluster.DeployAsync(InMemoryRun.Manifest, s_remove);
             Assert.True(begun);
             Assert.Equal(["etcd-a", "etcd-b", "etcd-c"], cluster.Etcd!.Members.Select(static m => m.Name).Order(StringComparer.Ordinal));
@@ -184,16 +186,13 @@ public class MembershipDeployTests
             Func<JobRequest, JobAnswer> answer = cluster.Swarm.RunJob;
             cluster.Swarm.RunJob = job =>
             {
-                if (job.Purpose == "remove")
-                    Assert.All(
-                        job.Words("HAPG_DIRECTORIES"),
-                        d => Assert.False(cluster.Swarm.HasContainer($"orders_{d.Split('=')[0]}"), $"{d} is in use")
-                    );
+                if (job.Request is DataRemover.Request request)
+                    Assert.All(request.Directories, d => Assert.False(cluster.Swarm.HasContainer($"orders_{d.Member}"), $"{d} is in use"));
                 return answer(job);
             };
             string[] names = ["patroni-d", "patroni-e", "etcd-d", "etcd-e"];
             await cluster.DeployAsync(InMemoryRun.Manifest, s_remove with { Data = new DataDeletion(true, names) });
-            Assert.Equal(["patroni-d", "patroni-e"], cluster.Hosts.Deleted.Select(static d => d.Split('=')[0]).Order());
+            Assert.Equal(["patroni-d", "patroni-e"], cluster.Hosts.Deleted.Select(static d => d.Member).Order());
         });
 
     [Fact]
@@ -228,14 +227,8 @@ public class MembershipDeployTests
             using InMemoryCluster cluster = await InMemoryRun.UpAsync(clock, InMemoryRun.Manifest, "a", "b", "c");
             cluster.Etcd!.Members.Single(static m => m.Name == "etcd-b").StoredAsLearner = true;
             // While somebody else's learner is there, the deployment itself does not put it right.
-            Dictionary<string, string> learner = new()
-            {
-                ["HAPG_CHANGE"] = "member add etcd-x --peer-urls=https://etcd-x.orders.internal:2380 --learner",
-                ["HAPG_VALUE"] = "",
-                ["HAPG_ENDPOINTS"] = "",
-                ["HAPG_STORED"] = "",
-            };
-            cluster.Etcd.Administer(new JobRequest("members", learner, null));
+            EtcdAdministration.MemberChange learner = new("add-learner", null, "https://etcd-x.orders.internal:2380");
+            cluster.Etcd.Administer(new EtcdAdministration.ChangeMembers(["etcd-a"], learner, 0));
             List<string> changes = cluster.Record();
             DeployException refused = await Assert.ThrowsAsync<DeployException>(() => cluster.DeployAsync(Other));
             Assert.Contains("etcd-b as a learner", refused.Message, StringComparison.Ordinal);

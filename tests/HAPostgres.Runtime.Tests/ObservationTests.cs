@@ -3,7 +3,6 @@ using HAPostgres.InMemory;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Commands;
 using HAPostgres.Runtime.Etcd;
-using HAPostgres.Runtime.Hosts;
 using HAPostgres.Runtime.Output;
 using HAPostgres.Runtime.Proxies;
 using HAPostgres.Runtime.Status;
@@ -144,11 +143,14 @@ public class ObservationTests
 
     [Fact]
     public void A_member_of_etcd_that_is_missing_in_the_answer_is_not_taken_for_unhealthy() =>
-        Assert.Contains(
-            Example.Topology.Etcd.Members[0].Name,
-            Assert.Throws<DeployException>(() => EtcdProbe.Read(Example.Topology, new SwarmJobResult(true, 0, "", ""))).Message,
-            StringComparison.Ordinal
-        );
+        VirtualTime.Run(static async clock =>
+        {
+            using InMemoryCluster cluster = await CommandRun.UpAsync(clock);
+            using CommandContext context = cluster.Open(cluster.Manifest);
+            cluster.Swarm.RunJob = static _ => JobAnswer.Of(new Dictionary<string, EtcdProbe.State>());
+            DeployException failure = await Assert.ThrowsAsync<DeployException>(() => EtcdProbe.LookAsync(context, CancellationToken.None));
+            Assert.Contains("etcd-a", failure.Message, StringComparison.Ordinal);
+        });
 
     [Fact]
     public void A_port_that_answers_within_the_swarm_serves_and_one_that_nobody_asked_is_not_known_to()
@@ -162,7 +164,9 @@ public class ObservationTests
 
         Assert.Equal(
             [PortState.InsideOnly, PortState.Silent, PortState.Answers],
-            PublishedPorts.Merge(seen, Observation.Seen(PublishedPorts.Read(["port|192.0.2.1|7000"]))).Select(static r => r.State)
+            PublishedPorts
+                .Merge(seen, Observation.Seen<IReadOnlySet<(string, int)>>(new HashSet<(string, int)> { ("192.0.2.1", 7000) }))
+                .Select(static r => r.State)
         );
         IReadOnlyList<PortResult> unasked = PublishedPorts.Merge(
             seen,
@@ -170,38 +174,6 @@ public class ObservationTests
         );
         Assert.Equal(PortState.Silent, unasked[0].State);
         Assert.Matches("^the connection is refused; could not check .*: no node takes it", unasked[0].Detail);
-    }
-
-    [Theory]
-    [InlineData("image|i:1|404\nvolume|v|200", null)]
-    [InlineData("image|i:1|000", "the image i:1 (status 000)")] // The engine did not answer in time.
-    [InlineData("volume|v|500", "the volume v (status 500)")]
-    public void What_an_engine_does_not_say_of_images_and_volumes_is_neither_there_nor_missing(string lines, string? undecided) =>
-        Assert.Equal(undecided, HostProbe.Undecided(new SwarmJobResult(true, 0, lines, "")));
-
-    [Fact]
-    public void A_garbled_line_costs_the_status_of_one_container_and_is_named()
-    {
-        const string Stats = """{"cpu_stats": {}, "memory_stats": {"usage": 1048576, "limit": 2097152}}""";
-        List<string> gaps = [];
-
-        ContainerUse use = Assert.Single(
-            ResourceProbe.Read(
-                "n",
-                "orders",
-                [
-                    $"stats|[\"orders_patroni-a.1.x\",{Stats},{Stats}]",
-                    "stats|{\"name\": \"/ord{\"name\"",
-                    "stats|{}",
-                    "silent|0123456789ab",
-                ],
-                gaps.Add
-            )
-        );
-
-        Assert.Equal("patroni-a", use.Service);
-        Assert.Equal(3, gaps.Count);
-        Assert.Contains("0123456789ab", gaps[2], StringComparison.Ordinal);
     }
 
     [Fact]
@@ -214,7 +186,7 @@ public class ObservationTests
             ["10.0.0.3"] = "n3",
         };
 
-        string[] unseen = [.. PoolProbe.Unseen(["pool|10.0.0.1|database|user", "silent|10.0.0.2|timeout expired"], hosts)];
+        string[] unseen = [.. PoolProbe.Unseen(new(new() { ["10.0.0.1"] = [] }, new() { ["10.0.0.2"] = "timeout expired" }), hosts)];
 
         Assert.Equal(2, unseen.Length);
         Assert.Equal("the pooler on n2: timeout expired", unseen[0]);

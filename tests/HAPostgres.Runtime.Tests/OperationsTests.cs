@@ -57,19 +57,12 @@ public class OperationsTests
     }
 
     [Fact]
-    public void An_answer_of_Patroni_keeps_its_own_text()
-    {
-        Assert.Equal(
-            [new PatroniAnswer("patroni-a", 503, "a|b")],
-            PatroniApi.Read(["noise", $"answer|patroni-a|503|{Convert.ToBase64String("a|b\n"u8)}"])
-        );
-        Assert.Empty(PatroniApi.Read(["noise"]));
+    public void A_rejection_by_Patroni_names_the_status() =>
         Assert.Contains(
             "503",
             Assert.Throws<DeployException>(static () => new PatroniAnswer("patroni-a", 503, "no").Succeeded("The restart")).Message,
             StringComparison.Ordinal
         );
-    }
 
     [Fact]
     public void Members_are_touched_replicas_first_and_the_synchronous_one_after_the_others()
@@ -237,13 +230,6 @@ public class OperationsTests
             StringComparison.Ordinal
         );
     }
-
-    [Fact]
-    public void The_states_of_poolers_are_read() =>
-        Assert.Equal(
-            [new PoolerState("10.0.0.3", "paused"), new PoolerState("10.0.0.4", "refused")],
-            Poolers.Read(["pooler|10.0.0.3|paused", "x", "pooler|10.0.0.4| refused "])
-        );
 
     private static IEnumerable<string> Choose(string[] names, string? role, bool pending) =>
         MemberChoice.Of(Example.Topology, ClusterView.Parse(Healthy), names, role, pending).Select(static m => m.Name);

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using System.Text.Json.Nodes;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Output;
@@ -37,16 +36,17 @@ public class PatroniTests
     [Fact]
     public void The_settings_of_every_member_are_checked_and_one_that_does_not_answer_fails()
     {
-        string Row(string member, PostgresParameter parameter, string value) =>
-            $"setting|{member}|{JsonSerializer.Serialize(new object?[] { parameter.Name, "string", null, value, false, false, false })}";
-        List<string> lines =
-        [
-            .. Example.Topology.Postgres.Parameters.SelectMany(p => new[] { Row("patroni-a", p, p.Value), Row("patroni-b", p, p.Value) }),
-        ];
-        lines[0] = lines[0].Replace(Example.Topology.Postgres.Parameters[0].Value, "other|text", StringComparison.Ordinal);
-        lines.Add("silent|patroni-c|connection refused");
-
-        IReadOnlyList<Check> checks = SettingsChecks.Of(Example.Topology, ServerSettings.Read(lines));
+        var declared = Example.Topology.Postgres.Parameters.ToDictionary(
+            static p => p.Name,
+            static p => new ServerSetting("string", null, p.Value, false, false, false)
+        );
+        string first = Example.Topology.Postgres.Parameters[0].Name;
+        Dictionary<string, ServerSetting> changed = new(declared) { [first] = declared[first] with { Value = "other|text" } };
+        ServerSettings settings = new(
+            new Dictionary<string, IReadOnlyDictionary<string, ServerSetting>> { ["patroni-a"] = changed, ["patroni-b"] = declared },
+            new Dictionary<string, string> { ["patroni-c"] = "connection refused" }
+        );
+        IReadOnlyList<Check> checks = SettingsChecks.Of(Example.Topology, settings);
 
         Assert.Equal(["parameters of patroni-a", "parameters of patroni-b", "parameters of patroni-c"], checks.Select(static c => c.Name));
         Assert.Equal([false, true, false], checks.Select(static c => c.Passed));

@@ -83,7 +83,7 @@ public class ReinitCommandTests
         {
             using InMemoryCluster cluster = await CommandRun.UpAsync(clock);
             cluster.Patroni.Silent.Add("patroni-c");
-            await cluster.RefusesAsync(ExitCode.Failed, "patroni-c: curl: (28)", ReinitCommand.Definition, s_replica);
+            await cluster.RefusesAsync(ExitCode.Failed, "patroni-c: no response", ReinitCommand.Definition, s_replica);
             Assert.Empty(cluster.Patroni.Copies);
         });
 

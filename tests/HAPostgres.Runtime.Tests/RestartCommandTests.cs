@@ -156,7 +156,7 @@ public class RestartCommandTests
         {
             using InMemoryCluster cluster = await CommandRun.UpAsync(clock);
             cluster.Patroni.Silent.Add("patroni-b");
-            await cluster.RefusesAsync(ExitCode.Failed, "patroni-b: curl: (28)", RestartCommand.Definition, "--yes");
+            await cluster.RefusesAsync(ExitCode.Failed, "patroni-b: no response", RestartCommand.Definition, "--yes");
             Assert.Equal(["patroni-c"], cluster.Patroni.Starts.Skip(3));
             Assert.Equal("patroni-a", cluster.Patroni.Leader);
         });

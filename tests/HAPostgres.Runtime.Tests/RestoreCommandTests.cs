@@ -1,4 +1,5 @@
 using HAPostgres.InMemory;
+using HAPostgres.Runtime.Backups;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Commands;
 using HAPostgres.Runtime.Hosts;
@@ -34,12 +35,12 @@ public class RestoreCommandTests
             using InMemoryCluster cluster = await UpAsync(clock);
             string leader = cluster.Patroni.Leader!;
             List<string> running = [];
-            Dictionary<string, string> asked = [];
+            Recovery.Route? asked = null;
             cluster.Repository.During = job =>
             {
                 running.Add($"{job.Purpose}: {string.Join(' ', cluster.Patroni.Running)}");
-                if (job.Purpose == "restore")
-                    asked = new(job.Environment);
+                if (job.Request is Recovery.RestoreData data)
+                    asked = data.Route;
             };
 
             CommandAnswer answer = await cluster.RunAsync(
@@ -53,10 +54,8 @@ public class RestoreCommandTests
             Assert.Equal(ExitCode.Success, answer.ExitCode);
             Assert.Equal(["restore: ", $"aside: {leader}", $"aside: {leader}"], running);
             Assert.Equal($"restore {leader[^1..]}", cluster.Repository.Done[0]);
-            Assert.Equal(("time", "2026-11-30 10:41:59.000000+00"), (asked["HAPG_TYPE"], asked["HAPG_TARGET"]));
             // As it was decided before anything stopped.
-            Assert.Equal((Label, "1", "2"), (asked["HAPG_SET"], asked["HAPG_REPOSITORY"], asked["HAPG_TIMELINE"]));
-            Assert.Equal(("000000030000000000000006", "3"), (asked["HAPG_NEWEST"], asked["HAPG_LAST_TIMELINE"]));
+            Assert.Equal(new(1, Label, 2, "000000030000000000000006", 3, "time", "2026-11-30 10:41:59.000000+00"), asked);
             Assert.Equal(leader, cluster.Patroni.Leader);
             Assert.Equal(CommandRun.Members, cluster.Patroni.Running);
             // What Patroni remembers of the time after the target would hold the restored member back.
@@ -175,8 +174,8 @@ public class RestoreCommandTests
         VirtualTime.Run(async clock =>
         {
             using InMemoryCluster cluster = await UpAsync(clock);
-            Dictionary<string, string> asked = [];
-            cluster.Repository.During = job => asked = job.Purpose == "restore" ? new(job.Environment) : asked;
+            Recovery.Route? asked = null;
+            cluster.Repository.During = job => asked = job.Request is Recovery.RestoreData data ? data.Route : asked;
             using CommandContext origin = cluster.Open(Manifest),
                 copy =
                     cluster.Open(Manifest) with
@@ -191,7 +190,7 @@ public class RestoreCommandTests
             {
                 Assert.Equal("archive into backup-c", (await restore).Steps[^1].Title);
                 // The copy's own archive has a fourth timeline, and that of the cluster that was backed up three.
-                Assert.Equal("4", asked["HAPG_LAST_TIMELINE"]);
+                Assert.Equal(4, asked?.LastTimeline);
                 return;
             }
             Assert.Equal(ExitCode.NotConfirmed, (await Assert.ThrowsAsync<DeployException>(() => restore)).ExitCode);
@@ -279,8 +278,7 @@ public class RestoreCommandTests
         {
             using InMemoryCluster cluster = await UpAsync(clock);
             string before = cluster.Picture();
-            cluster.Repository.Path =
-                $$"""{"refused": "no backup is that old", "remedy": "Choose a later time.", "mistaken": {{(mistaken ? "true" : "false")}}}""";
+            cluster.Repository.Selection = new(null, new("no backup is that old", "Choose a later time.", mistaken));
             DeployException refused = await cluster.RefusesAsync(
                 code,
                 "no backup is that old.",
@@ -298,7 +296,7 @@ public class RestoreCommandTests
         VirtualTime.Run(static async clock =>
         {
             using InMemoryCluster cluster = await UpAsync(clock);
-            cluster.Repository.Path = cluster.Repository.Path.Replace("\"damaged\": false", "\"damaged\": true", StringComparison.Ordinal);
+            cluster.Repository.Selection = new(cluster.Repository.Selection.Path! with { Damaged = true }, null);
             await cluster.RefusesAsync(
                 ExitCode.NotConfirmed,
                 $"{Label} in backup-c, which CONTAINS CORRUPT PAGES",
@@ -410,13 +408,14 @@ public class RestoreCommandTests
             CommandAnswer made = await cluster.RunAsync(RestorePointCommand.Definition, "before 42");
             JobRequest asked = jobs["restore-point"];
             Assert.Equal((ExitCode.Success, "0/6000128"), (made.ExitCode, made.Json.GetProperty("position").GetString()));
+            Assert.Equal(new RestorePointWriter.Create("before 42"), asked.Request);
+            Assert.Equal(CommandRun.Members, asked.Members);
             Assert.Equal(
-                ("before 42", "patroni-a.orders.internal,patroni-b.orders.internal,patroni-c.orders.internal"),
-                (asked["HAPG_NAME"], asked["HAPG_HOSTS"])
+                "restore-point-6265666f7265203432=0/6000128 2026-11-30 10:41:58.123",
+                Assert.IsType<RestorePointWriter.Annotate>(jobs["annotate"].Request).Note
             );
-            Assert.Equal("restore-point-6265666f7265203432=0/6000128 2026-11-30 10:41:58.123", jobs["restore-point-note"]["HAPG_NOTE"]);
             // The point is there, whatever a repository knows of it.
-            cluster.Repository.Faults["restore-point-note"] = "a backup is under way";
+            cluster.Repository.Faults["annotate"] = "a backup is under way";
             CommandAnswer unknown = await cluster.RunAsync(RestorePointCommand.Definition, "before 42");
             Assert.Equal(ExitCode.Success, unknown.ExitCode);
             Assert.Contains("'restore --lsn 0/6000128'", unknown.Said, StringComparison.Ordinal);
@@ -431,7 +430,7 @@ public class RestoreCommandTests
         {
             using InMemoryCluster cluster = await UpAsync(clock);
             string? kind = null;
-            cluster.Repository.During = job => kind = job["HAPG_TYPE"];
+            cluster.Repository.During = job => kind = Assert.IsType<ManualBackup.Request>(job.Request).Kind;
             await cluster.RunAsync(BackupCommand.Definition, "--full");
             Assert.Equal(["backup c"], cluster.Repository.Done);
             Assert.Equal("full", kind);

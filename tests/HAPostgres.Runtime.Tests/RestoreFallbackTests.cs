@@ -1,6 +1,7 @@
-using System.Text.Json;
 using HAPostgres.InMemory;
+using HAPostgres.Runtime.Backups;
 using HAPostgres.Runtime.Commands;
+using HAPostgres.Runtime.Workflows.Restore;
 using Xunit;
 
 namespace HAPostgres.Runtime.Tests;
@@ -18,8 +19,8 @@ public class RestoreFallbackTests
             {
                 CommandAnswer answer = await cluster.RunAsync(RestoreCommand.Definition, "--confirm", "orders");
                 Assert.Equal("F1", answer.Text("backup"));
-                Assert.Equal(s_backups, attempts.Select(static a => a["HAPG_SET"]));
-                Assert.All(attempts, static a => Assert.Equal("000000010000000000000009", a["HAPG_NEWEST"]));
+                Assert.Equal(s_backups, attempts.Select(static a => a.Backup));
+                Assert.All(attempts, static a => Assert.Equal("000000010000000000000009", a.Newest));
                 Assert.Matches(
                     "(?s)skipping the backup F4: checksum.*backup F3 in backup-c.*F3 is corrupt.*F2 is corrupt.*backup F1",
                     answer.Said
@@ -62,47 +63,41 @@ public class RestoreFallbackTests
         );
 
     /// <param name="corrupt">The backups whose restore fails. F4 is known to be bad.</param>
-    private static void Run(string[] corrupt, Func<InMemoryCluster, List<JobRequest>, Task> test) =>
+    private static void Run(string[] corrupt, Func<InMemoryCluster, List<Recovery.Route>, Task> test) =>
         VirtualTime.Run(async clock =>
         {
             using InMemoryCluster cluster = await RestoreCommandTests.UpAsync(clock);
-            List<JobRequest> attempts = [];
+            List<Recovery.Route> attempts = [];
             Func<JobRequest, JobAnswer> others = cluster.Swarm.RunJob;
             cluster.Swarm.RunJob = job =>
             {
-                if (job.Purpose == "recovery-path")
-                    return new JobAnswer(PathFor(job));
-                if (job.Purpose != "restore")
+                if (job.Request is Recovery.SelectBackup request)
+                    return JobAnswer.Of(Select(request));
+                if (job.Request is not Recovery.RestoreData { Route: var route })
                     return others(job);
-                attempts.Add(job);
-                return corrupt.Contains(job["HAPG_SET"]) ? new JobAnswer("", 65, "zst error") : others(job);
+                attempts.Add(route);
+                return corrupt.Contains(route.Backup) ? JobAnswer.Failure("zst error", "corrupt") : others(job);
             };
             await test(cluster, attempts);
         });
 
-    private static string PathFor(JobRequest job) =>
-        (job["HAPG_SET"].Length > 0 ? job["HAPG_SET"] : s_backups.Except(job.Words("HAPG_CORRUPT")).FirstOrDefault()) is { } backup
-            ? JsonSerializer.Serialize(
-                new
-                {
-                    repository = "backup-c",
-                    number = 1,
-                    backup,
-                    damaged = false,
-                    bad = backup == "F4" ? "checksum" : "",
-                    skipped = new[]
-                    {
-                        new
-                        {
-                            repository = "backup-c",
-                            backup = "F4",
-                            reason = "checksum",
-                        },
-                    },
-                    timeline = 1,
-                    newest = backup == "F1" ? "000000010000000000000008" : "000000010000000000000009",
-                    lastTimeline = 1,
-                }
-            )
-            : """{"refused": "every backup is bad", "remedy": "Choose another target.", "mistaken": false}""";
+    private static Recovery.Selection Select(Recovery.SelectBackup request)
+    {
+        if ((request.Backup.Length > 0 ? request.Backup : s_backups.Except(request.Corrupt).FirstOrDefault()) is not { } backup)
+            return new(null, new("every backup is bad", "Choose another target.", Mistaken: false));
+        RecoveryPath path = new(
+            "backup-c",
+            1,
+            backup,
+            false,
+            1,
+            backup == "F1" ? "000000010000000000000008" : "000000010000000000000009",
+            1
+        )
+        {
+            Bad = backup == "F4" ? "checksum" : "",
+            Skipped = [new("backup-c", "F4", "checksum")],
+        };
+        return new(path, null);
+    }
 }

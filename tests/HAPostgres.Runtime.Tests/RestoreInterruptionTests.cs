@@ -132,7 +132,7 @@ public class RestoreInterruptionTests
             Assert.False(cluster.Swarm.HasContainer($"orders_patroni-{host}"), $"{job.Purpose} runs while the member on {host} does");
             data[host] = job.Purpose switch
             {
-                "restore" => job["HAPG_TARGET"],
+                "restore" => ((Recovery.RestoreData)job.Request!).Route.Target,
                 "aside" => "copy",
                 _ => "old",
             };

@@ -61,7 +61,7 @@ public class RestoreOutageTests
     [InlineData("restore", "ListAsync")]
     [InlineData("restore", "GetServiceLogsAsync")]
     [InlineData("restore", "RemoveServiceAsync")]
-    [InlineData("members", "ListAsync")]
+    [InlineData("clear-keys", "ListAsync")]
     public void An_outage_may_outlast_the_lock_and_the_limit_of_a_job(string job, string request) =>
         Run(
             async (cluster, clock) =>

@@ -97,7 +97,7 @@ public class SecretFetchTests
             string env = Of(cluster).EnvPath;
             await File.WriteAllTextAsync(env, "");
             cluster.Swarm.RunJob = static _ => new JobAnswer("");
-            await cluster.RefusesAsync(ExitCode.Failed, "incomplete", SecretsCommand.Definition, "fetch");
+            await cluster.RefusesAsync(ExitCode.Failed, "response is invalid", SecretsCommand.Definition, "fetch");
             cluster.Refuse("fetch");
             await cluster.RefusesAsync(ExitCode.Failed, "No such image", SecretsCommand.Definition, "fetch");
             Assert.Empty(await File.ReadAllTextAsync(env));

@@ -253,7 +253,7 @@ public class StandbyCommandTests
     /// <summary>
     /// Of a cluster that was restored to an earlier time than this one, its standby cluster, has: its WAL ends at 0/3000000.
     /// </summary>
-    private const string Restored = "3|1@0/2000000 2@0/2000100";
+    private static readonly long[] s_restored = [0x2000000, 0x2000100];
 
     [Theory]
     [InlineData(Manifest, false)]
@@ -266,7 +266,7 @@ public class StandbyCommandTests
         VirtualTime.Run(async clock =>
         {
             using InMemoryCluster cluster = await UpAsync(clock, manifest);
-            (cluster.Upstream.History, cluster.Upstream.IsStandby) = (Restored, demoted);
+            (cluster.Upstream.History, cluster.Upstream.IsStandby) = (s_restored, demoted);
             DeployException refused = await cluster.RefusesAsync(
                 ExitCode.Failed,
                 "0/3000000 on timeline 1, but timeline 3 of orders forked at 0/2000000",
@@ -319,7 +319,7 @@ public class StandbyCommandTests
         VirtualTime.Run(static async clock =>
         {
             using InMemoryCluster cluster = await PrimaryAsync(clock);
-            (cluster.Upstream.IsStandby, cluster.Upstream.Ahead, cluster.Upstream.OwnHistory) = (true, 1 << 20, Restored);
+            (cluster.Upstream.IsStandby, cluster.Upstream.Ahead, cluster.Upstream.OwnHistory) = (true, 1 << 20, s_restored);
             string before = cluster.Picture();
             DeployException refused = await cluster.RefusesAsync(
                 ExitCode.Failed,
@@ -341,7 +341,7 @@ public class StandbyCommandTests
             cluster.Swarm.AfterChange += (call, name) =>
             {
                 if ($"{call} {name}" == "update orders-dr_patroni-b")
-                    (cluster.Upstream.History, cluster.Upstream.Ahead) = ("2|1@0/2F00000", 4096);
+                    (cluster.Upstream.History, cluster.Upstream.Ahead) = ([0x2F00000], 4096);
             };
             await cluster.RefusesAsync(ExitCode.TimedOut, "timeline 2", DemoteCommand.Definition, "--yes");
             cluster.Settle();

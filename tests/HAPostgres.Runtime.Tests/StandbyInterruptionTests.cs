@@ -31,8 +31,8 @@ public class StandbyInterruptionTests
                     change is "promote" or "copy" ? StandbyCommandTests.UpAsync(clock) : StandbyCommandTests.PrimaryAsync(clock)
                 );
                 cluster.Upstream.IsStandby = change is "promote" or "hand over";
-                cluster.Upstream.OwnHistory = "2|1@0/1000000";
-                cluster.Upstream.History = change == "copy" ? "3|1@0/1000000 2@0/2000000" : cluster.Upstream.OwnHistory;
+                cluster.Upstream.OwnHistory = [0x1000000];
+                cluster.Upstream.History = change == "copy" ? [0x1000000, 0x2000000] : cluster.Upstream.OwnHistory;
                 if (interruption is not null)
                     await interruption.RunAsync(cluster, cancel => cluster.RunUntilAsync(command, arguments, cancel));
                 CommandAnswer planned = await cluster.RunAsync(command, [.. arguments, "--dry-run"]);
@@ -71,7 +71,7 @@ public class StandbyInterruptionTests
     public void If_the_other_cluster_was_promoted_the_members_start_only_as_standbys() =>
         Stopped(static async cluster =>
         {
-            (cluster.Upstream.IsStandby, cluster.Upstream.History) = (false, "2|1@0/2F00000");
+            (cluster.Upstream.IsStandby, cluster.Upstream.History) = (false, [0x2F00000]);
             cluster.Swarm.AfterChange += (_, _) =>
                 Assert.True(cluster.Patroni.IsStandby || !CommandRun.Members.Any(m => cluster.Swarm.HasContainer($"orders-dr_{m}")));
             await ScaleAsync(cluster, 1);

@@ -96,7 +96,7 @@ public class StatusFeedTests
                     Assert.Equal(new PageSummary("unseen", "The leader is unknown"), state.Summary);
                     Assert.Equal(3, state.Members.Rows!.Count);
                     Assert.True(state.Members.Seen <= cut);
-                    Assert.Contains("timed out", state.Members.Unseen, StringComparison.Ordinal);
+                    Assert.Contains("no response within", state.Members.Unseen, StringComparison.Ordinal);
                     Assert.Null(state.Nodes.Unseen);
                     Assert.Equal(["patroni"], state.Events.Select(static e => e.Where));
                     DrawnState drawn = PageDrawing.Of(feed.Topology, state);

@@ -138,7 +138,7 @@ public class SwitchoverCommandTests
             using InMemoryCluster cluster = await CommandRun.UpAsync(clock);
             cluster.Swarm.RemoveService("orders_haproxy");
             string before = cluster.Picture();
-            await cluster.RefusesAsync(ExitCode.Failed, "no proxy reaches the leader", SwitchoverCommand.Definition, "--yes");
+            await cluster.RefusesAsync(ExitCode.Failed, "no proxy can reach the leader", SwitchoverCommand.Definition, "--yes");
             Assert.Equal(before, cluster.Picture());
         });
 

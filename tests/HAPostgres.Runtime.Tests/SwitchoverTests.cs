@@ -1,6 +1,6 @@
+using HAPostgres.Runtime.Agent;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Patroni;
-using HAPostgres.Runtime.Swarm;
 using HAPostgres.Runtime.Switchovers;
 using Xunit;
 
@@ -56,33 +56,26 @@ public class SwitchoverTests
     [Fact]
     public void The_gap_is_what_lies_between_pause_and_resume()
     {
-        SwitchoverResult result = SwitchoverOutcome.Read(
-            new SwarmJobResult(
-                true,
-                0,
-                "at|begin|10.0\nat|pausing|11.5\nat|paused|11.6\nat|asked|11.6\nat|promoted|12.5\nat|moved|13.0\nat|resumed|13.25\n"
-                    + "warning|one proxy\nanswer|200|Successfully switched over",
-                ""
-            ),
+        SwitchoverResult result = new(
             "a",
             "b",
-            paused: true
+            true,
+            [new("paused", TimeSpan.FromSeconds(0.5)), new("resumed", TimeSpan.FromSeconds(1.25))],
+            []
         );
         Assert.Equal(TimeSpan.FromSeconds(1.75), result.Gap);
-        Assert.Contains(new SwitchoverPhase("promoted", TimeSpan.FromSeconds(0.9)), result.Phases);
-        Assert.Equal(["one proxy"], result.Warnings);
     }
 
     [Theory]
-    [InlineData(10, "reason|the pooler at 10.0.0.3 could not be paused within 5 s", ExitCode.Failed, "could not be paused within 5 s")]
-    [InlineData(11, "answer|412|candidate name does not match with sync_standby", ExitCode.Failed, "412: candidate name")]
-    [InlineData(12, "reason|it was told to stop", ExitCode.TimedOut, "told to stop")]
-    [InlineData(-1, "", ExitCode.Failed, "is unknown")] // The log of the one-shot service was lost.
-    public void A_failure_says_why_and_that_the_poolers_are_resumed(int code, string output, ExitCode expected, string words)
+    [InlineData("refused", ExitCode.Failed, "was not started: reason")]
+    [InlineData("rejected", ExitCode.Failed, "Patroni rejected the switchover from a to b: reason")]
+    [InlineData("timeout", ExitCode.TimedOut, "timed out: reason")]
+    [InlineData("interrupted", ExitCode.TimedOut, "failed: reason")]
+    [InlineData(AgentProtocol.NoResponse, ExitCode.Failed, "is unknown")]
+    [InlineData(AgentProtocol.Unfinished, ExitCode.Failed, "is unknown")]
+    public void A_failure_says_why(string code, ExitCode expected, string words)
     {
-        DeployException failure = Assert.Throws<DeployException>(() =>
-            SwitchoverOutcome.Read(new SwarmJobResult(true, code, output, ""), "a", "b", paused: true)
-        );
+        DeployException failure = Switchover.Failure(new(null, code, "reason"), "a", "b");
         Assert.Equal(expected, failure.ExitCode);
         Assert.Contains(words, failure.Message, StringComparison.Ordinal);
     }

@@ -5,7 +5,6 @@ using HAPostgres.Runtime.Postgres;
 using HAPostgres.Runtime.Repositories;
 using HAPostgres.Runtime.Status;
 using HAPostgres.Runtime.Status.Doctor;
-using HAPostgres.Runtime.Swarm;
 using Xunit;
 
 namespace HAPostgres.Runtime.Tests;
@@ -89,24 +88,26 @@ public class TimelineHistoryTests
     [InlineData("000000010000000000000009", "2", "1@0/5003830", 0x5003830)]
     [InlineData("000000020000000100000002", "2", "1@0/5003830", 0x102000000)]
     public void An_archive_ends_where_its_newest_timeline_does(string newest, string timeline, string past, long end) =>
-        Assert.Equal(
-            end,
-            UpstreamArchive.Position("1", new ArchivedWal("upstream", newest, newest), TimelineHistory.Parse(timeline, past)).Bytes
-        );
-
-    [Fact]
-    public void A_truncated_answer_is_no_position()
-    {
-        SwarmJobResult result = new(true, 0, "position|own|standby|2026-11-30 10:41:58\nsilent|other|timeout expired", "");
-        Assert.False(WalPosition.Read(result, "own").IsSeen(out _, out _));
-        Assert.Equal(["other: timeout expired"], WalPosition.Read(result, "other").Unseen("other"));
-    }
+        Assert.Equal(end, UpstreamArchive.Position("1", new ArchivedWal("upstream", newest, newest), History(timeline, past)).Bytes);
 
     private static WalPosition At(string text)
     {
         string[] words = text.Split(' ', 3);
-        return new(true, "1", TimelineHistory.Parse(words[0], words.ElementAtOrDefault(2) ?? ""), TimelineHistory.Bytes(words[1]), "");
+        return new(true, "1", History(words[0], words.ElementAtOrDefault(2) ?? ""), Bytes(words[1]), "");
     }
+
+    private static TimelineHistory History(string timeline, string past) =>
+        TimelineHistory.Of(
+            Convert.ToInt64(timeline, 10),
+            new(
+                past.Split([' ', '@'], StringSplitOptions.RemoveEmptyEntries)
+                    .Chunk(2)
+                    .ToDictionary(static p => Convert.ToInt64(p[0], 10), static p => Bytes(p[1]))
+            )
+        );
+
+    private static long Bytes(string position) =>
+        position.Split('/').Aggregate(0L, static (high, low) => (high << 32) + Convert.ToInt64(low, 16));
 
     private static ClusterState State(Observation<FollowedHistory> look) =>
         new() { Members = Observation.NotSeen<Cluster.ClusterView>("no answer"), History = look };

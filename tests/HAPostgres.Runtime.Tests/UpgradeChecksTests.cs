@@ -1,4 +1,5 @@
 using HAPostgres.InMemory;
+using HAPostgres.Runtime.Hosts;
 using HAPostgres.Runtime.Planning;
 using Xunit;
 using static HAPostgres.Runtime.Tests.UpgradeRun;
@@ -17,7 +18,7 @@ public class UpgradeChecksTests
         VirtualTime.Run(static async clock =>
         {
             using InMemoryCluster cluster = await ReadyAsync(clock);
-            cluster.Upgrade.Trial = """{"seconds": 4, "warnings": ["Unlogged tables are reset."]}""";
+            cluster.Upgrade.Trial = new(0, 4, [], ["Unlogged tables are reset."], "");
             string before = OperationContractTests.Picture(cluster);
 
             Plan plan = await PlanAsync(cluster);
@@ -41,13 +42,13 @@ public class UpgradeChecksTests
             Assert.DoesNotContain("stage-trial", cluster.Upgrade.Done);
             cluster.Upgrade.FreeBytes = 1100 << 20;
             await cluster.RefusesAsync(Upgrade, "needs 1124 MB");
-            cluster.Upgrade.Trial = """{"obstacles": ["There are prepared transactions."]}""";
+            cluster.Upgrade.Trial = new(0, 0, ["There are prepared transactions."], [], "");
             await cluster.RefusesAsync(Upgrade, "There are prepared transactions.");
-            cluster.Upgrade.Trial = """{"seconds": 70}""";
+            cluster.Upgrade.Trial = new(0, 70, [], [], "");
             await cluster.RefusesAsync(Upgrade, "queryWaitTimeout of 170 s");
             cluster.Upgrade.Faults["stage-trial"] = "the image is too old";
             await cluster.RefusesAsync(Upgrade, "the image is too old");
-            cluster.Contents = static _ => new("lacks|curl\n");
+            cluster.Contents = static _ => JobAnswer.Of(new ImageContents(["curl"], []));
             await cluster.RefusesAsync(Upgrade, "curl");
         });
 

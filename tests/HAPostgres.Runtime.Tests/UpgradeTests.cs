@@ -297,6 +297,13 @@ public class UpgradeTests
             );
             List<JobRequest> jobs = [];
             cluster.Repository.During = jobs.Add;
+            Recovery.SelectBackup? selection = null;
+            Func<JobRequest, JobAnswer> run = cluster.Swarm.RunJob;
+            cluster.Swarm.RunJob = job =>
+            {
+                selection ??= job.Request as Recovery.SelectBackup;
+                return run(job);
+            };
 
             Task RestoreAsync(RestoreTarget? point) =>
                 new WorkflowRunner(target).RunAsync(new RestoreWorkflow(target, new("orders", point), origin), CancellationToken.None);
@@ -310,7 +317,8 @@ public class UpgradeTests
                 [("export", 17), ("export", 17), ("restore", 18)],
                 jobs.Take(3).Select(static j => (j.Purpose, InMemoryUpgrade.VersionOf(j.Image)))
             );
-            Assert.Equal(("17", "yes"), (jobs[2]["HAPG_VERSION"], jobs[2]["HAPG_OTHER_CLUSTER"]));
+            Assert.True(selection is { EarlierVersion: 17, OtherCluster: true });
+            Assert.Equal(17, Assert.IsType<Recovery.RestoreData>(jobs[2].Request).EarlierVersion);
             DeployException later = Assert.Throws<DeployException>(() =>
                 TargetCluster.Check(target.Topology, origin.Topology, deployed: true)
             );

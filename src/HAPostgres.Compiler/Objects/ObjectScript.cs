@@ -11,7 +11,7 @@ public sealed class ObjectScript(bool isFirstStart)
 
     /// <summary>
     /// No log may show a statement with a password, not even a failed one. The other settings override those of the manifest at the first
-    /// start, where the connection has no options. In a deployment, log-in.sh also overrides those of a database's owner.
+    /// start, where the connection has no options. In a deployment, the agent also overrides those of a database's owner.
     /// </summary>
     private const string Settings = """
         SET log_statement = 'none';

@@ -102,7 +102,9 @@ internal static class OwnImages
         bool shares = texts[$"{kind}/Dockerfile"].Contains("COPY shared/");
         IEnumerable<string> lines = texts
             .Where(t =>
-                t.Key.StartsWith(kind + "/", StringComparison.Ordinal) || (shares && t.Key.StartsWith("shared/", StringComparison.Ordinal))
+                t.Key.StartsWith(kind + "/", StringComparison.Ordinal)
+                || (shares && t.Key.StartsWith("shared/", StringComparison.Ordinal))
+                || (kind == "patroni" && t.Key.StartsWith("agent/hapg_agent/common/", StringComparison.Ordinal))
             )
             .OrderBy(static t => t.Key, StringComparer.Ordinal)
             .Select(static t => $"{Hash(t.Value)}  {t.Key}\n");

@@ -1,6 +1,6 @@
+using HAPostgres.Runtime.Agent;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Output;
-using HAPostgres.Runtime.Swarm;
 
 namespace HAPostgres.Runtime.Backups;
 
@@ -10,7 +10,7 @@ namespace HAPostgres.Runtime.Backups;
 /// </summary>
 internal static class ArchiveCheck
 {
-    /// <summary>The script waits 90 s for the repository's first start, and as long for the file.</summary>
+    /// <summary>The job waits 90 s for the repository's first start, and as long for the file.</summary>
     private static readonly TimeSpan s_limit = TimeSpan.FromMinutes(4);
 
     /// <returns>One check for each repository; none where the cluster has no backup.</returns>
@@ -19,11 +19,14 @@ internal static class ArchiveCheck
 
     private static async Task<Check> RunAsync(CommandContext context, BackupRepository repository, CancellationToken cancel)
     {
-        SwarmJobResult result = await BackupProbe.RunScriptAsync(context, repository, "archive-check", s_limit, cancel);
+        var result = await new RepositoryJob(context, repository).RunAsync(new Request(), s_limit, cancel);
         return new Check(
             $"archive {repository.Name}",
             result.Succeeded,
-            result.Succeeded ? "the leader archived a WAL segment successfully" : BackupProbe.Shortened(result.Error)
+            result.Succeeded ? "the leader archived a WAL segment successfully" : result.Error
         );
     }
+
+    [AgentJob("archive-check", "backup.repository.check")]
+    internal sealed record Request : IAgentRequest<Done>;
 }

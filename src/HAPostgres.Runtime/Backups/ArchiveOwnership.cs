@@ -1,7 +1,6 @@
 using System.Globalization;
-using System.Text.Json;
+using HAPostgres.Runtime.Agent;
 using HAPostgres.Runtime.Cluster;
-using HAPostgres.Runtime.Swarm;
 
 namespace HAPostgres.Runtime.Backups;
 
@@ -11,9 +10,6 @@ namespace HAPostgres.Runtime.Backups;
 /// </summary>
 internal sealed class ArchiveOwnership(CommandContext context)
 {
-    /// <summary>archive-owner's exit code where WAL of another cluster arrives.</summary>
-    private const int ForeignWal = 3;
-
     private static readonly TimeSpan s_limit = TimeSpan.FromMinutes(3);
 
     /// <summary>For a leader that is replaced, and for a file that is sent again.</summary>
@@ -38,7 +34,7 @@ internal sealed class ArchiveOwnership(CommandContext context)
     public async Task<string> LookAsync(CancellationToken cancel)
     {
         Observation<string>[] owners = await Task.WhenAll(
-            Repositories.Select(r => Observation.OfAsync(() => OwnerAsync(r, cancel), cancel))
+            Repositories.Select(r => Observation.TryAsync(async () => (await RunAsync(r, ["show"], s_limit, cancel)).Observed, cancel))
         );
         _others = [];
         _unseen = [];
@@ -64,10 +60,10 @@ internal sealed class ArchiveOwnership(CommandContext context)
         Task.WhenAll(
             _others.Select(async r =>
             {
-                SwarmJobResult result = await RunAsync(r, "leave", s_limit, cancel);
+                var result = await RunAsync(r, ["leave"], s_limit, cancel);
                 if (!result.Succeeded)
                     throw DeployException.Failed(
-                        $"Could not mark the archive in {r.Name} as owned by another cluster: {BackupProbe.Shortened(result.Error)}.",
+                        $"Could not mark the archive in {r.Name} as owned by another cluster: {result.Error}.",
                         $"Nothing was changed. Run 'logs {r.Name}' for details."
                     );
             })
@@ -86,10 +82,10 @@ internal sealed class ArchiveOwnership(CommandContext context)
     private async Task<bool> TakeAsync(BackupRepository repository, CancellationToken cancel)
     {
         string seconds = Silence.TotalSeconds.ToString("0", CultureInfo.InvariantCulture);
-        SwarmJobResult result = await context.Report.StepAsync(
+        var result = await context.Report.StepAsync(
             $"take over the archive in {repository.Name}",
             $"Taking over the archive in {repository.Name} if no WAL arrives for {Silence.TotalMinutes:0.#} min",
-            () => RunAsync(repository, $"take {seconds}", Silence + s_limit, cancel),
+            () => RunAsync(repository, ["take", seconds], Silence + s_limit, cancel),
             static r => r.Succeeded
         );
         if (result.Succeeded)
@@ -98,10 +94,9 @@ internal sealed class ArchiveOwnership(CommandContext context)
             context.Report.Warn(
                 repository.Name,
                 (
-                    result.ExitCode == ForeignWal
+                    result.Code == "foreign-wal"
                         ? "another cluster is writing to the archive, so this cluster does not archive to it. "
-                        : "could not take over the archive, so this cluster does not archive to it: "
-                            + $"{BackupProbe.Shortened(result.Error)}. "
+                        : "could not take over the archive, so this cluster does not archive to it: " + $"{result.Error}. "
                 )
                     + "Give this cluster a different path or directory in backup.repositories. If the other cluster is permanently "
                     + "gone, run 'backup take-over' instead."
@@ -109,26 +104,12 @@ internal sealed class ArchiveOwnership(CommandContext context)
         return result.Succeeded;
     }
 
-    private async Task<string> OwnerAsync(BackupRepository repository, CancellationToken cancel)
-    {
-        SwarmJobResult result = await RunAsync(repository, "show", s_limit, cancel);
-        if (!result.Succeeded)
-            throw DeployException.Failed(BackupProbe.Shortened(result.Error));
-        using JsonDocument document = JsonDocument.Parse(result.Output);
-        return document.RootElement.GetProperty("owner").GetString()!;
-    }
-
-    private Task<SwarmJobResult> RunAsync(BackupRepository repository, string action, TimeSpan limit, CancellationToken cancel) =>
-        BackupProbe.BesideAsync(
-            context,
-            repository,
-            "archive-owner",
-            SwarmJobScripts.Read("archive-owner.sh"),
-            new Dictionary<string, string> { ["HAPG_ACTION"] = action, [ServiceNames.SwarmVariable] = context.Swarm.SwarmId },
-            limit,
-            cancel
-        );
+    private Task<AgentResult<string>> RunAsync(BackupRepository repository, string[] action, TimeSpan limit, CancellationToken cancel) =>
+        new RepositoryJob(context, repository).RunAsync(new Request(action, context.Swarm.SwarmId), limit, cancel);
 
     private static string Names(IEnumerable<BackupRepository> repositories) =>
         string.Join(" and ", repositories.Select(static r => r.Name));
+
+    [AgentJob("archive-owner", "backup.repository.ownership")]
+    internal sealed record Request(string[] Action, string Swarm) : IAgentRequest<string>;
 }

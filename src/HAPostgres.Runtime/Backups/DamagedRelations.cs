@@ -1,5 +1,5 @@
+using HAPostgres.Runtime.Agent;
 using HAPostgres.Runtime.Cluster;
-using HAPostgres.Runtime.Swarm;
 
 namespace HAPostgres.Runtime.Backups;
 
@@ -13,21 +13,11 @@ internal static class DamagedRelations
         CancellationToken cancel
     )
     {
-        string list = string.Join('\n', files.Select(static f => $"{f.File}|{f.Database}"));
-        Observation<SwarmJobResult> job = await Observation.OfAsync(
-            () => InternalJob.AsSuperuserAsync(context, "damaged-relations", "damaged-relations.sh", [new("HAPG_FILES", list)], [], cancel),
-            cancel
-        );
-        return job.IsSeen(out SwarmJobResult? result, out _) ? Named(files, result.Lines) : files;
+        Request request = new(files.DistinctBy(static f => f.File).ToDictionary(static f => f.File, static f => f.Database));
+        var read = await Observation.OfAsync(async () => (await InternalJob.AsSuperuser(context).RunAsync(request, cancel)).Value, cancel);
+        return read.IsSeen(out var names, out _) ? [.. files.Select(f => f with { Relation = names.GetValueOrDefault(f.File) })] : files;
     }
 
-    /// <param name="lines">A file and what it belongs to, with "|" between them.</param>
-    internal static IReadOnlyList<DamagedFile> Named(IReadOnlyList<DamagedFile> files, IEnumerable<string> lines)
-    {
-        Dictionary<string, string> names = lines
-            .Select(static l => l.Split('|', 2))
-            .Where(static l => l is [_, { Length: > 0 }])
-            .ToDictionary(static l => l[0], static l => l[1]);
-        return [.. files.Select(f => f with { Relation = names.GetValueOrDefault(f.File) })];
-    }
+    [AgentJob("damaged-relations", "postgres.contents.relations", Reads = true)]
+    internal sealed record Request(Dictionary<string, string> Files) : IAgentRequest<Dictionary<string, string>>;
 }

@@ -1,6 +1,6 @@
+using HAPostgres.Runtime.Agent;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Repositories;
-using HAPostgres.Runtime.Swarm;
 
 namespace HAPostgres.Runtime.Backups;
 
@@ -26,14 +26,12 @@ internal static class ManualBackup
 
     private static async Task RunAsync(CommandContext context, BackupRepository repository, string kind, CancellationToken cancel)
     {
-        SwarmJobResult result = await BackupProbe.RunScriptAsync(context, repository, "backup", s_limit, cancel, ("HAPG_TYPE", kind));
-        if (result.Succeeded)
-            return;
-        throw result.ExitCode == BackupProbe.Locked
-            ? DeployException.Failed("Another backup is in progress.", "Wait for it to finish. 'backups' lists completed backups.")
-            : DeployException.Failed(
-                $"The backup failed: {BackupProbe.Shortened(result.Error.Length > 0 ? result.Error : result.Output)}.",
-                $"Run 'logs {repository.Name}' for details."
-            );
+        var result = await new RepositoryJob(context, repository).RunAsync(new Request(kind), s_limit, cancel);
+        if (result.Code == RepositoryJob.Locked)
+            throw DeployException.Failed("Another backup is in progress.", "Wait for it to finish. 'backups' lists completed backups.");
+        result.Need("The backup failed", $"Run 'logs {repository.Name}' for details.");
     }
+
+    [AgentJob("backup", "backup.repository.back_up")]
+    internal sealed record Request(string Kind) : IAgentRequest<Done>;
 }

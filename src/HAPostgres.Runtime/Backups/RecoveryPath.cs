@@ -1,4 +1,3 @@
-using System.Text.Json;
 using System.Text.Json.Serialization;
 
 namespace HAPostgres.Runtime.Backups;
@@ -26,20 +25,6 @@ internal sealed record RecoveryPath(
 
     /// <summary>Newer backups that lead to the target but are bad, newest first.</summary>
     public IReadOnlyList<SkippedBackup> Skipped { get; init; } = [];
-
-    /// <exception cref="DeployException">The target cannot be reached: why, and what to do instead.</exception>
-    /// <exception cref="JsonException">The text is not what recovery-path says.</exception>
-    public static RecoveryPath Parse(string json)
-    {
-        JsonElement root = JsonElement.Parse(json);
-        if (root.TryGetProperty("refused", out JsonElement reason))
-            throw new DeployException(
-                root.GetProperty("mistaken").GetBoolean() ? ExitCode.BadUsage : ExitCode.PreconditionMissing,
-                $"The recovery target cannot be reached: {reason.GetString()}.",
-                root.GetProperty("remedy").GetString()!
-            );
-        return root.Deserialize<RecoveryPath>(JsonSerializerOptions.Web)!;
-    }
 }
 
 internal sealed record SkippedBackup(string Repository, string Backup, string Reason);

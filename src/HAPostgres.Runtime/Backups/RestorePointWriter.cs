@@ -1,6 +1,6 @@
+using HAPostgres.Runtime.Agent;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Repositories;
-using HAPostgres.Runtime.Swarm;
 
 namespace HAPostgres.Runtime.Backups;
 
@@ -10,7 +10,7 @@ internal sealed class RestorePointWriter(CommandContext context)
     /// <summary>PostgreSQL's MAXFNAMELEN, without the byte at its end.</summary>
     private const int LongestName = 63;
 
-    /// <summary>The script waits a minute for a backup that is under way.</summary>
+    /// <summary>The job waits a minute for a backup that is under way.</summary>
     private static readonly TimeSpan s_noteLimit = TimeSpan.FromMinutes(2);
 
     public async Task<(string Position, string Time)> CreateAsync(string name, CancellationToken cancel)
@@ -22,19 +22,11 @@ internal sealed class RestorePointWriter(CommandContext context)
                 "Choose a different name."
             );
         context.Report.Step($"Creating restore point {name}");
-        SwarmJobResult result = await InternalJob.AsSuperuserAsync(
-            context,
-            "restore-point",
-            "restore-point.sh",
-            [new("HAPG_NAME", name)],
-            [],
-            cancel
+        var result = await InternalJob.AsSuperuser(context).RunAsync(new Create(name), cancel);
+        (string position, string time) = result.Need(
+            "Could not create the restore point",
+            "Run 'status' to check that the cluster has a leader."
         );
-        if (!result.Succeeded || result.Lines.Select(static l => l.Split('|')).FirstOrDefault() is not [var position, var time])
-            throw DeployException.Failed(
-                $"Could not create the restore point: {BackupProbe.Shortened(result.Error)}.",
-                "Run 'status' to check that the cluster has a leader."
-            );
         await Task.WhenAll(backup.Repositories.Select(r => NoteAsync(r, name, position, time, cancel)));
         return (position, time);
     }
@@ -45,20 +37,22 @@ internal sealed class RestorePointWriter(CommandContext context)
     /// </summary>
     private async Task NoteAsync(BackupRepository repository, string name, string position, string time, CancellationToken cancel)
     {
-        string note = RestorePoint.Note(name, position, time);
-        Observation<SwarmJobResult> noted = await Observation.OfAsync(
-            () => BackupProbe.RunScriptAsync(context, repository, "restore-point-note", s_noteLimit, cancel, ("HAPG_NOTE", note)),
-            cancel
-        );
-        string? fault =
-            !noted.IsSeen(out SwarmJobResult? result, out string? reason) ? reason
-            : result.Succeeded ? null
-            : BackupProbe.Shortened(result.Error);
-        if (fault is not null)
+        Annotate request = new(RestorePoint.Note(name, position, time));
+        RepositoryJob job = new(context, repository);
+        var noted = await Observation.OfAsync(async () => (await job.RunAsync(request, s_noteLimit, cancel)).Value, cancel);
+        if (!noted.IsSeen(out _, out string? fault))
             context.Report.Warn(
                 repository.Name,
                 $"could not record the position of {name} ({fault}). After the next backup, use 'restore --lsn {position}' to "
                     + "restore to it."
             );
     }
+
+    [AgentJob("restore-point", "postgres.replication.create_restore_point")]
+    internal sealed record Create(string Name) : IAgentRequest<Point>;
+
+    internal sealed record Point(string Position, string Time);
+
+    [AgentJob("annotate", "backup.catalog.annotate")]
+    internal sealed record Annotate(string Note) : IAgentRequest<Done>;
 }

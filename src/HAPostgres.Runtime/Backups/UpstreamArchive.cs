@@ -1,7 +1,7 @@
+using HAPostgres.Runtime.Agent;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Postgres;
 using HAPostgres.Runtime.Repositories;
-using HAPostgres.Runtime.Swarm;
 
 namespace HAPostgres.Runtime.Backups;
 
@@ -14,27 +14,13 @@ internal static class UpstreamArchive
     /// <exception cref="DeployException">The repository does not answer, or holds no WAL.</exception>
     public static async Task<WalPosition> ReadAsync(CommandContext context, UpstreamRepository upstream, CancellationToken cancel)
     {
-        SwarmJobResult result = await BackupProbe.RunScriptAsync(
-            context,
-            upstream.Source,
-            "upstream-archive",
-            s_limit,
-            cancel,
-            ("PGBACKREST_STANZA", upstream.Stanza)
+        var result = await new RepositoryJob(context, upstream.Source).RunAsync(new Request(upstream.Stanza), s_limit, cancel);
+        Response end = result.Need(
+            $"Could not read WAL from the repository of {upstream.Stanza}",
+            $"Run 'logs {upstream.Source.Name}' for details."
         );
-        return (result is { Succeeded: true, Lines: [.., var line] } ? Parse(line) : null)
-            ?? throw DeployException.Failed(
-                $"Could not read WAL from the repository of {upstream.Stanza}: {BackupProbe.Shortened(result.Error)}.",
-                $"Run 'logs {upstream.Source.Name}' for details."
-            );
+        return Position(end.System, new ArchivedWal("", end.Newest, end.Newest), TimelineHistory.Of(end.Timeline, end.Past));
     }
-
-    /// <param name="line">Of upstream-archive.sh.</param>
-    /// <returns>Null where it is none.</returns>
-    internal static WalPosition? Parse(string line) =>
-        line.Split('|') is ["archive", var system, { Length: 24 } newest, var timeline, var past]
-            ? Position(system, new ArchivedWal("", newest, newest), TimelineHistory.Parse(timeline, past))
-            : null;
 
     /// <param name="newest">The newest file of the newest timeline that has one.</param>
     /// <param name="history">Of the newest timeline, which may have no file yet.</param>
@@ -44,4 +30,9 @@ internal static class UpstreamArchive
         long end = history.Past.Where(p => p.Timeline == newest.Timeline).Select(static p => p.End).DefaultIfEmpty(long.MaxValue).First();
         return new WalPosition(false, system, history, Math.Min(newest.LastBegins, end), "");
     }
+
+    [AgentJob("upstream-archive", "backup.catalog.archive_end", Reads = true)]
+    internal sealed record Request(string Stanza) : IAgentRequest<Response>;
+
+    internal sealed record Response(string System, string Newest, long Timeline, SortedDictionary<long, long> Past);
 }

@@ -1,6 +1,7 @@
+using System.Text.Json;
+using HAPostgres.Runtime.Agent;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Repositories;
-using HAPostgres.Runtime.Swarm;
 
 namespace HAPostgres.Runtime.Backups;
 
@@ -33,22 +34,17 @@ internal static class Verification
 
     private static async Task<VerificationResult> RunAsync(CommandContext context, BackupRepository repository, CancellationToken cancel)
     {
-        SwarmJobResult result = await BackupProbe.BesideAsync(
-            context,
-            repository,
-            "verify-backup",
-            "exec backup-verify",
-            new Dictionary<string, string>(),
-            s_limit,
-            cancel
-        );
-        return result.Lines is [.., { } json] && json.StartsWith('{')
-            ? VerificationResult.Parse(repository.Name, json)
+        var result = await new RepositoryJob(context, repository).RunAsync(new Request(), s_limit, cancel);
+        return result.Succeeded
+            ? VerificationResult.Parse(repository.Name, result.Value.GetRawText())
             : throw DeployException.Failed(
-                result.ExitCode == BackupProbe.Locked
+                result.Code == RepositoryJob.Locked
                     ? $"Another verification of {repository.Name} is in progress."
-                    : $"Could not verify {repository.Name}: {BackupProbe.Shortened(result.Error)}.",
+                    : $"Could not verify {repository.Name}: {result.Error}.",
                 $"Run 'logs {repository.Name}' for details."
             );
     }
+
+    [AgentJob("verify-backup", "backup.repository.verify")]
+    internal sealed record Request : IAgentRequest<JsonElement>;
 }

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Security.Cryptography.X509Certificates;
 using Docker.DotNet.Models;
+using HAPostgres.Runtime.Agent;
 using HAPostgres.Runtime.Output;
 using HAPostgres.Runtime.Swarm;
 
@@ -12,8 +13,6 @@ namespace HAPostgres.Runtime.Cluster;
 /// </summary>
 internal static class CertificateProbe
 {
-    private const string Begin = "file ";
-
     /// <summary>Those that services mount, and where none does, the one that the next deployment takes.</summary>
     /// <exception cref="DeployException">They could not be read.</exception>
     public static async Task<IReadOnlyList<ClusterCertificate>> ReadAsync(CommandContext context, CancellationToken cancel)
@@ -24,19 +23,17 @@ internal static class CertificateProbe
         List<Held> held = [.. topology.Secrets.Where(static s => s.Kind == SecretKind.Certificate).SelectMany(Of)];
         if (held.Count == 0)
             return [];
-        SwarmJobResult result = await context.Jobs.RunAsync(
+        var result = await new AgentClient(context).RunAsync(
+            new Request([.. held.Select(static (_, i) => Number(i))]),
             new SwarmJob
             {
-                Purpose = "certificates",
                 Image = await RunningImage.OfAsync(context, ServiceKind.Patroni, cancel) ?? topology.Patroni.Image,
-                Script = SwarmJobScripts.Read("certificates.sh"),
                 Secrets = [.. held.Select(static (h, i) => InternalJob.Reference(Number(i), h.Id, h.Name))],
             },
             cancel
         );
-        return result.Succeeded
-            ? [.. held.Index().SelectMany(h => Read(h.Item, result.Lines, Number(h.Index)))]
-            : throw DeployException.Failed($"The certificates could not be read: {result.Error}", "Run the command again.");
+        string[] texts = result.Need("The certificates could not be read", "Run the command again.");
+        return [.. held.SelectMany((h, i) => Read(h, texts[i]))];
 
         IEnumerable<Held> Of(SecretFile file)
         {
@@ -76,15 +73,10 @@ internal static class CertificateProbe
     }
 
     // One file may hold several authorities.
-    private static IEnumerable<ClusterCertificate> Read(Held held, IReadOnlyList<string> lines, string name)
+    private static IEnumerable<ClusterCertificate> Read(Held held, string text)
     {
         X509Certificate2Collection found = [];
-        found.ImportFromPem(
-            string.Join(
-                '\n',
-                lines.SkipWhile(l => l != Begin + name).Skip(1).TakeWhile(static l => !l.StartsWith(Begin, StringComparison.Ordinal))
-            )
-        );
+        found.ImportFromPem(text);
         if (found.Count == 0)
             throw DeployException.Failed(
                 $"Swarm secret {held.Name} does not contain a PEM certificate.",
@@ -100,4 +92,7 @@ internal static class CertificateProbe
     private static string Number(int index) => index.ToString(CultureInfo.InvariantCulture);
 
     private sealed record Held(string File, string Id, string Name, IReadOnlyList<string> Holders);
+
+    [AgentJob("certificates", "credentials.certificates", Reads = true)]
+    internal sealed record Request(string[] Files) : IAgentRequest<string[]>;
 }

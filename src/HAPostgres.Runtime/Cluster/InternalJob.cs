@@ -1,10 +1,11 @@
 using Docker.DotNet.Models;
+using HAPostgres.Runtime.Agent;
 using HAPostgres.Runtime.Swarm;
 
 namespace HAPostgres.Runtime.Cluster;
 
-/// <summary>One-shot services on the cluster's networks, with its secrets, in an image that a member of the cluster runs with.</summary>
-internal static class InternalJob
+/// <summary>A job in the cluster's networks, with its secrets and the image that the members run.</summary>
+internal sealed class InternalJob(CommandContext context)
 {
     /// <summary>What a one-shot service needs to show that it belongs to the cluster: at etcd, Patroni's REST API and PostgreSQL.</summary>
     public static IReadOnlyList<string> ClientCertificate { get; } = ["ca.crt", "internal-client.crt", "internal-client.key"];
@@ -15,95 +16,35 @@ internal static class InternalJob
     /// <summary>What it needs to log in at a member's PostgreSQL as the superuser.</summary>
     public static IReadOnlyList<string> Superuser { get; } = [.. ClientCertificate, "superuser_password"];
 
-    /// <param name="kind">Whose members' image: etcd's or Patroni's.</param>
-    public static Task<SwarmJobResult> RunAsync(
-        CommandContext context,
-        string purpose,
-        ServiceKind kind,
-        string network,
-        string script,
-        IReadOnlyDictionary<string, string> environment,
-        IReadOnlyList<string> secrets,
-        CancellationToken cancel,
-        Predicate<SwarmJobResult>? acceptLocal = null
-    ) =>
-        RunAsync(
-            context,
-            kind,
-            new SwarmJob
-            {
-                Purpose = purpose,
-                Image = Stated(context.Topology, kind),
-                Script = script,
-                Environment = environment,
-                Networks = [network],
-                AcceptLocal = acceptLocal,
-            },
-            secrets,
-            cancel
-        );
+    /// <summary>The names of files in /run/secrets.</summary>
+    public IReadOnlyList<string> Secrets { get; init; } = ClientCertificate;
 
-    /// <param name="job">In an image of Patroni's members.</param>
-    /// <param name="secrets">Their targets; each is a file below /run/secrets.</param>
-    public static Task<SwarmJobResult> RunAsync(
-        CommandContext context,
-        SwarmJob job,
-        IReadOnlyList<string> secrets,
-        CancellationToken cancel
-    ) => RunAsync(context, ServiceKind.Patroni, job, secrets, cancel);
+    public IReadOnlyList<string> Networks { get; init; } = [$"{context.Topology.Name}_{context.Topology.Networks.Internal}"];
 
-    /// <param name="kind">Whose members' image: etcd's or Patroni's.</param>
-    public static async Task<SwarmJobResult> RunAsync(
-        CommandContext context,
-        ServiceKind kind,
-        SwarmJob job,
-        IReadOnlyList<string> secrets,
-        CancellationToken cancel
-    )
+    /// <summary>The job's other settings.</summary>
+    public SwarmJob Settings { get; init; } = new();
+
+    public static InternalJob AsSuperuser(CommandContext context, params IEnumerable<string> more) =>
+        new(context) { Secrets = [.. Superuser.Union(more)] };
+
+    /// <param name="acceptLocal">
+    /// Allows a read in a member's container. It must reject a result with an unreachable server, because that container may be at fault.
+    /// </param>
+    public async Task<AgentResult<T>> RunAsync<T>(IAgentRequest<T> request, CancellationToken cancel, Predicate<T>? acceptLocal = null)
     {
-        if (await LocalRead.TryAsync(context, kind, job, cancel) is { } result)
-            return result;
-        SwarmSecrets there = await SwarmSecrets.ReadAsync(context.Swarm, cancel);
-        return await context.Jobs.RunAsync(
-            job with
-            {
-                Image = await RunningImage.OfAsync(context, kind, cancel) ?? job.Image,
-                Secrets = References(context.Credentials, secrets, there),
-            },
-            cancel
-        );
-    }
-
-    /// <summary>A script that asks PostgreSQL as the superuser. It is given all members, and finds out which one leads.</summary>
-    /// <param name="secrets">What it reads besides what it logs in with.</param>
-    public static async Task<SwarmJobResult> AsSuperuserAsync(
-        CommandContext context,
-        string purpose,
-        string script,
-        IEnumerable<KeyValuePair<string, string>> environment,
-        IEnumerable<string> secrets,
-        CancellationToken cancel,
-        Predicate<SwarmJobResult>? acceptLocal = null
-    )
-    {
-        ClusterTopology topology = context.Topology;
-        IReadOnlyList<string> members = await MemberServices.PatroniNamesAsync(context, cancel);
-        return await RunAsync(
-            context,
-            purpose,
-            ServiceKind.Patroni,
-            $"{topology.Name}_{topology.Networks.Internal}",
-            SwarmJobScripts.ReadForSuperuser(script),
-            new Dictionary<string, string>(environment)
-            {
-                ["HAPG_HOSTS"] = string.Join(',', members.Select(m => $"{m}.{topology.Domain}")),
-                ["HAPG_PORT"] = $"{topology.Postgres.Port}",
-                ["HAPG_SUPERUSER"] = topology.Postgres.Superuser,
-            },
-            [.. Superuser, .. secrets],
-            cancel,
-            acceptLocal
-        );
+        if (
+            acceptLocal is not null
+            && await LocalRead.TryAsync(context, request, cancel) is { Succeeded: true } local
+            && acceptLocal(local.Value)
+        )
+            return local;
+        SwarmJob job = Settings with
+        {
+            Secrets = References(context.Credentials, Secrets, await SwarmSecrets.ReadAsync(context.Swarm, cancel)),
+            Image = await RunningImage.OfAsync(context, ServiceKind.Patroni, cancel) ?? "",
+            Networks = Networks,
+        };
+        return await new AgentClient(context).RunAsync(request, job, cancel);
     }
 
     /// <param name="files">Which secret has a target; of several the first that the swarm has.</param>
@@ -127,9 +68,6 @@ internal static class InternalJob
                 .TakeLast(1)
                 .Select(static s => Reference($"{RestApi}.earlier", s.ID!, s.Spec!.Name!)),
         ];
-
-    private static string Stated(ClusterTopology topology, ServiceKind kind) =>
-        kind == ServiceKind.Etcd ? topology.Etcd.Image : topology.Patroni.Image;
 
     /// <param name="target">The file below /run/secrets.</param>
     public static SecretReference Reference(string target, string id, string name) =>

@@ -1,6 +1,5 @@
-using System.Text;
 using System.Text.Json;
-using HAPostgres.Runtime.Swarm;
+using HAPostgres.Runtime.Agent;
 
 namespace HAPostgres.Runtime.Cluster;
 
@@ -35,10 +34,10 @@ internal static class MemberProbe
                         ended[member.Name] = why;
                 }
                 List<string> asked = [.. members.Select(static m => m.Name).Where(m => !ended.ContainsKey(m))];
-                SwarmJobResult result =
+                AgentResult<Response> result =
                     asked.Count == 0
-                        ? new SwarmJobResult(true, 0, "", "")
-                        : await InternalJob.RunAsync(context, Job(topology, asked), InternalJob.ClientCertificate, cancel);
+                        ? new(new(new([], []), new([], [])))
+                        : await new InternalJob(context).RunAsync(new Request(asked), cancel, r => r.Views.Values.Count == asked.Count);
                 return Read([.. members.Select(static m => m.Name)], ended, result);
             },
             cancel
@@ -46,68 +45,33 @@ internal static class MemberProbe
 
     /// <param name="members">All that the swarm has.</param>
     /// <param name="ended">Those of which the swarm says that no container serves, and why.</param>
-    internal static MemberAnswers Read(IReadOnlyList<string> members, IReadOnlyDictionary<string, string> ended, SwarmJobResult result)
+    internal static MemberAnswers Read(
+        IReadOnlyList<string> members,
+        IReadOnlyDictionary<string, string> ended,
+        AgentResult<Response> result
+    )
     {
-        List<string[]> rows = [.. result.Lines.Select(static l => l.Split('|'))];
-        string unseen = result.Succeeded ? "not queried" : $"the probe job failed: {result.Error}";
         Dictionary<string, Observation<MemberLife>> lives = members.ToDictionary(
             static m => m,
             m =>
                 ended.TryGetValue(m, out string? why) ? Observation.Seen(new MemberLife(false, why))
-                : rows.FirstOrDefault(r => r is ["member", var name, _, _] && name == m) is { } row ? Life(row[2], row[3])
-                : Observation.NotSeen<MemberLife>(unseen)
+                : result.Succeeded ? result.Value.States.Of(m)
+                : Observation.NotSeen<MemberLife>($"the probe job failed: {result.Error}")
         );
-        List<string> blind = [.. rows.Where(static r => r is ["blind", _, _]).Select(static r => $"{r[1]}: {r[2]}")];
-        Observation<ClusterView> cluster = rows.FirstOrDefault(static r => r is ["cluster", _, _]) is [_, _, var view]
-            ? Observation.Seen(ClusterView.Parse(Decode(view)))
-            : Observation.NotSeen<ClusterView>(
-                string.Join(
-                    "; ",
-                    blind.Count > 0
-                        ? blind
-                        : lives
-                            .Select(static l =>
-                                $"{l.Key}: {(l.Value.IsSeen(out MemberLife? life, out string? reason) ? life.Detail : reason)}"
-                            )
-                            .DefaultIfEmpty("the swarm has no Patroni members")
-                )
-            );
-        return new MemberAnswers(cluster, lives);
+        Readings<JsonElement> views = result.Succeeded ? result.Value.Views : new([], []);
+        if (members.FirstOrDefault(views.Values.ContainsKey) is { } first)
+            return new(Observation.Seen(ClusterView.Parse(views.Values[first].GetRawText())), lives);
+        IEnumerable<string> reasons =
+            views.Errors.Count > 0
+                ? members.Where(views.Errors.ContainsKey).Select(m => $"{m}: {views.Errors[m]}")
+                : lives.Select(static l => $"{l.Key}: {(l.Value.IsSeen(out MemberLife? life, out string? reason) ? life.Detail : reason)}");
+        return new(Observation.NotSeen<ClusterView>(string.Join("; ", reasons.DefaultIfEmpty("the swarm has no Patroni members"))), lives);
     }
 
-    private static Observation<MemberLife> Life(string kind, string text)
-    {
-        if (kind != "answers")
-            return kind == "down" ? Observation.Seen(new MemberLife(false, text)) : Observation.NotSeen<MemberLife>(text);
-        using JsonDocument document = JsonDocument.Parse(Decode(text));
-        string role = document.RootElement.GetProperty("role").GetString()!,
-            state = document.RootElement.GetProperty("state").GetString()!;
-        return Observation.Seen(
-            new MemberLife(role is "primary" or "master" or "standby_leader" && state == "running", $"{role}, {state}")
-            {
-                Paused = document.RootElement.IsTrue("pause"),
-            }
-        );
-    }
+    [AgentJob("member-probe", "patroni.api.probe", Reads = true)]
+    internal sealed record Request(IReadOnlyList<string> Members) : IAgentRequest<Response>;
 
-    private static SwarmJob Job(ClusterTopology topology, List<string> members) =>
-        new()
-        {
-            Purpose = "member-probe",
-            Image = topology.Patroni.Image,
-            Script = SwarmJobScripts.Read("member-probe.sh"),
-            Networks = [$"{topology.Name}_{topology.Networks.Internal}"],
-            AcceptLocal = r => r.Lines.Count(static l => l.StartsWith("cluster|", StringComparison.Ordinal)) == members.Count,
-            Environment = new Dictionary<string, string>
-            {
-                ["HAPG_MEMBERS"] = string.Join(' ', members),
-                ["HAPG_DOMAIN"] = topology.Domain,
-                ["HAPG_REST_PORT"] = $"{topology.Patroni.RestPort}",
-                ["HAPG_POSTGRES_PORT"] = $"{topology.Postgres.Port}",
-            },
-        };
-
-    private static string Decode(string text) => Encoding.UTF8.GetString(Convert.FromBase64String(text));
+    internal sealed record Response(Readings<MemberLife> States, Readings<JsonElement> Views);
 }
 
 /// <param name="Cluster">Read from etcd by a member.</param>

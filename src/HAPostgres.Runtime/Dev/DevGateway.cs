@@ -48,7 +48,7 @@ internal sealed class DevGateway(IDockerClient api, ClusterTopology topology)
         {
             Name = $"{topology.Name}-gateway",
             Image = topology.HAProxy.Image,
-            Entrypoint = ["bash", "-c", SwarmJobScripts.Read("gateway.sh"), "gateway"],
+            Entrypoint = ["bash", "-c", EmbeddedFile.Read("gateway.sh"), "gateway"],
             Cmd = [.. Routes.Select(r => $"{r.Service}.{topology.Domain}:{r.Port}")],
             Labels = new Dictionary<string, string> { [Label] = topology.Name },
             StopSignal = "SIGTERM",

@@ -33,7 +33,7 @@ internal sealed record EtcdCluster(IReadOnlyList<RegisteredMember> Members)
 }
 
 /// <summary>One entry of the list.</summary>
-/// <param name="Id">Hexadecimal, as etcdctl takes it.</param>
+/// <param name="Id">Hexadecimal, as etcdctl prints it.</param>
 /// <param name="Name">Empty until the member has started for the first time.</param>
 /// <param name="PeerUrl">What members know each other by. It contains the service's name.</param>
 /// <param name="Learner">Receives the log, but does not vote yet.</param>

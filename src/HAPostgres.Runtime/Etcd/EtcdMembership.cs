@@ -128,8 +128,7 @@ internal sealed class EtcdMembership(CommandContext context)
             throw DeployException.PreconditionMissing(
                 "Could not read the database of any etcd member, so it is unknown whether a member would lose its vote with etcd 3.6 "
                     + "(etcd issue 19557). No etcd member was updated.",
-                "Check that the running etcd image contains etcdctl and etcdutl, and that Docker has disk space for a copy of the "
-                    + "database on each host. Then run 'deploy' again."
+                "Check that Docker has disk space for a copy of the database on each host. Then run 'deploy' again."
             );
         if (live.Members.Where(static m => m.StoredAsLearner).Select(static m => m.Name).ToList() is { Count: > 0 } names)
             throw DeployException.PreconditionMissing(
@@ -153,30 +152,24 @@ internal sealed class EtcdMembership(CommandContext context)
         switch (step.Kind)
         {
             case EtcdStepKind.Add:
-                return await _etcd.ChangeAsync(
-                    names,
-                    $"member add {step.Member} --learner --peer-urls={Wanted.Single(w => w.Name == step.Member).PeerUrl}",
-                    null,
-                    cancel
-                );
+                return await _etcd.ChangeAsync(names, new("add-learner", null, Wanted.Single(w => w.Name == step.Member).PeerUrl), cancel);
             case EtcdStepKind.AddVoter:
                 string url = Wanted.Single(w => w.Name == step.Member).PeerUrl;
-                return await _etcd.ChangeAsync(names, $"member add {step.Member} --peer-urls={url}", null, cancel);
+                return await _etcd.ChangeAsync(names, new("add", null, url), cancel);
             case EtcdStepKind.FreeRoom:
                 return await _etcd.FreeRoomAsync(names, cancel);
             case EtcdStepKind.Promote:
-                return await _etcd.ChangeAsync(names, $"member promote {step.Id}", null, cancel);
+                return await _etcd.ChangeAsync(names, new("promote", step.Id), cancel);
             case EtcdStepKind.MoveLeader:
                 // The former leader is taken off the list next, without another look at the databases: that takes half a minute, in
                 // which etcd's members may move the leadership back, off the host of PostgreSQL's leader.
-                string leader = live.Members.First(static m => m.Leader).Name;
-                return (await _etcd.ChangeAsync(names, $"move-leader {step.Id}", leader, cancel)).WithDatabaseOf(live);
+                return (await _etcd.ChangeAsync(names, new("move-leader", step.Id), cancel)).WithDatabaseOf(live);
             case EtcdStepKind.Remove or EtcdStepKind.RemoveLost:
-                return await _etcd.ChangeAsync(names, $"member remove {step.Id}", null, cancel);
+                return await _etcd.ChangeAsync(names, new("remove", step.Id), cancel);
             case EtcdStepKind.AddHostUrl or EtcdStepKind.RemoveHostUrl:
                 WantedEtcdMember member = Wanted.Single(w => w.Name == step.Member);
-                string urls = string.Join(',', new[] { member.PeerUrl, member.HostUrl }.OfType<string>());
-                return await _etcd.ChangeAsync(names, $"member update {step.Id} --peer-urls={urls}", null, cancel);
+                string[] urls = member.HostUrl is null ? [member.PeerUrl] : [member.PeerUrl, member.HostUrl];
+                return await _etcd.ChangeAsync(names, new("update", step.Id, urls), cancel);
             case EtcdStepKind.Place:
                 await place(step.Member, deployed.Any(d => d.Name == step.Member));
                 return live;

@@ -1,7 +1,5 @@
-using System.Globalization;
-using System.Text.Json;
+using HAPostgres.Runtime.Agent;
 using HAPostgres.Runtime.Cluster;
-using HAPostgres.Runtime.Swarm;
 
 namespace HAPostgres.Runtime.Etcd;
 
@@ -20,79 +18,24 @@ internal static class EtcdProbe
         CancellationToken cancel
     )
     {
-        ClusterTopology topology = context.Topology;
-        SwarmJobResult result = await InternalJob.RunAsync(
-            context,
-            "etcd",
-            ServiceKind.Etcd,
-            $"{topology.Name}_{topology.Networks.Internal}",
-            SwarmJobScripts.Read("etcd-health.sh"),
-            new Dictionary<string, string>
-            {
-                ["HAPG_ENDPOINTS"] = string.Join(' ', topology.Etcd.Members.Select(m => Endpoint(topology, m))),
-                ["HAPG_AWAITED"] = string.Join(' ', awaited.Select(m => Endpoint(topology, m))),
-                ["HAPG_PATIENCE"] = ((int)patience.TotalSeconds).ToString(CultureInfo.InvariantCulture),
-            },
-            InternalJob.ClientCertificate,
-            cancel,
-            acceptLocal: static r => r.Lines.All(static l => l.Split('|') is [_, _, "yes", not "", ..])
-        );
-        if (!result.Succeeded)
-            throw DeployException.Failed($"Could not read the etcd status: {result.Error}.", "Run 'status' to check the services.");
-        return Read(topology, result);
-    }
-
-    /// <exception cref="DeployException">A member is missing in the answer.</exception>
-    internal static IReadOnlyList<EtcdView> Read(ClusterTopology topology, SwarmJobResult result)
-    {
-        Dictionary<string, string[]> rows = result
-            .Lines.Select(static l => l.Split('|', 4))
-            .Where(static r => r is ["etcd", _, _, _])
-            .ToDictionary(static r => r[1]);
+        EquatableArray<EtcdMember> members = context.Topology.Etcd.Members;
+        Request request = new([.. members.Select(static m => m.Name)], [.. awaited.Select(static m => m.Name)], patience.TotalSeconds);
+        var result = await new InternalJob(context).RunAsync(request, cancel, static r => r.Values.All(static s => s is { Healthy: true }));
+        var states = result.Need("Could not read the etcd status", "Run 'status' to check the services.");
+        if (request.Members.Except(states.Keys).FirstOrDefault() is { } missing)
+            throw DeployException.Failed($"The etcd status of {missing} is missing from the response.", "Run the command again.");
         return
         [
-            .. topology.Etcd.Members.Select(m =>
-                rows.TryGetValue(Endpoint(topology, m), out string[]? row)
-                    ? Read(m, row[2] == "yes", row[3])
-                    // A truncated answer must not be taken for members that are not healthy.
-                    : throw DeployException.Failed(
-                        $"Could not read the etcd status: {m.Name} is missing from the response.",
-                        "Run the command again."
-                    )
+            .. members.Select(m =>
+                states[m.Name] is { } s
+                    ? new(m.Name, m.Host, s.Healthy, s.Leads, new ByteSize(s.Size), s.Version) { Alarms = s.Alarms.ToEquatableArray() }
+                    : new EtcdView(m.Name, m.Host, false, false, null, "")
             ),
         ];
     }
 
-    private static string Endpoint(ClusterTopology topology, EtcdMember member) =>
-        $"https://{member.Name}.{topology.Domain}:{topology.Etcd.ClientPort}";
+    [AgentJob("etcd", "etcd.health.read", Reads = true)]
+    internal sealed record Request(string[] Members, string[] Awaited, double Patience) : IAgentRequest<Dictionary<string, State?>>;
 
-    private static EtcdView Read(EtcdMember member, bool healthy, string json)
-    {
-        if (json.Length == 0)
-            return new EtcdView(member.Name, member.Host, healthy, false, null, "");
-        using JsonDocument document = JsonDocument.Parse(json);
-        JsonElement status = document.RootElement[0].GetProperty("Status");
-        JsonElement header = status.GetProperty("header");
-        return new EtcdView(
-            member.Name,
-            member.Host,
-            healthy,
-            header.GetProperty("member_id").ToString()
-                == (status.TryGetProperty("leader", out JsonElement leader) ? leader.ToString() : "none"),
-            status.TryGetProperty("dbSize", out JsonElement size) ? new ByteSize(size.GetInt64()) : null,
-            status.TryGetProperty("version", out JsonElement version) ? version.ToString() : ""
-        )
-        {
-            Alarms = Alarms(status),
-        };
-    }
-
-    /// <param name="status">Of <c>etcdctl endpoint status</c>; among its "errors" is "memberID:… alarm:NOSPACE " for each alarm.</param>
-    internal static EquatableArray<string> Alarms(JsonElement status) =>
-        (status.TryGetProperty("errors", out JsonElement errors) ? errors.EnumerateArray().Select(static e => e.ToString()) : [])
-            .Select(static e => e.Split("alarm:", 2))
-            .Where(static e => e.Length == 2)
-            .Select(static e => e[1].Trim())
-            .Distinct()
-            .ToEquatableArray();
+    internal sealed record State(bool Healthy, bool Leads, long Size, string Version, string[] Alarms);
 }

@@ -1,3 +1,4 @@
+using HAPostgres.Runtime.Agent;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Swarm;
 
@@ -44,25 +45,18 @@ internal static class DataRemover
         CancellationToken cancel
     )
     {
-        SwarmJob job = HostJob.Create(
-            "remove",
-            context.Topology.Patroni.Image,
-            node,
-            SwarmJobScripts.ReadForHost("delete-data.sh"),
-            readOnly: false
-        ) with
-        {
-            Environment = new Dictionary<string, string>
-            {
-                ["HAPG_STACK"] = context.Topology.Name,
-                ["HAPG_VOLUMES"] = string.Join(' ', volumes),
-                ["HAPG_DIRECTORIES"] = string.Join(' ', directories),
-            },
-            Limit = TimeSpan.FromMinutes(10),
-        };
-        SwarmJobResult result = await context.Jobs.RunAsync(job, cancel);
-        foreach (string[] row in result.Lines.Select(static l => l.Split('|')).Where(static r => r is ["removed", _, _]))
-            context.Report.Good(row[1], $"{row[2]} on {host} deleted");
-        return result.Succeeded ? "" : $"{host} (node {node.Hostname}): {result.Error}";
+        SwarmJob job = HostJob.On(node, readOnly: false) with { Limit = TimeSpan.FromMinutes(10) };
+        var result = await new AgentClient(context).RunAsync(new Request(volumes, directories), job, cancel);
+        Response deleted = result.Succeeded ? result.Value : new([], [], [result.Error]);
+        foreach (string volume in deleted.Volumes)
+            context.Report.Good("volume", $"{volume} on {host} deleted");
+        foreach (string directory in deleted.Directories)
+            context.Report.Good("directory", $"{directory} on {host} deleted");
+        return deleted.Errors.Length == 0 ? "" : $"{host} (node {node.Hostname}): {string.Join("; ", deleted.Errors)}";
     }
+
+    [AgentJob("remove", "host.storage.delete")]
+    internal sealed record Request(IReadOnlyList<string> Volumes, IReadOnlyList<MemberDirectory> Directories) : IAgentRequest<Response>;
+
+    internal sealed record Response(string[] Volumes, string[] Directories, string[] Errors);
 }

@@ -79,8 +79,4 @@ internal static class HostNeeds
 }
 
 /// <summary>Where a member keeps its data on its host.</summary>
-internal sealed record MemberDirectory(string Member, string Path)
-{
-    /// <summary>As the scripts on hosts take it; neither name nor path has a blank or an equals sign in it.</summary>
-    public override string ToString() => $"{Member}={Path}";
-}
+internal sealed record MemberDirectory(string Member, string Path);

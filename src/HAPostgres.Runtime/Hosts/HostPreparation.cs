@@ -1,30 +1,18 @@
+using HAPostgres.Runtime.Agent;
+using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Swarm;
 
 namespace HAPostgres.Runtime.Hosts;
 
-/// <summary>Makes a host ready: data directories, owned by the postgres user of the images.</summary>
-internal static class HostPreparation
+/// <summary>Creates a host's data directories for the postgres user of the images.</summary>
+/// <param name="Recognized">The directories whose contents are known to belong to this cluster, although they have no marker.</param>
+[AgentJob("prepare", "host.storage.prepare")]
+internal sealed record HostPreparation(IReadOnlyList<MemberDirectory> Directories, IReadOnlyList<MemberDirectory> Recognized)
+    : IAgentRequest<Done>
 {
-    public static async Task RunAsync(
-        SwarmJobRunner runner,
-        string image,
-        SwarmNode node,
-        string cluster,
-        IReadOnlyList<MemberDirectory> directories,
-        IReadOnlyList<MemberDirectory> recognized,
-        CancellationToken cancel
-    )
+    public async Task RunAsync(CommandContext context, SwarmNode node, CancellationToken cancel)
     {
-        SwarmJob job = HostJob.Create("prepare", image, node, SwarmJobScripts.Read("prepare-host.sh"), readOnly: false) with
-        {
-            Environment = new Dictionary<string, string>
-            {
-                ["HAPG_CLUSTER"] = cluster,
-                ["HAPG_DIRECTORIES"] = string.Join(' ', directories),
-                ["HAPG_RECOGNIZED"] = string.Join(' ', recognized),
-            },
-        };
-        SwarmJobResult result = await runner.RunAsync(job, cancel);
-        result.ThrowIfFailed($"Could not prepare node {node.Hostname}", "Run 'setup' again to resume.");
+        var result = await new AgentClient(context).RunAsync(this, HostJob.On(node, readOnly: false), cancel);
+        result.Need($"Could not prepare node {node.Hostname}", "Run 'setup' again to resume.");
     }
 }

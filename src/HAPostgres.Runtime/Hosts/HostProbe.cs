@@ -1,6 +1,5 @@
-using System.Globalization;
-using Docker.DotNet.Models;
 using HAPostgres.Resolving;
+using HAPostgres.Runtime.Agent;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Swarm;
 
@@ -9,21 +8,9 @@ namespace HAPostgres.Runtime.Hosts;
 /// <summary>Looks at a host through a one-shot service on it, and changes nothing there.</summary>
 internal static class HostProbe
 {
-    public const string HostRoot = "/host";
-
     private const string SELinuxRemedy =
         "Docker's SELinux support blocks the cluster's bind mounts, which Swarm cannot relabel. Remove selinux-enabled from "
         + "/etc/docker/daemon.json or from the options of dockerd, and restart Docker. The host itself can stay in enforcing mode.";
-
-    /// <summary>The host's whole file system, so that directories which do not exist yet can be made.</summary>
-    public static Mount Root(bool readOnly) =>
-        new()
-        {
-            Type = "bind",
-            Source = "/",
-            Target = HostRoot,
-            ReadOnly = readOnly,
-        };
 
     /// <summary>All hosts at once.</summary>
     public static async Task<IReadOnlyDictionary<string, HostState>> AllAsync(
@@ -52,7 +39,7 @@ internal static class HostProbe
         HostState state;
         try
         {
-            state = await RunAsync(context.Jobs, topology, topology.Name, host, node, cancel);
+            state = await RunAsync(context, topology, host, node, cancel);
         }
         catch (DeployException e)
             when (ImageCheck.IsMissing(e)
@@ -71,107 +58,33 @@ internal static class HostProbe
     }
 
     public static async Task<HostState> RunAsync(
-        SwarmJobRunner runner,
+        CommandContext context,
         ClusterTopology topology,
-        string stack,
         string host,
         SwarmNode node,
         CancellationToken cancel
     )
     {
-        SwarmJobResult result = await runner.RunAsync(
-            new SwarmJob
-            {
-                Purpose = "probe",
-                Image = topology.Patroni.Image,
-                Script = SwarmJobScripts.ReadForHost("probe-host.sh"),
-                NodeId = node.Id,
-                User = "0:0",
-                Mounts = [Root(readOnly: true)],
-                // The host's own network, to see which of its ports are taken.
-                Networks = ["host"],
-                Environment = new Dictionary<string, string>
-                {
-                    ["HAPG_IMAGES"] = string.Join(' ', HostNeeds.Images(topology, host)),
-                    ["HAPG_VOLUMES"] = string.Join(' ', HostNeeds.Volumes(topology, stack, host)),
-                    ["HAPG_DIRECTORIES"] = string.Join(' ', HostNeeds.Directories(topology, host)),
-                },
-            },
-            cancel
-        );
-        if (!result.Succeeded)
-            throw Failure(result, topology.Patroni.Image, host, node);
-        if (Undecided(result) is { } undecided)
-            throw Failure(
-                result with
-                {
-                    Error = $"Docker Engine did not report whether {undecided} exists",
-                },
-                topology.Patroni.Image,
-                host,
-                node
-            );
-        HostState state = Read(result);
-        // A truncated answer must not be taken for a host without problems.
-        return state.Directories.Count == HostNeeds.Directories(topology, host).Count
-            ? state
-            : throw Failure(
-                result with
-                {
-                    Error = $"the probe returned incomplete output: {result.Output.Trim()}",
-                },
-                topology.Patroni.Image,
-                host,
-                node
-            );
-    }
-
-    /// <returns>An image or a volume of which the engine said neither that it is there nor that it is not; null where there is
-    /// none.</returns>
-    internal static string? Undecided(SwarmJobResult result) =>
-        result.Lines.Select(static l => l.Split('|')).FirstOrDefault(static r => r is ["image" or "volume", _, not ("200" or "404")])
-            is [var kind, var name, var status]
-            ? $"the {kind} {name} (status {status})"
-            : null;
-
-    internal static HostState Read(SwarmJobResult result)
-    {
-        string[][] rows = [.. result.Lines.Select(static l => l.Split('|'))];
-        return new HostState(
-            result.Value("socket") is { Length: > 0 },
-            [.. rows.Where(static r => r is ["image", _, not "200"]).Select(static r => r[1])],
-            [.. rows.Where(static r => r is ["volume", _, "200"]).Select(static r => r[1])],
-            [.. rows.Where(static r => r is ["directory", _, _, _, _, _, _]).Select(r => ReadDirectory(r, rows))],
-            [.. rows.Where(static r => r is ["port", _]).Select(static r => int.Parse(r[1], CultureInfo.InvariantCulture))]
-        )
-        {
-            Confined = IsConfined(result),
-            Platforms = [.. rows.Where(static r => r is ["platform", _, _]).Select(static r => (r[1], r[2]))],
-        };
-    }
-
-    private static bool IsConfined(SwarmJobResult result) => result.Value("selinux") == "confined";
-
-    private static DirectoryState ReadDirectory(string[] row, string[][] rows) =>
-        new(row[1], row[2], row[3], row[4], row[5], row[6])
-        {
-            Mark = rows.FirstOrDefault(r => r is ["mark", var path, _, _] && path == row[1]) is { } mark
-                ? new DirectoryMark(mark[2], mark[3])
-                : null,
-            Others = [.. rows.Where(r => r is ["other", var path, _] && path == row[1]).Select(static r => r[2])],
-            Altered = [.. rows.Where(r => r is ["altered", var path, _] && path == row[1]).Select(static r => r[2])],
-        };
-
-    private static DeployException Failure(SwarmJobResult result, string image, string host, SwarmNode node) =>
-        TaskFailure.IsImageMissing(result.Error)
+        string image = topology.Patroni.Image;
+        string[] directories = [.. HostNeeds.Directories(topology, host).Select(static d => d.Path)];
+        Request request = new(HostNeeds.Images(topology, host), HostNeeds.Volumes(topology, topology.Name, host), directories);
+        var result = await new AgentClient(context).RunAsync(request, HostJob.On(node) with { Image = image, Networks = ["host"] }, cancel);
+        if (result.Succeeded)
+            return result.Value;
+        throw TaskFailure.IsImageMissing(result.Error)
             ? ImageCheck.Missing([(image, node.Hostname)])
             : DeployException.PreconditionMissing(
                 $"Could not inspect host '{host}' (node {node.Hostname}): {result.Error}.",
-                IsConfined(result)
+                result.Code == "confined"
                     ? SELinuxRemedy
                     : $"The inspection job runs {image} as root with the host's file system mounted. Run 'docker node ps {node.Hostname}' "
                         + "for details."
             );
+    }
+
+    [AgentJob("probe", "host.inspection.probe", Reads = true)]
+    internal sealed record Request(IReadOnlyList<string> Images, IReadOnlyList<string> Volumes, string[] Directories)
+        : IAgentRequest<HostState>;
 }
 
 /// <summary>What is on a host.</summary>
@@ -188,7 +101,7 @@ internal sealed record HostState(
     /// <summary>Whether Docker runs containers in a restricted SELinux domain.</summary>
     public bool Confined { get; init; }
 
-    public IReadOnlyList<(string Image, string Platform)> Platforms { get; init; } = [];
+    public Dictionary<string, string> Platforms { get; init; } = [];
 }
 
 /// <param name="Content">"missing", "file" (no directory at all), "empty", "used" or "postgres" (a database cluster).</param>

@@ -26,7 +26,7 @@ internal static class ImageCheck
     }
 
     public static void CheckPlatforms(IReadOnlyDictionary<string, SwarmNode> hosts, IReadOnlyDictionary<string, HostState> states) =>
-        CheckPlatforms(states.SelectMany(s => s.Value.Platforms.Select(i => (hosts[s.Key], i.Image, i.Platform))));
+        CheckPlatforms(states.SelectMany(s => s.Value.Platforms.Select(i => (hosts[s.Key], i.Key, i.Value))));
 
     /// <exception cref="DeployException">An image was built for another platform than its node.</exception>
     public static void CheckPlatforms(IEnumerable<(SwarmNode Node, string Image, string Platform)> images)

@@ -1,4 +1,5 @@
 using HAPostgres.Parameters;
+using HAPostgres.Runtime.Agent;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Swarm;
 
@@ -7,7 +8,7 @@ namespace HAPostgres.Runtime.Hosts;
 /// <summary>What is in an image, whatever its name says: found out by a one-shot service in it.</summary>
 /// <param name="Lacks">What the stack needs of it and it does not have.</param>
 /// <param name="Versions">Of its programs, by their names.</param>
-internal sealed record ImageContents(IReadOnlyList<string> Lacks, IReadOnlyList<(string Program, string Version)> Versions)
+internal sealed record ImageContents(IReadOnlyList<string> Lacks, IReadOnlyList<ImageContents.Installed> Versions)
 {
     /// <summary>Whether it has PostgreSQL without the commit module. Such an image runs, but with a weaker guarantee.</summary>
     public bool LacksCommitModule { get; init; }
@@ -80,27 +81,14 @@ internal sealed record ImageContents(IReadOnlyList<string> Lacks, IReadOnlyList<
             Purpose = "image",
             Image = image,
             IsExactImage = true,
-            Script = SwarmJobScripts.Read("inspect-image.sh"),
+            Script = EmbeddedFile.Read("inspect-image.sh"),
             Environment = Needs(context.Topology, kind),
             NodeId = node,
         };
-        return await Observation.TryAsync(async () => Read(await context.Jobs.RunAsync(job, cancel)), cancel);
-    }
-
-    internal static Observation<ImageContents> Read(SwarmJobResult result)
-    {
-        string[][] rows = [.. result.Lines.Select(static l => l.Split('|'))];
-        return result.Succeeded
-            ? Observation.Seen(
-                new ImageContents(
-                    [.. rows.Where(static r => r is ["lacks", _]).Select(static r => r[1])],
-                    [.. rows.Where(static r => r is ["version", _, _]).Select(static r => (r[1], r[2]))]
-                )
-                {
-                    LacksCommitModule = rows.Any(static r => r is ["no-commit-module"]),
-                }
-            )
-            : Observation.NotSeen<ImageContents>(result.Error.Trim().Split('\n')[0]);
+        return await Observation.TryAsync(
+            async () => AgentProtocol.Read<ImageContents>(await context.Jobs.RunAsync(job, cancel)).Observed,
+            cancel
+        );
     }
 
     /// <summary>Only that without which the cluster cannot run: an image that was made from one of an earlier release lacks more.</summary>
@@ -137,4 +125,6 @@ internal sealed record ImageContents(IReadOnlyList<string> Lacks, IReadOnlyList<
 
         static string Words(IEnumerable<string?> words) => string.Join(' ', words.OfType<string>().Distinct());
     }
+
+    internal sealed record Installed(string Program, string Version);
 }

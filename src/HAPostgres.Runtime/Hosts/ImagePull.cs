@@ -1,4 +1,5 @@
 using HAPostgres.Resolving;
+using HAPostgres.Runtime.Agent;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Swarm;
 
@@ -47,7 +48,7 @@ internal sealed class ImagePull(CommandContext context)
             if (result.Started)
                 continue;
             if (!TaskFailure.IsImageMissing(result.Error))
-                throw Failure(node, image, result);
+                throw Failure(node, image, result.Error);
             missing.Add((image, node.Hostname));
         }
         return [.. missing];
@@ -59,18 +60,11 @@ internal sealed class ImagePull(CommandContext context)
     {
         if (images.Count == 0)
             return [];
-        SwarmJob job = HostJob.Create("tag", context.Topology.Patroni.Image, node, SwarmJobScripts.ReadForHost("tag-images.sh")) with
-        {
-            Environment = new Dictionary<string, string>
-            {
-                ["HAPG_IMAGES"] = string.Join(' ', images.Select(OwnImages.Unqualified)),
-                ["HAPG_REGISTRY"] = OwnImages.NoRegistry,
-            },
-        };
-        SwarmJobResult result = await context.Jobs.RunAsync(job, cancel);
+        Tag request = new([.. images.Select(OwnImages.Unqualified)], OwnImages.NoRegistry);
+        var result = await new AgentClient(context).RunAsync(request, HostJob.On(node), cancel);
         return result.Succeeded
-            ? [.. images.Where(i => result.Lines.Contains($"tagged|{OwnImages.Unqualified(i)}"))]
-            : throw Failure(node, string.Join(", ", images), result);
+            ? [.. result.Value.Select(i => $"{OwnImages.NoRegistry}/{i}")]
+            : throw Failure(node, string.Join(", ", images), result.Error);
     }
 
     /// <summary>What <see cref="RunAsync"/> will do about a missing image, for a plan.</summary>
@@ -80,10 +74,13 @@ internal sealed class ImagePull(CommandContext context)
         : OwnImages.IsUnqualified(image) ? $"require {image} on {host}, where it is missing: build or load it there first"
         : $"pull {image} on {host}";
 
-    private static DeployException Failure(SwarmNode node, string image, SwarmJobResult result) =>
+    private static DeployException Failure(SwarmNode node, string image, string error) =>
         new(
             ExitCode.Failed,
-            $"Could not pull or tag {image} on {node.Hostname}: {result.Error}.",
+            $"Could not pull or tag {image} on {node.Hostname}: {error}.",
             "Fix the cause, then run the command again to resume."
         );
+
+    [AgentJob("tag", "host.engine.tag")]
+    internal sealed record Tag(string[] Images, string Registry) : IAgentRequest<string[]>;
 }

@@ -30,7 +30,7 @@ internal static class SecurityUpdates
                     Purpose = "updates",
                     Image = image,
                     IsExactImage = true,
-                    Script = SwarmJobScripts.Read("security-updates.sh"),
+                    Script = EmbeddedFile.Read("security-updates.sh"),
                     NodeId = node,
                     Networks = ["host"],
                 },

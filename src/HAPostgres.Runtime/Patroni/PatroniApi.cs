@@ -1,7 +1,5 @@
-using System.Globalization;
-using System.Text;
+using HAPostgres.Runtime.Agent;
 using HAPostgres.Runtime.Cluster;
-using HAPostgres.Runtime.Swarm;
 
 namespace HAPostgres.Runtime.Patroni;
 
@@ -24,7 +22,7 @@ internal static class PatroniApi
         IReadOnlyList<string> members,
         TimeSpan limit,
         CancellationToken cancel
-    ) => (await AskAsync(context, method, path, body, members, each: false, limit, cancel))[0];
+    ) => (await AskAsync(context, new(members, Each: false, method, path, body, limit.TotalSeconds), cancel))[0];
 
     /// <summary>Asks any member: for what all of them know.</summary>
     public static Task<PatroniAnswer> AskAnyAsync(
@@ -45,61 +43,32 @@ internal static class PatroniApi
         string body,
         IReadOnlyList<string> members,
         CancellationToken cancel
-    ) => AskAsync(context, method, path, body, members, each: true, s_limit, cancel);
+    ) => AskAsync(context, new(members, Each: true, method, path, body, s_limit.TotalSeconds), cancel);
 
-    internal static IReadOnlyList<PatroniAnswer> Read(IEnumerable<string> lines) =>
-        [
-            .. lines
-                .Select(static l => l.Split('|'))
-                .Where(static l => l is ["answer", _, _, _])
-                .Select(static l => new PatroniAnswer(
-                    l[1],
-                    int.Parse(l[2], CultureInfo.InvariantCulture),
-                    Encoding.UTF8.GetString(Convert.FromBase64String(l[3])).Trim()
-                )),
-        ];
-
-    private static async Task<IReadOnlyList<PatroniAnswer>> AskAsync(
-        CommandContext context,
-        string method,
-        string path,
-        string body,
-        IReadOnlyList<string> members,
-        bool each,
-        TimeSpan limit,
-        CancellationToken cancel
-    )
+    private static async Task<IReadOnlyList<PatroniAnswer>> AskAsync(CommandContext context, Request request, CancellationToken cancel)
     {
-        ClusterTopology topology = context.Topology;
-        SwarmJob job = new()
+        var limit = TimeSpan.FromSeconds(((request.Each ? request.Members.Count : 1) * request.Timeout) + 60);
+        InternalJob job = new(context)
         {
-            Purpose = "api",
-            Image = topology.Patroni.Image,
-            Script = SwarmJobScripts.ReadForPatroni("patroni-api.sh"),
-            Networks = [$"{topology.Name}_{topology.Networks.Internal}"],
-            AcceptLocal = method == "GET" && !each ? static r => Read(r.Lines) is [{ Status: 200 }] : null,
-            Limit = (each ? members.Count * limit : limit) + TimeSpan.FromMinutes(1),
-            Environment = new Dictionary<string, string>
-            {
-                ["HAPG_METHOD"] = method,
-                ["HAPG_PATH"] = path,
-                ["HAPG_BODY"] = body,
-                ["HAPG_MEMBERS"] = string.Join(' ', members),
-                ["HAPG_EACH"] = each ? "1" : "0",
-                ["HAPG_DOMAIN"] = topology.Domain,
-                ["HAPG_PORT"] = $"{topology.Patroni.RestPort}",
-                ["HAPG_API_USER"] = PatroniTopology.RestUser,
-                ["HAPG_LIMIT"] = Math.Ceiling(limit.TotalSeconds).ToString(CultureInfo.InvariantCulture),
-            },
+            Secrets = Secrets,
+            Settings = new() { Limit = limit },
         };
-        SwarmJobResult result = await InternalJob.RunAsync(context, job, Secrets, cancel);
-        return Read(result.Lines) is { Count: > 0 } answers
-            ? answers
-            : throw DeployException.Failed(
-                $"Could not reach the Patroni REST API on {string.Join(", ", members)}: "
-                    + $"{(result.Error.Length > 0 ? result.Error : "no response")}.",
-                "Run 'status' to check the members, and 'logs <member>' to find the cause."
-            );
+        var result = await job.RunAsync(
+            request,
+            cancel,
+            request is { Method: "GET", Each: false } ? static r => r is [{ Status: 200 }] : null
+        );
+        return result.Need(
+            $"Could not reach the Patroni REST API on {string.Join(", ", request.Members)}",
+            "Run 'status' to check the members, and 'logs <member>' to find the cause."
+        );
+    }
+
+    [AgentJob("api", "patroni.api.request")]
+    internal sealed record Request(IReadOnlyList<string> Members, bool Each, string Method, string Path, string Body, double Timeout)
+        : IAgentRequest<PatroniAnswer[]>
+    {
+        bool IAgentRequest<PatroniAnswer[]>.Reads => Method == "GET";
     }
 }
 

@@ -1,7 +1,6 @@
-using System.Globalization;
+using HAPostgres.Runtime.Agent;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Output;
-using HAPostgres.Runtime.Swarm;
 using HAPostgres.Runtime.Switchovers;
 
 namespace HAPostgres.Runtime.Patroni;
@@ -14,9 +13,6 @@ namespace HAPostgres.Runtime.Patroni;
 internal static class Switchover
 {
     public const string Purpose = "switchover";
-
-    /// <summary>How long a pooler may wait for running transactions, while it lets no other begin.</summary>
-    private static readonly TimeSpan s_pauseLimit = TimeSpan.FromSeconds(5);
 
     /// <summary>Ten times what a switchover takes; then the poolers are resumed, whatever the state.</summary>
     private static readonly TimeSpan s_moveLimit = TimeSpan.FromSeconds(60);
@@ -40,13 +36,28 @@ internal static class Switchover
         bool hold = request.Pause && !view.IsStandby && context.Topology.PgBouncer.Hosts.Count > 0;
         bool pause = hold && !context.Topology.PoolsSessions;
         context.Report.Line("switchover", $"{leader.Name} -> {candidate.Name}{(pause ? ", with paused poolers" : "")}");
-        SwarmJobResult result = await InternalJob.RunAsync(
-            context,
-            Job(context, view, candidate, hold),
-            [.. PatroniApi.Secrets, "superuser_password", "monitor_password", "pgbouncer_password"],
-            cancel
+        ClusterTopology topology = context.Topology;
+        (TimeSpan checkpoint, TimeSpan wait) = (context.Options.Timeout, topology.PgBouncer.QueryWaitTimeout.TimeSpan);
+        TimeSpan move = pause && wait > TimeSpan.Zero && wait < s_moveLimit ? wait : s_moveLimit;
+        InternalJob job = new(context)
+        {
+            Secrets = [.. PatroniApi.Secrets, "superuser_password", "monitor_password", "pgbouncer_password"],
+            Networks = [topology.Networks.Application, $"{topology.Name}_{topology.Networks.Internal}"],
+            Settings = new() { Limit = checkpoint + move + (2 * s_stopGracePeriod), StopGracePeriod = s_stopGracePeriod },
+        };
+        Move sent = new(
+            leader.Name,
+            candidate.Name,
+            view.IsStandby,
+            hold,
+            pause,
+            move.TotalSeconds,
+            (int)Math.Ceiling(checkpoint.TotalSeconds)
         );
-        return SwitchoverOutcome.Read(result, leader.Name, candidate.Name, pause);
+        var result = await job.RunAsync(sent, cancel);
+        Response moved = result.Succeeded ? result.Value : throw Failure(result, leader.Name, candidate.Name);
+        var phases = moved.Phases.Select(static p => new SwitchoverPhase(p.Reached, TimeSpan.FromSeconds(p.Seconds)));
+        return new(leader.Name, candidate.Name, pause, [.. phases], moved.Warnings);
     }
 
     /// <summary>Asks for confirmation, switches over, and waits until all replicas stream again.</summary>
@@ -81,55 +92,27 @@ internal static class Switchover
         return result;
     }
 
-    private static SwarmJob Job(CommandContext context, ClusterView view, MemberView candidate, bool hold)
+    internal static DeployException Failure(AgentResult<Response> result, string from, string to)
     {
-        string leader = view.Leader!.Name;
-        ClusterTopology topology = context.Topology;
-        string poolers = hold ? $"tasks.{topology.Name}_{ServiceNames.PgBouncer}" : "";
-        TimeSpan move =
-            hold && !topology.PoolsSessions && topology.PgBouncer.QueryWaitTimeout.TimeSpan < s_moveLimit
-                ? topology.PgBouncer.QueryWaitTimeout.TimeSpan
-                : s_moveLimit;
-        return new SwarmJob
+        const string Resumed = "The poolers were resumed. Run 'status' to see the current leader, and 'doctor' to find the cause.";
+        (string message, string remedy) = result.Code switch
         {
-            Purpose = Purpose,
-            Image = topology.Patroni.Image,
-            Script = SwarmJobScripts.ReadForPatroni("switchover.sh"),
-            Networks = [topology.Networks.Application, $"{topology.Name}_{topology.Networks.Internal}"],
-            Limit = context.Options.Timeout + s_pauseLimit + move + s_stopGracePeriod,
-            StopGracePeriod = s_stopGracePeriod,
-            Environment = new Dictionary<string, string>
-            {
-                ["HAPG_FROM"] = leader,
-                ["HAPG_TO"] = candidate.Name,
-                // As Patroni names it.
-                ["HAPG_ROLE"] = view.IsStandby ? "standby-leader" : "primary",
-                ["HAPG_DOMAIN"] = topology.Domain,
-                // The leader knows best; any other member takes the request too.
-                ["HAPG_URLS"] = string.Join(
-                    ' ',
-                    topology
-                        .Patroni.Members.OrderBy(m => m.Name == leader ? 0 : 1)
-                        .Select(m => $"https://{m.Name}.{topology.Domain}:{topology.Patroni.RestPort}")
-                ),
-                ["HAPG_REST_PORT"] = $"{topology.Patroni.RestPort}",
-                ["HAPG_API_USER"] = PatroniTopology.RestUser,
-                ["HAPG_POSTGRES_PORT"] = $"{topology.Postgres.Port}",
-                ["HAPG_SUPERUSER"] = topology.Postgres.Superuser,
-                ["HAPG_MONITOR"] = topology.Postgres.MonitorUser,
-                ["HAPG_PROXY_NAME"] = $"{ServiceNames.HAProxy}.{topology.Domain}",
-                ["HAPG_PROXIES"] = $"tasks.{topology.Name}_{ServiceNames.HAProxy}",
-                ["HAPG_PRIMARY_PORT"] = $"{ContainerPorts.Primary}",
-                ["HAPG_POOLERS"] = topology.PoolsSessions ? "" : poolers,
-                ["HAPG_SESSION_POOLERS"] = topology.PoolsSessions ? poolers : "",
-                ["HAPG_POOL_NAME"] = $"{ServiceNames.PgBouncer}.{topology.Domain}",
-                ["HAPG_POOL_PORT"] = $"{ContainerPorts.Pool}",
-                ["HAPG_POOL_ADMIN"] = topology.PgBouncer.AuthUser,
-                ["HAPG_PAUSE_LIMIT"] = Seconds(s_pauseLimit),
-                ["HAPG_LIMIT"] = Seconds(move),
-                ["HAPG_FILL_WAL"] = SwarmJobScripts.Read("fill-wal.sql"),
-                ["HAPG_CHECKPOINT_LIMIT"] = Seconds(context.Options.Timeout),
-            },
+            "refused" => (
+                $"The switchover from {from} was not started",
+                "Nothing was changed, and no pooler remains paused. Wait for long-running transactions or terminate them. To switch "
+                    + "over anyway and abort them, run 'switchover --no-pause'."
+            ),
+            "timeout" => ($"The switchover from {from} to {to} timed out", Resumed),
+            "rejected" => ($"Patroni rejected the switchover from {from} to {to}", Resumed),
+            AgentProtocol.Unfinished or AgentProtocol.NoResponse => (
+                $"The outcome of the switchover from {from} to {to} is unknown",
+                "Run 'status' to see the current leader, and 'doctor' to resume any poolers that are still paused."
+            ),
+            _ => ($"The switchover from {from} to {to} failed", Resumed),
+        };
+        return new(result.Code is "timeout" or "interrupted" ? ExitCode.TimedOut : ExitCode.Failed, $"{message}: {result.Error}.", remedy)
+        {
+            IsTransient = result.Code is "refused" or "rejected",
         };
     }
 
@@ -143,5 +126,13 @@ internal static class Switchover
             );
     }
 
-    private static string Seconds(TimeSpan time) => Math.Ceiling(time.TotalSeconds).ToString(CultureInfo.InvariantCulture);
+    /// <param name="Hold">Whether the poolers hold new queries.</param>
+    /// <param name="Drain">Whether running transactions must end first.</param>
+    [AgentJob(Purpose, "patroni.switchover.run")]
+    internal sealed record Move(string Leader, string Candidate, bool Standby, bool Hold, bool Drain, double Timeout, int CheckpointTimeout)
+        : IAgentRequest<Response>;
+
+    internal sealed record Response(Phase[] Phases, string[] Warnings);
+
+    internal sealed record Phase(string Reached, double Seconds);
 }

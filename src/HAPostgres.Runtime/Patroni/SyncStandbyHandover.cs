@@ -1,5 +1,5 @@
+using HAPostgres.Runtime.Agent;
 using HAPostgres.Runtime.Cluster;
-using HAPostgres.Runtime.Swarm;
 
 namespace HAPostgres.Runtime.Patroni;
 
@@ -33,7 +33,8 @@ internal static class SyncStandbyHandover
             return;
         }
         using CancellationTokenSource released = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        Task release = RunAsync(context, leader.Name, member, released.Token);
+        Request request = new(leader.Name, member, (context.Topology.Patroni.LoopWait.TimeSpan + s_margin).TotalSeconds);
+        Task release = new InternalJob(context) { Secrets = PatroniApi.Secrets }.RunAsync(request, released.Token);
         try
         {
             await Wait.UntilAsync(
@@ -52,24 +53,6 @@ internal static class SyncStandbyHandover
         await release;
     }
 
-    private static Task<SwarmJobResult> RunAsync(CommandContext context, string leader, string member, CancellationToken cancel)
-    {
-        ClusterTopology topology = context.Topology;
-        return InternalJob.RunAsync(
-            context,
-            Purpose,
-            ServiceKind.Patroni,
-            $"{topology.Name}_{topology.Networks.Internal}",
-            SwarmJobScripts.ReadForPatroni("release-standby.sh"),
-            new Dictionary<string, string>
-            {
-                ["HAPG_MEMBER"] = member,
-                ["HAPG_API_USER"] = PatroniTopology.RestUser,
-                ["HAPG_URL"] = $"https://{leader}.{topology.Domain}:{topology.Patroni.RestPort}",
-                ["HAPG_LIMIT"] = $"{Math.Ceiling((topology.Patroni.LoopWait.TimeSpan + s_margin).TotalSeconds):0}",
-            },
-            PatroniApi.Secrets,
-            cancel
-        );
-    }
+    [AgentJob(Purpose, "patroni.api.release_standby")]
+    internal sealed record Request(string Leader, string Member, double Timeout) : IAgentRequest<Done>;
 }

@@ -1,5 +1,5 @@
+using HAPostgres.Runtime.Agent;
 using HAPostgres.Runtime.Cluster;
-using HAPostgres.Runtime.Swarm;
 
 namespace HAPostgres.Runtime.Postgres;
 
@@ -10,15 +10,13 @@ internal static class AlteredSettings
 {
     public static async Task ResetAsync(CommandContext context, string member, IReadOnlyList<string> names, CancellationToken cancel)
     {
-        Dictionary<string, string> environment = new()
-        {
-            ["HAPG_HOST"] = $"{member}.{context.Topology.Domain}",
-            ["HAPG_NAMES"] = string.Join(' ', names),
-        };
-        SwarmJobResult result = await InternalJob.AsSuperuserAsync(context, "alter-system", "reset-altered.sh", environment, [], cancel);
-        result.ThrowIfFailed(
+        var result = await InternalJob.AsSuperuser(context).RunAsync(new Request(member, names), cancel);
+        result.Need(
             $"Could not reset the ALTER SYSTEM settings on {member}",
             $"Reset them manually on that member: ALTER SYSTEM RESET {names[0]}; SELECT pg_reload_conf();"
         );
     }
+
+    [AgentJob("alter-system", "postgres.settings.reset")]
+    internal sealed record Request(string Member, IReadOnlyList<string> Names) : IAgentRequest<Done>;
 }

@@ -1,8 +1,8 @@
 using System.Text.Json;
 using HAPostgres.Objects;
+using HAPostgres.Runtime.Agent;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Output;
-using HAPostgres.Runtime.Swarm;
 
 namespace HAPostgres.Runtime.Postgres;
 
@@ -31,11 +31,9 @@ internal sealed record DeclaredObjects(IReadOnlyDictionary<ItemKey, string> Foun
             && (await context.Observer.LookAsync(cancel))
                 .Need("The cluster's standby status", "Run 'status' to check the members.")
                 .IsStandby;
-        return new(await RunAsync(context, "catalogue", follows ? "any" : "read-write", "", [], cancel), follows)
-        {
-            Sums = DatabaseFiles.Sums(context),
-            Deferred = await DeferredAsync(context, cancel),
-        };
+        ReadObjects request = new(Roles(context), Databases(context), follows);
+        var result = await InternalJob.AsSuperuser(context).RunAsync(request, cancel, acceptLocal: static _ => true);
+        return new(ByKey(result.Value), follows) { Sums = DatabaseFiles.Sums(context), Deferred = await DeferredAsync(context, cancel) };
     }
 
     /// <summary>An imported database must be empty before the import, and must not be changed during it.</summary>
@@ -55,42 +53,22 @@ internal sealed record DeclaredObjects(IReadOnlyDictionary<ItemKey, string> Foun
         string sql,
         IEnumerable<string> secrets,
         CancellationToken cancel
-    ) => new(await RunAsync(context, "objects", "read-write", sql, secrets, cancel), Follows: false);
-
-    private static async Task<IReadOnlyDictionary<ItemKey, string>> RunAsync(
-        CommandContext context,
-        string purpose,
-        string session,
-        string sql,
-        IEnumerable<string> secrets,
-        CancellationToken cancel
     )
     {
-        ClusterTopology topology = context.Topology;
-        SwarmJobResult result = await InternalJob.AsSuperuserAsync(
-            context,
-            purpose,
-            "objects.sh",
-            new Dictionary<string, string>
-            {
-                ["HAPG_SESSION"] = session,
-                ["HAPG_ROLES"] = string.Join(' ', topology.Postgres.Roles.Select(static r => r.Name)),
-                ["HAPG_DATABASES"] = string.Join(' ', topology.Postgres.Databases.Select(static d => d.Name)),
-                ["HAPG_SQL"] = sql,
-            },
-            secrets,
-            cancel,
-            acceptLocal: sql.Length == 0 ? static _ => true : null
-        );
-        return result.Succeeded ? Read(result.Lines) : throw DeployException.Failed(result.Error, "Run 'status' to check the members.");
+        ChangeObjects request = new(Roles(context), Databases(context), sql, secrets.ToDictionary(SqlText.PasswordVariable));
+        var result = await InternalJob.AsSuperuser(context, request.Passwords.Values).RunAsync(request, cancel);
+        return new(ByKey(result.Value), Follows: false);
     }
 
-    internal static IReadOnlyDictionary<ItemKey, string> Read(IEnumerable<string> lines) =>
-        lines
-            .Select(static l => JsonSerializer.Deserialize<string[]>(l)!)
-            // Names and rows that a database's owner chooses can repeat a key.
-            .GroupBy(static f => new ItemKey(f[0], f[1], f[2], f[3]), static f => f[4])
-            .ToDictionary(static g => g.Key, static g => g.First());
+    private static string[] Roles(CommandContext context) => [.. context.Topology.Postgres.Roles.Select(static r => r.Name)];
+
+    private static string[] Databases(CommandContext context) => [.. context.Topology.Postgres.Databases.Select(static d => d.Name)];
+
+    /// <summary>Names and rows that a database's owner chooses can repeat a key.</summary>
+    internal static Dictionary<ItemKey, string> ByKey(Item[] items) =>
+        items
+            .GroupBy(static i => new ItemKey(i.Kind, i.Name, i.What, i.Detail))
+            .ToDictionary(static g => g.Key, static g => g.First().Value);
 
     /// <param name="deployed">What was deployed last.</param>
     public IReadOnlyList<ObjectStep> Steps(ClusterTopology wanted, IEnumerable<ClusterTopology> deployed) =>
@@ -170,4 +148,13 @@ internal sealed record DeclaredObjects(IReadOnlyDictionary<ItemKey, string> Foun
             )
             : new(Name, false, string.Join("; ", drift));
     }
+
+    [AgentJob("catalogue", "postgres.objects.read", Reads = true)]
+    internal sealed record ReadObjects(string[] Roles, string[] Databases, bool Standby) : IAgentRequest<Item[]>;
+
+    [AgentJob("objects", "postgres.objects.change")]
+    internal sealed record ChangeObjects(string[] Roles, string[] Databases, string Script, Dictionary<string, string> Passwords)
+        : IAgentRequest<Item[]>;
+
+    internal sealed record Item(string Kind, string Name, string What, string Detail, string Value);
 }

@@ -1,7 +1,7 @@
 using System.Text.Json.Nodes;
+using HAPostgres.Runtime.Agent;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Patroni;
-using HAPostgres.Runtime.Swarm;
 
 namespace HAPostgres.Runtime.Postgres;
 
@@ -23,28 +23,9 @@ internal static class DroppedSlots
 
     public static async Task DropAsync(CommandContext context, IReadOnlyList<string> slots, CancellationToken cancel)
     {
-        ClusterTopology topology = context.Topology;
-        IReadOnlyList<string> members = await MemberServices.PatroniNamesAsync(context, cancel);
         // A member that has not read the new configuration yet makes them anew: gone is what stays away for a loop.
-        long settle = topology.Patroni.LoopWait.Seconds + 2;
-        SwarmJobResult result = await InternalJob.RunAsync(
-            context,
-            "drop-slots",
-            ServiceKind.Patroni,
-            $"{topology.Name}_{topology.Networks.Internal}",
-            SwarmJobScripts.ReadForSuperuser("drop-slots.sh"),
-            new Dictionary<string, string>
-            {
-                ["HAPG_HOSTS"] = string.Join(' ', members.Select(m => $"{m}.{topology.Domain}")),
-                ["HAPG_PORT"] = $"{topology.Postgres.Port}",
-                ["HAPG_SUPERUSER"] = topology.Postgres.Superuser,
-                ["HAPG_SLOTS"] = string.Join(' ', slots),
-                ["HAPG_SETTLE"] = $"{settle}",
-                ["HAPG_LIMIT"] = $"{(2 * settle) + Margin}",
-            },
-            InternalJob.Superuser,
-            cancel
-        );
+        long settle = context.Topology.Patroni.LoopWait.Seconds + 2;
+        var result = await InternalJob.AsSuperuser(context).RunAsync(new Request(slots, settle, (2 * settle) + Margin), cancel);
         if (result.Succeeded)
             context.Report.Good("slots", $"dropped on every member: {string.Join(", ", slots)}");
         else
@@ -54,4 +35,7 @@ internal static class DroppedSlots
                     + $"SELECT pg_drop_replication_slot('{slots[0]}')"
             );
     }
+
+    [AgentJob("drop-slots", "postgres.replication.drop_slots")]
+    internal sealed record Request(IReadOnlyList<string> Slots, double Settle, double Timeout) : IAgentRequest<Done>;
 }

@@ -1,5 +1,5 @@
+using HAPostgres.Runtime.Agent;
 using HAPostgres.Runtime.Cluster;
-using HAPostgres.Runtime.Swarm;
 
 namespace HAPostgres.Runtime.Postgres;
 
@@ -12,30 +12,15 @@ internal static class LogicalSlotCopies
     private const int RestartSeconds = 30;
 
     public static bool AreExpected(ClusterTopology topology) =>
-        topology.StandbyOf is null && topology.Patroni.Members.Count > 1 && SlotsOf(topology).Any();
+        topology.StandbyOf is null && topology.Patroni.Members.Count > 1 && SlotsOf(topology).Count > 0;
 
     /// <summary>Warns instead of failing, because a long transaction can delay the creation of a slot indefinitely.</summary>
     public static async Task WaitAsync(CommandContext context, CancellationToken cancel)
     {
         ClusterTopology topology = context.Topology;
-        IEnumerable<string> hosts = topology.Patroni.Members.Where(static m => !m.NoFailover).Select(m => $"{m.Name}.{topology.Domain}");
-        SwarmJobResult result = await InternalJob.RunAsync(
-            context,
-            "await-slots",
-            ServiceKind.Patroni,
-            $"{topology.Name}_{topology.Networks.Internal}",
-            SwarmJobScripts.ReadForSuperuser("await-slots.sh"),
-            new Dictionary<string, string>
-            {
-                ["HAPG_HOSTS"] = string.Join(' ', hosts),
-                ["HAPG_PORT"] = $"{topology.Postgres.Port}",
-                ["HAPG_SUPERUSER"] = topology.Postgres.Superuser,
-                ["HAPG_SLOTS"] = string.Join(' ', SlotsOf(topology)),
-                ["HAPG_LIMIT"] = $"{(Cycles * topology.Patroni.LoopWait.Seconds) + RestartSeconds}",
-            },
-            InternalJob.Superuser,
-            cancel
-        );
+        string[] members = [.. topology.Patroni.Members.Where(static m => !m.NoFailover).Select(static m => m.Name)];
+        Request request = new(members, SlotsOf(topology), (Cycles * topology.Patroni.LoopWait.Seconds) + RestartSeconds);
+        var result = await InternalJob.AsSuperuser(context).RunAsync(request, cancel);
         if (!result.Succeeded)
             context.Report.Warn(
                 "slots",
@@ -44,6 +29,9 @@ internal static class LogicalSlotCopies
             );
     }
 
-    private static IEnumerable<string> SlotsOf(ClusterTopology topology) =>
-        topology.Patroni.Slots.Where(static s => s.Database is not null).Select(static s => $"{s.Name}:{s.Database}");
+    private static Dictionary<string, string> SlotsOf(ClusterTopology topology) =>
+        topology.Patroni.Slots.Where(static s => s.Database is not null).ToDictionary(static s => s.Name, static s => s.Database!);
+
+    [AgentJob("await-slots", "postgres.replication.await_slots", Reads = true)]
+    internal sealed record Request(string[] Members, Dictionary<string, string> Slots, double Timeout) : IAgentRequest<Done>;
 }

@@ -1,7 +1,6 @@
-using System.Text.Json;
 using HAPostgres.Parameters;
+using HAPostgres.Runtime.Agent;
 using HAPostgres.Runtime.Cluster;
-using HAPostgres.Runtime.Swarm;
 
 namespace HAPostgres.Runtime.Postgres;
 
@@ -10,21 +9,8 @@ namespace HAPostgres.Runtime.Postgres;
 internal sealed record PackageUse(string Database, string Kind, string Name)
 {
     /// <exception cref="DeployException">Not every database could be asked.</exception>
-    public static async Task<IReadOnlyList<PackageUse>> ReadAsync(CommandContext context, CancellationToken cancel)
-    {
-        SwarmJobResult result = await InternalJob.AsSuperuserAsync(
-            context,
-            "package-use",
-            "package-use.sh",
-            new Dictionary<string, string> { ["HAPG_SESSION"] = context.Topology.StandbyOf is null ? "read-write" : "any" },
-            [],
-            cancel
-        );
-        return result.Succeeded ? Read(result.Lines) : throw DeployException.Failed(result.Error, "Run 'status' to check the members.");
-    }
-
-    public static IReadOnlyList<PackageUse> Read(IEnumerable<string> lines) =>
-        [.. lines.Select(static l => JsonSerializer.Deserialize<string[]>(l)!).Select(static f => new PackageUse(f[0], f[1], f[2]))];
+    public static async Task<IReadOnlyList<PackageUse>> ReadAsync(CommandContext context, CancellationToken cancel) =>
+        (await InternalJob.AsSuperuser(context).RunAsync(new Request(context.Topology.StandbyOf is not null), cancel)).Value;
 
     /// <summary>Whether the product's own image for this cluster lacks it.</summary>
     public bool IsMissingIn(ClusterTopology topology)
@@ -38,4 +24,7 @@ internal sealed record PackageUse(string Database, string Kind, string Name)
                 : (ImageInventory.Of(DebianPackages.CatalogVersion(version))!.HasExtension(Name), packages.OfExtension(Name));
         return !own && !topology.Patroni.Packages.Contains(package);
     }
+
+    [AgentJob("package-use", "postgres.contents.packages", Reads = true)]
+    internal sealed record Request(bool Standby) : IAgentRequest<PackageUse[]>;
 }

@@ -20,6 +20,7 @@ internal sealed record RolePassword(string Role, string Target)
             .. topology.Postgres.Roles.Where(static r => r.HasPassword).Select(static r => new RolePassword(r.Name, r.PasswordTarget)),
         ];
 
-    /// <summary>As scripts take it.</summary>
-    public override string ToString() => $"{Role}={Target}";
+    /// <summary>The targets by role, as jobs take them.</summary>
+    public static Dictionary<string, string> ByRole(IEnumerable<RolePassword> roles) =>
+        roles.ToDictionary(static r => r.Role, static r => r.Target);
 }

@@ -1,5 +1,5 @@
-using System.Text.Json;
 using System.Text.Json.Serialization;
+using HAPostgres.Runtime.Agent;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Swarm;
 
@@ -35,27 +35,15 @@ internal sealed record ServerAccess(string Name)
     {
         SwarmSecrets secrets = await SwarmSecrets.ReadAsync(context.Swarm, cancel);
         HashSet<string> mountable = [.. context.Credentials.Where(s => secrets.Find(s.Name) is not null).Select(static s => s.Target)];
-        RolePassword[] roles = [.. RolePassword.All(deployed).Where(r => mountable.Contains(r.Target))];
-        Dictionary<string, string> environment = new()
-        {
-            ["HAPG_ROLES"] = string.Join(' ', roles.AsEnumerable()),
-            ["HAPG_DATABASES"] = string.Join(' ', deployed.Postgres.Databases.Select(static d => d.Name)),
-        };
-        SwarmJobResult result = await InternalJob.AsSuperuserAsync(
-            context,
-            "access",
-            "access.py",
-            environment,
-            roles.Select(static r => r.Target).Except(InternalJob.Superuser),
-            cancel,
-            // A member keeps an application's previous password until it restarts.
-            acceptLocal: static r => Parse(r).All(static s => s is { Error: null, WrongPasswords: [] })
-        );
-        return result.Succeeded ? Parse(result) : throw DeployException.Failed(result.Error);
+        var roles = RolePassword.ByRole(RolePassword.All(deployed).Where(r => mountable.Contains(r.Target)));
+        Request request = new(roles, [.. deployed.Postgres.Databases.Select(static d => d.Name)]);
+        var job = InternalJob.AsSuperuser(context, roles.Values);
+        // A member keeps an application's previous password until it restarts.
+        return (await job.RunAsync(request, cancel, static r => r.All(static s => s is { Error: null, WrongPasswords: [] }))).Value;
     }
 
-    internal static ServerAccess[] Parse(SwarmJobResult result) =>
-        JsonSerializer.Deserialize<ServerAccess[]>(result.Output, JsonSerializerOptions.Web)!;
+    [AgentJob("access", "postgres.access.read", Reads = true)]
+    internal sealed record Request(Dictionary<string, string> Roles, string[] Databases) : IAgentRequest<ServerAccess[]>;
 }
 
 /// <summary>An attribute of a role or database that prevents logins or writes.</summary>

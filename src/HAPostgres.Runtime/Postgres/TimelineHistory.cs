@@ -24,25 +24,9 @@ internal sealed record TimelineHistory(long Timeline, IReadOnlyList<(long Timeli
         return shared;
     }
 
-    /// <param name="timeline">The current one, in decimal digits.</param>
-    /// <param name="past">Words of the form TIMELINE@POSITION.</param>
-    public static TimelineHistory Parse(string timeline, string past) =>
-        new(
-            long.Parse(timeline, CultureInfo.InvariantCulture),
-            [
-                .. past.Split(' ', StringSplitOptions.RemoveEmptyEntries)
-                    .Select(static word => word.Split('@'))
-                    .Select(static pair => (long.Parse(pair[0], CultureInfo.InvariantCulture), Bytes(pair[1]))),
-            ]
-        );
-
-    /// <param name="position">As PostgreSQL writes it, "0/5003830".</param>
-    /// <returns>In bytes since the begin of all WAL.</returns>
-    public static long Bytes(string position) =>
-        position.Split('/') is [var high, var low]
-            ? (long.Parse(high, NumberStyles.HexNumber, CultureInfo.InvariantCulture) << 32)
-                + long.Parse(low, NumberStyles.HexNumber, CultureInfo.InvariantCulture)
-            : throw new FormatException($"{position} is not a valid LSN");
+    /// <param name="past">The end of each earlier timeline.</param>
+    public static TimelineHistory Of(long timeline, SortedDictionary<long, long> past) =>
+        new(timeline, [.. past.Select(static p => (p.Key, p.Value))]);
 
     /// <summary>As PostgreSQL writes a position.</summary>
     public static string Position(long bytes) => string.Create(CultureInfo.InvariantCulture, $"{bytes >> 32:X}/{bytes & 0xFFFFFFFF:X}");

@@ -1,5 +1,5 @@
+using HAPostgres.Runtime.Agent;
 using HAPostgres.Runtime.Cluster;
-using HAPostgres.Runtime.Swarm;
 
 namespace HAPostgres.Runtime.Postgres;
 
@@ -10,9 +10,6 @@ namespace HAPostgres.Runtime.Postgres;
 /// <param name="LastTransaction">When the last transaction was made that a standby replayed, in UTC; empty where it is not known.</param>
 internal sealed record WalPosition(bool IsStandby, string System, TimelineHistory History, long Bytes, string LastTransaction)
 {
-    private const string Own = "own";
-    private const string Other = "other";
-
     /// <summary>
     /// Whether it has WAL that the other's history does not have: then it can never follow the other, however far the positions agree.
     /// </summary>
@@ -31,38 +28,37 @@ internal sealed record WalPosition(bool IsStandby, string System, TimelineHistor
     )
     {
         ClusterTopology topology = context.Topology;
-        SwarmJob job = new()
+        string own = $"{leader}.{topology.Domain}";
+        Dictionary<string, int> servers = new() { [own] = topology.Postgres.Port };
+        if (other.Hosts.Count > 0)
+            servers[other.Upstream] = ContainerPorts.Upstream;
+        InternalJob job = new(context)
         {
-            Purpose = "positions",
-            Image = topology.Patroni.Image,
-            Script = SwarmJobScripts.Read("wal-positions.sh"),
-            // Where members and proxies meet.
             Networks = [$"{topology.Name}_{topology.Networks.Backend}"],
-            Environment = new Dictionary<string, string>
-            {
-                ["HAPG_SERVERS"] =
-                    $"{Own}={leader}.{topology.Domain}:{topology.Postgres.Port}"
-                    + (other.Hosts.Count > 0 ? $" {Other}={other.Upstream}:{ContainerPorts.Upstream}" : ""),
-                ["HAPG_MONITOR"] = topology.Postgres.MonitorUser,
-                ["HAPG_REPLICATION"] = topology.Postgres.ReplicationUser,
-            },
+            Secrets = [.. InternalJob.ClientCertificate, "monitor_password", "replication_password"],
         };
-        SwarmJobResult result = await InternalJob.RunAsync(
-            context,
-            job,
-            [.. InternalJob.ClientCertificate, "monitor_password", "replication_password"],
-            cancel
-        );
-        return (Read(result, Own), Read(result, Other));
+        var result = await job.RunAsync(new Request(servers), cancel);
+        return (Read(own), Read(other.Upstream));
+
+        Observation<WalPosition> Read(string host) =>
+            (result.Succeeded ? result.Value.Of(host) : Observation.NotSeen<Response>(result.Error)).Select(static r => new WalPosition(
+                r.IsStandby,
+                r.System,
+                TimelineHistory.Of(r.Timeline, r.Past),
+                r.Bytes,
+                r.LastTransaction
+            ));
     }
 
-    internal static Observation<WalPosition> Read(SwarmJobResult result, string name) =>
-        result.Lines.Select(static l => l.Split('|')).FirstOrDefault(l => l.Length > 2 && l[1] == name) switch
-        {
-            ["position", _, var state, var time, var system, var timeline, var position, var past] => Observation.Seen(
-                new WalPosition(state == "standby", system, TimelineHistory.Parse(timeline, past), TimelineHistory.Bytes(position), time)
-            ),
-            ["silent", _, var why, ..] => Observation.NotSeen<WalPosition>(why),
-            _ => Observation.NotSeen<WalPosition>(result.Error.Length > 0 ? result.Error : "no response"),
-        };
+    [AgentJob("positions", "postgres.replication.positions", Reads = true)]
+    internal sealed record Request(Dictionary<string, int> Servers) : IAgentRequest<Readings<Response>>;
+
+    internal sealed record Response(
+        bool IsStandby,
+        string System,
+        long Timeline,
+        SortedDictionary<long, long> Past,
+        long Bytes,
+        string LastTransaction
+    );
 }

@@ -1,6 +1,6 @@
+using HAPostgres.Runtime.Agent;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Patroni;
-using HAPostgres.Runtime.Swarm;
 
 namespace HAPostgres.Runtime.Proxies;
 
@@ -31,32 +31,17 @@ internal static class Poolers
         ClusterTopology topology = context.Topology;
         if (topology.PgBouncer.Hosts.Count == 0)
             return [];
-        SwarmJob job = new()
-        {
-            Purpose = "poolers",
-            Image = topology.Patroni.Image,
-            Script = SwarmJobScripts.Read("poolers.sh"),
-            Networks = [topology.Networks.Application],
-            Environment = new Dictionary<string, string>
-            {
-                ["HAPG_POOLERS"] = $"tasks.{topology.Name}_{ServiceNames.PgBouncer}",
-                ["HAPG_POOL_NAME"] = $"{ServiceNames.PgBouncer}.{topology.Domain}",
-                ["HAPG_POOL_PORT"] = $"{ContainerPorts.Pool}",
-                ["HAPG_POOL_ADMIN"] = topology.PgBouncer.AuthUser,
-                ["HAPG_RESUME"] = resume ? "1" : "0",
-            },
-        };
-        SwarmJobResult result = await InternalJob.RunAsync(context, job, ["ca.crt", "pgbouncer_password"], cancel);
-        if (result.Started && result.ExitCode >= 0)
-            return [.. Read(result.Lines)];
-        throw DeployException.Failed($"Could not read the pooler status: {result.Error}.", "Run 'status' to check the services.");
+        InternalJob job = new(context) { Networks = [topology.Networks.Application], Secrets = ["ca.crt", "pgbouncer_password"] };
+        var result = await job.RunAsync(new Request(resume), cancel);
+        var (states, errors) = result.Need("Could not read the pooler status", "Run 'status' to check the services.");
+        return [.. states.Concat(errors).Select(static p => new PoolerState(p.Key, p.Value))];
     }
 
-    internal static IEnumerable<PoolerState> Read(IEnumerable<string> lines) =>
-        lines
-            .Select(static l => l.Split('|'))
-            .Where(static l => l is ["pooler", _, _])
-            .Select(static l => new PoolerState(l[1], l[2].Trim()));
+    [AgentJob("poolers", "pooler.control.states")]
+    internal sealed record Request(bool Resume) : IAgentRequest<Readings<string>>
+    {
+        bool IAgentRequest<Readings<string>>.Reads => !Resume;
+    }
 }
 
 /// <param name="Address">In the application network.</param>

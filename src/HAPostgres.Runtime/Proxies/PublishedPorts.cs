@@ -1,3 +1,4 @@
+using HAPostgres.Runtime.Agent;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Swarm;
 
@@ -75,30 +76,15 @@ internal sealed class PublishedPorts(CommandContext context)
 
     private async Task<IReadOnlySet<(string, int)>> CheckInsideAsync(IReadOnlyList<PortResult> results, CancellationToken cancel)
     {
-        List<string> silent =
-        [
-            .. results
-                .Where(static r => r.State == PortState.Silent)
-                .Select(r => $"{(r.Port == context.Topology.HAProxy.StatsPort ? "https" : "postgres")}|{r.Address}|{r.Port}"),
-        ];
-        SwarmJob job = new()
-        {
-            Purpose = "ports",
-            Image = context.Topology.Patroni.Image,
-            Script = SwarmJobScripts.Read("published-ports.sh"),
-            Networks = ["host"],
-            Environment = new Dictionary<string, string> { ["HAPG_ENDPOINTS"] = string.Join(' ', silent) },
-        };
-        SwarmJobResult result = await InternalJob.RunAsync(context, job, [], cancel);
-        return result.Succeeded ? Read(result.Lines) : throw DeployException.Failed(result.Error);
-    }
+        var silent = results.Where(static r => r.State == PortState.Silent).ToLookup(static r => r.Purpose == "status", Endpoint);
+        var result = await new InternalJob(context) { Networks = ["host"], Secrets = [] }.RunAsync(
+            new Request([.. silent[false]], [.. silent[true]]),
+            cancel
+        );
+        return results.IntersectBy(result.Value, Endpoint).Select(static r => (r.Address, r.Port)).ToHashSet();
 
-    internal static IReadOnlySet<(string, int)> Read(IEnumerable<string> lines) =>
-        lines
-            .Select(static l => l.Split('|'))
-            .Where(static r => r is ["port", _, _])
-            .Select(static r => (r[1], int.Parse(r[2], System.Globalization.CultureInfo.InvariantCulture)))
-            .ToHashSet();
+        static string Endpoint(PortResult port) => $"{port.Address}:{port.Port}";
+    }
 
     // A busy host may need a second try; a port that is closed stays closed.
     private async Task<PortResult> CheckAsync(SwarmNode node, int port, string purpose, CancellationToken cancel)
@@ -127,6 +113,9 @@ internal sealed class PublishedPorts(CommandContext context)
         (address, port) = await context.Ports.ToAsync(address, port, cancel);
         return await PostgresPort.SilenceAsync(address, port, cancel);
     }
+
+    [AgentJob("ports", "network.answering_ports", Reads = true)]
+    internal sealed record Request(string[] Postgres, string[] Https) : IAgentRequest<string[]>;
 }
 
 internal enum PortState

@@ -1,4 +1,5 @@
 using Docker.DotNet.Models;
+using HAPostgres.Runtime.Agent;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Planning;
 using HAPostgres.Runtime.Swarm;
@@ -21,72 +22,26 @@ internal static class PoolProbe
     {
         ClusterTopology topology = context.Topology;
         IReadOnlyDictionary<string, string> hosts = Hosts(topology, state);
-        SwarmJobResult result = await InternalJob.RunAsync(
-            context,
-            "pools",
-            ServiceKind.Patroni,
-            topology.Networks.Application,
-            SwarmJobScripts.Read("pools.sh"),
-            new Dictionary<string, string>
-            {
-                ["HAPG_POOLERS"] = $"tasks.{topology.Name}_{ServiceNames.PgBouncer}",
-                ["HAPG_NAME"] = $"{ServiceNames.PgBouncer}.{topology.Domain}",
-                ["HAPG_PORT"] = $"{ContainerPorts.Pool}",
-                ["HAPG_USER"] = topology.Postgres.MonitorUser,
-            },
-            ["ca.crt", "monitor_password"],
-            cancel,
-            acceptLocal: r => !Unseen(r.Lines, hosts).Any()
-        );
-        if (!result.Succeeded)
-            throw DeployException.Failed(result.Error);
-        foreach (string pooler in Unseen(result.Lines, hosts))
+        InternalJob job = new(context) { Networks = [topology.Networks.Application], Secrets = ["ca.crt", "monitor_password"] };
+        Readings<Pool[]> read = (await job.RunAsync(new Request(), cancel, r => !Unseen(r, hosts).Any())).Value;
+        foreach (string pooler in Unseen(read, hosts))
             unseen(pooler);
-        return [.. Read(result.Lines, hosts)];
+        return
+        [
+            .. from pooler in read.Values
+            let host = hosts.GetValueOrDefault(pooler.Key, pooler.Key)
+            from p in pooler.Value
+            select new PoolStatus(host, p.Database, p.User, p.ClActive, p.ClWaiting, p.SvActive, p.SvIdle, p.Maxwait, p.PoolMode),
+        ];
     }
 
     /// <returns>Why poolers that are there did not answer, those among them that have no name in the network yet.</returns>
-    internal static IEnumerable<string> Unseen(IReadOnlyList<string> lines, IReadOnlyDictionary<string, string> hosts)
+    internal static IEnumerable<string> Unseen(Readings<Pool[]> read, IReadOnlyDictionary<string, string> hosts)
     {
-        List<string[]> rows = [.. lines.Select(static l => l.Split('|', 3)).Where(static r => r is ["pool" or "silent", _, _])];
-        foreach (string[] row in rows.Where(static r => r[0] == "silent"))
-            yield return $"the pooler on {hosts.GetValueOrDefault(row[1], row[1])}: {row[2]}";
-        foreach (
-            string host in hosts
-                .GroupBy(static h => h.Value, static h => h.Key)
-                .Where(g => !g.Any(a => rows.Any(r => r[1] == a)))
-                .Select(static g => g.Key)
-        )
+        foreach ((string address, string error) in read.Errors)
+            yield return $"the pooler on {hosts.GetValueOrDefault(address, address)}: {error}";
+        foreach (string host in hosts.Values.Except(read.Values.Keys.Concat(read.Errors.Keys).Select(a => hosts.GetValueOrDefault(a, a))))
             yield return $"the pooler on {host}: not found in the application network's DNS (it may not be healthy yet)";
-    }
-
-    /// <param name="lines">"pool|address|…": for each address a line of column names, then the rows.</param>
-    internal static IEnumerable<PoolStatus> Read(IEnumerable<string> lines, IReadOnlyDictionary<string, string> hosts)
-    {
-        foreach (
-            IGrouping<string, string[]> pooler in lines
-                .Select(static l => l.Split('|'))
-                .Where(static r => r is ["pool", _, _, ..])
-                .GroupBy(static r => r[1])
-        )
-        {
-            string[] columns = pooler.First();
-            foreach (string[] row in pooler.Skip(1))
-            {
-                string Cell(string column) => Array.IndexOf(columns, column) is > 0 and int at && at < row.Length ? row[at] : "";
-                yield return new PoolStatus(
-                    hosts.GetValueOrDefault(pooler.Key, pooler.Key),
-                    Cell("database"),
-                    Cell("user"),
-                    Cell("cl_active"),
-                    Cell("cl_waiting"),
-                    Cell("sv_active"),
-                    Cell("sv_idle"),
-                    Cell("maxwait"),
-                    Cell("pool_mode")
-                );
-            }
-        }
     }
 
     // The poolers' addresses in all of their networks.
@@ -101,4 +56,18 @@ internal static class PoolProbe
         }
         return hosts;
     }
+
+    [AgentJob("pools", "pooler.control.pools", Reads = true)]
+    internal sealed record Request : IAgentRequest<Readings<Pool[]>>;
+
+    internal sealed record Pool(
+        string Database,
+        string User,
+        string ClActive,
+        string ClWaiting,
+        string SvActive,
+        string SvIdle,
+        string Maxwait,
+        string PoolMode
+    );
 }

@@ -9,9 +9,9 @@ namespace HAPostgres.Runtime.Swarm;
 internal sealed record SwarmJob
 {
     /// <summary>What it is for; part of the service's name.</summary>
-    public required string Purpose { get; init; }
+    public string Purpose { get; init; } = "";
 
-    public required string Image { get; init; }
+    public string Image { get; init; } = "";
 
     /// <summary>
     /// Whether it has to be this very image. Otherwise a service on one node takes the one that the cluster runs there: the manifest's may
@@ -20,7 +20,7 @@ internal sealed record SwarmJob
     public bool IsExactImage { get; init; }
 
     /// <summary>Run by bash. Never holds a secret: the script is part of the service's specification.</summary>
-    public required string Script { get; init; }
+    public string Script { get; init; } = "";
 
     public IReadOnlyDictionary<string, string> Environment { get; init; } = new Dictionary<string, string>();
 
@@ -43,12 +43,6 @@ internal sealed record SwarmJob
 
     /// <summary>What the script has, after SIGTERM, to put back what it changed: when it is removed before its end.</summary>
     public TimeSpan StopGracePeriod { get; init; } = TimeSpan.FromSeconds(1);
-
-    /// <summary>
-    /// Marks a read-only script that can run in a member's container. Must reject output that reports an unreachable server, because the
-    /// fault may be in that container.
-    /// </summary>
-    public Predicate<SwarmJobResult>? AcceptLocal { get; init; }
 }
 
 /// <param name="Error">Standard error of the script, or why it never ran.</param>
@@ -57,7 +51,4 @@ internal sealed record SwarmJobResult(bool Started, int ExitCode, string Output,
     public bool Succeeded => Started && ExitCode == 0;
 
     public IReadOnlyList<string> Lines => Output.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
-
-    /// <summary>The value of a line "key=value".</summary>
-    public string? Value(string key) => Lines.FirstOrDefault(l => l.StartsWith(key + "=", StringComparison.Ordinal))?[(key.Length + 1)..];
 }

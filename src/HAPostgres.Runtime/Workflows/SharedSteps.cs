@@ -48,7 +48,7 @@ internal sealed class SharedSteps(CommandContext context)
             Effect.DataAtRisk,
             async cancel =>
             {
-                Task[] moves = [.. members.Select(m => new MemberData(context).RunAsync(m.Name, "aside", id, cancel))];
+                Task[] moves = [.. members.Select(m => new MemberData(context).RunAsync(m.Name, new MemberData.Retain(id), cancel))];
                 await Task.WhenAny(Task.WhenAll(moves));
                 await MemberFence.ReleaseAsync(context, members.Where((_, i) => start && moves[i].IsCompletedSuccessfully), cancel);
                 await Task.WhenAll(moves);
@@ -56,25 +56,9 @@ internal sealed class SharedSteps(CommandContext context)
             }
         );
 
-    /// <summary>
-    /// Patroni does not promote a member that is behind the position in etcd, was not synchronous, or is missing from the key "failsafe".
-    /// It also rejects data whose system identifier differs from the key "initialize".
-    /// </summary>
+    /// <summary>Lets Patroni accept other data, and elect any member.</summary>
     public Step ClearPatroniState() =>
-        new(
-            "clear-state",
-            "etcd",
-            "clear Patroni's state in etcd",
-            Effect.Nothing,
-            async cancel =>
-            {
-                string[] names = [.. context.Topology.Etcd.Members.Select(static m => m.Name)];
-                string prefix = $"{context.Topology.Patroni.Namespace}/{context.Topology.Patroni.Scope}";
-                string[] keys = ["leader", "status", "sync", "failover", "failsafe", "initialize"];
-                foreach (string key in keys)
-                    await new EtcdAdministration(context).ChangeAsync(names, $"del {prefix}/{key}", at: null, cancel);
-            }
-        );
+        new("clear-state", "etcd", "clear Patroni's state in etcd", Effect.Nothing, new EtcdAdministration(context).ClearPatroniStateAsync);
 
     /// <param name="accepts">Whether a view with a serving leader is the expected one; null to accept any.</param>
     public Step WaitForLeader(string member, string remedy, Func<ClusterView, bool>? accepts = null) =>

@@ -84,7 +84,6 @@ COPY patroni/backups/backup-repository.sh /usr/local/bin/backup-repository
 COPY patroni/backups/archive-owner.py /usr/local/bin/archive-owner
 COPY patroni/backups/backup-schedule.py /usr/local/bin/backup-schedule
 COPY patroni/backups/backup-verify.sh /usr/local/bin/backup-verify
-COPY patroni/backups/isolated-postgres.sh /usr/local/bin/isolated-postgres
 COPY patroni/backups/recovery-path.py /usr/local/bin/recovery-path
 COPY patroni/replicas/replica-from-repository.sh /usr/local/bin/replica-from-repository
 COPY patroni/replicas/replica-from-upstream.sh /usr/local/bin/replica-from-upstream
@@ -101,7 +100,7 @@ RUN chmod 0755 /usr/local/bin/entrypoint /usr/local/bin/healthcheck /usr/local/b
       /usr/local/bin/backup-verify /usr/local/bin/heartbeat /usr/local/bin/replica-from-repository \
       /usr/local/bin/replica-from-upstream /usr/local/bin/upstream-repository /usr/local/bin/upstream-wal \
  && chmod 0644 /usr/local/bin/watch-postmaster /usr/local/bin/backup-schedule /usr/local/bin/recovery-path /usr/local/bin/hold-directory \
-      /usr/local/bin/repository-secrets /usr/local/bin/isolated-postgres /usr/local/bin/archive-owner /usr/local/bin/own-name \
+      /usr/local/bin/repository-secrets /usr/local/bin/archive-owner /usr/local/bin/own-name \
       /usr/lib/python3/dist-packages/hapostgres_*.py \
       /usr/local/share/hapostgres/rewind.conf /etc/patroni/05-commit-module.yml \
  && install --directory --owner=postgres --group=postgres --mode=0700 /var/lib/postgresql \
@@ -129,9 +128,10 @@ process = multiprocessing.get_context('spawn').Process(target=subprocess.check_c
 process.start(); process.join(); sys.exit(process.exitcode)" \
  && HAPG_LOCK_DESCRIPTOR=9 python3 -c "$program" 9</var/lib/postgresql
 
-COPY patroni/upgrade/*.py /usr/local/lib/upgrade/
-COPY patroni/importer/*.py /usr/local/lib/importer/
-RUN chmod 0644 /usr/local/lib/upgrade/* /usr/local/lib/importer/*
+# Jobs bring their own code. Scheduled verifications run without hapg, and need this part of it.
+COPY agent/hapg_agent/common/*.py /usr/lib/python3/dist-packages/hapg_agent/common/
+COPY patroni/start-upgrade.py /usr/local/lib/upgrade/__main__.py
+RUN chmod 0644 /usr/lib/python3/dist-packages/hapg_agent/common/* /usr/local/lib/upgrade/*
 
 ENV LANG=C.UTF-8 \
     PATH=/usr/lib/postgresql/${PG_MAJOR}/bin:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin \

@@ -1,4 +1,4 @@
-"""Asks the import service whether the imported databases are still at their source. See patroni/importer/poolers.py."""
+"""Asks the import service whether the imported databases are still at their source. See agent/hapg_agent/importer/poolers.py."""
 import contextlib
 import select
 import socket

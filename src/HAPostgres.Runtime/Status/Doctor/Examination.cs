@@ -1,5 +1,5 @@
-using System.Globalization;
 using System.Text.Json.Nodes;
+using HAPostgres.Runtime.Agent;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Hosts;
 using HAPostgres.Runtime.Planning;
@@ -120,33 +120,30 @@ internal sealed class Examination(CommandContext context, bool forPage = false, 
     private async Task<HostFacts> HostAsync(SwarmNode node, IReadOnlyList<SwarmNode> nodes, CancellationToken cancel)
     {
         DateTimeOffset began = DateTimeOffset.UtcNow;
-        SwarmJob job = HostJob.Create("facts", Topology.Patroni.Image, node, SwarmJobScripts.Read("host-facts.sh")) with
+        SwarmNode[] peers = [.. PeersOf(node, nodes)];
+        var members = Topology.Patroni.Members.Where(m => node.Label($"{Topology.LabelPrefix}patroni") == m.Host);
+        Request request = new(
+            [.. members.Select(static m => m.DataDirectory)],
+            [.. peers.Select(static n => n.Address)],
+            Topology.Etcd.HostPort ?? 0
+        );
+        Response found = (await new AgentClient(context).RunAsync(request, HostJob.On(node) with { Networks = ["host"] }, cancel)).Value;
+        return new(node.Hostname, found.Disks, found.Kernel, HostFindings.Skew(found.Clock, began, DateTimeOffset.UtcNow))
         {
-            Networks = ["host"],
-            Environment = new Dictionary<string, string>
-            {
-                ["HAPG_DIRECTORIES"] = string.Join(
-                    ' ',
-                    Topology
-                        .Patroni.Members.Where(m => node.Label($"{Topology.LabelPrefix}patroni") == m.Host)
-                        .Select(static m => m.DataDirectory)
-                ),
-                ["HAPG_PEERS"] = string.Join(' ', PeersOf(node, nodes)),
-            },
+            SilentPeers = [.. peers.IntersectBy(found.SilentPeers, static n => n.Address).Select(n => (n.Hostname, $"{request.Port}"))],
         };
-        SwarmJobResult result = await context.Jobs.RunAsync(job, cancel);
-        return result.Succeeded
-            ? HostFindings.Read(node.Hostname, result, began, DateTimeOffset.UtcNow)
-            : throw DeployException.Failed(result.Error);
     }
 
     /// <summary>Where etcd's member on a host looks for those on other hosts.</summary>
-    private IEnumerable<string> PeersOf(SwarmNode node, IReadOnlyList<SwarmNode> nodes) =>
-        Topology.Etcd.HostPort is int port && node.Label(EtcdLabel) is not null
-            ? nodes
-                .Where(n => n.Ready && n.Id != node.Id && Topology.Etcd.Members.Any(m => m.Host == n.Label(EtcdLabel)))
-                .Select(n => string.Create(CultureInfo.InvariantCulture, $"{n.Hostname}|{n.Address}|{port}"))
+    private IEnumerable<SwarmNode> PeersOf(SwarmNode node, IReadOnlyList<SwarmNode> nodes) =>
+        Topology.Etcd.HostPort is not null && node.Label(EtcdLabel) is not null
+            ? nodes.Where(n => n.Ready && n.Id != node.Id && Topology.Etcd.Members.Any(m => m.Host == n.Label(EtcdLabel)))
             : [];
 
     private string EtcdLabel => $"{Topology.LabelPrefix}etcd";
+
+    [AgentJob("facts", "host.inspection.facts", Reads = true)]
+    internal sealed record Request(string[] Directories, string[] Peers, int Port) : IAgentRequest<Response>;
+
+    internal sealed record Response(DiskUse[] Disks, Dictionary<string, string> Kernel, string[] SilentPeers, double Clock);
 }

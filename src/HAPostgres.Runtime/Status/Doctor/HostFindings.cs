@@ -1,5 +1,4 @@
 using System.Globalization;
-using HAPostgres.Runtime.Swarm;
 
 namespace HAPostgres.Runtime.Status.Doctor;
 
@@ -103,39 +102,9 @@ internal static class HostFindings
     private static int? Value(HostFacts host, string setting) =>
         int.TryParse(host.Kernel.GetValueOrDefault(setting), out int value) ? value : null;
 
-    /// <param name="began">When the script was asked for, by this machine's clock.</param>
-    /// <param name="ended">When its answer was there.</param>
-    /// <exception cref="DeployException">The answer is incomplete.</exception>
-    internal static HostFacts Read(string node, SwarmJobResult result, DateTimeOffset began, DateTimeOffset ended)
-    {
-        string[][] rows = [.. result.Lines.Select(static l => l.Split('|'))];
-        // A truncated answer must not pass for a clock that is right and disks that are empty.
-        if (
-            rows.FirstOrDefault(static r => r is ["clock", _]) is not [_, var time]
-            || !double.TryParse(time, CultureInfo.InvariantCulture, out double clock)
-        )
-            throw DeployException.Failed($"{node} did not report its time");
-        if (rows.FirstOrDefault(static r => r[0] == "disk" && !(r is [_, _, _, _] && int.TryParse(r[2], out _))) is [_, var directory, ..])
-            throw DeployException.Failed($"{node} did not report the disk usage of {directory}");
-        return new HostFacts(
-            node,
-            [
-                .. rows.Where(static r => r is ["disk", _, _, _])
-                    .Select(static r => new DiskUse(
-                        r[1],
-                        int.Parse(r[2], CultureInfo.InvariantCulture),
-                        int.TryParse(r[3], out int inodes) ? inodes : null
-                    )),
-            ],
-            rows.Where(static r => r is ["kernel", _, _]).ToDictionary(static r => r[1], static r => r[2]),
-            clock < Seconds(began) ? clock - Seconds(began)
-                : clock > Seconds(ended) ? clock - Seconds(ended)
-                : 0
-        )
-        {
-            SilentPeers = [.. rows.Where(static r => r is ["silent", _, _]).Select(static r => (r[1], r[2]))],
-        };
-    }
+    /// <summary>The smallest error, in seconds, of a host's clock that was read between two times of this machine.</summary>
+    internal static double Skew(double clock, DateTimeOffset began, DateTimeOffset ended) =>
+        clock - Math.Min(Math.Max(clock, Seconds(began)), Seconds(ended));
 
     private static double Seconds(DateTimeOffset time) => time.ToUnixTimeMilliseconds() / 1000.0;
 }

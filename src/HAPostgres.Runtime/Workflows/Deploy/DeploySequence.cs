@@ -1,5 +1,4 @@
 using HAPostgres.Runtime.Cluster;
-using HAPostgres.Runtime.Hosts;
 using HAPostgres.Runtime.Output;
 using HAPostgres.Runtime.Rollout;
 using HAPostgres.Runtime.Workflows.Images;
@@ -72,18 +71,15 @@ internal sealed class DeploySequence(CommandContext context, DeployOptions optio
         await _runner.RunAsync(rebuild ? finish : [.. finish, .. stages]);
         if (!rebuild)
             return _runner.Steps;
-        Step[] earlier = [.. _runner.Steps, await RebuildAsync()];
+        (Step rebuilt, List<string> failed) = await ImageRebuild.RunAsync(context, cancel);
+        Step[] earlier = [.. _runner.Steps, rebuilt];
         await _runner.RunAsync(stages);
+        if (failed.Count > 0)
+            throw DeployException.Failed(
+                $"These images could not be rebuilt: {string.Join(", ", failed)}. The others are deployed.",
+                "Fix the cause in the warnings above, then run 'deploy --rebuild' again."
+            );
         return [.. earlier, .. _runner.Steps.Skip(earlier.Length - 1)];
-    }
-
-    /// <summary>A rebuild changes no service, so a user at a terminal confirms only the plan that follows it.</summary>
-    private async Task<Step> RebuildAsync()
-    {
-        CommandContext build = context with { Options = context.Options with { Yes = context.Options.Yes || context.Report.Interactive } };
-        Step step = await ImageRebuild.RunAsync(build, cancel);
-        context.UseRevisions([.. build.Topology.Hosts.SelectMany(h => HostNeeds.Images(build.Topology, h.Name))]);
-        return step;
     }
 
     private async Task<PlannedOperation[]> ImagesAsync()

@@ -1,6 +1,6 @@
 namespace HAPostgres.Runtime.Workflows.Deploy;
 
-/// <summary>Explains a statement that was cancelled by the <c>lock_timeout</c> of log-in.sh.</summary>
+/// <summary>Explains a statement that was cancelled by the <c>lock_timeout</c> of hapg_agent/cluster.py.</summary>
 internal static class LockTimeout
 {
     /// <returns>Null if the error has another cause.</returns>

@@ -84,8 +84,8 @@ internal static class NewImages
         }
     }
 
-    private static string Update((string Program, string Version) next, ImageContents running) =>
-        running.Versions.FirstOrDefault(v => v.Program == next.Program).Version switch
+    private static string Update(ImageContents.Installed next, ImageContents running) =>
+        running.Versions.FirstOrDefault(v => v.Program == next.Program)?.Version switch
         {
             null => $"{next.Program} {next.Version}",
             var same when same == next.Version => $"{next.Program} {same} (unchanged)",
@@ -97,7 +97,7 @@ internal static class NewImages
     {
         if ((await Observation.OfAsync(() => ProbeAsync(context, cancel), cancel)).IsSeen(out var hosts, out string? reason))
         {
-            ImageCheck.CheckPlatforms(hosts.SelectMany(static h => h.State.Platforms.Select(i => (h.Node, i.Image, i.Platform))));
+            ImageCheck.CheckPlatforms(hosts.SelectMany(static h => h.State.Platforms.Select(i => (h.Node, i.Key, i.Value))));
             await ImagePull.RunAsync(context, hosts.Select(static h => (h.Node, h.State.MissingImages)), cancel);
             return;
         }

@@ -1,7 +1,7 @@
 using Docker.DotNet.Models;
+using HAPostgres.Runtime.Agent;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Planning;
-using HAPostgres.Runtime.Swarm;
 
 namespace HAPostgres.Runtime.Workflows.Deploy;
 
@@ -14,7 +14,7 @@ internal sealed class ObjectRemoval
     private readonly CommandContext _context;
     private readonly string[] _roles;
     private readonly string[] _databases;
-    private string[][] _found = [];
+    private Found[] _found = [];
 
     private ObjectRemoval(CommandContext context, IReadOnlyList<ClusterTopology> deployed)
     {
@@ -40,7 +40,7 @@ internal sealed class ObjectRemoval
     /// <summary>A warning for each name to confirm. A role and its database often share a name.</summary>
     public IEnumerable<(string Warning, string Name)> Warnings =>
         _found
-            .GroupBy(static f => f[1])
+            .GroupBy(static f => f.Name)
             .Select(static named =>
                 (
                     $"This will drop {string.Join(" and ", named.Select(Describe))}, which the manifest no longer declares. To drop "
@@ -52,7 +52,7 @@ internal sealed class ObjectRemoval
     public Step Step =>
         new("drop", "roles and databases", "drop roles and databases", Effect.DataAtRisk, RunAsync)
         {
-            Reason = string.Join(", ", _found.Select(static f => $"{f[0]} {f[1]}")),
+            Reason = string.Join(", ", _found.Select(static f => $"{f.Kind} {f.Name}")),
             SpanName = "drop",
         };
 
@@ -81,7 +81,7 @@ internal sealed class ObjectRemoval
     /// <exception cref="DeployException">One is in use; then none is dropped.</exception>
     private async Task RunAsync(CancellationToken cancel)
     {
-        string[][] left = await RunAsync(drop: true, cancel);
+        Found[] left = await RunAsync(drop: true, cancel);
         if (left.Length > 0)
             throw DeployException.Failed(
                 $"The stack is deployed, but the server still has {string.Join(", ", left.Select(Describe))}.",
@@ -99,27 +99,14 @@ internal sealed class ObjectRemoval
         return null;
     }
 
-    private static string Describe(string[] found) =>
-        found is [var kind, var name, { Length: > 0 } size] ? $"the {kind} {name} ({size})" : $"the {found[0]} {found[1]}";
+    private static string Describe(Found found) => $"the {found.Kind} {found.Name}{(found.Size is null ? "" : $" ({found.Size})")}";
 
-    /// <returns>What is there afterwards: kind, name, and the size of a database.</returns>
-    private async Task<string[][]> RunAsync(bool drop, CancellationToken cancel)
+    /// <returns>The objects that exist afterward.</returns>
+    private async Task<Found[]> RunAsync(bool drop, CancellationToken cancel)
     {
-        SwarmJobResult result = await InternalJob.AsSuperuserAsync(
-            _context,
-            "drop",
-            "drop-objects.sh",
-            new Dictionary<string, string>
-            {
-                ["HAPG_ROLES"] = string.Join(' ', _roles),
-                ["HAPG_DATABASES"] = string.Join(' ', _databases),
-                ["HAPG_DROP"] = drop ? "1" : "0",
-            },
-            [],
-            cancel
-        );
+        var result = await InternalJob.AsSuperuser(_context).RunAsync(new Request(_roles, _databases, drop), cancel);
         return result.Succeeded
-            ? [.. result.Lines.Select(static l => l.Split('|', 3))]
+            ? result.Value
             : throw DeployException.Failed(
                 drop
                     ? $"The stack is deployed, but some roles or databases could not be dropped: {result.Error}"
@@ -132,4 +119,9 @@ internal sealed class ObjectRemoval
                     : "Run 'status' to check the members."
             );
     }
+
+    [AgentJob("drop", "postgres.removal.run")]
+    internal sealed record Request(string[] Roles, string[] Databases, bool Drop) : IAgentRequest<Found[]>;
+
+    internal sealed record Found(string Kind, string Name, string? Size);
 }

@@ -1,6 +1,7 @@
 using System.Text;
 using Docker.DotNet.Models;
 using HAPostgres.Objects;
+using HAPostgres.Runtime.Agent;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Postgres;
 using HAPostgres.Runtime.Swarm;
@@ -23,47 +24,30 @@ internal static class SqlFileRun
         string sum = DatabaseFiles.SumOf(text);
         UnwrappedFile unwrapped = UnwrappedFile.Of(Encoding.UTF8.GetString(text));
         bool asSuperuser = database.Owner == topology.Postgres.Superuser;
-        IReadOnlyList<string> members = await MemberServices.PatroniNamesAsync(context, cancel);
-        SwarmJobResult result = await InternalJob.RunAsync(
-            context,
-            new SwarmJob
+        InternalJob job = new(context)
+        {
+            Secrets = asSuperuser ? InternalJob.Superuser : [.. InternalJob.Superuser, $"role_{database.Owner}_password"],
+            Settings = new()
             {
-                Purpose = "sql-file",
-                Image = topology.Patroni.Image,
-                Script = SwarmJobScripts.ReadForSuperuser("run-file.sh"),
-                Environment = new Dictionary<string, string>
-                {
-                    ["HAPG_HOSTS"] = string.Join(',', members.Select(m => $"{m}.{topology.Domain}")),
-                    ["HAPG_PORT"] = $"{topology.Postgres.Port}",
-                    ["HAPG_SUPERUSER"] = topology.Postgres.Superuser,
-                    ["HAPG_DATABASE"] = database.Name,
-                    ["HAPG_OWNER"] = database.Owner,
-                    ["HAPG_FILE"] = file,
-                    ["HAPG_SUM"] = sum,
-                    ["HAPG_BEGIN"] = unwrapped.Begin,
-                    ["HAPG_OVERLOAD_CHECK"] = ObjectScript.OverloadCheck,
-                },
-                Networks = [$"{topology.Name}_{topology.Networks.Internal}"],
                 Configs = [await ConfigAsync(context, file, Encoding.UTF8.GetBytes(unwrapped.Body), cancel)],
                 Limit = s_limit,
             },
-            [.. InternalJob.Superuser, .. asSuperuser ? [] : new[] { $"role_{database.Owner}_password" }],
-            cancel
-        );
-        if (result.ExitCode == 4)
+        };
+        Request request = new(database.Name, database.Owner, file, sum, unwrapped.Begin, ObjectScript.OverloadCheck);
+        var result = await job.RunAsync(request, cancel);
+        if (result.Code == "verifier")
             throw DeployException.Failed(
-                $"The stack is deployed, but {file} did not run in database {database.Name}: {result.Error.Trim()}",
+                $"The stack is deployed, but {file} did not run in database {database.Name}: {result.Error}",
                 $"Give {database.Owner} a password with 'secrets rotate', or remove the file from the manifest and run it manually."
             );
-        // psql ends with 3 after an error of a statement. Any other end may have come after the COMMIT.
-        if (!result.Succeeded && result.ExitCode != 3)
+        if (!result.Succeeded && result.Code != "rolled-back")
             throw DeployException.Failed(
-                $"The stack is deployed, but it is unknown whether {file} ran in database {database.Name}: {result.Error.Trim()}",
+                $"The stack is deployed, but it is unknown whether {file} ran in database {database.Name}: {result.Error}",
                 "Run 'deploy' again. The database records completed files, so no file runs twice."
             );
         if (!result.Succeeded)
             throw DeployException.Failed(
-                $"The stack is deployed, but {file} failed in database {database.Name} and was rolled back: " + result.Error.Trim(),
+                $"The stack is deployed, but {file} failed in database {database.Name} and was rolled back: " + result.Error,
                 LockTimeout.Remedy(result.Error) ?? "Correct the file, build, and run 'deploy' again to resume with this file."
             );
     }
@@ -97,4 +81,8 @@ internal static class SqlFileRun
             },
         };
     }
+
+    [AgentJob("sql-file", "postgres.sql_file.run")]
+    internal sealed record Request(string Database, string Owner, string File, string Sum, string Begin, string OverloadCheck)
+        : IAgentRequest<Done>;
 }

@@ -2,7 +2,7 @@ using HAPostgres.SqlScripts;
 
 namespace HAPostgres.Runtime.Workflows.Deploy;
 
-/// <summary>An SQL file without its enclosing BEGIN and COMMIT, so that run-file.sh can record the file in the same transaction.</summary>
+/// <summary>An SQL file without its enclosing BEGIN and COMMIT, so that sql_file.py can record the file in the same transaction.</summary>
 /// <param name="Begin">The statements that start the transaction, with the isolation level that the file asks for.</param>
 /// <param name="Body">The file with those statements and the COMMIT blanked out. Errors keep their line numbers.</param>
 internal sealed record UnwrappedFile(string Begin, string Body)

@@ -1,3 +1,4 @@
+using HAPostgres.Runtime.Agent;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Hosts;
 using HAPostgres.Runtime.Output;
@@ -139,14 +140,13 @@ internal sealed class FaultDrill(CommandContext context)
 
     private async Task KillAsync(SwarmNode node, string service, string fault, CancellationToken cancel)
     {
-        ClusterTopology topology = context.Topology;
-        SwarmJob job = HostJob.Create("kill", topology.Patroni.Image, node, SwarmJobScripts.ReadForHost("kill.sh")) with
-        {
-            Environment = new Dictionary<string, string> { ["HAPG_SERVICE"] = $"{topology.Name}_{service}", ["HAPG_WHAT"] = fault },
-        };
-        SwarmJobResult result = await context.Jobs.RunAsync(job, cancel);
-        result.ThrowIfFailed($"Scenario {fault} could not kill {service} on {node.Hostname}", "The service was not affected.");
+        Kill request = new($"{context.Topology.Name}_{service}", fault == PostgresFault);
+        var result = await new AgentClient(context).RunAsync(request, HostJob.On(node), cancel);
+        result.Need($"Scenario {fault} could not kill {service} on {node.Hostname}", "The service was not affected.");
     }
 
     private static DeployException Unhealthy(string message) => new(ExitCode.Failed, message, "Run 'doctor' to find the cause.");
+
+    [AgentJob("kill", "host.engine.kill")]
+    internal sealed record Kill(string Service, bool OnlyPostgres) : IAgentRequest<Done>;
 }

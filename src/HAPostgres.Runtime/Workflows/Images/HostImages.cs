@@ -73,7 +73,7 @@ internal sealed record HostImages(
     {
         try
         {
-            return (await HostProbe.RunAsync(context.Jobs, context.Topology, context.Topology.Name, host, node, cancel)).MissingImages;
+            return (await HostProbe.RunAsync(context, context.Topology, host, node, cancel)).MissingImages;
         }
         catch (DeployException e) when (ImageCheck.IsMissing(e))
         {

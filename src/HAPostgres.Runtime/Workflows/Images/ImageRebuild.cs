@@ -10,8 +10,10 @@ namespace HAPostgres.Runtime.Workflows.Images;
 /// <summary>Rebuilds the images with the current packages, and makes the context use a revision of each image that changed.</summary>
 internal sealed class ImageRebuild(CommandContext context, ImageEngines engines, ImageEngine builder, string platform)
 {
-    /// <returns>The step that was executed or, in a dry run, planned.</returns>
-    public static async Task<Step> RunAsync(CommandContext context, CancellationToken cancel)
+    private readonly List<string> _failed = [];
+
+    /// <returns>The step that was executed or, in a dry run, planned, and the kinds of the images whose builds failed.</returns>
+    public static async Task<(Step Step, List<string> Failed)> RunAsync(CommandContext context, CancellationToken cancel)
     {
         ImageEngines engines = context.Engines!;
         IReadOnlyDictionary<string, SwarmNode> hosts = await ImageSupply.HostsAsync(context, cancel);
@@ -35,8 +37,9 @@ internal sealed class ImageRebuild(CommandContext context, ImageEngines engines,
         {
             Reason = $"{ImageBuild.Kinds(images)} for {platform} on {builder.Name}",
         };
-        await new WorkflowRunner(context).RunUnrecordedAsync([step], "Rebuild these images?", cancel);
-        return step;
+        // A rebuild changes no service, so a user at a terminal confirms only the plan that follows it.
+        await new WorkflowRunner(context).RunUnrecordedAsync([step], context.Report.Interactive ? null : "Rebuild these images?", cancel);
+        return (step, rebuild._failed);
 
         IEnumerable<string> ImagesOf(ClusterTopology topology) => hosts.Keys.SelectMany(h => HostNeeds.Images(topology, h)).Distinct();
     }
@@ -58,6 +61,7 @@ internal sealed class ImageRebuild(CommandContext context, ImageEngines engines,
                 if (builds[i].Exception?.InnerException is DeployException failure && builds.Any(static b => b.IsCompletedSuccessfully))
                 {
                     context.Report.Warn(ImageBuild.KindOf(images[i]), $"not updated. {failure.Message}");
+                    _failed.Add(ImageBuild.KindOf(images[i]));
                     continue;
                 }
                 await builds[i];

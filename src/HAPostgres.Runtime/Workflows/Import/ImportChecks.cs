@@ -1,5 +1,4 @@
-using System.Globalization;
-using System.Text.Json;
+using HAPostgres.Runtime.Agent;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Hosts;
 using HAPostgres.Runtime.Planning;
@@ -60,14 +59,12 @@ internal sealed class ImportChecks(CommandContext context)
             await RunningImage.OfAsync(context, ServiceKind.Patroni, cancel) is not null
             && (await context.Observer.LookAsync(cancel)).IsSeen(out ClusterView? view, out _)
             && view.ServingLeader is not null;
-        SwarmJobResult result = await context.Report.StepAsync(
+        var result = await context.Report.StepAsync(
             "examine",
             "Examining the source",
             () => new ImportService(context).ExamineAsync(deployed, cancel)
         );
-        if (!result.Succeeded)
-            throw DeployException.Failed($"The source could not be examined: {result.Error}.", "Fix the cause, then run 'plan'.");
-        var found = JsonSerializer.Deserialize<Findings>(result.Output, JsonSerializerOptions.Web)!;
+        Findings found = result.Need("The source could not be examined", "Fix the cause, then run 'plan'.");
         if (found.Obstacles.Length > 0)
             return found;
 
@@ -87,10 +84,7 @@ internal sealed class ImportChecks(CommandContext context)
             return $"The host of {member.Name} is down. Start it before the import.";
         SwarmJob job = new()
         {
-            Purpose = "free-space",
-            Image = Topology.Patroni.Image,
             NodeId = node.Id,
-            Script = "df --block-size=1 --output=avail /mnt",
             Mounts =
             [
                 new()
@@ -102,10 +96,10 @@ internal sealed class ImportChecks(CommandContext context)
                 },
             ],
         };
-        SwarmJobResult result = await context.Jobs.RunAsync(job, cancel);
+        var result = await new AgentClient(context).RunAsync(new FreeSpace("/mnt"), job, cancel);
         if (!result.Succeeded)
             return $"The free space of {member.Name} could not be read: {result.Error}. Run 'doctor' to find the cause.";
-        long free = long.Parse(result.Lines[^1], CultureInfo.InvariantCulture);
+        long free = result.Value;
         return free >= needed
             ? null
             : $"The import needs {needed >> 20} MB for data and WAL on the disk of {member.Name}, but {free >> 20} MB are free. "
@@ -114,4 +108,7 @@ internal sealed class ImportChecks(CommandContext context)
 
     /// <summary>The output of importer/findings.py.</summary>
     internal sealed record Findings(long Bytes, Dictionary<string, string> Contents, string[] Notes, string[] Obstacles, string[] Offline);
+
+    [AgentJob("free-space", "host.inspection.free_space", Reads = true)]
+    internal sealed record FreeSpace(string Path) : IAgentRequest<long>;
 }

@@ -1,6 +1,5 @@
-using System.Text.Json;
+using HAPostgres.Runtime.Agent;
 using HAPostgres.Runtime.Cluster;
-using HAPostgres.Runtime.Swarm;
 using HAPostgres.Runtime.Workflows.Members;
 using static System.FormattableString;
 
@@ -63,36 +62,23 @@ internal sealed record ImportProgress
     public static async Task<ImportProgress> RequestAsync(CommandContext context, string request, CancellationToken cancel)
     {
         (ClusterTopology topology, bool reads) = (context.Topology, request == "status");
-        SwarmJob job = new()
+        InternalJob job = new(context)
         {
-            Purpose = "import",
-            Image = topology.Patroni.Image,
-            Script = SwarmJobScripts.Read("import-request.sh"),
             Networks = [$"{topology.Name}_{topology.Networks.Backend}"],
-            Environment = new Dictionary<string, string>
-            {
-                ["HAPG_URL"] = $"https://{ServiceNames.Import}.{topology.Domain}:8440",
-                ["HAPG_REQUEST"] = request,
-                ["HAPG_PATIENCE"] = reads ? "0" : "120",
-            },
-            Limit = reads ? TimeSpan.FromMinutes(1) : MemberData.Limit,
-            AcceptLocal = reads ? static _ => true : null,
+            Settings = new() { Limit = reads ? TimeSpan.FromMinutes(1) : MemberData.Limit },
         };
-        SwarmJobResult result = await InternalJob.RunAsync(context, job, InternalJob.ClientCertificate, cancel);
-        if (!result.Succeeded)
+        var result = await job.RunAsync(new Request(request), cancel, acceptLocal: reads ? static _ => true : null);
+        if (!result.Succeeded && result.Code != "rejected")
             throw DeployException.Failed(
-                $"The import service did not respond: {result.Error.TrimEnd('.')}.",
+                $"The import service did not respond: {result.Error}.",
                 $"Run the command again. If the error persists, see 'docker service logs {ImportService.NameOf(topology)}'."
             );
-        var response = JsonSerializer.Deserialize<JsonElement>(result.Output);
-        return response.TryGetProperty("error", out JsonElement error)
-            ? throw DeployException.Failed(
-                $"The import cannot continue: {error}.",
-                request is "finish" or "abandon"
-                    ? "Fix the cause, then run the command again. If the source no longer exists, add --unchecked."
-                    : "Fix the cause, then run the command again. 'status' shows which server accepts writes."
-            )
-            : response.Deserialize<ImportProgress>(JsonSerializerOptions.Web)!;
+        return result.Need(
+            "The import cannot continue",
+            request is "finish" or "abandon"
+                ? "Fix the cause, then run the command again. If the source no longer exists, add --unchecked."
+                : "Fix the cause, then run the command again. 'status' shows which server accepts writes."
+        );
     }
 
     public override string ToString()
@@ -117,5 +103,11 @@ internal sealed record ImportProgress
             _ => "",
         };
         return text + relay + (Frozen ? "; WRITES ARE STOPPED" : "") + (Problem is null ? "" : $"; retrying after an error: {Problem}");
+    }
+
+    [AgentJob("import", "importer.client.send")]
+    internal sealed record Request(string Command) : IAgentRequest<ImportProgress>
+    {
+        bool IAgentRequest<ImportProgress>.Reads => Command == "status";
     }
 }

@@ -1,7 +1,9 @@
 using System.Security.Cryptography;
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using Docker.DotNet.Models;
 using HAPostgres.Artifacts.Shared;
+using HAPostgres.Runtime.Agent;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Hosts;
 using HAPostgres.Runtime.Output;
@@ -10,12 +12,11 @@ using HAPostgres.Runtime.Swarm;
 namespace HAPostgres.Runtime.Workflows.Import;
 
 /// <summary>
-/// Runs the image's importer (templates/images/patroni/importer). The service and the source's credentials belong to the operation and not
-/// to the stack, so they are gone when the import ends.
+/// Runs hapg_agent/importer. The service and the source's credentials belong to the operation and not to the stack, so they are gone when
+/// the import ends.
 /// </summary>
 internal sealed class ImportService(CommandContext context)
 {
-    private const string Program = "/usr/local/lib/importer";
     private const string PasswordVariable = "HAPOSTGRES_IMPORT_PASSWORD";
 
     /// <summary>Sufficient for the largest change that importer/stream.py accepts.</summary>
@@ -38,8 +39,6 @@ internal sealed class ImportService(CommandContext context)
             TmpfsOptions = new() { SizeBytes = MemoryLimit / 2 },
         };
 
-    private ImporterSettings Settings => new(Topology);
-
     private string Name => NameOf(Topology);
 
     private string Backend => $"{Topology.Name}_{Topology.Networks.Backend}";
@@ -47,29 +46,21 @@ internal sealed class ImportService(CommandContext context)
     public static string NameOf(ClusterTopology topology) => $"{topology.Name}-{ServiceNames.Import}";
 
     /// <param name="deployed">Whether the cluster is running, so that it can be examined too.</param>
-    public async Task<SwarmJobResult> ExamineAsync(bool deployed, CancellationToken cancel)
+    public async Task<AgentResult<ImportChecks.Findings>> ExamineAsync(bool deployed, CancellationToken cancel)
     {
         List<SecretReference> secrets = await SecretsAsync(Credentials(), [], cancel);
         try
         {
             SwarmJob job = new()
             {
-                Purpose = "examine",
-                Image = Topology.Patroni.Image,
                 IsExactImage = true,
                 NodeId = (await context.ReadyNodesAsync("haproxy", cancel)).FirstOrDefault(static n => n.Availability == "active")?.Id,
-                Script = $"exec python3 {Program} examine",
-                Environment = new Dictionary<string, string>
-                {
-                    [ImporterSettings.RequiredVariable] = Settings.Required("", deployed),
-                    [ImporterSettings.OptionsVariable] = Settings.Options(),
-                },
                 Mounts = [TrialDirectory],
                 Networks = deployed ? [Topology.Networks.Application, Backend] : [Topology.Networks.Application],
                 Secrets = secrets,
                 Limit = context.Options.Timeout,
             };
-            return await context.Jobs.RunAsync(job, cancel);
+            return await new AgentClient(context).RunAsync(new Examine(ImporterSettings.Of(Topology, "", deployed)), job, cancel);
         }
         finally
         {
@@ -84,17 +75,27 @@ internal sealed class ImportService(CommandContext context)
     public async Task<bool> ExistsAsync(CancellationToken cancel) => await FindAsync(cancel) is not null;
 
     /// <summary>Whether the service exists with the manifest's current members, roles and databases.</summary>
-    public async Task<bool> IsCurrentAsync(string id, CancellationToken cancel) =>
-        (await FindAsync(cancel))?.Spec is { Mode.Replicated.Replicas: 1 } spec
-        // The service of release aade93c3 has only the first variable.
-        && spec.TaskTemplate!.ContainerSpec!.Env is { } present
-        && Variables(id).Take(present.Count).All(present.Contains);
+    public async Task<bool> IsCurrentAsync(string id, CancellationToken cancel)
+    {
+        if ((await FindAsync(cancel))?.Spec is not { Mode.Replicated.Replicas: 1, TaskTemplate.ContainerSpec.Env: { } environment })
+            return false;
+        // The service of release aade93c3 has fewer settings, in its only variable. Replacing it would restart an incomplete copy.
+        JsonNode present = AgentProtocol.RequestIn(environment) is { Length: > 0 } request
+            ? JsonNode.Parse(request)!["arguments"]!["settings"]!
+            : JsonNode.Parse(environment[0].Split('=', 2)[1])!;
+        JsonNode wanted = JsonSerializer.SerializeToNode(ImporterSettings.Of(Topology, id, deployed: true), AgentProtocol.Json)!;
+        return present.AsObject().All(setting => JsonNode.DeepEquals(setting.Value, wanted[setting.Key]));
+    }
 
     /// <summary>Creates or replaces the service, with the credentials that this machine has now.</summary>
     public async Task StartAsync(string id, CancellationToken cancel)
     {
         byte[] credentials = Credentials();
         await RemoveAsync(cancel);
+        var environment = await new AgentClient(context).EnvironmentAsync(
+            new Serve(ImporterSettings.Of(Topology, id, deployed: true)),
+            cancel
+        );
         ServiceSpec spec = new()
         {
             Name = Name,
@@ -119,8 +120,8 @@ internal sealed class ImportService(CommandContext context)
                 ContainerSpec = new()
                 {
                     Image = await RunningImage.OfAsync(context, ServiceKind.Patroni, cancel) ?? Topology.Patroni.Image,
-                    Command = ["python3", Program, "serve"],
-                    Env = Variables(id),
+                    Command = ["/bin/bash", "-c", AgentProtocol.Script],
+                    Env = [.. environment.Select(static e => $"{e.Key}={GoTemplate.Literal(e.Value)}")],
                     Init = true,
                     ReadOnly = true,
                     CapabilityDrop = ["ALL"],
@@ -193,9 +194,9 @@ internal sealed class ImportService(CommandContext context)
         return [InternalJob.Reference("import", (await context.Swarm.Api.Secrets.CreateAsync(spec, cancel)).ID, spec.Name), .. own];
     }
 
-    private string[] Variables(string id) =>
-        [
-            $"{ImporterSettings.RequiredVariable}={GoTemplate.Literal(Settings.Required(id, deployed: true))}",
-            $"{ImporterSettings.OptionsVariable}={GoTemplate.Literal(Settings.Options())}",
-        ];
+    [AgentJob("examine", "importer.jobs.examine")]
+    internal sealed record Examine(ImporterSettings Settings) : IAgentRequest<ImportChecks.Findings>;
+
+    [AgentJob("import-service", "importer.jobs.serve")]
+    internal sealed record Serve(ImporterSettings Settings) : IAgentRequest<Done>;
 }

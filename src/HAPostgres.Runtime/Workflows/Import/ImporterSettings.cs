@@ -1,65 +1,63 @@
-using System.Text.Json;
 using System.Text.RegularExpressions;
 using HAPostgres.Objects;
 using HAPostgres.Runtime.Postgres;
 
 namespace HAPostgres.Runtime.Workflows.Import;
 
-/// <summary>The fields of importer/settings.py.</summary>
-internal sealed partial class ImporterSettings(ClusterTopology topology)
+/// <summary>The fields of hapg_agent/importer/settings.py.</summary>
+internal sealed partial record ImporterSettings(
+    string Id,
+    string Host,
+    int Port,
+    string User,
+    ImporterSettings.Imported[] Databases,
+    int Version,
+    string[] Members,
+    int MemberPort,
+    string Superuser,
+    string[] ReservedRoles,
+    string[] DeclaredRoles,
+    bool LogicalWal,
+    bool AllowUnencrypted,
+    Dictionary<string, string> Parameters,
+    Dictionary<string, Dictionary<string, string>> DatabaseParameters
+)
 {
-    public const string RequiredVariable = "HAPG_IMPORT";
-    public const string OptionsVariable = "HAPG_IMPORT_OPTIONS";
-
-    private static readonly JsonSerializerOptions s_json = new() { PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower };
-
-    /// <summary>The importer of release aade93c3 rejects any other field, and may still be running.</summary>
-    public string Required(string id, bool deployed)
+    public static ImporterSettings Of(ClusterTopology topology, string id, bool deployed)
     {
         (ImportTopology source, PostgresTopology postgres) = (topology.ImportFrom!, topology.Postgres);
         var databases =
             from imported in source.Databases
             join database in postgres.Databases on imported.Name equals database.Name
             let encoding = database.Encoding ?? "UTF8"
-            select new
-            {
+            let locale = database.Locale ?? (encoding == "UTF8" ? "C.UTF-8" : "C")
+            let options = DeclaredLocale.Options(database with { Template = "template0" })
+            select new Imported(
                 database.Name,
                 imported.SourceName,
                 database.Owner,
-                Encoding = encoding,
-                Locale = database.Locale ?? (encoding == "UTF8" ? "C.UTF-8" : "C"),
-                ConnectionLimit = database.ConnectionLimit ?? -1,
-                Options = DeclaredLocale.Options(database with { Template = "template0" }),
-            };
-        var settings = new
-        {
-            Id = id,
+                encoding,
+                locale,
+                database.ConnectionLimit ?? -1,
+                options
+            );
+        return new(
+            id,
             source.Host,
             source.Port,
             source.User,
-            Databases = databases,
+            [.. databases],
             postgres.Version,
-            Members = deployed ? topology.Patroni.Members.Select(m => $"{m.Name}.{topology.Domain}") : [],
-            MemberPort = postgres.Port,
+            Members: deployed ? [.. topology.Patroni.Members.Select(m => $"{m.Name}.{topology.Domain}")] : [],
+            postgres.Port,
             postgres.Superuser,
-            ReservedRoles = RolePassword.Own(topology).Select(static r => r.Role),
-            DeclaredRoles = postgres.Roles.Select(static r => r.Name),
-            LogicalWal = string.Equals(postgres.FindParameter("wal_level")?.Value, "logical", StringComparison.OrdinalIgnoreCase),
-        };
-        return JsonSerializer.Serialize(settings, s_json);
-    }
-
-    public string Options()
-    {
-        var options = new
-        {
-            topology.ImportFrom!.AllowUnencrypted,
-            Parameters = ByName(topology.Postgres.Parameters),
-            DatabaseParameters = topology
-                .Postgres.Databases.Where(d => topology.ImportFrom.Includes(d.Name))
-                .ToDictionary(static d => d.Name, static d => ByName(d.Settings)),
-        };
-        return JsonSerializer.Serialize(options, s_json);
+            ReservedRoles: [.. RolePassword.Own(topology).Select(static r => r.Role)],
+            DeclaredRoles: [.. postgres.Roles.Select(static r => r.Name)],
+            LogicalWal: string.Equals(postgres.FindParameter("wal_level")?.Value, "logical", StringComparison.OrdinalIgnoreCase),
+            source.AllowUnencrypted,
+            ByName(postgres.Parameters),
+            postgres.Databases.Where(d => source.Includes(d.Name)).ToDictionary(static d => d.Name, static d => ByName(d.Settings))
+        );
     }
 
     /// <summary>Tuning parameters are omitted, because a change of the settings restarts the service and an incomplete copy.</summary>
@@ -74,4 +72,14 @@ internal sealed partial class ImporterSettings(ClusterTopology topology)
         matchTimeoutMilliseconds: 1000
     )]
     private static partial Regex Relevant();
+
+    internal sealed record Imported(
+        string Name,
+        string SourceName,
+        string Owner,
+        string Encoding,
+        string Locale,
+        long ConnectionLimit,
+        string Options
+    );
 }

@@ -96,10 +96,7 @@ internal sealed class EvidenceReader(CommandContext context)
     {
         if (evidence.NodeOf(host) is not { UnreachableAt: null } node)
             return null;
-        var probe = await Observation.OfAsync(
-            () => HostProbe.RunAsync(context.Jobs, evidence.Deployed, evidence.Deployed.Name, host, node, cancel),
-            cancel
-        );
+        var probe = await Observation.OfAsync(() => HostProbe.RunAsync(context, evidence.Deployed, host, node, cancel), cancel);
         return probe.IsSeen(out HostState? state, out _) ? state : null;
     }
 }

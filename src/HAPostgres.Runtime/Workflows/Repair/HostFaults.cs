@@ -119,15 +119,7 @@ internal sealed class HostFaults(CommandContext context, Evidence evidence)
 
     private async Task RebuildAsync(DeployedMember member, SwarmNode node, CancellationToken cancel)
     {
-        await HostPreparation.RunAsync(
-            context.Jobs,
-            context.Topology.Patroni.Image,
-            node,
-            Topology.Name,
-            [new(member.Name, member.Data)],
-            [],
-            cancel
-        );
+        await new HostPreparation([new(member.Name, member.Data)], []).RunAsync(context, node, cancel);
         // A running container still has the deleted directory mounted.
         await ServiceRestart.RunAsync(context, [member.Service], cancel);
     }

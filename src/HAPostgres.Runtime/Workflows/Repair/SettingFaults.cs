@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using HAPostgres.Runtime.Agent;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Etcd;
 using HAPostgres.Runtime.Patroni;
@@ -115,10 +116,12 @@ internal sealed class SettingFaults(CommandContext context, Evidence evidence)
 
         async Task EditAsync(DeployedMember member)
         {
-            SwarmJob job = await new MemberData(context).JobAsync(member.Name, "auto-conf", SwarmJobScripts.Read("auto-conf.sh"), cancel);
-            Dictionary<string, string> environment = new() { ["HAPG_NAMES"] = string.Join(' ', AlteredOn(member)) };
-            SwarmJobResult result = await context.Jobs.RunAsync(job with { Environment = environment, Secrets = [] }, cancel);
-            result.ThrowIfFailed($"Could not edit postgresql.auto.conf of {member.Name}", "Run 'doctor' to find the cause.");
+            SwarmJob job = await new MemberData(context).JobAsync(member.Name, cancel);
+            var result = await new AgentClient(context).RunAsync(new Disable([.. AlteredOn(member)]), job with { Secrets = [] }, cancel);
+            result.Need($"Could not edit postgresql.auto.conf of {member.Name}", "Run 'doctor' to find the cause.");
         }
     }
+
+    [AgentJob("auto-conf", "member.directory.disable_settings")]
+    internal sealed record Disable(string[] Names) : IAgentRequest<Done>;
 }

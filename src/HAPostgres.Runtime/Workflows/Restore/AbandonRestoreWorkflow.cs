@@ -64,7 +64,7 @@ internal sealed class AbandonRestoreWorkflow(CommandContext context, string? con
         async Task MoveBackAsync()
         {
             await ServiceScale.EndedAsync(context, $"{Cluster}_{restore.Member}", cancel);
-            await new MemberData(context).RunAsync(restore.Member, "undo", restore.Id, cancel);
+            await new MemberData(context).RunAsync(restore.Member, new Recovery.Undo(restore.Id), cancel);
         }
     }
 }

@@ -1,5 +1,5 @@
-using System.Globalization;
 using Docker.DotNet.Models;
+using HAPostgres.Runtime.Agent;
 using HAPostgres.Runtime.Backups;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Postgres;
@@ -12,31 +12,29 @@ namespace HAPostgres.Runtime.Workflows.Restore;
 /// <param name="origin">The cluster that was backed up: the restored cluster itself, or another one in the same swarm.</param>
 internal sealed class Recovery(CommandContext context, CommandContext origin)
 {
-    /// <summary>The exit status of restore.sh if the backup is corrupt.</summary>
-    private const int CorruptBackup = 65;
-
     /// <summary>Each repository has at most a minute to respond.</summary>
     private static readonly TimeSpan s_pathLimit = TimeSpan.FromMinutes(10);
 
     private readonly List<string> _corrupt = [];
 
-    /// <summary>Includes its Python files, because the image may have older versions.</summary>
-    internal static string PathScript { get; } =
-        SwarmJobScripts.ReadWith("recovery-path.sh", "hapostgres_repository.py", "recovery-path.py");
-
-    internal static string RestoreScript { get; } = SwarmJobScripts.Read("isolated-postgres.sh") + MemberData.Script("restore.sh");
-
     private ClusterTopology Topology => context.Topology;
+
+    /// <summary>The restored cluster's version, if the origin has been upgraded since.</summary>
+    private int? EarlierVersion => Topology.Postgres.Version < origin.Topology.Postgres.Version ? Topology.Postgres.Version : null;
 
     /// <summary>Selects the backup from which the target can be reached.</summary>
     /// <exception cref="DeployException">There is no such backup, or the member's host has too little space.</exception>
     public async Task<RecoveryPath> FindPathAsync(RestoreTarget target, string member, CancellationToken cancel)
     {
         context.Report.Step("Selecting a backup");
-        SwarmJob job = await new MemberData(context).JobAsync(member, "recovery-path", PathScript, cancel);
-        Dictionary<string, string> environment = new() { ["HAPG_SET"] = target.Set, ["HAPG_CORRUPT"] = string.Join(' ', _corrupt) };
-        SwarmJobResult result = await RunAsync(job with { Limit = s_pathLimit }, target, environment, cancel);
-        var path = RecoveryPath.Parse(MemberData.Succeeded(member, result).Output);
+        SelectBackup request = new(target.Type, target.Target, target.Set, _corrupt, origin.Topology != Topology, EarlierVersion);
+        (RecoveryPath? path, Refusal? refusal) = MemberData.Succeeded(member, await RunAsync(member, request, s_pathLimit, cancel));
+        if (path is null)
+            throw new DeployException(
+                refusal!.Mistaken ? ExitCode.BadUsage : ExitCode.PreconditionMissing,
+                $"The recovery target cannot be reached: {refusal.Reason}.",
+                refusal.Remedy
+            );
         foreach (SkippedBackup skipped in path.Skipped)
             context.Report.Warn(skipped.Repository, $"skipping the backup {skipped.Backup}: {skipped.Reason}");
         return path;
@@ -47,34 +45,29 @@ internal sealed class Recovery(CommandContext context, CommandContext origin)
     public async Task<RecoveryPath?> RestoreAsync(UnfinishedRestore restore, CancellationToken cancel)
     {
         (string member, RecoveryPath path) = (restore.Member, restore.Path);
-        SwarmJob job = await new MemberData(context).JobAsync(member, "restore", RestoreScript, cancel);
-        Dictionary<string, string> environment = new()
-        {
-            ["HAPG_ID"] = restore.Id,
-            ["HAPG_SET"] = path.Backup,
-            ["HAPG_REPOSITORY"] = Text(path.Number),
-            ["HAPG_TIMELINE"] = Text(path.Timeline),
-            ["HAPG_NEWEST"] = path.Newest,
-            ["HAPG_LAST_TIMELINE"] = Text(path.LastTimeline),
-            ["HAPG_SUPERUSER"] = Topology.Postgres.Superuser,
-            // A backup has old passwords. A cluster keeps those of its applications, which users may have changed manually.
-            ["HAPG_PASSWORDS"] = string.Join(' ', origin.Topology == Topology ? RolePassword.Own(Topology) : RolePassword.All(Topology)),
-        };
-        SwarmJobResult result = await RunAsync(job with { Limit = MemberData.Limit }, restore.Target, environment, cancel);
-        if (result.ExitCode == CorruptBackup)
-            return await FallBackAsync(restore, BackupProbe.Shortened(result.Error), cancel);
-        MemberData.Succeeded(member, result);
-        foreach (string line in result.Lines.Where(static l => l.StartsWith("settings|", StringComparison.Ordinal)))
+        Route route = new(
+            path.Number,
+            path.Backup,
+            path.Timeline,
+            path.Newest,
+            path.LastTimeline,
+            restore.Target.Type,
+            restore.Target.Target
+        );
+        // A backup has old passwords. A cluster keeps those of its applications, which users may have changed manually.
+        var passwords = RolePassword.ByRole(origin.Topology == Topology ? RolePassword.Own(Topology) : RolePassword.All(Topology));
+        var result = await RunAsync(member, new RestoreData(restore.Id, route, passwords, EarlierVersion), MemberData.Limit, cancel);
+        if (result.Code == "corrupt")
+            return await FallBackAsync(restore, result.Error, cancel);
+        (string? time, int timeline, string? rejected) = MemberData.Succeeded(member, result);
+        if (rejected is not null)
             context.Report.Warn(
                 member,
                 "PostgreSQL did not start with the restored ALTER SYSTEM settings, so they were moved to "
-                    + $"postgresql.auto.conf.restored: {line[9..]}"
+                    + $"postgresql.auto.conf.restored: {rejected}"
             );
-        string[] row = result.Lines.Select(static l => l.Split('|')).FirstOrDefault(static r => r is ["recovered", _, _]) ?? ["", "", ""];
-        context.Report.Good(
-            member,
-            $"recovered on timeline {row[2]}; the last transaction was committed at {(row[1].Length > 0 ? row[1] : "an unknown time")}"
-        );
+
+        context.Report.Good(member, $"recovered on timeline {timeline}; the last transaction was committed at {time ?? "an unknown time"}");
         return null;
     }
 
@@ -102,43 +95,56 @@ internal sealed class Recovery(CommandContext context, CommandContext origin)
     }
 
     /// <summary>Runs the job with access to the origin's repositories. The passwords remain those of the restored cluster.</summary>
-    private async Task<SwarmJobResult> RunAsync(
-        SwarmJob job,
-        RestoreTarget target,
-        Dictionary<string, string> environment,
-        CancellationToken cancel
-    )
+    private async Task<AgentResult<T>> RunAsync<T>(string member, IAgentRequest<T> request, TimeSpan limit, CancellationToken cancel)
     {
+        AgentClient agent = new(context);
+        SwarmJob job = await new MemberData(context).JobAsync(member, cancel) with
+        {
+            Limit = limit,
+            IsExactImage = EarlierVersion is not null,
+        };
         ContainerSpec source = await BackupProbe.ContainerAsync(origin, origin.Topology.Patroni.Members[0].Name, cancel);
         var certificates = (source.Secrets ?? []).Where(static s => s.File?.Name is "ca.crt" or "backup-client.crt" or "backup-client.key");
-        environment["PGBACKREST_STANZA"] = BackupProbe.Stated(origin.Topology).Stanza;
-        environment["HAPG_TYPE"] = target.Type;
-        environment["HAPG_TARGET"] = target.Target;
-        environment["HAPG_OTHER_CLUSTER"] = origin.Topology == Topology ? "" : "yes";
-        if (Topology.Postgres.Version < origin.Topology.Postgres.Version)
-            job = await WithEarlierVersionAsync(job, environment, cancel);
+        // The origin's image cannot read an earlier version's backup, so PostgreSQL is copied from the member's image.
+        if (EarlierVersion is { } version)
+            MemberData.Succeeded(Topology.Name, await agent.RunAsync(new Lend(version), job, cancel));
         job = job with
         {
             // pgBackRest requires the same version on both ends.
             Image = source.Image ?? job.Image,
-            Environment = environment,
+            Environment = new Dictionary<string, string> { ["PGBACKREST_STANZA"] = BackupProbe.Stated(origin.Topology).Stanza },
             Configs = [.. source.Configs ?? []],
             Secrets = [.. certificates.Concat(job.Secrets).DistinctBy(static s => s.File?.Name)],
             Networks = [$"{origin.Topology.Name}_{origin.Topology.Networks.Internal}"],
         };
-        return await context.Jobs.RunAsync(job, cancel);
+        return await agent.RunAsync(request, job, cancel);
     }
 
-    /// <summary>Copies PostgreSQL from the target's image, because the origin's image cannot read the backup's version.</summary>
-    private async Task<SwarmJob> WithEarlierVersionAsync(SwarmJob job, Dictionary<string, string> environment, CancellationToken cancel)
-    {
-        environment["HAPG_VERSION"] = Text(Topology.Postgres.Version);
-        environment["HAPG_PROGRAMS"] = "/var/lib/postgresql/restore-programs";
-        job = job with { IsExactImage = true, Environment = environment };
-        string export = "python3 /usr/local/lib/upgrade export \"$HAPG_VERSION\" \"$HAPG_PROGRAMS\"";
-        MemberData.Succeeded(Topology.Name, await context.Jobs.RunAsync(job with { Purpose = "export", Script = export }, cancel));
-        return job with { Script = $"{SwarmJobScripts.Read("earlier-version.sh")}(\n{job.Script}\n)" };
-    }
+    [AgentJob("recovery-path", "restore.selection.select")]
+    internal sealed record SelectBackup(
+        string Kind,
+        string Target,
+        string Backup,
+        List<string> Corrupt,
+        bool OtherCluster,
+        int? EarlierVersion
+    ) : IAgentRequest<Selection>;
 
-    private static string Text(int number) => number.ToString(CultureInfo.InvariantCulture);
+    internal sealed record Selection(RecoveryPath? Path, Refusal? Refusal);
+
+    internal sealed record Refusal(string Reason, string Remedy, bool Mistaken);
+
+    [AgentJob("restore", "restore.data.restore")]
+    internal sealed record RestoreData(string Id, Route Route, Dictionary<string, string> Passwords, int? EarlierVersion)
+        : IAgentRequest<Recovered>;
+
+    internal sealed record Route(int Repository, string Backup, int Timeline, string Newest, int LastTimeline, string Kind, string Target);
+
+    internal sealed record Recovered(string? LastTransaction, int Timeline, string? RejectedSettings);
+
+    [AgentJob("undo", "restore.data.undo")]
+    internal sealed record Undo(string Id) : IAgentRequest<Done>;
+
+    [AgentJob("export", "member.installation.lend")]
+    internal sealed record Lend(int Version) : IAgentRequest<Done>;
 }

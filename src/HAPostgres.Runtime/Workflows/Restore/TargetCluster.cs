@@ -1,14 +1,13 @@
-using System.Globalization;
+using HAPostgres.Runtime.Agent;
 using HAPostgres.Runtime.Backups;
 using HAPostgres.Runtime.Cluster;
-using HAPostgres.Runtime.Swarm;
 
 namespace HAPostgres.Runtime.Workflows.Restore;
 
 /// <summary>The cluster that <c>restore --to</c> restores into. It keeps its name, members, passwords and repositories.</summary>
 internal static class TargetCluster
 {
-    /// <summary>The script waits two minutes for a backup that is under way.</summary>
+    /// <summary>The job waits two minutes for a backup that is under way.</summary>
     private static readonly TimeSpan s_stanzaLimit = TimeSpan.FromMinutes(4);
 
     private static readonly TimeSpan s_lastTimelineLimit = TimeSpan.FromMinutes(2);
@@ -43,19 +42,11 @@ internal static class TargetCluster
     /// <exception cref="DeployException">The repository could not be read.</exception>
     public static async Task<int> LastTimelineAsync(CommandContext context, BackupRepository repository, CancellationToken cancel)
     {
-        SwarmJobResult result = await BackupProbe.BesideAsync(
-            context,
-            repository,
-            "last-timeline",
-            SwarmJobScripts.Read("last-timeline.sh"),
-            new Dictionary<string, string>(),
-            s_lastTimelineLimit,
-            cancel
-        );
-        return result.Succeeded && result.Lines is [.., { } line] && int.TryParse(line, CultureInfo.InvariantCulture, out int last)
-            ? last
+        var result = await new RepositoryJob(context, repository).RunAsync(new LastTimeline(), s_lastTimelineLimit, cancel);
+        return result.Succeeded
+            ? result.Value
             : throw DeployException.PreconditionMissing(
-                $"The archive of {context.Topology.Name} in {repository.Name} could not be read: {BackupProbe.Shortened(result.Error)}.",
+                $"The archive of {context.Topology.Name} in {repository.Name} could not be read: {result.Error}.",
                 $"Run 'logs {repository.Name}' for details. Nothing was changed."
             );
     }
@@ -63,21 +54,14 @@ internal static class TargetCluster
     /// <summary>Updates the stanza, which was created for the empty cluster and rejects WAL with another system identifier.</summary>
     public static async Task AcceptAsync(CommandContext context, BackupRepository repository, CancellationToken cancel)
     {
-        SwarmJobResult result = await BackupProbe.BesideAsync(
-            context,
-            repository,
-            "stanza",
-            SwarmJobScripts.Read("stanza.sh"),
-            new Dictionary<string, string>(),
-            s_stanzaLimit,
-            cancel
+        var result = await new RepositoryJob(context, repository).RunAsync(new RepositoryJob.UpdateStanza(), s_stanzaLimit, cancel);
+        result.Need(
+            $"{context.Topology.Name} is restored, but {repository.Name} does not accept its WAL",
+            $"Check 'logs {repository.Name}', and run 'restore --to' again when the repository responds. Until then, WAL "
+                + "accumulates on the members."
         );
-        if (!result.Succeeded)
-            throw DeployException.Failed(
-                $"{context.Topology.Name} is restored, but {repository.Name} does not accept its WAL: "
-                    + $"{BackupProbe.Shortened(result.Error)}.",
-                $"Check 'logs {repository.Name}', and run 'restore --to' again when the repository responds. Until then, WAL "
-                    + "accumulates on the members."
-            );
     }
+
+    [AgentJob("last-timeline", "backup.catalog.last_timeline", Reads = true)]
+    internal sealed record LastTimeline : IAgentRequest<int>;
 }

@@ -1,5 +1,5 @@
+using HAPostgres.Runtime.Agent;
 using HAPostgres.Runtime.Cluster;
-using HAPostgres.Runtime.Swarm;
 
 namespace HAPostgres.Runtime.Workflows.Rotation;
 
@@ -11,16 +11,19 @@ internal static class Followers
     public static async Task<IReadOnlyList<string>> NamesAsync(CommandContext context, CancellationToken cancel)
     {
         ClusterTopology topology = context.Topology;
-        SwarmJobResult result = await InternalJob.AsSuperuserAsync(context, "followers", "followers.sh", [], [], cancel);
+        var result = await InternalJob.AsSuperuser(context).RunAsync(new Request(), cancel);
         if (!result.Succeeded)
             throw DeployException.Failed(
                 $"The replication clients of {topology.Name} could not be read: {result.Error}. Nothing was changed.",
                 "Run 'status' to see which members are running."
             );
         // Each replica streams once, under its member's name.
-        List<string> others = [.. result.Lines];
+        List<string> others = [.. result.Value];
         foreach (PatroniMember member in topology.Patroni.Members)
             others.Remove(member.Name);
         return others;
     }
+
+    [AgentJob("followers", "postgres.replication.followers", Reads = true)]
+    internal sealed record Request : IAgentRequest<string[]>;
 }

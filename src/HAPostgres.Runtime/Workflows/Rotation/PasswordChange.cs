@@ -1,6 +1,6 @@
+using HAPostgres.Runtime.Agent;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Postgres;
-using HAPostgres.Runtime.Swarm;
 
 namespace HAPostgres.Runtime.Workflows.Rotation;
 
@@ -27,39 +27,19 @@ internal sealed record PasswordChange
 
     public static async Task RunAsync(CommandContext context, PasswordChange change, CancellationToken cancel)
     {
-        ClusterTopology topology = context.Topology;
-        SwarmJob job = new()
+        Request request = new(change.Leader, RolePassword.ByRole(change.Roles), change.Waits, change.Second, change.Dropped);
+        InternalJob job = new(context)
         {
-            Purpose = "passwords",
-            Image = topology.Patroni.Image,
-            Script = SwarmJobScripts.ReadForSuperuser("change-passwords.sh"),
-            Networks = [$"{topology.Name}_{topology.Networks.Internal}"],
-            Limit = TimeSpan.FromMinutes(3),
-            Environment = new Dictionary<string, string>
-            {
-                ["HAPG_MEMBERS"] = change.Leader ?? string.Join(' ', await MemberServices.PatroniNamesAsync(context, cancel)),
-                ["HAPG_DOMAIN"] = topology.Domain,
-                ["HAPG_PORT"] = $"{topology.Postgres.Port}",
-                ["HAPG_SUPERUSER"] = topology.Postgres.Superuser,
-                ["HAPG_ROLES"] = string.Join(' ', change.Roles),
-                ["HAPG_WAIT"] = change.Waits ? "1" : "0",
-                ["HAPG_LOOKUP"] = topology.PgBouncer.AuthUser,
-                ["HAPG_SECOND"] = change.Second,
-                ["HAPG_DROP"] = change.Dropped,
-            },
+            Secrets = [.. InternalJob.Superuser.Union(request.Roles.Values)],
+            Settings = new() { Limit = TimeSpan.FromMinutes(3) },
         };
-        SwarmJobResult result = await InternalJob.RunAsync(
-            context,
-            job,
-            [.. InternalJob.Superuser.Union(change.Roles.Select(static r => r.Target))],
-            cancel
-        );
-        if (!result.Succeeded)
-            throw DeployException.Failed(
-                $"Could not change the passwords in PostgreSQL: {result.Error}",
-                "Fix the cause, then run the command again to resume."
-            );
+        var result = await job.RunAsync(request, cancel);
+        result.Need("Could not change the passwords in PostgreSQL", "Fix the cause, then run the command again to resume.");
         if (change.Roles.Count > 0)
             context.Report.Detail("roles", $"new passwords for {string.Join(", ", change.Roles.Select(static r => r.Role))}");
     }
+
+    [AgentJob("passwords", "postgres.passwords.change")]
+    internal sealed record Request(string? Leader, Dictionary<string, string> Roles, bool Waits, string Second, string Dropped)
+        : IAgentRequest<Done>;
 }

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
+using HAPostgres.Runtime.Agent;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Secrets;
 using HAPostgres.Runtime.Swarm;
@@ -55,13 +56,11 @@ internal sealed class SecretFetch(CommandContext context)
                 "For a new cluster, run 'setup'. For an existing cluster, check that --host or DOCKER_HOST points to its swarm."
             );
         using RSA key = RSA.Create(3072);
-        SwarmJobResult result = await context.Jobs.RunAsync(
+        var result = await new AgentClient(context).RunAsync(
+            new Request([.. chosen.Select(static (_, i) => $"{i}")], key.ExportSubjectPublicKeyInfoPem()),
             new SwarmJob
             {
-                Purpose = "fetch",
                 Image = await RunningImage.OfAsync(context, ServiceKind.Patroni, cancel) ?? context.Topology.Patroni.Image,
-                Script = SwarmJobScripts.Read("fetch-secrets.sh"),
-                Environment = new Dictionary<string, string> { ["HAPG_KEY"] = key.ExportSubjectPublicKeyInfoPem() },
                 Secrets =
                 [
                     .. chosen.Select(s => there.Find(s.Name)!).Select(static (s, i) => InternalJob.Reference($"{i}", s.ID!, s.Spec!.Name!)),
@@ -69,15 +68,13 @@ internal sealed class SecretFetch(CommandContext context)
             },
             cancel
         );
-        ILookup<string, string> parts = result.Lines.Select(static l => l.Split('|')).ToLookup(static r => r[0], static r => r[^1]);
-        if (!result.Succeeded || chosen.Where((_, i) => !parts.Contains($"{i}")).Any())
-            throw DeployException.Failed(
-                $"The secrets could not be read: {(result.Succeeded ? "the response is incomplete" : result.Error)}. Nothing was changed.",
-                "Rerun the command. A custom image must include openssl."
-            );
-        return [.. chosen.Select((_, i) => parts[$"{i}"].SelectMany(Open).ToArray())];
+        var secrets = result.Need(
+            "The secrets could not be read",
+            "Nothing was changed. Rerun the command. A custom image must include openssl."
+        );
+        return [.. secrets.Select(parts => parts.SelectMany(Open).ToArray())];
 
-        byte[] Open(string part) => key.Decrypt(Convert.FromBase64String(part), RSAEncryptionPadding.OaepSHA256);
+        byte[] Open(byte[] part) => key.Decrypt(part, RSAEncryptionPadding.OaepSHA256);
     }
 
     private bool WritePassword(SecretFile secret, byte[] content)
@@ -119,4 +116,7 @@ internal sealed class SecretFetch(CommandContext context)
         );
         return !same;
     }
+
+    [AgentJob("fetch", "credentials.fetch", Reads = true)]
+    internal sealed record Request(string[] Files, string Key) : IAgentRequest<List<byte[]>[]>;
 }

@@ -163,16 +163,7 @@ internal sealed record SetupPlan
 
     private static async Task PrepareAsync(CommandContext context, HostWork work, CancellationToken cancel)
     {
-        ClusterTopology topology = context.Topology;
-        await HostPreparation.RunAsync(
-            context.Jobs,
-            topology.Patroni.Image,
-            work.Node,
-            topology.Name,
-            work.Directories,
-            work.Recognized,
-            cancel
-        );
+        await new HostPreparation(work.Directories, work.Recognized).RunAsync(context, work.Node, cancel);
         foreach (MemberDirectory directory in work.Directories)
             context.Report.Detail("directory", $"{directory.Path} on {work.Host}");
     }

@@ -1,5 +1,5 @@
-using System.Globalization;
 using System.Text.Json.Nodes;
+using HAPostgres.Runtime.Agent;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Etcd;
 using HAPostgres.Runtime.Patroni;
@@ -143,9 +143,12 @@ internal sealed class DemoteWorkflow(CommandContext context, bool discardWrites,
     private async Task WaitForWalAsync(Demotion state, CancellationToken cancel)
     {
         string leader = state.Leader!;
-        SwarmJob job = await new MemberData(context).JobAsync(leader, "last-position", SwarmJobScripts.Read("last-position.sh"), cancel);
-        SwarmJobResult result = await context.Report.StepAsync("last position", () => context.Jobs.RunAsync(job, cancel));
-        long end = long.Parse(MemberData.Succeeded(leader, result).Lines[^1], CultureInfo.InvariantCulture);
+        SwarmJob job = await new MemberData(context).JobAsync(leader, cancel);
+        var result = await context.Report.StepAsync(
+            "last position",
+            () => new AgentClient(context).RunAsync(new LastPosition(), job, cancel)
+        );
+        long end = MemberData.Succeeded(leader, result);
         string seen = "";
         bool arrived = await Wait.UntilAsync(
             context.Clock,
@@ -171,4 +174,7 @@ internal sealed class DemoteWorkflow(CommandContext context, bool discardWrites,
                 "Run 'status' for both clusters, and check that the other one is streaming. Then run 'demote' again."
             );
     }
+
+    [AgentJob("last-position", "member.directory.last_position", Reads = true)]
+    internal sealed record LastPosition : IAgentRequest<long>;
 }

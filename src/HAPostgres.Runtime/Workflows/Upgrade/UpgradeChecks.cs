@@ -152,7 +152,7 @@ internal sealed class UpgradeChecks(CommandContext context)
         try
         {
             // This also pulls the new image on every member's host.
-            Report[] free = await Task.WhenAll(state.Members.Select(m => jobs.RunAsync<Report>("space", m, cancel)));
+            long[] free = await Task.WhenAll(state.Members.Select(m => jobs.RunAsync<long>("space", m, cancel)));
             if (!HasSpace(state, free, SpareBytes))
                 return state;
             await ImageContents.CheckAsync(
@@ -163,12 +163,12 @@ internal sealed class UpgradeChecks(CommandContext context)
             );
             await jobs.RunAsync("stage-trial", state.Record.Leader, cancel);
             Report trial = await jobs.RunAsync<Report>("trial", state.Record.Leader, cancel);
-            _obstacles.AddRange(trial.Obstacles ?? []);
+            _obstacles.AddRange(trial.Obstacles);
             HasSpace(state, free, trial.Bytes + SpareBytes);
             state = state with
             {
                 Record = state.Record with { TrialSeconds = trial.Seconds, Collations = trial.Collations },
-                Warnings = trial.Warnings ?? [],
+                Warnings = trial.Warnings,
             };
         }
         catch (DeployException e)
@@ -184,13 +184,11 @@ internal sealed class UpgradeChecks(CommandContext context)
         return state;
     }
 
-    private bool HasSpace(UpgradeState state, Report[] free, long needed)
+    private bool HasSpace(UpgradeState state, long[] free, long needed)
     {
-        foreach ((string member, Report disk) in state.Members.Zip(free).Where(m => m.Second.Bytes < needed))
-            _obstacles.Add(
-                $"The upgrade needs {needed >> 20} MB on the disk of {member}, but {disk.Bytes >> 20} MB are free. Free some space."
-            );
-        return free.All(disk => disk.Bytes >= needed);
+        foreach ((string member, long disk) in state.Members.Zip(free).Where(m => m.Second < needed))
+            _obstacles.Add($"The upgrade needs {needed >> 20} MB on the disk of {member}, but {disk >> 20} MB are free. Free some space.");
+        return free.All(disk => disk >= needed);
     }
 
     private IEnumerable<string> Notes(UpgradeState state, Plan plan)
@@ -212,6 +210,6 @@ internal sealed class UpgradeChecks(CommandContext context)
             yield return warning;
     }
 
-    /// <summary>The output of the jobs "space" and "trial".</summary>
-    internal sealed record Report(long Bytes, double Seconds, string[]? Obstacles, string[]? Warnings, string Collations = "");
+    /// <summary>The output of the job "trial".</summary>
+    internal sealed record Report(long Bytes, double Seconds, string[] Obstacles, string[] Warnings, string Collations);
 }

@@ -1,6 +1,6 @@
-using System.Text.Json;
+using System.Text.Json.Nodes;
 using HAPostgres.Objects;
-using HAPostgres.Runtime.Backups;
+using HAPostgres.Runtime.Agent;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Planning;
 using HAPostgres.Runtime.Swarm;
@@ -8,20 +8,18 @@ using HAPostgres.Runtime.Workflows.Members;
 
 namespace HAPostgres.Runtime.Workflows.Upgrade;
 
-/// <summary>Runs the commands of the image's upgrade program (templates/images/patroni/upgrade) on the members' hosts.</summary>
+/// <summary>Runs the commands of hapg_agent/upgrade/jobs.py on the members' hosts.</summary>
 internal sealed class UpgradeJobs(CommandContext context, UpgradeState state)
 {
-    private static readonly JsonSerializerOptions s_json = new() { PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower };
-
     private ClusterTopology Topology => state.Deployed;
 
-    public Task RunAsync(string command, string? member, CancellationToken cancel) => RunAsync<JsonElement>(command, member, cancel);
+    public Task RunAsync(string command, string? member, CancellationToken cancel) => RunAsync<Done>(command, member, cancel);
 
     /// <param name="member">Null for any member whose host is up, preferably the kept one.</param>
     public async Task<T> RunAsync<T>(string command, string? member, CancellationToken cancel)
     {
         member ??= (await AvailableAsync(cancel)).FirstOrDefault(state.Record.Kept);
-        SwarmJob job = await new MemberData(context).JobAsync(member, "upgrade", SwarmJobScripts.Read("upgrade.sh"), cancel);
+        SwarmJob job = await new MemberData(context).JobAsync(member, cancel);
         DesiredState version = command is "stage" or "stage-trial" or "check-kept" ? state.Old : state.New;
         string inner = $"{Topology.Name}_{Topology.Networks.Internal}";
         job = job with
@@ -32,22 +30,15 @@ internal sealed class UpgradeJobs(CommandContext context, UpgradeState state)
             Limit = LimitOf(command),
             // If this job is removed, it resumes the poolers.
             StopGracePeriod = command == "stop" ? TimeSpan.FromSeconds(20) : job.StopGracePeriod,
-            Environment = new Dictionary<string, string>
-            {
-                ["HAPG_COMMAND"] = command,
-                ["HAPG_MEMBER"] = member,
-                ["HAPG_UPGRADE"] = JsonSerializer.Serialize(Settings(), s_json),
-            },
         };
-        SwarmJobResult result = await context.Jobs.RunAsync(job, cancel);
-        if (!result.Succeeded)
-            throw DeployException.Failed(
-                $"The upgrade job '{command}' failed on the host of {member}: {BackupProbe.Shortened(result.Error).TrimEnd('.')}.",
-                "Fix the cause, then run the command again. 'status' shows whether the upgrade is unfinished."
-            );
-        if (result.Error.Length > 0)
-            context.Report.Warn(member, result.Error);
-        return JsonSerializer.Deserialize<T>(result.Output, s_json)!;
+        using CommandContext deployed = context.With(Topology);
+        var result = await new AgentClient(deployed).RunAsync(new Request<T>(command, member, CurrentSettings()), job, cancel);
+        if (result.Log.Length > 0)
+            context.Report.Warn(member, result.Log);
+        return result.Need(
+            $"The upgrade job '{command}' failed on the host of {member}",
+            "Fix the cause, then run the command again. 'status' shows whether the upgrade is unfinished."
+        );
     }
 
     /// <summary>The members whose hosts can run a job.</summary>
@@ -67,13 +58,11 @@ internal sealed class UpgradeJobs(CommandContext context, UpgradeState state)
             _ => context.Options.Timeout + (3 * state.ExpectedPause),
         };
 
-    /// <summary>The fields of settings.py.</summary>
-    private object Settings() =>
-        new
-        {
+    private Settings CurrentSettings() =>
+        new(
             state.Record.Id,
-            OldVersion = state.Record.From,
-            NewVersion = state.Record.To,
+            state.Record.From,
+            state.Record.To,
             state.Record.Leader,
             state.Replicas,
             state.Record.Kept,
@@ -81,15 +70,13 @@ internal sealed class UpgradeJobs(CommandContext context, UpgradeState state)
             Topology.Postgres.Port,
             Topology.Patroni.RestPort,
             Topology.Postgres.Superuser,
-            Etcd = Topology.Etcd.Members.Select(m => $"https://{m.Name}.{Topology.Domain}:{Topology.Etcd.ClientPort}"),
-            Prefix = $"{Topology.Patroni.Namespace}/{Topology.Patroni.Scope}",
-            OldConfiguration = state.Old.Dynamic,
-            NewConfiguration = state.New.Dynamic,
-            Poolers = Topology.PgBouncer.Hosts.Count > 0 ? $"tasks.{Topology.Name}_{ServiceNames.PgBouncer}" : "",
-            PoolerConsole = $"host={ServiceNames.PgBouncer}.{Topology.Domain} port={ContainerPorts.Pool} dbname=pgbouncer "
-                + $"user={Topology.PgBouncer.AuthUser} sslmode=verify-full",
+            Etcd: [.. Topology.Etcd.Members.Select(m => $"https://{m.Name}.{Topology.Domain}:{Topology.Etcd.ClientPort}")],
+            Prefix: $"{Topology.Patroni.Namespace}/{Topology.Patroni.Scope}",
+            state.Old.Dynamic,
+            state.New.Dynamic,
+            Poolers: Topology.PgBouncer.Hosts.Count > 0,
             Topology.PoolsSessions,
-            PinnedExtensions = context
+            context
                 .Topology.Postgres.Databases.Where(static d => d.ExtensionOptions.Count > 0)
                 .ToDictionary(
                     static d => d.Name,
@@ -98,6 +85,36 @@ internal sealed class UpgradeJobs(CommandContext context, UpgradeState state)
             ObjectScript.ExtensionCheck,
             state.Record.Collations,
             state.Record.TrialSeconds,
-            Timeout = context.Options.Timeout.TotalSeconds,
-        };
+            context.Options.Timeout.TotalSeconds
+        );
+
+    [AgentJob("upgrade", "upgrade.jobs.run")]
+    internal sealed record Request<T>(string Command, string Name, Settings Settings) : IAgentRequest<T>
+    {
+        bool IAgentRequest<T>.Reads => Command is "state" or "space";
+    }
+
+    internal sealed record Settings(
+        string Id,
+        int OldVersion,
+        int NewVersion,
+        string Leader,
+        string[] Replicas,
+        string Kept,
+        string Domain,
+        int Port,
+        int RestPort,
+        string Superuser,
+        string[] Etcd,
+        string Prefix,
+        JsonObject OldConfiguration,
+        JsonObject NewConfiguration,
+        bool Poolers,
+        bool PoolsSessions,
+        Dictionary<string, IEnumerable<string>> PinnedExtensions,
+        string ExtensionCheck,
+        string Collations,
+        double TrialSeconds,
+        double Timeout
+    );
 }

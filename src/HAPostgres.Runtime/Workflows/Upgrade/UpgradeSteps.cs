@@ -1,8 +1,8 @@
 using Docker.DotNet.Models;
+using HAPostgres.Runtime.Agent;
 using HAPostgres.Runtime.Backups;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Planning;
-using HAPostgres.Runtime.Swarm;
 using HAPostgres.Runtime.Workflows.Deploy;
 
 namespace HAPostgres.Runtime.Workflows.Upgrade;
@@ -44,7 +44,7 @@ internal sealed class UpgradeSteps(CommandContext context, UpgradeState state)
                 if (!archives)
                     await ArchiveAsync(version, cancel);
                 foreach (BackupRepository repository in state.Deployed.Backup!.Repositories)
-                    await RunAsync(repository, "first-backup", cancel);
+                    await RunAsync(repository, new BackUpIfDue(), cancel);
             }
         )
         {
@@ -76,22 +76,24 @@ internal sealed class UpgradeSteps(CommandContext context, UpgradeState state)
         foreach (ServiceSpec service in Due(version, swarm, repositories.Select(static r => r.Name)))
             await update.UpdateAsync(service, cancel);
         // Concurrently, because the first scheduled backup would lock out the other repositories.
-        await Task.WhenAll(repositories.Select(r => RunAsync(r, "stanza", cancel)));
+        await Task.WhenAll(repositories.Select(r => RunAsync(r, new RepositoryJob.UpdateStanza(), cancel)));
     }
 
-    private async Task RunAsync(BackupRepository repository, string script, CancellationToken cancel)
+    private async Task RunAsync(BackupRepository repository, IAgentRequest<Done> request, CancellationToken cancel)
     {
-        SwarmJobResult result = await BackupProbe.RunScriptAsync(context, repository, script, TimeSpan.FromDays(1), cancel);
-        if (!result.Succeeded)
-            throw DeployException.Failed(
-                $"{repository.Name} has no backup of the running version: {BackupProbe.Shortened(result.Error)}.",
-                $"Check 'logs {repository.Name}', then run 'deploy'. If the upgrade is finished or rolled back, also update the "
-                    + "stanza as described in docs/upgrading.md."
-            );
+        var result = await new RepositoryJob(context, repository).RunAsync(request, TimeSpan.FromDays(1), cancel);
+        result.Need(
+            $"{repository.Name} has no backup of the running version",
+            $"Check 'logs {repository.Name}', then run 'deploy'. If the upgrade is finished or rolled back, also update the "
+                + "stanza as described in docs/upgrading.md."
+        );
     }
 
     private RollingUpdate Update(DesiredState version) => new(context, version, new(), static failure => failure.ToDeployException(""));
 
     private IEnumerable<ServiceSpec> Due(DesiredState version, ClusterState swarm, IEnumerable<string> services) =>
         services.Join(Planner.Applied(version, swarm), key => $"{context.Topology.Name}_{key}", static s => s.Name, static (_, s) => s);
+
+    [AgentJob("first-backup", "backup.repository.back_up_if_due")]
+    internal sealed record BackUpIfDue : IAgentRequest<Done>;
 }

@@ -1,4 +1,4 @@
-"""Verifies a repository: a trial restore of the newest usable backup (backup-verify --trial), then the checksums of all backups and WAL.
+"""Verifies a repository: a trial restore of the newest usable backup (hapostgres_trial), then the checksums of all backups and WAL.
 
 A verification passes, fails, or is inconclusive. It is inconclusive if it could not run: it then marks no backup, and the previous result
 still stands. The result is stored, and printed as one line of JSON. The exit code is 0 only if it passed.
@@ -96,7 +96,7 @@ def supervise(reserve: int) -> tuple[str, str]:
     """Runs the trial restore. Returns its output, and why it was stopped or else its standard error."""
     deadline = time.monotonic() + DEADLINE
     stopped = ''
-    command = ['backup-verify', '--trial', COPY, str(reserve)]
+    command = [sys.executable, '-P', '-m', 'hapostgres_trial', COPY, str(reserve)]
     with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE, start_new_session=True) as process:
         try:
             while not stopped:
@@ -114,8 +114,7 @@ def supervise(reserve: int) -> tuple[str, str]:
     return '', stopped
 
 
-def trial_restore(verdict: Verdict) -> dict[str, str]:
-    """Returns the KEY=VALUE lines that the script printed."""
+def trial_restore(verdict: Verdict) -> Result:
     # WAL has precedence on this disk: a tenth of it stays free, or 10 GB.
     reserve = min(shutil.disk_usage(HOME).total // 10, 10 << 30)
     shutil.rmtree(COPY, ignore_errors=True)
@@ -128,7 +127,7 @@ def trial_restore(verdict: Verdict) -> dict[str, str]:
         output, problem = '', f'the trial restore could not start: {fault}'
     finally:
         shutil.rmtree(COPY, ignore_errors=True)
-    trial = {key: value for key, _, value in (line.partition('=') for line in output.split('\n'))}
+    trial = json.loads(output or '{}')
     outcome, message = trial.get('outcome', 'unknown'), trial.get('message') or problem or 'the trial restore exited without a result'
     if outcome == 'unknown':
         verdict.unknown.append(message)
@@ -179,9 +178,9 @@ def verify(last: Result | None) -> Result:
         'message': '; '.join(verdict.failures + verdict.unknown),
         'recovered': trial.get('recovered', ''),
         'started': started,
-        'recoveredAt': int(trial['recoveredAt']) if 'recoveredAt' in trial else None,
+        'recoveredAt': trial.get('recoveredAt'),
         'target': trial.get('target', ''),
-        'heartbeats': int(trial['heartbeats']) if 'heartbeats' in trial else None,
+        'heartbeats': trial.get('heartbeats'),
         'ended': int(time.time()),
         'conclusive': bool(verdict.failures) or not verdict.unknown,
         'corruptWal': sorted(verdict.corrupt_wal),

@@ -13,12 +13,10 @@ the end of the archive, and two more words follow: the bytes that a restore take
 archive ends right after the backup. PostgreSQL takes a missing WAL file for the end of the archive, and recovery then ends without an
 error: whoever restores to the end compares with the newest.
 
-Use: recovery-path --plan TYPE TARGET LABEL
-The same for the program, before it stops anything: from the best of all repositories that this member knows, as JSON, with the room on
-this host; or why there is no way. If no other backup leads to the target, it takes one that was restored but failed a check of its data.
-The first form does that only with "standby" for TYPE: a standby cluster may have no other source.
+A restore calls plan(), which selects from all repositories and checks the disk space. If no other backup reaches the target, it takes one
+that was restored but failed a check of its data. The command does that only for the TYPE "standby", which may have no other source.
 
-Both forms skip backups that are known to be bad. Each --exclude=LABEL skips another backup, and the backups that depend on it.
+Both skip backups that are known to be bad. Each --exclude=LABEL skips another backup, and the backups that depend on it.
 """
 import datetime
 import json
@@ -367,14 +365,8 @@ if __name__ == '__main__':
     labels = tuple(a.removeprefix(EXCLUDE) for a in sys.argv[1:] if a.startswith(EXCLUDE))
     arguments = [a for a in sys.argv[1:] if not a.startswith(EXCLUDE)]
     try:
-        if arguments[:1] == ['--plan']:
-            print(json.dumps(plan(*arguments[1:], labels)))
-        else:
-            main(*(arguments + ['', ''])[:2], labels)
+        main(*(arguments + ['', ''])[:2], labels)
     except NoWay as fault:
-        reason, remedy = fault.args
-        if arguments[:1] != ['--plan']:
-            sys.exit(reason)
-        print(json.dumps({'refused': reason, 'remedy': remedy, 'mistaken': isinstance(fault, Mistaken)}))
+        sys.exit(fault.args[0])
     except Unreadable as fault:
         sys.exit(str(fault))

@@ -1,0 +1,23 @@
+namespace HAPostgres.Runtime.Agent;
+
+/// <summary>The names and ports that every request contains. The counterpart is hapg_agent/cluster.py.</summary>
+internal sealed class ClusterFacts(ClusterTopology topology, IReadOnlyList<string> members)
+{
+    public string Name => topology.Name;
+    public string Domain => topology.Domain;
+    public IReadOnlyList<string> Members => members;
+    public int Port => topology.Postgres.Port;
+    public int RestPort => topology.Patroni.RestPort;
+    public int EtcdPort => topology.Etcd.ClientPort;
+    public string Superuser => topology.Postgres.Superuser;
+    public string MonitorUser => topology.Postgres.MonitorUser;
+    public string ReplicationUser => topology.Postgres.ReplicationUser;
+    public string RestUser { get; } = PatroniTopology.RestUser;
+    public string PoolerUser => topology.PgBouncer.AuthUser;
+    public Frontend Poolers => Of(ServiceNames.PgBouncer, ContainerPorts.Pool);
+    public Frontend Proxies => Of(ServiceNames.HAProxy, ContainerPorts.Primary);
+
+    private Frontend Of(string service, int port) => new($"tasks.{Name}_{service}", $"{service}.{Domain}", port);
+
+    internal sealed record Frontend(string Tasks, string Host, int Port);
+}

@@ -1,0 +1,83 @@
+"""What the repositories contain."""
+import json
+import re
+import time
+from pathlib import Path
+from typing import Any
+
+from hapg_agent.backup.repository import pgbackrest, stanza
+from hapg_agent.cluster import Cluster
+from hapg_agent.common.system import SECRETS, Failure, Json, execute
+from hapg_agent.postgres.replication import past_timelines
+
+
+def parse(info: str) -> Any:
+    """pgBackRest prints raw bytes of a file that it cannot decrypt. It exits with 0 even if it could read nothing."""
+    return json.loads(info, strict=False)
+
+
+def read(cluster: Cluster, stanza: str, repositories: list[str], port: int) -> list[object]:
+    """Asks each repository over the network. If pgBackRest 2.55.1 asks several, it reads all but the first as unencrypted."""
+    def ask(number: int, name: str) -> object:
+        options = {
+            '': cluster.host(name), '-type': 'tls', '-port': port, '-ca-file': SECRETS / 'ca.crt',
+            '-cert-file': SECRETS / 'backup-client.crt', '-key-file': SECRETS / 'backup-client.key',
+        }
+        status, output, error = execute(
+            'pgbackrest', '--no-config', '--log-level-file=off', '--log-level-console=off', '--log-level-stderr=error', '--lock-path=/tmp',
+            '--io-timeout=10', f'--stanza={stanza}', f'--repo={number}', '--output=json',
+            *(f'--repo{number}-host{option}={value}' for option, value in options.items()), 'info',
+        )
+        return {'fault': error.strip()} if status else parse(output)
+
+    return [ask(number, name) for number, name in enumerate(repositories, 1)]
+
+
+def timelines(stanza: str, archive: str = '') -> list[int]:
+    """Without an archive, includes those of earlier database clusters."""
+    location = [f'archive/{stanza}/{archive}'] if archive else ['--recurse', f'archive/{stanza}']
+    files = pgbackrest(f'--stanza={stanza}', '--filter=[.]history$', 'repo-ls', *location)
+    return [int(number, 16) for number in re.findall(r'([0-9A-F]{8})\.history', files)]
+
+
+def last_timeline() -> int:
+    return max(timelines(stanza()), default=1)
+
+
+def archive_end(stanza: str) -> Json:
+    if not (found := parse(pgbackrest(f'--stanza={stanza}', '--output=json', 'info'))):
+        raise Failure('the repository has no stanza')
+    if not (archives := [archive for archive in found[0]['archive'] if archive['max']]):
+        errors = [repository['status']['message'] for repository in found[0]['repo']]
+        if any(error.startswith(('[FormatError]', '[CryptoError]')) and not re.search('certificate|TLS', error) for error in errors):
+            raise Failure('backup_passphrase does not match the repository passphrase, or archive.info is corrupt')
+        raise Failure('; '.join(error.splitlines()[0] for error in errors))
+    newest = max(archives, key=lambda archive: archive['database']['id'])
+    system = next(database['system-id'] for database in found[0]['db'] if database['id'] == newest['database']['id'])
+    path = f"archive/{stanza}/{newest['id']}"
+    # A restore archives the history of its timeline before any WAL.
+    timeline = max([int(newest['max'][:8], 16), *timelines(stanza, newest['id'])])
+    history = pgbackrest(f'--stanza={stanza}', 'repo-get', f'{path}/{timeline:08X}.history') if timeline > 1 else ''
+    return {'system': str(system), 'newest': newest['max'], 'timeline': timeline, 'past': past_timelines(history)}
+
+
+def annotate(note: str) -> None:
+    """Adds KEY=VALUE to the newest undamaged full backup. With a quote in the key, pgBackRest 2.45 to 2.55 loses its list of backups."""
+    if Path(f'/var/lib/pgbackrest/lock/{stanza()}.stop').exists():
+        raise Failure('the archive belongs to another cluster')
+    (found,) = parse(pgbackrest('--output=json', 'info'))
+    for repository in found['repo']:
+        # Only the codes 1 to 3 mean that there is no backup.
+        if repository['status']['code'] > 3:
+            raise Failure(f"the repository could not be read: {repository['status']['message'].splitlines()[0]}")
+    if not (full := [backup['label'] for backup in found['backup'] if backup['type'] == 'full' and not backup.get('error')]):
+        raise Failure('the first full backup has not finished yet')
+    for _ in range(60):
+        try:
+            pgbackrest(f'--set={max(full)}', f'--annotation={note}', 'annotate')
+            return
+        except Failure as failure:
+            if failure.code != 'locked':
+                raise
+        time.sleep(1)
+    raise Failure('a backup is in progress')

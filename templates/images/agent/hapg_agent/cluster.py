@@ -1,0 +1,59 @@
+"""The names and ports that every request contains, and the logins that jobs use."""
+import dataclasses
+from pathlib import Path
+
+from hapg_agent.common import sql
+from hapg_agent.common.system import SECRETS, secret
+
+# DDL that waits for a lock blocks all later queries on the same object.
+LOCK_TIMEOUT = 'lock_timeout=5s'
+
+
+def login(host: str, port: int, user: str, password: str) -> sql.Endpoint:
+    """The password is the name of a secret. libpq ignores the client certificate if the job does not mount it."""
+    return sql.Endpoint(
+        host=host, port=str(port), user=user, password=secret(password), connect_timeout='5', sslmode='verify-full',
+        sslrootcert=f'{SECRETS}/ca.crt', sslcert=f'{SECRETS}/internal-client.crt', sslkey=f'{SECRETS}/internal-client.key',
+    )
+
+
+@dataclasses.dataclass(frozen=True)
+class Frontend:
+    """The poolers or the proxies. Any container on their network can join the name `tasks`, so each must present a certificate."""
+    tasks: str
+    host: str
+    port: int
+
+
+@dataclasses.dataclass(frozen=True)
+class Cluster:
+    name: str
+    domain: str
+    members: list[str]
+    port: int
+    rest_port: int
+    etcd_port: int
+    superuser: str
+    monitor_user: str
+    replication_user: str
+    rest_user: str
+    pooler_user: str
+    poolers: Frontend
+    proxies: Frontend
+
+    def host(self, service: str) -> str:
+        return f'{service}.{self.domain}'
+
+    def as_monitor(self, host: str, port: int) -> sql.Endpoint:
+        return login(host, port, self.monitor_user, 'monitor_password').replace(dbname=self.monitor_user)
+
+    def as_superuser(self, *members: str) -> sql.Endpoint:
+        """Jobs run in the members' image, which tells the version. SQL_ASCII disables conversion, so it works with every database."""
+        version = min(int(program.parents[1].name) for program in Path('/usr/lib/postgresql').glob('*/bin/postgres'))
+        options = sql.options(version, 'client_encoding=SQL_ASCII', 'lc_messages=C', 'client_min_messages=warning', LOCK_TIMEOUT)
+        return login(','.join(map(self.host, members)), self.port, self.superuser, 'superuser_password').replace(options=options)
+
+    def leader(self, role: str = 'read-write') -> sql.Endpoint:
+        """Selects one host, because libpq would try a replica first, which may not have a new database yet."""
+        server = self.as_superuser(*self.members).replace(target_session_attrs=role)
+        return server.replace(host=server.value(r'\echo :HOST'))

@@ -1,0 +1,1 @@
+"""etcd's keys and members."""

@@ -1,0 +1,1 @@
+"""Jobs that run as root, with a host's file system mounted."""

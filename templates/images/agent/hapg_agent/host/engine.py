@@ -1,0 +1,107 @@
+"""The host's own Docker Engine."""
+import contextlib
+import http.client
+import json
+import socket
+import time
+import urllib.parse
+from pathlib import Path
+from typing import Any
+
+from hapg_agent.cluster import Cluster
+from hapg_agent.common.system import Failure, Json, read_each, retry
+
+KILL_POSTMASTER = ['bash', '-c', 'kill -KILL $(head -n 1 /var/lib/postgresql/data/postmaster.pid)']
+
+
+def on_host(path: str) -> Path:
+    return Path(f'/host{path}')
+
+
+def address() -> Path | None:
+    """On most hosts, /var/run is an absolute link, which leads out of the mount."""
+    return next((path for path in map(on_host, ('/run/docker.sock', '/var/run/docker.sock')) if path.is_socket()), None)
+
+
+def call(method: str, path: str, body: Json | None = None, **query: str) -> Any:
+    """Returns None if the object does not exist."""
+    if not (found := address()):
+        raise Failure('no Docker socket at /run/docker.sock')
+    with contextlib.closing(http.client.HTTPConnection('docker')) as connection:
+        connection.sock = socket.socket(socket.AF_UNIX)
+        connection.sock.settimeout(30)
+        connection.sock.connect(str(found))
+        url = f'{path}?{urllib.parse.urlencode(query)}'
+        try:
+            connection.request(method, url, json.dumps(body) if body else None, {'Content-Type': 'application/json'})
+            response = connection.getresponse()
+            text = response.read().decode(errors='replace')
+            if response.status < 300:
+                return json.loads(text) if method == 'GET' or text.startswith('{') else {}
+        except (OSError, ValueError, http.client.HTTPException) as error:
+            raise OSError(f'Docker Engine returned no valid response for {path}: {error}') from error
+    if response.status == 404:
+        return None
+    raise Failure(f'Docker Engine returned status {response.status} for {path}: {text.strip()}')
+
+
+def containers(label: str, *states: str) -> list[Json]:
+    return call('GET', '/containers/json', all='1', filters=json.dumps({'label': [f'com.docker.{label}'], 'status': states}))
+
+
+def statistics(cluster: Cluster) -> Json:
+    """Takes two samples of each container. Without one-shot, the engine takes up to two seconds for its own pair."""
+    def sample(name: str) -> Json:
+        if not (found := call('GET', f'/containers/{name}/stats', None, **{'stream': 'false', 'one-shot': 'true'})):
+            raise Failure('the container has exited')
+        if not {'cpu_stats', 'memory_stats'} <= found.keys():
+            raise Failure('the response is incomplete')
+        return found
+
+    def usage(name: str) -> Json:
+        before = sample(name)['cpu_stats']
+        time.sleep(0.25)
+        after = sample(name)
+        cpu, memory = after['cpu_stats'], after['memory_stats']
+        elapsed = cpu.get('system_cpu_usage', 0) - before['system_cpu_usage'] if 'system_cpu_usage' in before else 0
+        used = cpu['cpu_usage']['total_usage'] - before['cpu_usage']['total_usage'] if elapsed > 0 else 0
+        return {
+            'cpu_percent': 100 * used / elapsed * cpu.get('online_cpus', 1) if elapsed > 0 else None, 'memory_limit': memory.get('limit'),
+            # Like 'docker stats', this excludes the cache that the kernel can drop immediately.
+            'memory': memory['usage'] - memory.get('stats', {}).get('inactive_file', 0) if 'usage' in memory else None,
+        }
+
+    return read_each(usage, [found['Names'][0][1:] for found in containers(f'stack.namespace={cluster.name}', 'running', 'paused')])
+
+
+def tag(images: list[str], registry: str) -> list[str]:
+    """Returns the tagged images. An image with a registry digest may have been pulled from Docker Hub, so it is skipped."""
+    local = [image for image in images if (found := call('GET', f'/images/{image}/json')) and not found.get('RepoDigests')]
+    for image in local:
+        repository, _, version = image.rpartition(':')
+        call('POST', f'/images/{image}/tag', repo=f'{registry}/{repository}', tag=version)
+    return local
+
+
+def kill(service: str, only_postgres: bool) -> None:
+    if not (found := containers(f'swarm.service.name={service}', 'running')):
+        raise Failure(f'{service} has no running container on this host')
+    container = f"/containers/{found[0]['Id']}"
+    if not only_postgres:
+        call('POST', f'{container}/kill', signal='KILL')
+        return
+    process = call('POST', f'{container}/exec', {'AttachStdout': True, 'AttachStderr': True, 'User': '999:999', 'Cmd': KILL_POSTMASTER})
+    call('POST', f"/exec/{process['Id']}/start", {'Detach': False})
+    if call('GET', f"/exec/{process['Id']}/json")['ExitCode'] != 0:
+        raise Failure('the postmaster could not be killed')
+
+
+def remove_volume(stack: str, volume: str) -> bool:
+    """Returns whether the volume existed. It is in use until its containers are removed, and Swarm keeps a few that have exited."""
+    def attempt() -> bool:
+        for container in containers(f'stack.namespace={stack}', 'exited', 'dead', 'created'):
+            with contextlib.suppress(Failure):
+                call('DELETE', f"/containers/{container['Id']}")
+        return call('DELETE', f'/volumes/{volume}') is not None
+
+    return retry(attempt, 10 if address() else 0)

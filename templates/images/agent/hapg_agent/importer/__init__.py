@@ -1,0 +1,1 @@
+"""Imports databases from another server. docs/contributing/design.md describes the protocol."""

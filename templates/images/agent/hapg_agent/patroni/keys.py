@@ -1,0 +1,43 @@
+"""Patroni's keys in etcd. The methods that change them return operations for one transaction."""
+import json
+
+from hapg_agent.cluster import Cluster
+from hapg_agent.common.system import Json, retry
+from hapg_agent.etcd.client import Client, encode, put
+
+
+class Keys:
+    def __init__(self, client: Client, prefix: str) -> None:
+        self.client, self._prefix = client, prefix
+
+    def patroni(self, key: str) -> str:
+        """Returns an empty string if the key does not exist."""
+        return self.client.get(f'{self._prefix}/{key}')[0]
+
+    def configuration_revision(self) -> int:
+        return self.client.get(f'{self._prefix}/config')[1]
+
+    def configure(self, changes: Json) -> Json:
+        """Replaces top-level entries of the dynamic configuration. None removes an entry."""
+        merged = {**json.loads(self.patroni('config')), **changes}
+        return put(f'{self._prefix}/config', json.dumps({key: value for key, value in merged.items() if value is not None}))
+
+    def forget(self, *more: str) -> list[Json]:
+        """Patroni does not promote a member that is behind the position in 'status', or is missing from 'failsafe'."""
+        keys = ('leader', 'status', 'failover', 'failsafe', *more)
+        return [{'request_delete_range': {'key': encode(f'{self._prefix}/{key}')}} for key in keys]
+
+    def hand_over(self, system_id: str, leader: str) -> list[Json]:
+        """Makes Patroni reject data with any other system identifier, and elect the given member."""
+        return [
+            *self.forget('history'),
+            {'request_delete_range': {'key': encode(f'{self._prefix}/members/'), 'range_end': encode(f'{self._prefix}/members0')}},
+            put(f'{self._prefix}/initialize', system_id),
+            put(f'{self._prefix}/sync', json.dumps({'leader': leader, 'sync_standby': None})),
+        ]
+
+
+def clear(cluster: Cluster, members: list[str], prefix: str, patience: float) -> None:
+    """Makes Patroni accept data with any system identifier, and elect any member."""
+    keys = Keys(Client.of(cluster, *members), prefix)
+    retry(lambda: keys.client.call('kv/txn', success=keys.forget('sync', 'initialize')), patience)

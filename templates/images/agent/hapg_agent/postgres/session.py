@@ -1,0 +1,66 @@
+"""Sessions that stay open, for upgrades and imports. The other jobs use psql, because a custom image may lack psycopg2."""
+import contextlib
+import json
+import os
+import socket
+from collections.abc import Iterator
+from typing import Any
+
+import psycopg2  # type: ignore[import]
+
+Error = psycopg2.Error
+
+
+class Session:
+    def __init__(self, **parameters: Any) -> None:
+        self.connection = psycopg2.connect(**parameters, tcp_user_timeout=60000)
+        if 'connection_factory' not in parameters:
+            self.connection.autocommit = True
+        self.codec: str = psycopg2.extensions.encodings[self.connection.encoding]
+
+    def __enter__(self) -> 'Session':
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.connection.close()
+
+    def run(self, statement: str | bytes, *arguments: object) -> list[Any]:
+        with self.connection.cursor() as cursor:
+            cursor.execute(statement, arguments or None)
+            return cursor.fetchall() if cursor.description else []
+
+    def column(self, statement: str, *arguments: object) -> list[Any]:
+        return [row[0] for row in self.run(statement, *arguments)]
+
+    def value(self, statement: str, *arguments: object) -> Any:
+        return self.column(statement, *arguments)[0]
+
+    def literal(self, value: object) -> str:
+        """For a statement with quoted names, in which a percent sign would be taken for a placeholder."""
+        return self.connection.cursor().mogrify('%s', [value]).decode(self.codec)
+
+    def begin_snapshot(self, exported: str | None = None) -> None:
+        self.run('BEGIN ISOLATION LEVEL REPEATABLE READ')
+        self.run(f'SET TRANSACTION SNAPSHOT {self.literal(exported)}' if exported else 'SELECT 1')
+
+    @contextlib.contextmanager
+    def savepoint(self) -> Iterator[None]:
+        """Reverts the block, which also releases its locks. One transaction cannot lock all tables and indexes of a large schema."""
+        nested = self.connection.get_transaction_status()
+        self.run('SAVEPOINT block' if nested else 'BEGIN')
+        yield
+        self.run('ROLLBACK TO block; RELEASE block' if nested else 'ROLLBACK')
+
+    def adopt(self, values: dict[str, str]) -> dict[str, str]:
+        """Sets parameters, and returns their previous values."""
+        return {name: previous for name, previous, _ in self.run(
+            'SELECT key, current_setting(key), set_config(key, value, false) FROM json_each_text(%s)', json.dumps(values)
+        )}
+
+    def duplicate_socket(self) -> socket.socket:
+        """Another thread can shut this socket down to interrupt a statement, even if the server does not respond."""
+        return socket.socket(fileno=os.dup(self.connection.fileno()))
+
+    @property
+    def is_superuser(self) -> bool:
+        return self.value('SHOW is_superuser') == 'on'

@@ -1,0 +1,1 @@
+"""Restores a member from a backup."""

@@ -1,0 +1,1 @@
+"""Major upgrades. docs/contributing/design.md describes the protocol."""
