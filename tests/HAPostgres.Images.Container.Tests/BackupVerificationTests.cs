@@ -218,7 +218,7 @@ public class BackupVerificationTests
             not_at_random
             cat >/tmp/bin/postgres <<'BASH'
             #!/bin/bash
-            exec /usr/lib/postgresql/17/bin/postgres "${@/#--recovery_target_time=*/--recovery_target_time=$early}"
+            exec /usr/lib/postgresql/17/bin/postgres "${@/#-crecovery_target_time=*/-crecovery_target_time=$early}"
             BASH
             chmod +x /tmp/bin/*
             PATH=/tmp/bin:$PATH fails "heartbeat check at $late: [23] heartbeats are missing"
