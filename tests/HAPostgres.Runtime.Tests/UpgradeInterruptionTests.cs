@@ -34,6 +34,20 @@ public class UpgradeInterruptionTests
             }
         );
 
+    [Theory, InlineData(1, "prepared"), InlineData(2, "paused")]
+    public void A_release_with_other_images_completes_a_killed_upgrade(int step, string phase) =>
+        VirtualTime.Run(async clock =>
+        {
+            using InMemoryCluster cluster = await ReadyAsync(clock, """ "images": { "tag": "earlier" }, """);
+            await OperationContractTests.KillAsync(cluster, Upgrade, step);
+            Assert.Equal(phase, cluster.Upgrade.Phase);
+
+            await cluster.Edit(18).RunAsync(Upgrade);
+            await cluster.RunAsync(Finish);
+
+            await cluster.AssertCompleteAsync(17, 18);
+        });
+
     [LongTheory, InlineData(false), InlineData(true)]
     public void A_killed_rollback_is_resumed_and_cannot_be_finished(bool committed) =>
         AfterEachChange(

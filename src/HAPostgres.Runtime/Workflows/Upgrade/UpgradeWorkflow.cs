@@ -139,7 +139,12 @@ internal sealed class UpgradeWorkflow(CommandContext context, string? confirm) :
                 "The upgrade was canceled. Nothing was changed.",
                 "Run 'deploy --rollback' to continue the rollback."
             );
+        // If another release started the upgrade, the checks would demand a deployment that the unfinished upgrade prevents.
+        if (OtherImages(state.Deployed) != OtherImages(context.Topology))
+            return state;
         return state is { Record.Stage: UpgradeStage.Switching, Progress.Phase: "prepared" } ? null : state;
+
+        static (string, string, string) OtherImages(ClusterTopology of) => (of.Etcd.Image, of.PgBouncer.Image, of.HAProxy.Image);
     }
 
     private async Task PrepareAsync(UpgradeState state, CancellationToken cancel)
