@@ -354,11 +354,15 @@ internal sealed class InMemorySwarm
 
     public string NewId(string kind) => $"{kind}{++_ids:0000}";
 
-    /// <summary>The agent's code is large, and never runs here.</summary>
-    private static ServiceSpec CopyWithoutAgent(ServiceSpec spec)
+    /// <summary>Whether jobs are stored with their code, because real containers run them.</summary>
+    public bool KeepsJobCode { get; set; }
+
+    /// <summary>The agent's code is large, and simulated jobs do not need it.</summary>
+    private ServiceSpec CopyWithoutAgent(ServiceSpec spec)
     {
         if (
-            spec.TaskTemplate?.ContainerSpec is not { Env: { } environment } container
+            KeepsJobCode
+            || spec.TaskTemplate?.ContainerSpec is not { Env: { } environment } container
             || spec.Labels?.ContainsKey(StackLabels.SwarmJob) != true
         )
             return Copy(spec);

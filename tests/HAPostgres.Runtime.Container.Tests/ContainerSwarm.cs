@@ -19,6 +19,7 @@ internal sealed class ContainerSwarm : IAsyncDisposable
     {
         _sandbox = sandbox;
         _manager = InMemorySwarm.With(TimeProvider.System, hosts);
+        _manager.KeepsJobCode = true;
         _manager.RunJob = static _ => new("");
         _manager.AfterChange = (_, _) => Reconcile();
         object api = Interceptor.Wrap(typeof(IDockerClient), () => InMemoryEngine.Of<IDockerClient>(_manager), Handle);
