@@ -151,7 +151,9 @@ internal sealed class UpgradeLab(ManifestSwarm swarm) : IAsyncDisposable
             Assert.Equal(checksum, await ChecksumAsync(host));
         }
         Leader = Relinked;
-        await SucceedAsync("switchover", "--to", $"patroni-{Leader}", "--yes");
+        // A finish that also updates the images has already switched over.
+        if (await swarm.LeaderHost(Hosts) != Leader)
+            await SucceedAsync("switchover", "--to", $"patroni-{Leader}", "--yes");
         (await ExecAsync(Leader, "pg_amcheck", "--all", "--install-missing", "--heapallindexed")).Succeeded();
         await SucceedAsync("plan");
     }
