@@ -69,7 +69,8 @@ public class PasswordChangeTests
             for target in superuser replication rewind monitor pgbouncer role_shop; do
               echo "new$target" >"/run/secrets/${target}_password"
             done
-            change true "postgres=superuser_password replicator=replication_password rewind=rewind_password shop=role_shop_password pgbouncer_next=pgbouncer_password" pgbouncer_next
+            change true "postgres=superuser_password replicator=replication_password rewind=rewind_password \
+            shop=role_shop_password pgbouncer_next=pgbouncer_password" pgbouncer_next
             echo "-- open, after"
             logs_in replicator oldreplication replication=yes IDENTIFY_SYSTEM
             logs_in rewind oldrewind

@@ -49,7 +49,8 @@ public class PatroniPatchTests
             """
             bash /test/fetch-patroni.sh "$PWD/original"
             # A proxy that has only the archive's URL.
-            archived=http:/snapshot.debian.org/file/$(sha1sum <original.deb | cut -c 1-40)
+            host=$(apt-config dump Acquire::Snapshots::URI::Origin::Debian | cut -d / -f 3)
+            archived=http:/$host/file/$(sha1sum <original.deb | cut -c 1-40)
             install -D original.deb "$archived"
             coproc python3 -u -m http.server --bind 127.0.0.1 0
             read -r _ _ _ _ _ port _ <&"${COPROC[0]}"

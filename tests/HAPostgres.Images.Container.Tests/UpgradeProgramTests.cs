@@ -28,7 +28,8 @@ public class UpgradeProgramTests
         string path = Path.Combine(Example.Root, "tests/HAPostgres.Images.Container.Tests/test_upgrade.py");
         (int code, string output) = await ToolImage.Run(
             BackupContainer.Image(17),
-            $"bash /tests/setup.sh && base64 -d /tests/agent >/tmp/agent.zip && PYTHONPATH=/tmp/agent.zip python3 /tests/test.py {group} 2>&1",
+            "bash /tests/setup.sh && base64 -d /tests/agent >/tmp/agent.zip && "
+                + $"PYTHONPATH=/tmp/agent.zip python3 /tests/test.py {group} 2>&1",
             new Dictionary<string, string>
             {
                 ["/tests/test.py"] = await File.ReadAllTextAsync(path, TestContext.Current.CancellationToken),

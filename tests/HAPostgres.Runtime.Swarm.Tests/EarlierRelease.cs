@@ -17,7 +17,8 @@ public sealed class EarlierRelease : IDisposable
         await UpdateTests.SkipUnlessInHistory(Commit);
         if (!File.Exists(Program))
             await BashAsync(
-                $"git archive {Commit} | tar -x -C \"$0\"; dotnet build \"$0/src/HAPostgres.Cli\" --disable-build-servers -p:RunAnalyzers=false"
+                $"git archive {Commit} | tar -x -C \"$0\"; "
+                    + "dotnet build \"$0/src/HAPostgres.Cli\" --disable-build-servers -p:RunAnalyzers=false"
             );
         string built = await BashAsync(
             string.Join('\n', versions.Select(static v => $"\"$0/templates/images/build.sh\" --pg {v} etcd patroni pgbouncer haproxy"))

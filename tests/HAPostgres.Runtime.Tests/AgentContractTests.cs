@@ -7,7 +7,8 @@ namespace HAPostgres.Runtime.Tests;
 public class AgentContractTests
 {
     private const string Manifest = """
-        { "name": "orders", "hosts": ["a", "b", "c"], "postgres": { "databases": ["app"] }, "backup": { "repositories": [{ "host": "c" }] } }
+        { "name": "orders", "hosts": ["a", "b", "c"], "postgres": { "databases": ["app"] },
+          "backup": { "repositories": [{ "host": "c" }] } }
         """;
 
     [Fact]

@@ -29,7 +29,7 @@ public class MemberStateTests
                 },
                 'kv/range': {},
             }
-            network.request = lambda method, url, *_: (200, json.dumps(responses[url.partition('/v3/')[2]])) if '//e1.' in url else (503, '')
+            network.request = lambda method, url, *_: (200, json.dumps(responses[url.split('/v3/')[1]])) if '//e1.' in url else (503, '')
             snapshot.learners = lambda url: [int(first), int(second)]
             health.retry = lambda work, seconds: work()
             """;

@@ -3,7 +3,7 @@ using System.IO.Compression;
 
 namespace HAPostgres.Runtime.Agent;
 
-/// <summary>Packs the modules that a job imports. They are part of the job's service, so no other swarm object is created or left.</summary>
+/// <summary>Packs the modules that a job imports. They are part of the job's service, so no other swarm object is needed.</summary>
 internal static class AgentBundle
 {
     private const string Root = "agent/";

@@ -11,7 +11,7 @@ namespace HAPostgres.Runtime.Cluster;
 /// </remarks>
 internal static class LocalRead
 {
-    /// <summary>If memory runs out, the kernel kills the read instead of the member. The timeout ends a read whose caller is gone.</summary>
+    /// <summary>If memory runs out, the kernel kills the read instead of the member. The timeout ends an abandoned read.</summary>
     private const string Wrapper = "echo 1000 >/proc/self/oom_score_adj && HOME=/nonexistent exec timeout 60 bash -c \"$0\"";
 
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(6);
