@@ -22,8 +22,7 @@ public abstract class UpdateTests(string release) : IAsyncDisposable
         await _swarm.Lab.Up();
         (await Script($"git archive {release} | tar -x -C \"$clone\"")).Succeeded();
         bool older = release is "711f517" or "699db6d";
-        await (older ? LoadImagesNamedByVersion() : LoadImagesNamedByContent());
-        await Build();
+        await Task.WhenAll(older ? LoadImagesNamedByVersion() : LoadImagesNamedByContent(), Build());
         (await Deploy("up", "--yes")).Succeeded();
 
         await Update();
@@ -105,7 +104,7 @@ public abstract class UpdateTests(string release) : IAsyncDisposable
     private async Task Build()
     {
         const string Options = "-p:HAPostgresEnvironment=lab -p:UseSharedCompilation=false -p:TreatWarningsAsErrors=false";
-        (await Script($"dotnet build \"$clone/src/Deploy\" {Options}")).Succeeded();
+        (await Script($"dotnet build \"$clone/src/Deploy\" {Options} -p:RunAnalyzers=false")).Succeeded();
     }
 
     private Task<ShellResult> Deploy(params string[] arguments) =>
