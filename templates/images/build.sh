@@ -128,22 +128,33 @@ $(tail -n 8 "$log")
 This requires the .NET 10 SDK and a NuGet source that has Microsoft.NETCore.App.Runtime.$runtime."
 }
 
+docker_build() { # SUBJECT NAME ARGUMENT...
+  if ! docker build --no-cache="$no_cache" --platform "$platform" --network "$network" --file "$here/$2/Dockerfile" \
+    --build-arg "DEBIAN=$(suite_of "$2")" "${@:3}" >"$log" 2>&1; then
+    ! grep -q 'exec format error' "$log" ||
+      fail "$1 could not be built, because the Docker Engine cannot run $platform programs." \
+        "Install qemu-user-static on its host, or set DOCKER_HOST to a $platform engine."
+    fail "$1 could not be built. Last lines of the docker output:
+$(tail -n 20 "$log")"
+  fi
+}
+
+# Parallel builds share a layer only if it is in the build cache before they start.
+build_shared_layers() {
+  [[ $no_cache == false && ${#names[@]} -gt 1 ]] || return 0
+  docker_build "the shared layers" metrics --target with-perl "$here"
+}
+
 build() { # NAME
   local image arguments context=$here log=$work/$1.log
   image=$(image_of "$1")
-  arguments=(--no-cache="$no_cache" --platform "$platform" --network "$network" --build-arg "DEBIAN=$(suite_of "$1")")
-  [[ $1 != patroni ]] || arguments+=(--build-arg "PG_MAJOR=$pg")
+  arguments=(--tag "$image")
+  [[ $1 != patroni ]] || arguments=(--build-arg "PG_MAJOR=$pg" "${arguments[@]}")
   if [[ $1 == cli ]]; then
     stage_program
     context=$work/context
   fi
-  if ! docker build "${arguments[@]}" --tag "$image" --file "$here/$1/Dockerfile" "$context" >"$log" 2>&1; then
-    ! grep -q 'exec format error' "$log" ||
-      fail "$image could not be built, because the Docker Engine cannot run $platform programs." \
-        "Install qemu-user-static on its host, or set DOCKER_HOST to a $platform engine."
-    fail "$image could not be built. Last lines of the docker output:
-$(tail -n 20 "$log")"
-  fi
+  docker_build "$image" "$1" "${arguments[@]}" "$context"
   [[ -n $registry ]] || docker tag "$image" "${image#"$no_registry/"}"
   if [[ $push == yes ]]; then
     docker push "$image" >"$log" 2>&1 || fail "$image could not be pushed:
@@ -244,5 +255,8 @@ status=0
 for name in "${names[@]}"; do
   if [[ $only_updates == yes ]]; then updates "$name"; else base_image "$(suite_of "$name")"; fi
 done
-[[ $only_updates == yes ]] || build_in_parallel "${names[@]}" 3>&1
+if [[ $only_updates == no ]]; then
+  build_shared_layers
+  build_in_parallel "${names[@]}" 3>&1
+fi
 exit "$status"

@@ -28,6 +28,7 @@ public class BuildScriptTests
     [InlineData("--platform linux/arm64 etcd", "true", 0, "pull .*linux/arm64 debian:trixie-slim\nbuild .*linux/arm64")]
     [InlineData("--platform arm etcd", "true", 1, "platform arm is not supported")]
     [InlineData("--platform linux/arm64 etcd", "echo exec format error; false", 1, "qemu-user-static")]
+    [InlineData("etcd haproxy", "true", 0, "^build .*--target with-perl .*\nbuild .*--tag")]
     [InlineData("--pg 16 patroni", "true", 1, "images.packageSource")]
     [InlineData("etcd haproxy metrics", "[[ $* != *haproxy* ]]", 1, @"haproxy:\w+ could not be built")]
     public async Task Platforms_and_failures_are_reported(string arguments, string build, int expected, string pattern)
@@ -95,7 +96,7 @@ public class BuildScriptTests
               case $* in
                 version* | *Architecture*) echo linux/amd64 ;;
                 image*) echo sha256:0123456789abcdef 1000000 ;;
-                pull*) echo "$*" >&4 ;;
+                pull* | *--target*) echo "$*" >&4 ;;
                 build*) echo "$*" >&4; {{build}} ;;
               esac
             }

@@ -1,5 +1,18 @@
 ARG DEBIAN=trixie
-FROM debian:${DEBIAN}-slim AS files
+
+# All images begin with the same steps, so that they share these layers through the build cache.
+FROM debian:${DEBIAN}-slim AS updated
+RUN apt-get update \
+ && DEBIAN_FRONTEND=noninteractive apt-get upgrade --yes \
+ && rm -rf /var/lib/apt/lists/* /var/cache/debconf/*-old /var/cache/ldconfig/aux-cache /var/log/apt /var/log/*.log
+
+# Debian's PostgreSQL packages depend on Perl.
+FROM updated AS with-perl
+RUN apt-get update \
+ && DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends perl \
+ && rm -rf /var/lib/apt/lists/* /var/cache/debconf/*-old /var/cache/ldconfig/aux-cache /var/log/apt /var/log/*.log
+
+FROM with-perl AS files
 
 # From build.sh: the .NET runtime for the image's platform, and the program. Their modes depend on the builder's umask.
 COPY dotnet /files/dotnet
@@ -8,7 +21,7 @@ RUN find /files -type d -exec chmod 0755 {} + \
  && find /files -type f -exec chmod 0644 {} + \
  && chmod 0755 /files/program/hapg
 
-FROM debian:${DEBIAN}-slim
+FROM with-perl
 
 # OpenSSL signs certificates; psql is what the command of that name starts.
 RUN apt-get update \

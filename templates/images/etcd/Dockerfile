@@ -1,5 +1,12 @@
 ARG DEBIAN=trixie
-FROM debian:${DEBIAN}-slim
+
+# All images begin with the same steps, so that they share these layers through the build cache.
+FROM debian:${DEBIAN}-slim AS updated
+RUN apt-get update \
+ && DEBIAN_FRONTEND=noninteractive apt-get upgrade --yes \
+ && rm -rf /var/lib/apt/lists/* /var/cache/debconf/*-old /var/cache/ldconfig/aux-cache /var/log/apt /var/log/*.log
+
+FROM updated
 
 # The same uid in every image of the cluster, made before Debian's package would choose one: secrets are mounted for it.
 RUN groupadd --system --gid 999 etcd \

@@ -1,6 +1,19 @@
 # With Debian's packages, the release depends on the PostgreSQL version: 15 bookworm, 17 trixie, 18 forky. With PGDG, it is always trixie.
 ARG DEBIAN=trixie
-FROM debian:${DEBIAN}-slim AS base
+
+# All images begin with the same steps, so that they share these layers through the build cache.
+FROM debian:${DEBIAN}-slim AS updated
+RUN apt-get update \
+ && DEBIAN_FRONTEND=noninteractive apt-get upgrade --yes \
+ && rm -rf /var/lib/apt/lists/* /var/cache/debconf/*-old /var/cache/ldconfig/aux-cache /var/log/apt /var/log/*.log
+
+# Debian's PostgreSQL packages depend on Perl.
+FROM updated AS with-perl
+RUN apt-get update \
+ && DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends perl \
+ && rm -rf /var/lib/apt/lists/* /var/cache/debconf/*-old /var/cache/ldconfig/aux-cache /var/log/apt /var/log/*.log
+
+FROM with-perl AS base
 ARG PG_MAJOR=17
 
 COPY patroni/source /tmp/source
@@ -132,6 +145,10 @@ process.start(); process.join(); sys.exit(process.exitcode)" \
 COPY agent/hapg_agent/common/*.py /usr/lib/python3/dist-packages/hapg_agent/common/
 COPY patroni/start-upgrade.py /usr/local/lib/upgrade/__main__.py
 RUN chmod 0644 /usr/lib/python3/dist-packages/hapg_agent/common/* /usr/local/lib/upgrade/*
+
+# Python cannot cache bytecode on a read-only file system. It validates these files by hash, so a derived image can replace a module.
+RUN cd /usr/lib/python3/dist-packages \
+ && python3 -m compileall -q -f --invalidation-mode checked-hash "$PWD"/hapostgres_*.py "$PWD/hapg_agent"
 
 ENV LANG=C.UTF-8 \
     PATH=/usr/lib/postgresql/${PG_MAJOR}/bin:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin \

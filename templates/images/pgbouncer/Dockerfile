@@ -1,11 +1,24 @@
 ARG DEBIAN=trixie
-FROM debian:${DEBIAN}-slim AS preloaded
+
+# All images begin with the same steps, so that they share these layers through the build cache.
+FROM debian:${DEBIAN}-slim AS updated
+RUN apt-get update \
+ && DEBIAN_FRONTEND=noninteractive apt-get upgrade --yes \
+ && rm -rf /var/lib/apt/lists/* /var/cache/debconf/*-old /var/cache/ldconfig/aux-cache /var/log/apt /var/log/*.log
+
+# Debian's PostgreSQL packages depend on Perl.
+FROM updated AS with-perl
+RUN apt-get update \
+ && DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends perl \
+ && rm -rf /var/lib/apt/lists/* /var/cache/debconf/*-old /var/cache/ldconfig/aux-cache /var/log/apt /var/log/*.log
+
+FROM with-perl AS preloaded
 
 RUN apt-get update && DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends gcc libc6-dev libc-ares-dev
 COPY pgbouncer/*.c /
 RUN gcc -O2 -Wall -Wextra -Werror -shared -fPIC -o /preloaded.so /*.c
 
-FROM debian:${DEBIAN}-slim
+FROM with-perl
 
 # The same uid in every image of the cluster: secrets are mounted for it, and /run/hapg is shared with haproxy.
 RUN groupadd --system --gid 999 pgbouncer \
