@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Compiles mutated manifests, as many as you like, and holds what comes out against what the compiler promises.
+# Compiles mutated manifests, for up to three hours, and holds what comes out against what the compiler promises.
 #
 #   build/fuzz.sh [COUNT] [--seed N] [--sample K]
 #
@@ -28,7 +28,7 @@ while (($#)); do
   esac
 done
 
-export HAPOSTGRES_FUZZ_COUNT=$count HAPOSTGRES_FUZZ_SEED=$seed HAPOSTGRES_FUZZ_SAMPLE=$sample
+export HAPOSTGRES_LONG_TESTS=1 HAPOSTGRES_FUZZ_COUNT=$count HAPOSTGRES_FUZZ_SEED=$seed HAPOSTGRES_FUZZ_SAMPLE=$sample
 # Not by dotnet test, which keeps to itself what a test that passes has printed.
 dotnet run --project tests/HAPostgres.Artifacts.Tests --configuration Release -- -noColor -class '*.FuzzTests'
 ((sample == 0)) || dotnet run --project tests/HAPostgres.Images.Container.Tests --configuration Release -- -noColor -class '*.FuzzToolTests'

@@ -10,7 +10,7 @@ function flush(  i, message, named) {
   lines = 0
 }
 
-/^[^ ]/ && !(failing && /^Exit code: /) { flush(); failing = /^failed |\.dll \(.*\) failed / }
+/^[^ ]/ && !(failing && /^Exit code: /) { flush(); failing = /^failed |\.dll \(.*\) (failed|Zero tests ran) / }
 failing { line[++lines] = $0 }
 /^  (succeeded|failed|skipped): [0-9]+$/ { count[$1] += $2 }
 

@@ -5,6 +5,7 @@
 #   build/test.sh units           only the fast tests that need no engine, no server and no build
 #   build/test.sh long [PART...]  those parts of build/test-parts.txt, or all parts, including their long tests
 #
+# Writes the duration of each test to TestResults/durations.tsv.
 # Installs what is missing and says so. The last line counts: "123 passed, 0 failed, 2 skipped".
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
@@ -31,10 +32,39 @@ images=$(mktemp)
 making=
 trap 'rm -f "$log" "$failures" "$images"; [[ -z $making ]] || kill "$making" 2>/dev/null || true' EXIT
 
+reports=$PWD/TestResults/reports
+rm -rf "$reports"
+mkdir -p "$reports"
+phases=() starts=()
+
+phase() { # NAME
+  phases+=("$1") starts+=("$SECONDS")
+  echo "== $1"
+}
+
+print_durations() {
+  local i
+  echo "== durations"
+  python3 build/test_durations.py "$reports" TestResults/durations.tsv || status=1
+  echo "Phases:"
+  for i in "${!phases[@]}"; do
+    printf '%6d s  %s\n' "$((${starts[i + 1]-$SECONDS} - starts[i]))" "${phases[i]}"
+  done
+  printf '%6d s  total\n' "$SECONDS"
+}
+
+await_images() {
+  local code=0
+  wait "$making" || code=$?
+  making=
+  cat "$images"
+  return "$code"
+}
+
 run() { # DOTNET-TEST-ARGUMENTS...
   local code=0 counts
   # Exit code 8 is "this assembly has no test that passes the filter".
-  dotnet test --no-build --ignore-exit-code 8 "$@" 2>&1 | tee "$log" || code=$?
+  dotnet test --no-build --results-directory "$reports" --report-xunit-ctrf --ignore-exit-code 8 "$@" 2>&1 | tee "$log" || code=$?
   read -ra counts < <(awk -v code="$code" -v report="$failures" -f build/test-results.awk "$log")
   passed=$((passed + counts[0])) failed=$((failed + counts[1])) skipped=$((skipped + counts[2]))
 }
@@ -45,7 +75,7 @@ classes_of() { # PROJECT [PART]: the class patterns of that part, or of all part
 
 run_part() { # PART
   local start=$SECONDS before=$failed projects project classes filter folder
-  echo "== part $1"
+  phase "part $1"
   mapfile -t projects < <(awk -v part="$1" '$1 == part && !seen[$2]++ { print $2 }' build/test-parts.txt)
   for project in "${projects[@]}"; do
     mapfile -t classes < <(classes_of "$project" "$1")
@@ -69,7 +99,7 @@ run_part() { # PART
 
 build/packages.sh --why "the tests run the agent with it" python3
 
-echo "== format"
+phase "format"
 dotnet tool restore
 if ! dotnet csharpier check .; then
   status=1
@@ -77,7 +107,7 @@ if ! dotnet csharpier check .; then
 fi
 
 if [[ $what != units ]]; then
-  echo "== engine and images"
+  phase "engine and images"
   build/packages.sh --why "the tests check every script with it" shellcheck
   build/packages.sh --why "the client's tests have two servers, and the tutorial uses psql and curl" postgresql curl
   build/packages.sh --why "to test ssh://" openssh-client openssh-server
@@ -85,32 +115,30 @@ if [[ $what != units ]]; then
   # A variable of its own: the exit status of a substitution inside eval is lost.
   engine=$(build/engine.sh up)
   eval "$engine"
-  versions=(17) servers=(backup-servers)
+  versions=(17) servers=()
   if [[ $what == long ]]; then
     export HAPOSTGRES_LONG_TESTS=1 HAPOSTGRES_CUTS=${HAPOSTGRES_CUTS-20}
-    versions=(15 17 18) servers+=(azurite redmine)
+    versions=(15 17 18) servers=(backup-servers azurite redmine)
   fi
   # Beside the build: it waits for packages most of the time.
   build/images.sh "${versions[@]}" "${servers[@]}" >"$images" 2>&1 &
   making=$!
 fi
 
-echo "== build"
+phase "build"
 dotnet build HAPostgres.sln
 
 if [[ $what == units ]]; then
+  phase "units"
   run --solution HAPostgres.sln --filter-not-trait Category={Swarm,Container,LocalServer,Build,Slow}
 else
-  echo "== scripts and images"
+  phase "scripts and images"
+  await_images
+  build/images.sh cli >"$images" 2>&1 &
+  making=$!
   git ls-files -z '*.sh' .ci/run | xargs -0 shellcheck
   build/check-python.sh
-  if ! wait "$making"; then
-    cat "$images"
-    exit 1
-  fi
-  making=
-  cat "$images"
-  build/images.sh cli
+  await_images
 
   rm -f TestResults/measured.txt
   if [[ $what == long ]]; then
@@ -118,11 +146,11 @@ else
       run_part "$part"
     done
   else
-    echo "== everything that needs no swarm"
+    phase "everything that needs no swarm"
     run --solution HAPostgres.sln --filter-not-trait Category={Swarm,Operations}
-    echo "== restore, upgrade and import in containers"
+    phase "restore, upgrade and import in containers"
     HAPOSTGRES_CLUSTER_TESTS=1 run --project tests/HAPostgres.Runtime.Container.Tests
-    echo "== a real swarm"
+    phase "a real swarm"
     HAPOSTGRES_CLUSTER_TESTS=1 run --project tests/HAPostgres.Runtime.Swarm.Tests
   fi
   if [[ -e TestResults/measured.txt ]]; then
@@ -131,6 +159,7 @@ else
   fi
 fi
 
+print_durations
 if [[ -s $failures ]]; then
   echo "== failed"
   cat "$failures"

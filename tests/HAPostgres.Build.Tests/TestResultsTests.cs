@@ -16,6 +16,7 @@ public sealed class TestResultsTests
         "7 1 2",
         "(?s)^a.dll.*Foreground threads.*exited with code 1"
     )]
+    [InlineData("a.dll (net10.0|x64) Zero tests ran (22s)\nExit code: 134\n  A.Test failed to finish", 0, 134, "7 1 2", "A.Test failed")]
     public void Every_failed_run_is_counted_and_explained(string output, int failed, int exitCode, string counts, string report)
     {
         using ThrowAwayFolder folder = new();
