@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using YamlDotNet.RepresentationModel;
 
 namespace HAPostgres.Artifacts.Tests;
@@ -5,13 +6,13 @@ namespace HAPostgres.Artifacts.Tests;
 /// <summary>The example cluster at the root of the repository, compiled and rendered.</summary>
 internal static class Example
 {
-    private static readonly Lazy<IReadOnlyList<Artifact>> s_artifacts = new(static () => ArtifactRenderer.Render(Topology!));
+    private static readonly ConditionalWeakTable<ClusterTopology, IReadOnlyList<Artifact>> s_rendered = [];
 
     public static string Root { get; } = FindRoot();
 
     public static ClusterTopology Topology { get; } = Compile(File.ReadAllText(Path.Combine(Root, "cluster.hapg.json")));
 
-    public static IReadOnlyList<Artifact> Artifacts => s_artifacts.Value;
+    public static IReadOnlyList<Artifact> Artifacts => Rendered(Topology);
 
     public static ClusterTopology Compile(string manifest)
     {
@@ -21,7 +22,7 @@ internal static class Example
     }
 
     public static string Text(string path, ClusterTopology? topology = null) =>
-        (topology is null ? Artifacts : ArtifactRenderer.Render(topology)).Single(a => a.RelativePath == path).Text;
+        Rendered(topology ?? Topology).Single(a => a.RelativePath == path).Text;
 
     public static YamlNode Yaml(string path, ClusterTopology? topology = null)
     {
@@ -35,6 +36,9 @@ internal static class Example
     /// <summary>Every service of the stack.</summary>
     public static IEnumerable<(string Name, YamlNode Service)> Services(ClusterTopology? topology = null) =>
         ((YamlMappingNode)Stack(topology)["services"]).Children.Select(static e => (e.Key.ToString(), e.Value));
+
+    private static IReadOnlyList<Artifact> Rendered(ClusterTopology topology) =>
+        s_rendered.GetValue(topology, static t => ArtifactRenderer.Render(t));
 
     private static string FindRoot()
     {

@@ -7,7 +7,7 @@ namespace HAPostgres.Build;
 [Trait("Category", "Build")]
 public class ConsumerProjectTests
 {
-    [Fact]
+    [LongFact]
     public void A_documentation_file_and_warnings_as_errors_do_not_fail_on_generated_code()
     {
         using ThrowAwayProject project = new(
@@ -20,9 +20,9 @@ public class ConsumerProjectTests
             .Succeeded();
     }
 
-    [Theory]
-    [LongData(";net10.0")]
-    [LongData(" net10.0 ")]
+    [LongTheory]
+    [InlineData(";net10.0")]
+    [InlineData(" net10.0 ")]
     [InlineData("\n      net10.0;\n    ")]
     public void A_list_of_frameworks_is_rendered_however_it_is_written(string frameworks)
     {
@@ -62,7 +62,7 @@ public class ConsumerProjectTests
         Assert.DoesNotContain(Told, project.Build("-p:RootNamespace=Orders").Succeeded().Output, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [LongFact]
     public void A_project_without_the_package_of_the_types_is_told_to_add_it()
     {
         using ThrowAwayProject project = new();
@@ -109,7 +109,7 @@ public class ConsumerProjectTests
         Assert.True(project.Has("app/artifacts/orders/docker-compose.infra.yml"));
     }
 
-    [Fact]
+    [LongFact]
     public void The_link_of_a_rule_leads_to_its_page()
     {
         using ThrowAwayProject project = new();

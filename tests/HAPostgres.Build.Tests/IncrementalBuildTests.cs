@@ -7,7 +7,7 @@ public class IncrementalBuildTests
 {
     private const string Stack = "app/artifacts/orders/docker-compose.infra.yml";
 
-    [Fact]
+    [LongFact]
     public void Only_what_changed_runs_again()
     {
         using ThrowAwayProject project = new();
@@ -86,10 +86,10 @@ public class IncrementalBuildTests
         Assert.Empty(project.FilesBelow("elsewhere/artifacts"));
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData("clusters/cluster.hapg.json", "", "app/bin/Debug/net10.0")]
     [InlineData("app/cluster.hapg.json", "-p:HAPostgresArtifactsPath=../rendered", "app/bin/Debug/net10.0")]
-    [LongData("app/cluster.hapg.json", "-p:OutDir=../out/", "out")]
+    [InlineData("app/cluster.hapg.json", "-p:OutDir=../out/", "out")]
     [InlineData("app/cluster.hapg.json", "-p:OutDir=bin/../../out/", "out")]
     public void A_program_has_the_files_beside_itself_wherever_else_they_are(string manifest, string setting, string program)
     {
@@ -105,9 +105,9 @@ public class IncrementalBuildTests
         Assert.Equal(project.PathOf(manifest), Path.GetFullPath(Path.Combine(project.PathOf(program), place)));
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData("", "")]
-    [LongData("-p:HAPostgresArtifactsPath=../deployment", "deployment/orders")]
+    [InlineData("-p:HAPostgresArtifactsPath=../deployment", "deployment/orders")]
     public void A_rendered_file_that_was_edited_is_named_and_written_again_though_nothing_else_is_to_do(string setting, string folder)
     {
         using ThrowAwayProject project = new();
@@ -216,7 +216,7 @@ public class IncrementalBuildTests
         );
     }
 
-    [Fact]
+    [LongFact]
     public void The_cluster_of_another_environment_keeps_its_files()
     {
         using ThrowAwayProject project = new();

@@ -192,7 +192,7 @@ public sealed class PackageTests(PackedProjects packed)
     }
 
     /// <summary>With the package for Entity Framework alone, which brings the client's analyzer.</summary>
-    [Fact]
+    [LongFact]
     public void An_application_is_told_what_cannot_work_through_the_pool()
     {
         _folder.Write(

@@ -83,7 +83,7 @@ public class ReportingTests
         Assert.Empty(project.Build("--no-restore").Succeeded().Diagnostics);
     }
 
-    [Fact]
+    [LongFact]
     public void A_manifest_that_is_not_there_fails_the_build()
     {
         using ThrowAwayProject project = new("""<HAPostgresManifest Include="nowhere.hapg.json" />""");

@@ -19,9 +19,9 @@ public sealed class TemplateApplicationTests(PackedProjects packed) : IDisposabl
     private readonly ThrowAwayFolder _folder = packed.Folder;
     private readonly LocalPostgres _postgres = new();
 
-    [Theory]
-    [LongData("8.0.11")]
-    [LongData("9.0.4")]
+    [LongTheory]
+    [InlineData("8.0.11")]
+    [InlineData("9.0.4")]
     [InlineData("10.0.3")]
     public async Task All_requests_succeed_while_a_host_is_down_or_its_name_does_not_resolve(string npgsql)
     {

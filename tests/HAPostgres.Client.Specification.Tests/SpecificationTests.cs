@@ -1,7 +1,6 @@
 namespace HAPostgres.Client.Specification;
 
 /// <summary>Entity Framework's specification suites give the same results with UseHAPostgres as with UseNpgsql.</summary>
-[Trait("Category", "Slow")]
 public sealed class SpecificationTests(Runs runs) : IClassFixture<Runs>
 {
     /// <summary>
@@ -28,11 +27,11 @@ public sealed class SpecificationTests(Runs runs) : IClassFixture<Runs>
 
     public static TheoryData<string> Suites => [.. s_suites.Keys];
 
-    [Theory]
+    [LongTheory]
     [MemberData(nameof(Suites))]
     public Task A_suite_has_the_same_results_except_for_the_deliberate_differences(string suite) => CompareAsync(suite, Mode.UseHAPostgres);
 
-    [Fact]
+    [LongFact]
     public Task The_client_is_in_effect_only_with_UseHAPostgres() => CheckControlsAsync(Mode.UseHAPostgres);
 
     [LongFact]
@@ -43,7 +42,7 @@ public sealed class SpecificationTests(Runs runs) : IClassFixture<Runs>
             await CompareAsync(suite, Mode.UseHAPostgresWithoutServices);
     }
 
-    [Fact]
+    [LongFact]
     public async Task The_lists_match_the_suites_and_tests_that_ran()
     {
         Result[] run = [.. (await Task.WhenAll(runs.OfAsync(Mode.UseNpgsql), runs.OfAsync(Mode.UseHAPostgres))).SelectMany(static r => r)];

@@ -3,7 +3,7 @@ namespace HAPostgres.Images.Tests;
 /// <summary>WAL on its way from a member to its repository.</summary>
 public class ArchiveTests
 {
-    [Theory]
+    [LongTheory]
     [InlineData("refuses")]
     [InlineData("never answers")]
     public async Task A_stop_does_not_wait_for_an_unavailable_repository(string fault) =>
@@ -23,10 +23,10 @@ public class ArchiveTests
         );
 
     /// <summary>Before that, Swarm gives a repository no name, and no member finds it.</summary>
-    [Theory]
-    [LongData(15)]
+    [LongTheory]
+    [InlineData(15)]
     [InlineData(17)]
-    [LongData(18)]
+    [InlineData(18)]
     public async Task A_server_that_answers_is_healthy(int version) =>
         await BackupContainer.Run(
             version,
@@ -65,7 +65,7 @@ public class ArchiveTests
     /// The lock of a member that archives ends with its connection. The kernel says when it asks next whether the other side is there, in
     /// hundredths of a second: timer 2 of /proc/net/tcp.
     /// </summary>
-    [Fact]
+    [LongFact]
     public async Task A_repository_asks_a_silent_member_within_ten_seconds_whether_it_is_there() =>
         await BackupContainer.Run(
             17,
@@ -87,7 +87,7 @@ public class ArchiveTests
     /// Asking does not help where an answer is on its way: the kernel sends that again, for a quarter of an hour. The filter of this client
     /// drops all that arrives, confirmations too.
     /// </summary>
-    [Fact]
+    [LongFact]
     public async Task A_repository_gives_up_a_member_that_confirms_nothing()
     {
         await using Companion member = await Companion.Start(
@@ -271,7 +271,7 @@ public class ArchiveTests
     /// Another cluster wrote into the archive, or a file there is damaged: WAL behind the file that is refused can be sent, and waits on
     /// the disk with it.
     /// </summary>
-    [Fact]
+    [LongFact]
     public async Task The_limit_of_what_waits_holds_behind_a_file_that_is_refused() =>
         await BackupContainer.Run(
             17,

@@ -38,14 +38,14 @@ public class BackupScheduleTests
             BackupContainer.Image(17),
             $"""
             mkdir /tmp/program && cp /usr/local/bin/backup-schedule /tmp/program/backup_schedule.py
-            PYTHONPATH=/tmp/program python3 -B /tests/{table} 2>&1
+            HAPG_SEQUENCES={(LongTests.Wanted ? 1000 : 100)} PYTHONPATH=/tmp/program python3 -B /tests/{table} 2>&1
             """,
             new Dictionary<string, string> { [$"/tests/{table}"] = File(table) }
         );
         Assert.True(code == 0 && output.TrimEnd().EndsWith("OK", StringComparison.Ordinal), output);
     }
 
-    [Fact]
+    [LongFact]
     public Task Prometheus_is_told_what_the_repository_holds() =>
         BackupContainer.Run(
             17,

@@ -201,7 +201,7 @@ public class BackupVerificationTests
             """
         );
 
-    [Fact]
+    [LongFact]
     public async Task A_recovery_that_ends_before_its_time_fails_the_verification() =>
         await BackupContainer.Run(
             17,

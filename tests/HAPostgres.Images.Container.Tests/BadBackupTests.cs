@@ -188,7 +188,7 @@ public class BadBackupTests
         );
 
     /// <summary>The owner's code would leave a file behind if a superuser ran it, and fail the verification if anybody else did.</summary>
-    [Theory]
+    [LongTheory]
     [MemberData(nameof(PostgresVersions.WhereLong), MemberType = typeof(PostgresVersions))]
     public Task A_verification_runs_no_code_of_a_database_owner(int version) =>
         BackupContainer.Run(

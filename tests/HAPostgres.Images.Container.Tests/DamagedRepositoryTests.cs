@@ -38,7 +38,7 @@ public class DamagedRepositoryTests
                 """
         );
 
-    [Fact]
+    [LongFact]
     public async Task A_wrong_passphrase_is_reported()
     {
         string output = await BackupContainer.Run(

@@ -96,7 +96,7 @@ public class DeclaredObjectsTests
         );
     }
 
-    [Fact]
+    [LongFact]
     public async Task The_server_refuses_the_encodings_locales_and_templates_that_a_rule_does()
     {
         await using ObjectsServer server = await ObjectsServer.Start(Topology(""" "databases": [] """));
@@ -155,7 +155,7 @@ public class DeclaredObjectsTests
         );
     }
 
-    [Fact]
+    [LongFact]
     public async Task What_was_made_by_hand_is_listed()
     {
         ClusterTopology topology = Topology(""" "roles": ["app"], "databases": ["app"] """);
@@ -171,7 +171,7 @@ public class DeclaredObjectsTests
         );
     }
 
-    [Fact]
+    [LongFact]
     public async Task Sessions_of_a_role_begin_as_its_group_and_stay_so_when_a_pool_resets_them()
     {
         await using ObjectsServer server = await ObjectsServer.Start(Topology(""" "roles": ["app"] """));
@@ -213,7 +213,7 @@ public class DeclaredObjectsTests
         );
     }
 
-    [Fact]
+    [LongFact]
     public async Task A_database_of_an_earlier_release_gets_the_table_that_applications_commit_with()
     {
         ClusterTopology topology = Topology(""" "roles": ["app", "visitor"], "databases": ["app"] """);
@@ -245,7 +245,7 @@ public class DeclaredObjectsTests
         );
     }
 
-    [Fact]
+    [LongFact]
     public async Task What_an_earlier_release_left_open_is_closed()
     {
         ClusterTopology topology = Topology(""" "roles": ["app"], "databases": ["app"] """);
@@ -275,7 +275,7 @@ public class DeclaredObjectsTests
         );
     }
 
-    [Fact]
+    [LongFact]
     public async Task They_are_made_on_the_leader_though_a_replica_is_asked_first_and_lags()
     {
         await using ObjectsServer server = await ObjectsServer.Start(Topology(""" "databases": [] """));

@@ -5,7 +5,7 @@ public class EarlierRestoreTests
 {
     private const string Release = "aade93c3";
 
-    [Fact]
+    [LongFact]
     public async Task A_restore_that_was_killed_at_any_point_is_completed_or_undone()
     {
         (int code, string script) = await Tool.Run(

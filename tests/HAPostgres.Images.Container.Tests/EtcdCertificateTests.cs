@@ -34,7 +34,7 @@ public class EtcdCertificateTests
             """
         );
 
-    [Fact]
+    [LongFact]
     public Task A_peer_must_have_the_name_of_etcd_whoever_signed_its_certificate() =>
         Members(
             """

@@ -58,7 +58,7 @@ public class EtcdMembershipTests
         );
 
     /// <summary>A peer with data that has just started: etcd listens for its peers before it has read its log.</summary>
-    [Theory]
+    [LongTheory]
     [InlineData("")]
     [InlineData("""{"id":1,"peerURLs":["%s"],"name":"etcd1"}""")]
     [InlineData("""{"id":1,"peerURLs":["%s"],"name":""}""")]
@@ -102,7 +102,7 @@ public class EtcdMembershipTests
             """
         );
 
-    [Fact]
+    [LongFact]
     public Task A_member_that_waits_serves_no_client_is_healthy_and_ends_when_it_is_told() =>
         Run(
             """
@@ -239,7 +239,7 @@ public class EtcdMembershipTests
             """
         );
 
-    [Fact]
+    [LongFact]
     public Task A_full_etcd_takes_writes_again_once_room_was_made() =>
         Run(
             """
@@ -276,7 +276,7 @@ public class EtcdMembershipTests
 
         """;
 
-    [Fact]
+    [LongFact]
     public Task A_job_moves_the_leadership_and_adds_a_second_address() =>
         Members(
             Jobs

@@ -51,7 +51,7 @@ public class ExtensionImageTests
         Assert.Equal("a Z ö\n", output);
     }
 
-    [Theory, MemberData(nameof(Versions))]
+    [LongTheory, MemberData(nameof(Versions))]
     public async Task Every_extension_that_the_compiler_knows_of_Debian_can_be_created(int version) =>
         await Created(version, [.. DebianPackages.Of(version)!.Extensions]);
 

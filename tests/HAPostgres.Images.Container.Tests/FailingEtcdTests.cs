@@ -4,7 +4,7 @@ namespace HAPostgres.Images.Tests;
 public class FailingEtcdTests
 {
     /// <summary>A relay gives the answers, the first as etcd gave it on a swarm: the moment is too short to be met on purpose.</summary>
-    [Fact]
+    [LongFact]
     public Task Its_error_is_no_loss_of_the_lock() =>
         PatroniContainer.Run(
             """

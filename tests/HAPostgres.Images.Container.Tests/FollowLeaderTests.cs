@@ -94,7 +94,7 @@ public class FollowLeaderTests
         );
 
     /// <summary>PgBouncer refuses clients with the error of their pool's last login until the next one has succeeded.</summary>
-    [Fact]
+    [LongFact]
     public Task No_client_that_comes_after_a_failover_gets_an_error_from_before_it() =>
         Run(
             """
@@ -148,7 +148,7 @@ public class FollowLeaderTests
         );
 
     /// <summary>As while HAProxy starts again.</summary>
-    [Fact]
+    [LongFact]
     public Task Sessions_go_on_while_the_proxy_says_nothing() =>
         Run(
             """
@@ -170,7 +170,7 @@ public class FollowLeaderTests
             """
         );
 
-    [Fact]
+    [LongFact]
     public Task Reads_go_on_at_a_replica_while_nobody_leads_and_end_when_it_may_not_serve() =>
         Run(
             """

@@ -8,7 +8,7 @@ public class FuzzToolTests
 {
     private static readonly Lazy<IReadOnlyList<ClusterTopology>> s_clusters = new(Valid);
 
-    [Fact]
+    [LongFact]
     public async Task HAProxy_takes_what_valid_mutants_render()
     {
         Dictionary<string, string> files = Certificates.Files(Example.Topology);
@@ -24,7 +24,7 @@ public class FuzzToolTests
         );
     }
 
-    [Fact]
+    [LongFact]
     public async Task PgBouncer_starts_with_what_valid_mutants_render()
     {
         Dictionary<string, string> files = Certificates.Files(Example.Topology);
@@ -82,7 +82,7 @@ public class FuzzToolTests
         );
     }
 
-    [Fact]
+    [LongFact]
     public async Task Docker_and_shellcheck_take_what_valid_mutants_render()
     {
         (int hasStackConfig, _) = await Tool.Run("docker", ["stack", "config", "--help"]);

@@ -2,7 +2,7 @@ namespace HAPostgres.Images.Tests;
 
 public class IdleDatabaseTests
 {
-    [Fact]
+    [LongFact]
     public async Task A_database_whose_only_client_logged_in_slowly_is_not_left_idle()
     {
         const string Manifest = """{ "name": "orders", "hosts": ["a", "b", "c"], "pgbouncer": { "minPoolSize": 0 } }""";

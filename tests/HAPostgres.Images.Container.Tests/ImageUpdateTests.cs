@@ -13,7 +13,7 @@ public class ImageUpdateTests
         echo 'Conf libssl3t64 (3.5.4-1~deb13u2 Debian-Security:13/stable-security [amd64])'
         """;
 
-    [Fact]
+    [LongFact]
     public async Task Packages_with_security_updates_are_named_and_others_are_not()
     {
         const string Tag = "test-updates";
@@ -37,7 +37,7 @@ public class ImageUpdateTests
         }
     }
 
-    [Fact]
+    [LongFact]
     public async Task Without_an_answer_of_the_package_servers_updates_are_not_reported_as_none()
     {
         await ToolImage.Find($"hapostgres/etcd:{ProductVersion.Text}");

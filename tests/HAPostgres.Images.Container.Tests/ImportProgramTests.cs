@@ -8,10 +8,10 @@ public class ImportProgramTests
 
     [Theory]
     [InlineData("test_import.Imports", 17)]
-    [InlineData("test_import.Variants", 17)]
+    [LongData("test_import.Variants", 17)]
     [InlineData("test_import_fidelity.Values", 17)]
-    [InlineData("test_import_fidelity.Activity", 17)]
-    [InlineData("test_import_sources.Sources", 17)]
+    [LongData("test_import_fidelity.Activity", 17)]
+    [LongData("test_import_sources.Sources", 17)]
     [LongData("test_import.Faults", 17)]
     [LongData("test_import.Kills", 17)]
     [LongData("test_import_fidelity.Scale", 17)]
@@ -21,7 +21,7 @@ public class ImportProgramTests
     [LongData("test_import_fidelity.Activity", 18)]
     public Task The_importer_passes_its_tests_with_real_servers(string groups, int version) => RunAsync(groups, version, []);
 
-    [Fact]
+    [LongFact]
     public async Task An_import_that_the_previous_release_started_continues()
     {
         const string Importer = "aade93c3:templates/images/patroni/importer";

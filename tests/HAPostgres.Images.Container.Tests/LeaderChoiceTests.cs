@@ -50,7 +50,7 @@ public class LeaderChoiceTests
         """;
 
     /// <summary>HAProxy looks again at the end of a time only, which was once longer than a client that comes later needs.</summary>
-    [Fact]
+    [LongFact]
     public async Task The_first_client_gets_to_the_leader_before_one_that_comes_when_the_checks_are_over()
     {
         string output = await RunAsync(

@@ -24,7 +24,7 @@ public class LostNameTests
             server.sendto(header + asked + answer, client)
         """;
 
-    [Fact]
+    [LongFact]
     public async Task A_proxy_keeps_members_whose_names_are_gone()
     {
         string resolvers = Regex.Match(Example.Text("haproxy/haproxy.cfg"), "(?s)\nresolvers swarm\n(.*?)\n\n").Groups[1].Value;

@@ -25,7 +25,7 @@ public class MarkedDownTests
         Assert.All(backends, static b => Assert.Contains("\n  filter trace quiet\n", b, StringComparison.Ordinal));
     }
 
-    [Fact]
+    [LongFact]
     public async Task Sessions_that_wait_for_an_unresponsive_server_are_closed_when_it_is_marked_down()
     {
         string[] proxies =

@@ -6,7 +6,7 @@ public class MigrationTests
     /// <summary>
     /// RECONNECT alone would keep the clients: one that knows the old columns reads the new ones by them, and JDBC then gets 0 for 7.
     /// </summary>
-    [Fact]
+    [LongFact]
     public async Task Statements_work_again_once_the_pooler_was_started_anew()
     {
         string output = await PooledServer.Run(

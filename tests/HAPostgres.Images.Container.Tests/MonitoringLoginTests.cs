@@ -52,7 +52,7 @@ public class MonitoringLoginTests
     /// The receiver is an HTTPS server whose CA is installed like a public one, with the tools of the package ca-certificates. The link
     /// contains braces, which Prometheus must not evaluate.
     /// </summary>
-    [Fact]
+    [LongFact]
     public async Task An_alert_reaches_an_https_receiver_with_its_link_unchanged()
     {
         const string Page = "https://wiki.example/{{$labels.host}}/{{{x";

@@ -19,7 +19,7 @@ public class ObjectOptionTests
         Assert.Equal("app|f|f\ncdc|t|f\n", await server.Query(Look));
     }
 
-    [Fact]
+    [LongFact]
     public async Task An_extension_is_created_updated_and_moved_as_stated_and_stays_where_nothing_is()
     {
         const string Look = "SELECT extversion, extnamespace::regnamespace FROM pg_extension WHERE extname = 'hstore'";

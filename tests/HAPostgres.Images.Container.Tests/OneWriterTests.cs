@@ -36,7 +36,7 @@ public class OneWriterTests
     }
 
     /// <summary>Numbers of processes are small in a container, so those of the next one are soon the same.</summary>
-    [Fact]
+    [LongFact]
     public async Task A_process_number_that_the_container_before_left_keeps_PostgreSQL_from_nothing()
     {
         await using MemberContainers containers = await MemberContainers.Open();
@@ -145,7 +145,7 @@ public class OneWriterTests
         Assert.Contains("/var/lib/postgresql", output.Split('\n'));
     }
 
-    [Fact]
+    [LongFact]
     public async Task The_wait_is_bounded_and_ends_with_what_to_do()
     {
         await using MemberContainers containers = await MemberContainers.Open();
@@ -162,7 +162,7 @@ public class OneWriterTests
         Assert.Contains("fuser -v", log, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [LongFact]
     public async Task A_container_that_waits_can_be_stopped()
     {
         await using MemberContainers containers = await MemberContainers.Open();

@@ -130,7 +130,7 @@ public class PasswordChangeTests
         );
     }
 
-    [Fact]
+    [LongFact]
     public async Task The_pooler_lets_clients_in_as_a_second_role_while_its_own_has_another_password() =>
         Assert.Equal(
             "1\n",
@@ -146,7 +146,7 @@ public class PasswordChangeTests
         );
 
     /// <summary>The pooler has no key for another connection until somebody brings it the new password.</summary>
-    [Fact]
+    [LongFact]
     public async Task Open_connections_of_a_role_go_on_and_wait_for_the_first_login_with_its_new_password() =>
         Assert.Equal(
             """

@@ -107,7 +107,7 @@ public class PatroniAddressTests
     /// <summary>
     /// Patroni alone knows the leader's address here, as in a minute in which its name is gone; no program of PostgreSQL finds it by name.
     /// </summary>
-    [Fact]
+    [LongFact]
     public Task A_replica_is_made_and_streams_though_the_leader_s_name_is_gone() =>
         PatroniContainer.Run(
             """

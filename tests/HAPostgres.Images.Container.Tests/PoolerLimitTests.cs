@@ -25,7 +25,7 @@ public class PoolerLimitTests
 
         """;
 
-    [Fact]
+    [LongFact]
     public async Task Idle_tenants_yield_to_busy_tenants_and_a_direct_login_succeeds() =>
         Assert.Equal(
             "served 48\ndirect\n",
@@ -86,7 +86,7 @@ public class PoolerLimitTests
             )
         );
 
-    [Fact]
+    [LongFact]
     public async Task A_tenant_is_served_while_other_tenants_keep_every_connection_busy() =>
         Assert.Equal(
             "served\n",
@@ -108,7 +108,7 @@ public class PoolerLimitTests
             )
         );
 
-    [Fact]
+    [LongFact]
     public async Task Shrinking_a_pool_during_a_server_login_rejects_no_client() =>
         Assert.Equal(
             "served\nserved\n",
@@ -150,7 +150,7 @@ public class PoolerLimitTests
             )
         );
 
-    [Fact]
+    [LongFact]
     public async Task Clients_wait_at_the_connection_limit_of_a_role_or_a_database_and_doctor_reads_it() =>
         Assert.Equal(
             "database|small|3|3|0\nrole|jobs|2|2|0\n",

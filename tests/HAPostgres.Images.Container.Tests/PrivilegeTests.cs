@@ -83,7 +83,7 @@ public class PrivilegeTests
         Assert.Equal("", await server.Query("SELECT rolname FROM pg_roles WHERE rolname = 'injected'"));
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData("CREATE FUNCTION cube_dim(text) RETURNS int RETURN 1", "function public.cube_dim(text) (owner app)")]
     [InlineData("CREATE OPERATOR < (LEFTARG = int, RIGHTARG = int, FUNCTION = int4lt)", "operator public.<(integer,integer) (owner app)")]
     public async Task An_untrusted_extension_is_rejected_while_its_script_could_call_code_of_the_owner(string planted, string named)
@@ -99,7 +99,7 @@ public class PrivilegeTests
         Assert.Single(await server.Deploy(topology));
     }
 
-    [Fact]
+    [LongFact]
     public async Task An_extension_update_waits_for_uncommitted_definitions_and_then_checks_them()
     {
         ClusterTopology topology = Shop(""" "extensions": [{ "name": "pg_buffercache", "version": "1.4" }] """);
@@ -116,7 +116,7 @@ public class PrivilegeTests
         Assert.Contains("public.pg_buffercache_summary(integer) (owner app)", await server.TryDeploy(topology), StringComparison.Ordinal);
     }
 
-    [Fact]
+    [LongFact]
     public async Task A_file_of_the_superuser_does_not_run_code_of_a_former_owner()
     {
         ClusterTopology topology = Shop(""" "owner": "postgres", "sqlFiles": ["a.sql"] """);
@@ -142,7 +142,7 @@ public class PrivilegeTests
         Assert.Equal("1\n", await server.Query("TABLE public.sizes", "shop"));
     }
 
-    [Fact]
+    [LongFact]
     public async Task Memberships_and_privileges_are_revoked_from_every_grantor()
     {
         ClusterTopology before = Topology(
@@ -188,7 +188,7 @@ public class PrivilegeTests
         );
     }
 
-    [Fact]
+    [LongFact]
     public async Task DDL_and_SQL_files_stop_waiting_for_a_lock()
     {
         ClusterTopology topology = Shop(""" "connectionLimit": 90, "sqlFiles": ["a.sql"] """);

@@ -24,7 +24,7 @@ public class RecoveryLimitsTests
         sleep 1
         """;
 
-    [Fact]
+    [LongFact]
     public async Task A_slow_start_is_not_judged_by_the_log_of_the_previous_attempt()
     {
         const string Script = """
@@ -52,7 +52,7 @@ public class RecoveryLimitsTests
         Assert.Equal((0, "started"), (code, output.Trim()));
     }
 
-    [Theory]
+    [LongTheory]
     [MemberData(nameof(PostgresVersions.WhereLong), MemberType = typeof(PostgresVersions))]
     public Task Recovery_converges_if_one_limit_falls_while_another_rises(int version) =>
         BackupContainer.Run(

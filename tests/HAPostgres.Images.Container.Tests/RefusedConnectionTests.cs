@@ -18,7 +18,7 @@ public class RefusedConnectionTests
 
     private static readonly string[] s_backends = ["primary", "pool", "replicas"];
 
-    [Fact]
+    [LongFact]
     public async Task A_connection_that_is_refused_ends_also_when_its_server_is_marked_down_meanwhile()
     {
         // How a server is asked is another test's matter.

@@ -50,7 +50,7 @@ public class RepeatedRestoreTests
             """
         );
 
-    [Fact]
+    [LongFact]
     public async Task A_corrupt_backup_is_reported_as_such_and_an_older_one_reaches_the_same_target() =>
         await BackupContainer.Run(
             17,

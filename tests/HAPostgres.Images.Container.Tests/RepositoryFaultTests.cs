@@ -123,22 +123,18 @@ public class RepositoryFaultTests
 
     /// <summary>They wait most of the time, so all begin with the first.</summary>
     private static readonly Lazy<Dictionary<string, Task<string>>> s_runs = new(static () =>
-        s_faults.Where(static f => Runs(f.Key)).ToDictionary(static f => f.Key, static f => Run(f.Value.Repository, f.Value.Script))
+        s_faults.ToDictionary(static f => f.Key, static f => Run(f.Value.Repository, f.Value.Script))
     );
 
     public static TheoryData<string> Faults => [.. s_faults.Keys];
 
-    [Theory]
+    [LongTheory]
     [MemberData(nameof(Faults))]
     public async Task Nothing_is_lost_and_nothing_waits_for_a_repository_that(string fault)
     {
-        Assert.SkipUnless(Runs(fault), LongTests.Why);
         string output = await s_runs.Value[fault];
         TestContext.Current.TestOutputHelper?.WriteLine(output);
     }
-
-    /// <summary>All of them at once leave two cores no time for other tests.</summary>
-    private static bool Runs(string fault) => LongTests.Wanted || fault is "hangs";
 
     private static async Task<string> Run(string repository, string script)
     {

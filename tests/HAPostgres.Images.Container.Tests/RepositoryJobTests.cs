@@ -7,7 +7,7 @@ namespace HAPostgres.Images.Tests;
 
 public class RepositoryJobTests
 {
-    [Fact]
+    [LongFact]
     public async Task Jobs_initialize_a_repository_and_take_verify_list_and_select_a_backup()
     {
         string output = await BackupContainer.Run(

@@ -25,7 +25,7 @@ public class SlowLeaderTests
         serve(8100, 1.5, 200)
         """;
 
-    [Fact]
+    [LongFact]
     public async Task A_leader_whose_host_is_busy_keeps_its_sessions()
     {
         Dictionary<string, string> files = new()

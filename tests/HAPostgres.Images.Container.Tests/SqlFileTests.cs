@@ -36,7 +36,7 @@ public class SqlFileTests
         );
     }
 
-    [Fact]
+    [LongFact]
     public async Task A_file_may_be_wrapped_in_a_transaction_and_gets_its_isolation_level()
     {
         (string Before, string After, string Level)[] files =
@@ -64,9 +64,9 @@ public class SqlFileTests
     [InlineData("BEGIN;\nCREATE TABLE a ();\nCOMMIT;\nBEGIN;\nCREATE TABLE b ();\nCOMMIT;\n", "runs in one transaction")]
     [LongData("CREATE TABLE a ();\nSELECT 1 / 0;\n", "tables.sql:2: ERROR: division by zero")]
     [LongData("CREATE TABLE a ();\nCOMMIT;\nCREATE TABLE b ();\n", "runs in one transaction")]
-    [InlineData("CREATE TABLE a ();\nROLLBACK;\nCREATE TABLE b ();\n", "relation \"pg_temp.hapg_end\" does not exist")]
-    [InlineData("CREATE TABLE a ();\n\\connect postgres\nCREATE TABLE b ();\n", "permission denied for schema public")]
-    [InlineData("CREATE TABLE a ();\nCREATE ROLE other;\n", "permission denied to create role")]
+    [LongData("CREATE TABLE a ();\nROLLBACK;\nCREATE TABLE b ();\n", "relation \"pg_temp.hapg_end\" does not exist")]
+    [LongData("CREATE TABLE a ();\n\\connect postgres\nCREATE TABLE b ();\n", "permission denied for schema public")]
+    [LongData("CREATE TABLE a ();\nCREATE ROLE other;\n", "permission denied to create role")]
     public async Task Of_a_file_that_fails_nothing_is_left(string text, string error)
     {
         ClusterTopology topology = Topology(""" "sqlFiles": ["tables.sql"] """);

@@ -6,7 +6,7 @@ namespace HAPostgres.Images.Tests;
 /// <summary>A postmaster that is stopped: sessions that are open go on, Patroni's too, and nobody can log in any more.</summary>
 public class StoppedPostmasterTests
 {
-    [Fact]
+    [LongFact]
     public Task A_stopped_postmaster_is_replaced() =>
         PatroniContainer.Run(
             """

@@ -24,7 +24,7 @@ public class StoppingLeaderTests
         Assert.Equal(0, await MemberContainers.Ended(leader));
     }
 
-    [Fact]
+    [LongFact]
     public async Task A_leader_whose_postmaster_was_killed_is_not_taken_for_a_busy_one()
     {
         await using MemberContainers containers = await MemberContainers.Open();

@@ -344,10 +344,12 @@ public class ToolTests
         Assert.Contains("0", lines);
     }
 
+    /// <summary>build/test.sh checks the scripts that are not rendered from a template.</summary>
     [Fact]
     public async Task Shellcheck_finds_nothing()
     {
-        foreach (Artifact script in Example.Artifacts.Where(static a => a.Executable))
+        IEnumerable<string> files = Directory.EnumerateFiles($"{Example.Root}/templates", "*.sh", SearchOption.AllDirectories);
+        foreach (Artifact script in Example.Artifacts.Where(static a => a.Executable).ExceptBy(files.Select(File.ReadAllText), a => a.Text))
         {
             (int code, string output) = await Tool.Run("shellcheck", ["--shell=bash", "-"], script.Text);
             Assert.SkipWhen(code == -1, "shellcheck is not installed: build/packages.sh shellcheck");

@@ -6,7 +6,7 @@ namespace HAPostgres.Images.Tests;
 public class UpgradeProgramTests
 {
     [Theory]
-    [InlineData("Checks")]
+    [LongData("Checks")]
     [InlineData("Members")]
     public Task The_upgrade_program_passes_its_tests_with_real_servers(string group) => RunAsync(group);
 

@@ -8,13 +8,13 @@ public sealed class BadInputTests(EmptySwarm empty)
 {
     private ExampleSwarm Swarm => empty.Swarm;
 
-    [Fact]
+    [LongFact]
     public async Task No_engine()
     {
         (await ExampleSwarm.DeployAt("unix:///nonexistent/docker.sock", "setup", "--yes")).Refused(4, "/nonexistent/docker.sock", "--host");
     }
 
-    [Fact]
+    [LongFact]
     public async Task An_engine_without_a_swarm()
     {
         string builder = (await Shell.Run("build/engine.sh", ["up"], TimeSpan.FromMinutes(2)))
@@ -76,13 +76,13 @@ public sealed class BadInputTests(EmptySwarm empty)
         }
     }
 
-    [Fact]
+    [LongFact]
     public async Task A_host_that_the_swarm_does_not_have()
     {
         (await Swarm.Deploy("setup", "--yes", "--map", "node1=elsewhere")).Refused(3, "no node 'elsewhere'", "node1, node2, node3");
     }
 
-    [Fact]
+    [LongFact]
     public async Task A_label_on_the_wrong_node()
     {
         (await Swarm.Lab.Docker("node1", "node", "update", "--label-add", "patroni=node1", "node2")).Succeeded();
@@ -141,7 +141,7 @@ public sealed class BadInputTests(EmptySwarm empty)
         Assert.Equal("", (await Swarm.Lab.Docker("node1", "service", "ls", "--format", "{{.Name}}")).Succeeded().Output);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Artifacts_of_another_topology()
     {
         using var copy = new ArtifactsCopy(Swarm.ArtifactsDirectory);

@@ -50,7 +50,7 @@ public class EngineTlsTests
         (await Status(new(context) { ["DOCKER_CONTEXT"] = "other" })).Refused(3, "'other' does not exist");
     }
 
-    [Fact]
+    [LongFact]
     public async Task A_wrong_certificate_is_named()
     {
         ClusterTests.SkipUnlessWanted();

@@ -21,7 +21,7 @@ public class FailoverTests(DeployedCluster cluster)
         );
     }
 
-    [Fact]
+    [LongFact]
     public async Task A_wrong_password_is_named_and_no_trace_of_a_stack_is_shown()
     {
         using var copy = new ArtifactsCopy(ExampleSwarm.Secrets);

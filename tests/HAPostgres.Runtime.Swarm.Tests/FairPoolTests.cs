@@ -9,7 +9,7 @@ public sealed class FairPoolTests(DeployedCluster cluster)
     /// <summary>
     /// Both take as many connections as the generated connection string allows, and with session pooling an idle one is held.
     /// </summary>
-    [Fact]
+    [LongFact]
     public async Task An_application_that_is_idle_takes_nothing_from_one_with_a_burst_of_requests()
     {
         await using NpgsqlDataSource idle = Application(),

@@ -11,7 +11,7 @@ public sealed class LongLogTests(EmptySwarm empty)
 
     private string Service => $"{empty.Swarm.Topology.Name}_writer";
 
-    [Fact]
+    [LongFact]
     public async Task Every_line_of_three_tasks_on_one_host_is_read_once_and_following_includes_a_new_task()
     {
         // The pause exceeds the period that following reads again, as the time between two tasks of a member does.

@@ -10,7 +10,7 @@ public class OperationRefusalTests(DeployedCluster cluster)
     /// <summary>Against hanging; no measurement.</summary>
     private static readonly TimeSpan s_bound = TimeSpan.FromMinutes(3);
 
-    [Fact]
+    [LongFact]
     public async Task Maintenance_mode_begins_refuses_a_switchover_and_ends()
     {
         (await cluster.Swarm.Deploy("pause", "--yes")).Succeeded();

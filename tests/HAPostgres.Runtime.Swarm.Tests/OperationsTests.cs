@@ -83,7 +83,7 @@ public class OperationsTests(DeployedCluster cluster)
         await cluster.WaitUntilHealthy(s_bound, after: timeline);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Replicas_restart_and_the_leader_does_not()
     {
         string leaderHost = await cluster.LeaderHost();
@@ -106,7 +106,7 @@ public class OperationsTests(DeployedCluster cluster)
         );
     }
 
-    [Fact]
+    [LongFact]
     public async Task A_reload_restarts_nothing()
     {
         Dictionary<string, DateTime> before = await Started();
@@ -183,8 +183,10 @@ public class OperationsTests(DeployedCluster cluster)
     }
 
     [Fact]
-    public async Task History_logs_psql_and_doctor_read_a_running_cluster()
+    public async Task Status_history_logs_psql_and_doctor_read_a_running_cluster()
     {
+        string status = (await cluster.Swarm.Deploy("status")).Succeeded().Output;
+        Assert.All(cluster.Topology.Patroni.Members, m => Assert.Contains(m.Name, status, StringComparison.Ordinal));
         ShellResult history = await cluster.Swarm.Deploy("history", "--json");
         Assert.True(history.ExitCode == 0, history.Output);
         // Patroni and PostgreSQL write into one log: the last lines may be of either.
@@ -199,7 +201,7 @@ public class OperationsTests(DeployedCluster cluster)
         Assert.False(doctor.Output.Contains("check is incomplete", StringComparison.Ordinal), doctor.Output);
     }
 
-    [Fact]
+    [LongFact]
     public async Task A_drill_measures_a_kill_and_cleans_up()
     {
         ShellResult drill = await cluster.Swarm.Deploy("drill", "--only", "postgres", "--yes", "--json");

@@ -71,7 +71,7 @@ public sealed class PasswordTests(DeployedCluster cluster)
         await LogIn(application);
     }
 
-    [Fact]
+    [LongFact]
     public async Task A_second_operator_fetches_what_commands_need()
     {
         DirectoryInfo own = Directory.CreateTempSubdirectory("hapostgres-operator-");

@@ -9,7 +9,7 @@ namespace HAPostgres.Cluster;
 [Collection(OnDeployedCluster.Name)]
 public sealed class RolloutTests(DeployedCluster cluster) : RolloutOnDeployedCluster(cluster)
 {
-    [Fact]
+    [LongFact]
     public async Task An_edit_that_restarts_every_member_loses_nothing_refuses_a_second_deployment_and_can_be_taken_back()
     {
         using ArtifactsVariant original = ExampleSwarm.Variant(),

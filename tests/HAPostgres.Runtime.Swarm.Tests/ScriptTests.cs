@@ -26,7 +26,7 @@ public sealed class ScriptTests(EmptySwarm empty) : IAsyncLifetime
 
     public ValueTask DisposeAsync() => default;
 
-    [Fact]
+    [LongFact]
     public async Task Files_that_setup_writes_belong_to_the_caller()
     {
         (await OnManager("useradd", "--create-home", "--groups", "docker", "dba")).Succeeded();

@@ -13,10 +13,8 @@ namespace HAPostgres.Cluster;
 [Collection(OnDeployedCluster.Name)]
 public sealed class ShortFaultTests(DeployedCluster cluster)
 {
-    [Fact]
-    public Task A_killed_container_loses_nothing() => A_fault_loses_nothing("container-kill");
-
     [LongTheory]
+    [InlineData("container-kill")]
     [InlineData("switchover")]
     [InlineData("postmaster-kill")]
     [InlineData("patroni-kill")]
@@ -39,7 +37,7 @@ public sealed class ShortFaultTests(DeployedCluster cluster)
     }
 
     /// <summary>Lost together, they would keep Patroni's lock alive for up to another ttl.</summary>
-    [Fact]
+    [LongFact]
     public async Task Etcds_leader_leaves_the_host_of_PostgreSQLs_leader()
     {
         using FaultCluster faults = new(cluster.Swarm, new Arguments([], 1, cluster.Topology.Postgres.Version));

@@ -8,7 +8,7 @@ namespace HAPostgres.Cluster;
 [Collection(EmptySwarm.Collection)]
 public class SwarmRulesTests(EmptySwarm empty)
 {
-    [Fact]
+    [LongFact]
     public async Task A_real_swarm_has_the_rules_of_the_one_in_memory()
     {
         CancellationToken cancel = TestContext.Current.CancellationToken;

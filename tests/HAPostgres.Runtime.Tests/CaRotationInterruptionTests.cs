@@ -3,10 +3,9 @@ using Xunit;
 namespace HAPostgres.Runtime.Tests;
 
 /// <summary>It is a separate class so that it can be a separate part of the long tests.</summary>
-[Trait("Category", "Slow")]
 public class CaRotationInterruptionTests
 {
-    [Theory, InlineData(true), LongData(false)]
+    [LongTheory, InlineData(true), InlineData(false)]
     public void After_every_change_the_next_run_finishes_it(bool killed) =>
         CertificateRotationTests.InterruptAfterEveryChange(killed, authority: true);
 }

@@ -226,7 +226,7 @@ public class CertificateRotationTests
             Spec = new() { Name = name, Labels = labels ?? new Dictionary<string, string>() },
         };
 
-    [Theory, InlineData(false), LongData(true), Trait("Category", "Slow")]
+    [LongTheory, InlineData(false), InlineData(true)]
     public void After_every_change_the_next_run_finishes_a_renewal(bool killed) => InterruptAfterEveryChange(killed, authority: false);
 
     internal static void InterruptAfterEveryChange(bool killed, bool authority)
@@ -235,7 +235,7 @@ public class CertificateRotationTests
         Run(null);
         int[] steps = [.. changes.Index().Where(static c => !InterruptionTests.IsLook(c.Item)).Select(static c => c.Index)];
         Assert.True(steps.Length > 20, string.Join('\n', changes));
-        foreach (int step in LongTests.Sample(steps, few: 2))
+        foreach (int step in steps)
             Run(new Interruption(step, killed));
 
         void Run(Interruption? interruption) =>

@@ -35,7 +35,7 @@ public class InterruptionTests
                 new TheoryDataRow<string, bool>[]
                 {
                     new(e, false) { Skip = e == "new tasks" ? null : LongTests.Skip },
-                    new(e, true),
+                    new(e, true) { Skip = e is "a first deployment" or "a rollback" or "five to three members" ? null : LongTests.Skip },
                 }
             ),
         ];

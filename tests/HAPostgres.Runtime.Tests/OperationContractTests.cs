@@ -64,7 +64,7 @@ public class OperationContractTests
             expected = await EndStateAsync(cluster);
         });
         Assert.NotEqual(0, steps);
-        foreach (int step in LongTests.Sample(Enumerable.Range(1, steps), few: 2))
+        foreach (int step in LongTests.Sample(Enumerable.Range(1, steps), few: 1))
             VirtualTime.Run(async clock =>
             {
                 TestContext.Current.TestOutputHelper!.WriteLine($"killed after step {step} of {steps}");

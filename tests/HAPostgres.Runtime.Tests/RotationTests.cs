@@ -308,7 +308,7 @@ public class RotationTests
         Run(null);
         Assert.True(changes.Count > 5, string.Join('\n', changes));
         int[] steps = [.. changes.Index().Where(static c => !InterruptionTests.IsLook(c.Item)).Select(static c => c.Index)];
-        foreach (int step in LongTests.Sample(steps, few: 3))
+        foreach (int step in LongTests.Sample(steps, few: 1))
             Run(new Interruption(step, killed));
 
         void Run(Interruption? interruption) =>

@@ -91,7 +91,7 @@ public class StopTests
             Run(null, new Interruption(step, killed), [], []);
 
         static IEnumerable<int> Changes(List<string> all) =>
-            LongTests.Sample(all.Index().Where(static c => !InterruptionTests.IsLook(c.Item)).Select(static c => c.Index), few: 3);
+            LongTests.Sample(all.Index().Where(static c => !InterruptionTests.IsLook(c.Item)).Select(static c => c.Index), few: 1);
     }
 
     private static void Run(Interruption? inStop, Interruption? inStart, List<string> stop, List<string> start) =>

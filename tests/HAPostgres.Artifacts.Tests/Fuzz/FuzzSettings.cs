@@ -16,7 +16,7 @@ internal static class FuzzSettings
     public static long Seed { get; } = Read("HAPOSTGRES_FUZZ_SEED", 1);
 
     /// <summary>Valid mutants whose files go to the tools.</summary>
-    public static int Sample { get; } = (int)Read("HAPOSTGRES_FUZZ_SAMPLE", LongTests.Wanted ? 20 : 5);
+    public static int Sample { get; } = (int)Read("HAPOSTGRES_FUZZ_SAMPLE", 20);
 
     private static long Read(string variable, long otherwise) =>
         Environment.GetEnvironmentVariable(variable) is { Length: > 0 } value ? long.Parse(value, CultureInfo.InvariantCulture) : otherwise;

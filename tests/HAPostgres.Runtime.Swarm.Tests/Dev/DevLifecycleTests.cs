@@ -14,7 +14,7 @@ public sealed class DevLifecycleTests(Workstation machine)
         docker service ls --quiet; docker secret ls --quiet; docker config ls --quiet; docker node inspect self --format '{{.Spec.Labels}}'
         """;
 
-    [Fact]
+    [LongFact]
     public async Task An_obstacle_is_reported_before_anything_is_created()
     {
         string before = await Begin();
@@ -30,7 +30,7 @@ public sealed class DevLifecycleTests(Workstation machine)
         Assert.Equal(before, await machine.Inventory());
     }
 
-    [Fact]
+    [LongFact]
     public async Task A_foreign_swarm_and_a_foreign_cluster_are_not_changed()
     {
         await Begin();
@@ -53,12 +53,12 @@ public sealed class DevLifecycleTests(Workstation machine)
         Assert.Equal(before, await machine.Succeed(SwarmContents));
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData("INT", "Waiting for the cluster")]
-    [LongData("INT", "Initializing")]
-    [LongData("INT", "Inspecting hosts")]
-    [LongData("KILL", "Inspecting hosts")]
-    [LongData("KILL", "step 3 of")]
+    [InlineData("INT", "Initializing")]
+    [InlineData("INT", "Inspecting hosts")]
+    [InlineData("KILL", "Inspecting hosts")]
+    [InlineData("KILL", "step 3 of")]
     public async Task Down_removes_what_an_interrupted_up_created(string signal, string moment)
     {
         string before = await Begin();

@@ -8,7 +8,7 @@ public sealed class QuickStartTests(Workstation machine)
 {
     private string? _application;
 
-    [Fact]
+    [LongFact]
     public async Task Every_command_works_without_root_and_leaves_nothing_behind()
     {
         ClusterTests.SkipUnlessWanted();
