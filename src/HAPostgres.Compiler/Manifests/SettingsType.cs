@@ -63,8 +63,6 @@ internal sealed class Setting
     private readonly IComparable? _min;
     private readonly IComparable? _max;
     private readonly Regex? _pattern;
-    private readonly Action<object, object> _set;
-    private readonly Func<object, object?> _get;
 
     public Setting(PropertyInfo property)
     {
@@ -79,8 +77,6 @@ internal sealed class Setting
         IsObject = !IsMap && ElementType is null && Type.IsClass && Type != typeof(string);
         Scalar = Scalar.Of(Type);
         Default = Attribute.Default is string text ? Scalar.Parse(text) : null;
-        _set = PropertyAccess.Setter(property);
-        _get = PropertyAccess.Getter(property);
         _min = Attribute.Min is string min ? (IComparable)Scalar.Parse(min)! : null;
         _max = Attribute.Max is string max ? (IComparable)Scalar.Parse(max)! : null;
         _pattern = Attribute.Pattern is string pattern ? Patterns.Create($"^(?:{pattern})\\z") : null;
@@ -120,9 +116,9 @@ internal sealed class Setting
 
     public bool Contains(object value) => (_min is null || _min.CompareTo(value) <= 0) && (_max is null || _max.CompareTo(value) >= 0);
 
-    public object? GetValue(object target) => _get(target);
+    public object? GetValue(object target) => Property.GetValue(target);
 
-    public void SetValue(object target, object value) => _set(target, value);
+    public void SetValue(object target, object value) => Property.SetValue(target, value);
 
     private static string CamelCase(string name) =>
         name switch

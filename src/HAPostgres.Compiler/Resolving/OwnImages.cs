@@ -93,21 +93,21 @@ internal static class OwnImages
     {
         Assembly assembly = typeof(OwnImages).Assembly;
         // A build on Windows puts backslashes into the names.
-        Dictionary<string, string> texts = assembly
+        Dictionary<string, string> resources = assembly
             .GetManifestResourceNames()
             .Where(static n => n.StartsWith(Root, StringComparison.Ordinal))
-            .ToDictionary(static n => n.Replace('\\', '/').Substring(Root.Length), n => Text(assembly, n), StringComparer.Ordinal);
-        texts[Packages] += packages;
-        texts[Source] += SourceLine(pgdg);
-        bool shares = texts[$"{kind}/Dockerfile"].Contains("COPY shared/");
-        IEnumerable<string> lines = texts
+            .ToDictionary(static n => n.Replace('\\', '/').Substring(Root.Length), StringComparer.Ordinal);
+        string TextOf(string path) =>
+            Text(assembly, resources[path]) + (path == Packages ? packages : "") + (path == Source ? SourceLine(pgdg) : "");
+        bool shares = TextOf($"{kind}/Dockerfile").Contains("COPY shared/");
+        IEnumerable<string> lines = resources
             .Where(t =>
                 t.Key.StartsWith(kind + "/", StringComparison.Ordinal)
                 || (shares && t.Key.StartsWith("shared/", StringComparison.Ordinal))
                 || (kind == "patroni" && t.Key.StartsWith("agent/hapg_agent/common/", StringComparison.Ordinal))
             )
             .OrderBy(static t => t.Key, StringComparer.Ordinal)
-            .Select(static t => $"{Hash(t.Value)}  {t.Key}\n");
+            .Select(t => $"{Hash(TextOf(t.Key))}  {t.Key}\n");
         return Hash(string.Concat(lines)).Substring(0, 12);
     }
 
