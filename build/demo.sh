@@ -30,33 +30,33 @@ images() { # of the rendered stack
 }
 
 deploy() { # ARGUMENTS...
-  dotnet run --no-build --project src/Deploy -- "$@"
+  dotnet src/Deploy/bin/Debug/net10.0/Deploy.dll "$@"
 }
 
 up() {
   command -v dotnet >/dev/null || die "the .NET SDK is missing (see global.json for the version): https://dotnet.microsoft.com/download"
   ((EUID == 0)) || die "run this script as root, because the lab creates network namespaces and mounts"
 
-  step "Compile the manifest, start a swarm of three hosts and build the images, in parallel"
+  step "Compile the manifest, create the hosts' system and build the images, in parallel"
   # After a failure, the other phases must end before 'down' can remove what they started.
   trap wait EXIT
-  local compiling booting engine
-  dotnet build src/Deploy --verbosity quiet --nologo -p:RunAnalyzers=false &
+  local compiling preparing engine
+  DOTNET_TieredPGO=0 dotnet build src/Deploy --verbosity quiet --nologo -p:RunAnalyzers=false &
   compiling=$!
   build/packages.sh --why "for the lab's hosts and networks" debootstrap wget iproute2 util-linux curl
-  "$lab" up 3 &
-  booting=$!
+  "$lab" prepare &
+  preparing=$!
   # A variable of its own: the exit status of a substitution inside eval is lost.
   engine=$(build/engine.sh up)
   eval "$engine"
   build/base-image.sh trixie
   templates/images/build.sh patroni etcd pgbouncer haproxy
   wait "$compiling" || die "could not build src/Deploy"
-  wait "$booting" || die "could not start the lab"
+  wait "$preparing" || die "could not prepare the lab"
 
-  step "Copy the images to the hosts"
+  step "Start a swarm of three hosts that have the images"
   mapfile -t names < <(images)
-  "$lab" load "${names[@]}"
+  "$lab" up 3 "${names[@]}"
 
   eval "$("$lab" env)"
   step "Deploy and verify the cluster"

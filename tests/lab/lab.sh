@@ -2,6 +2,7 @@
 # A real Docker Swarm of several hosts on this one machine. See README.md beside this file.
 #
 #   lab.sh up [HOSTS=3 [IMAGE...]]  boots node1..nodeN with those images and makes them one swarm
+#   lab.sh prepare             creates the hosts' Debian system, which the first `up` does otherwise
 #   lab.sh down                ends everything that `up` began, and removes its data
 #   lab.sh status              one line per host
 #   lab.sh env                 shell exports: DOCKER_HOST of node1, names and addresses of all
@@ -325,7 +326,7 @@ start_missing() {
   start_engine "${off[@]}"
 }
 
-# Loading the example's images takes half a minute, so later labs start from a copy of the first lab's image store.
+# Loading the example's images takes half a minute, so only one host loads them. Other hosts and later labs copy its image store.
 store_of() { # IMAGE...
   local ids
   ids=$(image_identities "$@") || exit
@@ -339,7 +340,9 @@ copy_store() { # FROM TO
   cp --archive --link "$1/overlay2" "$2"
 }
 
-keep_store() { # STORE
+make_store() { # STORE IMAGE...
+  await_engine node1
+  (eval "$("$build/engine.sh" up 9>&-)" && docker save "${@:2}") | on node1 load --quiet >/dev/null
   rm -rf "$stores"
   copy_store "$data/node1/docker" "$1.new"
   mv "$1.new" "$1"
@@ -373,6 +376,7 @@ up() {
     [[ ! -d $store ]] || copy_store "$store" "$data/$host/docker"
     plug_in "$host"
     boot "$host"
+    [[ -z $store || -d $store ]] || make_store "$store" "${images[@]}"
   done
   for host in $(hosts); do
     await_engine "$host"
@@ -381,7 +385,6 @@ up() {
   touch "$state/ready"
   trap - EXIT INT TERM
   ((${#images[@]} == 0)) || load "${images[@]}"
-  [[ -z $store || -d $store ]] || keep_store "$store"
   status
 }
 
@@ -599,6 +602,7 @@ case $command in
   cut) locked cut_ "$@" ;;
   kill-engine) locked kill_engine "$@" ;;
   start-engine) locked start_engine "$@" ;;
+  prepare) make_root ;;
   load) load "$@" ;;
   exec) exec_ "$@" ;;
   ssh) ssh_ "$@" ;;
@@ -606,7 +610,7 @@ case $command in
   env) env_ ;;
   status) status ;;
   *)
-    die "usage: lab.sh up [HOSTS [IMAGE...]] | down | status | env | load IMAGE... | exec HOST CMD... |" \
+    die "usage: lab.sh up [HOSTS [IMAGE...]] | prepare | down | status | env | load IMAGE... | exec HOST CMD... |" \
       "ssh PUBLIC_KEY_FILE | firewall on|off | cut|heal|kill-engine HOST | start-engine HOST..."
     ;;
 esac
