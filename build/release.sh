@@ -23,15 +23,16 @@ changes=$(git status --porcelain)
 out=artifacts/release
 rm -rf "$out"
 mkdir -p "$out/sbom"
-dotnet pack HAPostgres.sln --output "$out/packages" -p:ContinuousIntegrationBuild=true
+HapgRuntimes='linux-x64;linux-arm64;osx-arm64;win-x64' \
+  dotnet pack HAPostgres.sln --output "$out/packages" -p:ContinuousIntegrationBuild=true
 
 engine=$(build/engine.sh up)
 eval "$engine"
-tool=$(basename "$out"/packages/HAPostgres.Cli.*.nupkg .nupkg)
+tool=$(basename "$out"/packages/HAPostgres.Cli.[0-9]*.nupkg .nupkg)
 export HAPG_VERSION=${tool#HAPostgres.Cli.}
 {
   build/images.sh "$@"
-  templates/images/build.sh --program src/HAPostgres.Cli/bin/Release/net10.0 cli
+  templates/images/build.sh --program src/HAPostgres.Cli/bin/Release/net10.0/linux-x64/publish cli
 } | awk '$1 ~ "/hapostgres/" { print $1 }' | sort --unique >"$out/images.txt"
 
 while read -r image; do

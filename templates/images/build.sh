@@ -107,7 +107,7 @@ find_program() {
       fail "could not download the package HAPostgres.Cli $version. Last lines of the dotnet output:
 $(tail -n 5 "$log")
 Add the package's source to NuGet.config, or pass the directory of a published hapg to --program."
-    found=$(find "$work/tool" -name hapg.dll | head -n 1)
+    found=$(find "$work/tool" -name hapg.dll -not -path '*/portable/hapg.dll' | head -n 1)
     program=${found%/*}
   fi
   [[ -e $program/hapg.dll ]] || fail "$program does not contain hapg.dll"
@@ -118,8 +118,11 @@ stage_program() {
   local runtime=linux-x64
   [[ $platform != linux/arm64 ]] || runtime=linux-arm64
   find_program
+  # A ReadyToRun package runs only on its own platform, and includes a portable build for the others.
+  [[ ! -d $program/portable ]] || grep -q "Version=v[0-9.]*/$runtime\"" "$program/hapg.deps.json" || program+=/portable
   mkdir -p "$work/context/program" "$work/runtime"
   cp -R "$program/." "$work/context/program"
+  rm -rf "$work/context/program/portable"
   cp "$here/cli/runtime.csproj.in" "$work/runtime/runtime.csproj"
   echo 'return;' >"$work/runtime/Program.cs"
   RestoreRootConfigDirectory=$PWD dotnet build "$work/runtime" --runtime "$runtime" --disable-build-servers >"$log" 2>&1 ||

@@ -52,6 +52,25 @@ public class BuildScriptTests
         Assert.True(code == 0, output);
     }
 
+    [Theory]
+    [InlineData("linux-x64", "linux/amd64", "precompiled")]
+    [InlineData("linux-x64", "linux/arm64", "portable")]
+    [InlineData("win-x64", "linux/amd64", "portable")]
+    public async Task The_cli_image_gets_a_build_that_runs_on_its_platform(string runtime, string platform, string expected)
+    {
+        using RenderedImages images = new(17, "debian");
+        Directory.CreateDirectory($"{images.Folder}/tool/portable");
+        File.WriteAllText($"{images.Folder}/tool/hapg.deps.json", $$"""{ "name": ".NETCoreApp,Version=v10.0/{{runtime}}" }""");
+        File.WriteAllText($"{images.Folder}/tool/hapg.dll", "<precompiled>");
+        File.WriteAllText($"{images.Folder}/tool/portable/hapg.dll", "<portable>");
+        const string PrintPrograms = """echo "[$(find "${!#}" -name hapg.dll -exec cat {} +)]" >&4""";
+
+        (int code, string output) = await Build(images, $"--platform {platform} --program tool cli", PrintPrograms);
+
+        Assert.True(code == 0, output);
+        Assert.Contains($"[<{expected}>]", output, StringComparison.Ordinal);
+    }
+
     /// <summary>The compiler's tags match the script's only if both hash the same files.</summary>
     [Fact]
     public async Task Of_the_agent_only_the_common_code_changes_a_tag_and_only_that_of_Patroni()
@@ -100,7 +119,8 @@ public class BuildScriptTests
                 build*) echo "$*" >&4; {{build}} ;;
               esac
             }
-            export -f docker
+            dotnet() { :; }
+            export -f docker dotnet
             cd "$0" && bash build.sh {{arguments}} 4>&1
             """;
         return Tool.Run("bash", ["-c", script, images.Folder]);
