@@ -19,6 +19,37 @@ public class ImageFilesTests
         Assert.True(code == 0, output);
     }
 
+    [Fact]
+    public async Task The_images_share_their_base_layers_and_contain_no_build_tools()
+    {
+        const string Tools = "compgen -c | grep -Ex '(cc|c[+][+]|cpp|gcc|clang|as|ld|make|patch|pip3?|dpkg-buildpackage)(-[0-9]+)?'";
+        Dictionary<string, string[]> layers = [];
+        foreach (string name in (string[])["patroni", "pgbouncer", "metrics", "etcd", "haproxy", "prometheus"])
+        {
+            string image = $"hapostgres/{name}:{ProductVersion.Text}{(name == "patroni" ? "-pg17" : "")}";
+            await ToolImage.Find(image);
+            Assert.Equal((image, (1, "")), (image, await Bash(image, Tools)));
+            layers[name] = (await ToolImage.Docker("image", "inspect", "--format", "{{.RootFS.Layers}}", image)).Output.Split(' ');
+        }
+
+        // The layers are Debian, its updates, and Perl.
+        Assert.All(layers.Values, l => Assert.Equal(layers["patroni"][..2], l[..2]));
+        Assert.All(["pgbouncer", "metrics"], name => Assert.Equal(layers["patroni"][2], layers[name][2]));
+    }
+
+    [Fact]
+    public async Task Patroni_starts_without_compiling_a_module()
+    {
+        string image = $"hapostgres/patroni:{ProductVersion.Text}-pg17";
+        await ToolImage.Find(image);
+
+        (int code, string output) = await Bash(image, "python3 -v -c 'import patroni.api, patroni.ha, hapg_agent.common.server' 2>&1");
+
+        Assert.True(code == 0, output);
+        Assert.Matches(@"code object from .*hapostgres_handover.*\.pyc", output);
+        Assert.DoesNotMatch(@"code object from .*\.py\n", output);
+    }
+
     [LongFact]
     public async Task Images_built_from_files_that_only_their_owner_can_read_are_readable()
     {

@@ -54,8 +54,8 @@ public partial class DeploymentTutorialTests
             ShellResult run = await Shell.Run("bash", ["-s"], s_bound, environment, Script());
 
             Assert.True(run.ExitCode == 0, run.Output);
-            Assert.Contains("step 1 of 4: build images", run.Output, StringComparison.Ordinal);
-            Assert.Contains("step 4 of 4: copy images to node3", run.Output, StringComparison.Ordinal);
+            Assert.Contains("step 1 of 2: build images", run.Output, StringComparison.Ordinal);
+            Assert.Contains("step 2 of 2: copy images to node1, node2, node3", run.Output, StringComparison.Ordinal);
             Assert.Contains("1 | tea", run.Output, StringComparison.Ordinal);
             Assert.Contains("""{"item":"tea"}""", run.Output, StringComparison.Ordinal);
             TestContext.Current.TestOutputHelper?.WriteLine(run.Output);

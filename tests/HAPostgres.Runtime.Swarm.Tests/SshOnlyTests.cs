@@ -94,8 +94,9 @@ public sealed class SshOnlyTests
         Assert.Matches("Could not copy .* to node2", first.Output);
         Assert.Equal(1, first.ExitCode);
         Assert.Empty((await _lab.Docker("node2", "image", "ls", "--quiet")).Succeeded().Output);
+        Assert.NotEmpty((await _lab.Docker("node3", "image", "ls", "--quiet")).Succeeded().Output);
 
-        Assert.Matches("step 1 of 2: copy images to node2.*from node1", await Hapg("up"));
+        Assert.Matches("copy images to node2[^,].*from node1", await Hapg("up"));
     }
 
     private async Task BackUpAndRestore()

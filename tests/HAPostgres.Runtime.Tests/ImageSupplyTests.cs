@@ -24,6 +24,7 @@ public class ImageSupplyTests
 
                 Assert.Equal(["etcd", "haproxy", "patroni", "pgbouncer"], images.Built.Order());
                 Assert.Equal(16, images.Images.Values.Count(static i => i.Platform == "linux/arm64"));
+                Assert.Single(images.Calls, static c => c.Contains("docker save", StringComparison.Ordinal));
                 Assert.Contains(
                     images.Calls,
                     static c => c.EndsWith("-J ops@a:2222 -l ops -p 2222 -- 127.77.0.2 docker load --quiet", StringComparison.Ordinal)
@@ -65,6 +66,7 @@ public class ImageSupplyTests
     [Theory]
     [InlineData("^b:", "Host key verification failed", "Could not reach b", ExitCode.PreconditionMissing)]
     [InlineData("^b:.* load", "no space left on device", "from this machine to b", ExitCode.Failed)]
+    [InlineData("docker save", "input/output error", "Could not export", ExitCode.Failed)]
     [InlineData("build.sh", "apt-get failed", "Could not build", ExitCode.Failed)]
     public void A_failure_names_its_cause_and_a_second_run_continues(string call, string cause, string message, ExitCode code) =>
         Run(
@@ -150,7 +152,7 @@ public class ImageSupplyTests
 
                 CommandAnswer preview = await DeployAsync(cluster, "--dry-run");
 
-                Assert.Equal(["build-images", "copy-images", "copy-images", "copy-images"], Kinds(preview).Take(4));
+                Assert.Equal(["build-images", "copy-images"], Kinds(preview).Take(2));
                 Assert.Empty(images.Built);
                 Assert.Equal(Kinds(preview), Kinds(await DeployAsync(cluster)));
             }
@@ -231,20 +233,36 @@ public class ImageSupplyTests
         );
 
     [Theory]
-    [InlineData("exec cat /dev/zero", "echo no space left >&2; exit 1", "no space left")]
-    [InlineData("echo part; echo connection lost >&2; exit 255", "cat; echo unexpected EOF >&2; exit 1", "connection lost")]
-    public async Task A_broken_copy_reports_the_side_that_failed_first(string source, string target, string cause)
+    [InlineData("echo part; echo connection lost >&2; exit 255", "^connection lost$")]
+    [InlineData("yes Welcome | head -c 1000000", "is not an image archive")]
+    [InlineData("head -c 1024 /dev/zero", "is not an image archive")]
+    public async Task A_broken_export_reports_its_cause(string source, string cause)
     {
+        using ImageArchive archive = new();
+
         DeployException failure = await Assert.ThrowsAsync<DeployException>(() =>
-            new LocalPrograms().PipeAsync(
-                new("sh", ["-c", source]),
-                new("sh", ["-c", target]),
-                static _ => { },
-                TestContext.Current.CancellationToken
-            )
+            new LocalPrograms().ReadAsync(new("sh", ["-c", source]), archive.Read, TestContext.Current.CancellationToken)
         );
 
-        Assert.Equal(cause, failure.Message);
+        Assert.Matches(cause, failure.Message);
+    }
+
+    [Fact]
+    public async Task A_copy_to_a_stalled_host_can_be_canceled()
+    {
+        using CancellationTokenSource interrupt = new();
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() =>
+            new LocalPrograms().WriteAsync(
+                new("tail", ["-f", "/dev/null"]),
+                input =>
+                {
+                    interrupt.CancelAfter(50);
+                    input.Write(new byte[1 << 22]);
+                },
+                interrupt.Token
+            )
+        );
     }
 
     internal static void Run(Func<InMemoryCluster, InMemoryImages, Task> test, string manifest = InMemoryRun.Manifest) =>

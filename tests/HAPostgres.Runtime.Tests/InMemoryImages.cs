@@ -1,4 +1,7 @@
 using System.Diagnostics;
+using System.Formats.Tar;
+using System.Text.Json;
+using System.Text.Json.Nodes;
 using HAPostgres.InMemory;
 using HAPostgres.Resolving;
 using HAPostgres.Runtime.Swarm;
@@ -49,6 +52,7 @@ internal sealed class InMemoryImages(InMemoryCluster cluster) : ILocalPrograms
         return Task.FromResult<string[]>(
             line switch
             {
+                ["docker", "info", _, "{{.Driver}}"] => ["overlay2"],
                 ["docker", "info", ..] => [cluster.Swarm.Nodes.Single(n => n.Description!.Hostname == engine).ID],
                 ["docker", "image", "ls", ..] => [.. Images.Keys.Where(k => k.Engine == engine).Select(static k => k.Image)],
                 ["docker", "image", "inspect", _, _, .. var names] =>
@@ -61,12 +65,48 @@ internal sealed class InMemoryImages(InMemoryCluster cluster) : ILocalPrograms
         );
     }
 
-    public Task PipeAsync(ProcessStartInfo source, ProcessStartInfo target, Action<long> progress, CancellationToken cancel)
+    /// <summary>Saves images that consist only of a configuration.</summary>
+    public Task ReadAsync(ProcessStartInfo program, Action<Stream> read, CancellationToken cancel)
     {
-        (string from, string[] save) = Parse(source);
-        string to = Parse(target).Engine;
-        foreach (string image in save[2..])
-            Images[(to, image)] = Images[(from, image)];
+        (string engine, string[] line) = Parse(program);
+        string[] none = [];
+        Dictionary<string, object> files = line[2..]
+            .ToDictionary(static i => i, object (i) => new { image = Images[(engine, i)], rootfs = new { diff_ids = none } });
+        files["manifest.json"] = line[2..]
+            .Select(i => new
+            {
+                Config = i,
+                RepoTags = new[] { i },
+                Layers = none,
+            });
+        using MemoryStream archive = new();
+        using (TarWriter writer = new(archive, leaveOpen: true))
+        {
+            foreach ((string name, object content) in files)
+                writer.WriteEntry(
+                    new PaxTarEntry(TarEntryType.RegularFile, name)
+                    {
+                        DataStream = new MemoryStream(JsonSerializer.SerializeToUtf8Bytes(content)),
+                    }
+                );
+        }
+        archive.Position = 0;
+        read(archive);
+        return Task.CompletedTask;
+    }
+
+    public Task WriteAsync(ProcessStartInfo program, Action<Stream> write, CancellationToken cancel)
+    {
+        string engine = Parse(program).Engine;
+        using MemoryStream archive = new();
+        write(archive);
+        archive.Position = 0;
+        Dictionary<string, JsonNode> files = [];
+        using TarReader reader = new(archive);
+        while (reader.GetNextEntry() is { } entry)
+            files[entry.Name] = JsonNode.Parse(entry.DataStream!)!;
+        foreach (JsonNode? image in files["manifest.json"].AsArray())
+            Images[(engine, $"{image!["RepoTags"]![0]}")] = files[$"{image["Config"]}"]["image"].Deserialize<StoredImage>()!;
         return Task.CompletedTask;
     }
 

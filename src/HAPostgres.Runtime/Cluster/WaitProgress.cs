@@ -11,6 +11,13 @@ internal sealed class WaitProgress(Reporter report, TimeProvider clock)
     private readonly long _started = clock.GetTimestamp();
     private TimeSpan _next = s_first;
 
+    /// <summary>Reports until <paramref name="work"/> has completed, successfully or not.</summary>
+    public async Task WatchAsync(Task work, Func<string> reason)
+    {
+        while (await Task.WhenAny(work, Task.Delay(TimeSpan.FromSeconds(5), clock, CancellationToken.None)) != work)
+            Report(reason());
+    }
+
     /// <param name="reason">The unmet condition, or null if the wait is over.</param>
     public void Report(string? reason)
     {

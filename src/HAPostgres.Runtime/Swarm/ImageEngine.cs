@@ -19,8 +19,27 @@ internal sealed class ImageEngine(ILocalPrograms programs, string name, Func<str
     /// <returns>Those of the images that the engine has, by name.</returns>
     public async Task<Dictionary<string, StoredImage>> FindAsync(IEnumerable<string> images, CancellationToken cancel)
     {
-        string[] all = await DockerAsync(["image", "ls", "--format", "{{.Repository}}:{{.Tag}}"], cancel);
-        string[] present = [.. images.Intersect([.. all, .. all.Select(static i => $"docker.io/{i}")])];
+        string[] all = await NamesAsync(cancel);
+        return await InspectAsync([.. images.Intersect([.. all, .. all.Select(static i => $"docker.io/{i}")])], cancel);
+    }
+
+    /// <returns>The layers of each HAPostgres image, if an archive for this engine may omit them.</returns>
+    public async Task<string[][]> ReusableLayersAsync(CancellationToken cancel)
+    {
+        // The containerd image store, whose driver is "overlayfs", rejects an archive with missing layers.
+        if (await DockerAsync(["info", "--format", "{{.Driver}}"], cancel) is not [.., "overlay2"])
+            return [];
+        IEnumerable<string> own = (await NamesAsync(cancel)).Where(static n =>
+            n.Contains("/hapostgres/", StringComparison.Ordinal) && !n.EndsWith(":<none>", StringComparison.Ordinal)
+        );
+        return [.. (await InspectAsync([.. own.Distinct()], cancel)).Values.Select(static i => i.Layers.Trim('[', ']').Split(' '))];
+    }
+
+    private Task<string[]> NamesAsync(CancellationToken cancel) =>
+        DockerAsync(["image", "ls", "--format", "{{.Repository}}:{{.Tag}}"], cancel);
+
+    private async Task<Dictionary<string, StoredImage>> InspectAsync(string[] present, CancellationToken cancel)
+    {
         if (present.Length == 0)
             return [];
         string[] lines = await DockerAsync(
@@ -47,9 +66,12 @@ internal sealed class ImageEngine(ILocalPrograms programs, string name, Func<str
         ];
     }
 
+    public Task SaveAsync(IEnumerable<string> images, Action<Stream> read, CancellationToken cancel) =>
+        programs.ReadAsync(command(["docker", "save", .. images]), read, cancel);
+
     /// <summary>An engine names an image only after it has received all of it, so an interrupted copy leaves the image missing.</summary>
-    public Task CopyToAsync(ImageEngine target, IEnumerable<string> images, Action<long> progress, CancellationToken cancel) =>
-        programs.PipeAsync(command(["docker", "save", .. images]), target.Command("docker", "load", "--quiet"), progress, cancel);
+    public Task LoadAsync(Action<Stream> write, CancellationToken cancel) =>
+        programs.WriteAsync(Command("docker", "load", "--quiet"), write, cancel);
 }
 
 /// <param name="Layers">Identifies the content. An image's ID does not, because it depends on the engine's image store.</param>

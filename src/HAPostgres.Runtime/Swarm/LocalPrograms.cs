@@ -9,9 +9,11 @@ internal interface ILocalPrograms
     /// <returns>The lines of standard output.</returns>
     Task<string[]> RunAsync(ProcessStartInfo program, CancellationToken cancel);
 
-    /// <summary>Streams the output of one program into another.</summary>
-    /// <param name="progress">Receives the number of bytes so far.</param>
-    Task PipeAsync(ProcessStartInfo source, ProcessStartInfo target, Action<long> progress, CancellationToken cancel);
+    /// <param name="read">Receives standard output, and may block.</param>
+    Task ReadAsync(ProcessStartInfo program, Action<Stream> read, CancellationToken cancel);
+
+    /// <param name="write">Receives standard input, and may block.</param>
+    Task WriteAsync(ProcessStartInfo program, Action<Stream> write, CancellationToken cancel);
 }
 
 internal sealed class LocalPrograms : ILocalPrograms
@@ -26,32 +28,33 @@ internal sealed class LocalPrograms : ILocalPrograms
             : output.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
     }
 
-    public async Task PipeAsync(ProcessStartInfo source, ProcessStartInfo target, Action<long> progress, CancellationToken cancel)
+    public Task ReadAsync(ProcessStartInfo program, Action<Stream> read, CancellationToken cancel) =>
+        StreamAsync(program, process => read(process.StandardOutput.BaseStream), cancel);
+
+    public Task WriteAsync(ProcessStartInfo program, Action<Stream> write, CancellationToken cancel) =>
+        StreamAsync(program, process => write(process.StandardInput.BaseStream), cancel);
+
+    private static async Task StreamAsync(ProcessStartInfo program, Action<Process> transfer, CancellationToken cancel)
     {
-        using Running from = new(source),
-            to = new(target);
-        from.Process.StandardInput.Close();
-        Task drained = to.Process.StandardOutput.BaseStream.CopyToAsync(Stream.Null, cancel);
-        byte[] buffer = new byte[1 << 16];
-        long total = 0;
+        using Running running = new(program);
+        // A blocked read or write returns when the program exits.
+        await using CancellationTokenRegistration stop = cancel.Register(running.Stop);
+        IOException? broken = null;
         try
         {
-            await using Stream input = to.Process.StandardInput.BaseStream;
-            while (await from.Process.StandardOutput.BaseStream.ReadAsync(buffer, cancel) is > 0 and int count)
-            {
-                await input.WriteAsync(buffer.AsMemory(0, count), cancel);
-                total += count;
-                progress(total);
-            }
+            await using Stream input = running.Process.StandardInput.BaseStream;
+            await Task.Factory.StartNew(() => transfer(running.Process), cancel, TaskCreationOptions.LongRunning, TaskScheduler.Default);
         }
         catch (IOException e)
         {
-            // The target's own message explains the broken pipe.
-            throw DeployException.Failed(await to.FailureAsync(cancel) ?? e.Message, cause: e);
+            broken = e;
         }
-        await drained;
-        if ((await from.FailureAsync(cancel) ?? await to.FailureAsync(cancel)) is { } failure)
-            throw DeployException.Failed(failure);
+        await running.Process.StandardOutput.BaseStream.CopyToAsync(Stream.Null, cancel);
+        // The program's own message explains a broken pipe or a truncated stream.
+        string? failure = await running.FailureAsync(cancel) ?? broken?.Message;
+        cancel.ThrowIfCancellationRequested();
+        if (failure is not null)
+            throw DeployException.Failed(failure, cause: broken);
     }
 
     private sealed class Running : IDisposable
@@ -84,10 +87,15 @@ internal sealed class LocalPrograms : ILocalPrograms
             return errors.Length > 0 ? errors : $"{Process.StartInfo.FileName} exited with code {Process.ExitCode}";
         }
 
-        public void Dispose()
+        public void Stop()
         {
             if (!Process.HasExited)
                 Process.Kill(entireProcessTree: true);
+        }
+
+        public void Dispose()
+        {
+            Stop();
             Process.Dispose();
         }
     }

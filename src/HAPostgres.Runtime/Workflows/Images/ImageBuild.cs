@@ -28,12 +28,12 @@ internal sealed class ImageBuild(CommandContext context, ILocalPrograms programs
         $"{Registry(topology)}{Namespace}{kind}:{tag}{(kind == "patroni" ? $"-pg{topology.Postgres.Version}" : "")}";
 
     /// <summary>Builds the images under their own names.</summary>
-    public Task RunAsync(IEnumerable<string> images, CancellationToken cancel) =>
-        Task.WhenAll(
-            images
-                .GroupBy(i => HasSharedTag(context.Topology, i))
-                .Select(group => RunAsync([.. group], group.Key ? ["--tag", SharedTag(context.Topology)] : [], cancel))
-        );
+    public async Task RunAsync(IEnumerable<string> images, CancellationToken cancel)
+    {
+        // Concurrent runs of the script would each build their own copy of the shared layers.
+        foreach (IGrouping<bool, string> group in images.GroupBy(i => HasSharedTag(context.Topology, i)))
+            await RunAsync([.. group], group.Key ? ["--tag", SharedTag(context.Topology)] : [], cancel);
+    }
 
     public async Task RunAsync(IReadOnlyList<string> images, string[] options, CancellationToken cancel)
     {
@@ -46,9 +46,7 @@ internal sealed class ImageBuild(CommandContext context, ILocalPrograms programs
             start.Environment.TryAdd("HAPG_PROGRAM", AppContext.BaseDirectory);
         start.Environment.Remove("HAPG_TAG");
         Task<Observation<string[]>> build = Observation.OfAsync(() => programs.RunAsync(start, cancel), cancel);
-        WaitProgress progress = new(context.Report, context.Clock);
-        while (await Task.WhenAny(build, Task.Delay(TimeSpan.FromSeconds(5), context.Clock, CancellationToken.None)) != build)
-            progress.Report($"building {Kinds(images)}");
+        await new WaitProgress(context.Report, context.Clock).WatchAsync(build, () => $"building {Kinds(images)}");
         if (!(await build).IsSeen(out _, out string? reason))
             throw DeployException.Failed(
                 $"Could not build {Kinds(images)} for {platform} on {engine.Name}: {reason}.",

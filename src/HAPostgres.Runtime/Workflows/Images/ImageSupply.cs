@@ -95,11 +95,12 @@ internal sealed class ImageSupply(CommandContext context, ImageEngines engines, 
                 steps.Add(Build(toBuild, builder, platform));
             steps.AddRange(sources.Keys.Where(static i => !OwnImages.IsLocal(i)).Select(i => transfer.Push(i, builder)));
         }
-        foreach (HostImages host in found)
-        {
-            if (host.Missing.Where(i => OwnImages.IsLocal(i) && sources.ContainsKey(i)).ToList() is { Count: > 0 } images)
-                steps.Add(transfer.Copy(images, host.Engine()));
-        }
+        (ImageEngine, string)[] copies =
+        [
+            .. found.SelectMany(h => h.Missing.Where(i => OwnImages.IsLocal(i) && sources.ContainsKey(i)).Select(i => (h.Engine(), i))),
+        ];
+        if (copies.Length > 0)
+            steps.Add(transfer.Copy(copies));
         Supplied = steps.Count > 0 ? [.. sources.Keys] : [];
         return steps;
     }

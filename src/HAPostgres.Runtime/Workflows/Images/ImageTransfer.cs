@@ -4,15 +4,19 @@ using HAPostgres.Runtime.Swarm;
 
 namespace HAPostgres.Runtime.Workflows.Images;
 
-/// <summary>The steps that move images to a host or to the registry.</summary>
+/// <summary>The steps that move images to the hosts or to the registry.</summary>
 /// <param name="sources">The engine that has each image, or will have built it.</param>
 internal sealed class ImageTransfer(CommandContext context, IReadOnlyDictionary<string, ImageEngine> sources)
 {
-    public Step Copy(IReadOnlyList<string> images, ImageEngine target) =>
-        new("copy-images", target.Name, $"copy images to {target.Name}", Effect.Nothing, c => CopyAsync(images, target, c))
+    public Step Copy(IReadOnlyList<(ImageEngine Target, string Image)> missing)
+    {
+        ImageCopy[] copies = Copies(missing);
+        string hosts = string.Join(", ", missing.Select(static m => m.Target.Name).Distinct());
+        return new("copy-images", "images", $"copy images to {hosts}", Effect.Nothing, c => CopyAsync(copies, c))
         {
-            Reason = string.Join("; ", images.GroupBy(i => sources[i]).Select(static g => $"{ImageBuild.Kinds(g)} from {g.Key.Name}")),
+            Reason = string.Join("; ", copies.Select(static c => c.Description)),
         };
+    }
 
     /// <param name="builder">Pushes with the operator's registry login, which the hosts do not have.</param>
     public Step Push(string image, ImageEngine builder) =>
@@ -20,7 +24,7 @@ internal sealed class ImageTransfer(CommandContext context, IReadOnlyDictionary<
 
     private async Task PushAsync(string image, ImageEngine builder, CancellationToken cancel)
     {
-        await CopyAsync([image], builder, cancel);
+        await CopyAsync(Copies([(builder, image)]), cancel);
         if (
             !(await Observation.OfAsync(() => builder.DockerAsync(["push", "--quiet", image], cancel), cancel)).IsSeen(
                 out _,
@@ -33,24 +37,26 @@ internal sealed class ImageTransfer(CommandContext context, IReadOnlyDictionary<
             );
     }
 
-    private async Task CopyAsync(IReadOnlyList<string> images, ImageEngine target, CancellationToken cancel)
+    private ImageCopy[] Copies(IEnumerable<(ImageEngine Target, string Image)> missing) =>
+        [
+            .. missing
+                .Where(m => sources[m.Image] != m.Target)
+                .GroupBy(m => sources[m.Image])
+                .Select(static g => new ImageCopy(g.Key, g.ToLookup(static m => m.Target, static m => m.Image))),
+        ];
+
+    private async Task CopyAsync(ImageCopy[] copies, CancellationToken cancel)
     {
-        WaitProgress progress = new(context.Report, context.Clock);
-        foreach (IGrouping<ImageEngine, string> group in images.GroupBy(i => sources[i]).Where(g => g.Key != target))
-        {
-            try
-            {
-                await group.Key.CopyToAsync(target, group, bytes => progress.Report($"{bytes >> 20} MB sent to {target.Name}"), cancel);
-            }
-            catch (DeployException e)
-            {
-                throw DeployException.Failed(
-                    $"Could not copy {ImageBuild.Kinds(group)} from {group.Key.Name} to {target.Name}: {e.Message.TrimEnd('.')}.",
-                    "Check the connection and the free space in Docker's data directory on both machines. Then run the command again "
-                        + "to copy the remaining images.",
-                    e
-                );
-            }
-        }
+        Task<string[][]> failures = Task.WhenAll(copies.Select(c => c.RunAsync(cancel)));
+        await new WaitProgress(context.Report, context.Clock).WatchAsync(
+            failures,
+            () => string.Join(", ", copies.SelectMany(static c => c.Pending))
+        );
+        if (string.Join(' ', (await failures).SelectMany(static f => f)) is { Length: > 0 } message)
+            throw DeployException.Failed(
+                message,
+                $"Check the connection, the free space in Docker's data directories, and the free space in {Path.GetTempPath()} on this "
+                    + "machine. Then run the command again to copy the remaining images."
+            );
     }
 }
