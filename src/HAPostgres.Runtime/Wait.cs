@@ -19,7 +19,7 @@ internal static class Wait
             TimeSpan elapsed = clock.GetElapsedTime(begin);
             if (elapsed > limit)
                 return false;
-            await Task.Delay(TimeSpan.FromMilliseconds(eager && elapsed.TotalSeconds < 3 ? 125 : 500), clock, cancel);
+            await Task.Delay(TimeSpan.FromMilliseconds(eager && elapsed.TotalSeconds < 6 ? 125 : 500), clock, cancel);
         }
         return true;
     }

@@ -122,6 +122,7 @@ stage_program() {
   [[ ! -d $program/portable ]] || grep -q "Version=v[0-9.]*/$runtime\"" "$program/hapg.deps.json" || program+=/portable
   mkdir -p "$work/context/program" "$work/runtime"
   cp -R "$program/." "$work/context/program"
+  cp -R "$here/shared" "$work/context"
   rm -rf "$work/context/program/portable"
   cp "$here/cli/runtime.csproj.in" "$work/runtime/runtime.csproj"
   echo 'return;' >"$work/runtime/Program.cs"

@@ -29,6 +29,7 @@ public class BackupScheduleTests
     /// <summary>Tables of what the image's Python modules decide, and random histories with a clock of their own.</summary>
     [Theory]
     [InlineData("test_findings.py")]
+    [InlineData("test_recorded_facts.py")]
     [InlineData("test_recovery_path.py")]
     [InlineData("test_repository.py")]
     [InlineData("test_schedule.py")]

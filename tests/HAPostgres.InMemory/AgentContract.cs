@@ -7,6 +7,7 @@ using HAPostgres.Runtime.Hosts;
 using HAPostgres.Runtime.Patroni;
 using HAPostgres.Runtime.Postgres;
 using HAPostgres.Runtime.Proxies;
+using HAPostgres.Runtime.Status;
 using HAPostgres.Runtime.Swarm;
 using HAPostgres.Runtime.Workflows.Deploy;
 using HAPostgres.Runtime.Workflows.Import;
@@ -107,6 +108,10 @@ internal sealed class AgentContract(CommandContext context, CancellationToken ca
 
     private async Task StorageAsync(PatroniMember member)
     {
+        await ReturnsAsync(
+            new ResourceProbe.ReadRecords(),
+            r => r.Values[member.Name].Count(u => u.Memory > 0 && (u.Service == member.Name || u.Service == ServiceNames.PgBouncer)) == 2
+        );
         AgentClient agent = new(context);
         SwarmJob host = HostJob.On(await BackupProbe.NodeAsync(context, "patroni", member.Host, cancel));
         HostProbe.Request probe = new([], ["absent"], [member.DataDirectory, "/absent"]);

@@ -156,6 +156,12 @@ internal sealed class InMemoryCluster : IDisposable
         void SettlePatroni() => Patroni.Settle(patroni.Select(static m => m.Name), () => _dynamic!.DeepClone().AsObject());
     }
 
+    /// <summary>Removes the record of the certificates, which earlier releases did not write.</summary>
+    public void ForgetCertificates() =>
+        Swarm.Objects.RemoveConfig(
+            Swarm.Objects.ListConfigs().Single(static c => c.Spec!.Name!.Contains("_certs_", StringComparison.Ordinal)).ID!
+        );
+
     public void Dispose() => Directory.Delete(_directory, recursive: true);
 
     private JobAnswer Answer(JobRequest job)
@@ -185,6 +191,7 @@ internal sealed class InMemoryCluster : IDisposable
             DataRemover.Request request => Hosts.Remove(job.NodeId!, request),
             Examination.Request request => Hosts.Facts(job.NodeId!, request),
             ResourceProbe.Request => Hosts.Stats(job.NodeId!),
+            ResourceProbe.ReadRecords => Hosts.UsageRecords(job.Members),
             ImportChecks.FreeSpace => JobAnswer.Of(Import.FreeBytes),
             PublishedPorts.Request request => JobAnswer.Of(request.Postgres.Concat(request.Https).Where(Publishes)),
             CertificateProbe.Request request => JobAnswer.Of(request.Files.Select(f => job.Secrets[f])),
@@ -209,7 +216,7 @@ internal sealed class InMemoryCluster : IDisposable
         job.Request switch
         {
             BackupProbe.Request => Repository.List(),
-            BackupProbe.ReadFacts => Repository.Facts(),
+            BackupProbe.ReadFacts or BackupProbe.ReadRecordedFacts => Repository.Facts(),
             Recovery.SelectBackup => JobAnswer.Of(Repository.Selection),
             FinalWal.Switch or FinalWal.Push => Repository.Archive(job, Patroni.Leader),
             TargetCluster.LastTimeline => JobAnswer.Of(4),

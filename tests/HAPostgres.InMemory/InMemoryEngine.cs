@@ -37,8 +37,8 @@ internal class InMemoryEngine : DispatchProxy
             (_, "get_Distribution") => Of<IDistributionOperations>(_swarm),
             (_, "get_Images") => Of<IImageOperations>(_swarm),
             (_, "get_Exec") => Of<IExecOperations>(_swarm),
-            (_, "CreateContainerExecAsync") => Answer(() => _swarm.Exec!.Create((string)a[0]!, (ContainerExecCreateParameters)a[1]!)),
-            (_, "StartContainerExecAsync") => Answer(() => _swarm.Exec!.Start((string)a[0]!)),
+            (_, "CreateContainerExecAsync") => Answer(() => _swarm.Exec!.Create((string)a[0]!)),
+            (_, "StartContainerExecAsync") => Answer(() => _swarm.Exec!.Start((string)a[0]!, _swarm)),
             (_, "get_Networks") => Of<INetworkOperations>(_swarm),
             (nameof(ISwarmOperations), "CreateServiceAsync") => _swarm.CreateAsync(
                 ((ServiceCreateParameters)a[0]!).Service!,

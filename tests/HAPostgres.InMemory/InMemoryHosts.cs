@@ -73,6 +73,30 @@ internal sealed class InMemoryHosts(InMemorySwarm swarm, Func<ClusterTopology> t
         return JobAnswer.Of(JobAnswer.ReadEach(containers, static _ => null, static _ => new ResourceProbe.Usage(10, 100 << 20, 1 << 30)));
     }
 
+    public JobAnswer UsageRecords(string[] members)
+    {
+        var running = swarm
+            .ListTasks(new())
+            .Where(static t => t.Status!.State == TaskState.Running)
+            .Join(
+                swarm.Services,
+                static t => t.ServiceID,
+                static s => s.ID,
+                (t, s) => (t.NodeID, Name: ServiceKinds.KeyOf(topology(), s.Spec!.Name!))
+            )
+            .ToList();
+        return JobAnswer.Of(
+            JobAnswer.ReadEach(
+                members,
+                static _ => null,
+                member =>
+                    running
+                        .Where(t => running.Contains((t.NodeID, member)))
+                        .Select(static t => new ResourceProbe.UsageRecord(t.Name, 10, 100 << 20))
+            )
+        );
+    }
+
     private DirectoryState State(string node, string path)
     {
         if (!_owners.TryGetValue((node, path), out string? member))

@@ -90,6 +90,7 @@ public class DueCertificateTests
             await cluster.RunAsync(CertsCommand.Definition, "renew", "pgbouncer", "--yes");
             await File.WriteAllTextAsync(file, earlier);
             Assert.Empty((await PlanAsync(cluster)).Changes);
+            cluster.ForgetCertificates();
             cluster.Refuse("certificates");
             Assert.StartsWith("certificate expiration", Assert.Single((await PlanAsync(cluster)).Unseen), StringComparison.Ordinal);
         });

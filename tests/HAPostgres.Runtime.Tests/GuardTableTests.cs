@@ -145,7 +145,15 @@ public class GuardTableTests
             },
             UpdateStatus = new UpdateStatus { State = state },
         };
-        Assert.Equal(under ? ["patroni-a"] : [], ClusterGuard.Updating(Example.Topology, [member]));
+        Assert.Equal(under ? ["patroni-a"] : [], ClusterGuard.Updating(Example.Topology, [member], []));
+        TaskResponse healthy = new()
+        {
+            ServiceID = member.ID,
+            Spec = member.Spec.TaskTemplate,
+            DesiredState = TaskState.Running,
+            Status = new() { State = TaskState.Running },
+        };
+        Assert.Empty(ClusterGuard.Updating(Example.Topology, [member], [healthy]));
     }
 
     private static string Describe(CommandGuard guard) =>

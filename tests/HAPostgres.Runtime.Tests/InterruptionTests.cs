@@ -120,7 +120,9 @@ public class InterruptionTests
         string.Join(
             '\n',
             [
-                .. cluster.Swarm.Names.Where(static n => !n.Contains("_record_", StringComparison.Ordinal)),
+                .. cluster.Swarm.Names.Where(static n =>
+                    !n.Contains("_record_", StringComparison.Ordinal) && !n.Contains("_certs_", StringComparison.Ordinal)
+                ),
                 .. cluster.Swarm.Services.Select(static s => s.Spec!).OrderBy(static s => s.Name, StringComparer.Ordinal).Select(Service),
                 cluster.Patroni.Dynamic.ToJsonString(),
                 $"members: {string.Join(' ', cluster.Patroni.Running)}",

@@ -73,13 +73,24 @@ public class LocalReadTests
         );
 
     [Fact]
-    public void A_command_that_holds_the_lock_uses_a_job() =>
+    public void A_reader_is_reused_until_its_member_is_replaced() =>
         Run(
-            static async (_, context, exec) =>
+            static async (cluster, context, exec) =>
             {
-                await using ClusterLock held = await ClusterLock.TakeAsync(context, "deploy", breakLock: false, CancellationToken.None);
+                await HealthAsync(context);
+                await HealthAsync(context);
+                Assert.Single(exec.Containers);
+                await context.Swarm.UpdateServiceAsync(
+                    "orders_patroni-a",
+                    static spec =>
+                    {
+                        spec.TaskTemplate!.ForceUpdate++;
+                        return spec;
+                    },
+                    CancellationToken.None
+                );
                 Assert.Equal([true, true, true], await HealthAsync(context));
-                Assert.Empty(exec.Containers);
+                Assert.Equal(2, exec.Containers.Distinct().Count());
             }
         );
 

@@ -30,7 +30,7 @@ public class MemberStateTests
                 'kv/range': {},
             }
             network.request = lambda method, url, *_: (200, json.dumps(responses[url.split('/v3/')[1]])) if '//e1.' in url else (503, '')
-            snapshot.learners = lambda url: [int(first), int(second)]
+            snapshot.learners = lambda url, size: [int(first), int(second)]
             health.retry = lambda work, seconds: work()
             """;
         EtcdCluster cluster = (await LocalAgent.RunAsync(new EtcdAdministration.ReadMembers(["e2", "e1"], stored, 0), setup)).Value;

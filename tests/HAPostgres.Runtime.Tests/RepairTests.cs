@@ -112,6 +112,7 @@ public class RepairTests
         VirtualTime.Run(static async clock =>
         {
             using InMemoryCluster cluster = await CommandRun.UpAsync(clock);
+            cluster.ForgetCertificates();
             cluster.Refuse("certificates", host: "a");
 
             Assert.NotEmpty((await cluster.RunAsync(CertsCommand.Definition)).Json.EnumerateArray());

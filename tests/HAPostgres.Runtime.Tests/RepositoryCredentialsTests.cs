@@ -89,7 +89,7 @@ public sealed class RepositoryCredentialsTests : IDisposable
     {
         Assert.Equal("true", NodeLabels.Of(s_topology, "a")["orders.repository"]);
         Assert.Equal(
-            ["orders_proxy-socket", "orders_status-files", "orders_backup-s3", "orders_backup-sftp"],
+            ["orders_proxy-socket", "orders_status-files", "orders_usage-records", "orders_backup-s3", "orders_backup-sftp"],
             HostNeeds.WorkVolumes(s_topology, "orders")
         );
         Assert.DoesNotContain(HostNeeds.Directories(s_topology, "a"), static d => d.Member.StartsWith("backup", StringComparison.Ordinal));

@@ -216,7 +216,7 @@ public class StatusFeedTests
                     await ShownAsync(clock, () => feed.State is { Certificates.Seen: not null, Members.Seen: not null });
                     DateTimeOffset seen = feed.State.Certificates.Seen!.Value;
                     DateTimeOffset? again = null;
-                    cluster.Once(before: true, "orders-certificates-", () => again = clock.GetUtcNow());
+                    cluster.Once(before: true, "orders-etcd-", () => again = clock.GetUtcNow());
                     if (fails)
                         cluster.Swarm.SetState("c", "down");
 

@@ -26,7 +26,7 @@ internal static class BackupService
             Networks = Networks(topology, repository),
             Configs = [ServiceParts.Mount(configs.Repository(repository))],
             Secrets = ServiceParts.Secrets(topology, ServiceRole.Backup, repository.Name),
-            Volumes = [Home(repository), ServiceParts.Scratch("/tmp")],
+            Volumes = [Home(repository), ServiceParts.Scratch("/tmp"), UsageRecords.Mount],
             CapDrop = ServiceParts.AllCapabilities,
             ReadOnly = true,
             Sysctls = ServiceParts.DeadPeerTimeout,

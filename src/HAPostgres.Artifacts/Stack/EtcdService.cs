@@ -24,7 +24,7 @@ internal static class EtcdService
             Networks = Networks(topology, member),
             Ports = topology.Etcd.HostPort is int port ? [ServiceParts.Port(topology.Etcd.PeerPort, port)] : null,
             Secrets = ServiceParts.Secrets(topology, ServiceRole.Etcd),
-            Volumes = [ComposeMount.Volume(member.Volume, "/var/lib/etcd"), ServiceParts.Scratch("/tmp")],
+            Volumes = [ComposeMount.Volume(member.Volume, "/var/lib/etcd"), ServiceParts.Scratch("/tmp"), UsageRecords.Mount],
             CapDrop = ServiceParts.AllCapabilities,
             ReadOnly = true,
             Sysctls = s_deadPeerTimeout,

@@ -44,6 +44,7 @@ internal static class HAProxyService
                 ComposeMount.Volume(ServiceNames.ProxySocketVolume, ProxySocket.Directory),
                 ServiceParts.Scratch("/tmp"),
                 .. upstream.Length == 0 ? [] : new[] { ComposeMount.Bind("/etc/hosts", HostsFile) with { ReadOnly = true } },
+                UsageRecords.Mount,
             ],
             CapDrop = ServiceParts.AllCapabilities,
             ReadOnly = true,

@@ -30,6 +30,7 @@ internal static class MetricsService
             [
                 ComposeMount.Volume(ServiceNames.ProxySocketVolume, ProxySocket.Directory),
                 .. monitoring.StatusCollector is null ? Array.Empty<ComposeMount>() : [StatusCollectorService.Files],
+                UsageRecords.Mount,
                 ServiceParts.Scratch("/tmp"),
             ],
             CapDrop = ServiceParts.AllCapabilities,

@@ -33,6 +33,7 @@ internal static class PatroniService
                 ServiceParts.Scratch("/tmp"),
                 ServiceParts.Scratch("/var/log/pgbackrest"),
                 ServiceParts.Scratch("/var/spool/pgbackrest"),
+                UsageRecords.Mount,
             ],
             CapDrop = ServiceParts.AllCapabilities,
             ReadOnly = true,

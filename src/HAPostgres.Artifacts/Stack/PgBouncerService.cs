@@ -39,6 +39,7 @@ internal static class PgBouncerService
                 // The file with the pooler's password is here.
                 ServiceParts.Scratch("/run/pgbouncer"),
                 ServiceParts.Scratch("/tmp"),
+                UsageRecords.Mount,
             ],
             CapDrop = ServiceParts.AllCapabilities,
             ReadOnly = true,

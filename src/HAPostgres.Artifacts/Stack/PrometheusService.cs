@@ -27,7 +27,7 @@ internal static class PrometheusService
             Configs = [.. configs.Select(ServiceParts.Mount)],
             Secrets = ServiceParts.Secrets(topology, ServiceRole.Prometheus),
             // Files with the login are in /tmp.
-            Volumes = [ComposeMount.Bind(prometheus.Directory, "/var/lib/prometheus"), ServiceParts.Scratch("/tmp")],
+            Volumes = [ComposeMount.Bind(prometheus.Directory, "/var/lib/prometheus"), ServiceParts.Scratch("/tmp"), UsageRecords.Mount],
             CapDrop = ServiceParts.AllCapabilities,
             ReadOnly = true,
             StopGracePeriod = ServiceParts.StopGracePeriod,

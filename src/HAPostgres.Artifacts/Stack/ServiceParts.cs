@@ -33,7 +33,8 @@ internal static class ServiceParts
     {
         Monitor = TimeSpan.FromSeconds(30),
         Parallelism = 1,
-        Delay = TimeSpan.FromSeconds(5),
+        // By default, Npgsql avoids a failed host for 10 s. With this delay, it uses the first of three poolers again before the last stops.
+        Delay = TimeSpan.FromSeconds(3),
         Order = "stop-first",
         FailureAction = "pause",
     };
@@ -111,7 +112,7 @@ internal static class ServiceParts
             Retries = (patience.Seconds + interval.Seconds - 1) / interval.Seconds,
             StartPeriod = start.TimeSpan,
             // Swarm counts a task as running, and gives it its DNS name, only after the first that passes: an update waits for that.
-            StartInterval = TimeSpan.FromSeconds(2),
+            StartInterval = TimeSpan.FromSeconds(1),
         };
 
     /// <summary>

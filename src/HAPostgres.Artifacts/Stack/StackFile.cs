@@ -54,6 +54,7 @@ internal static class StackFile
                     ? topology.Patroni.Members.Select(static m => (ServiceNames.DevelopmentVolume(m.Name), s_local))
                     : [],
                 (ServiceNames.ProxySocketVolume, s_local),
+                (UsageRecords.Volume, s_local),
                 .. topology.Monitoring?.StatusCollector is not null
                     ? [(ServiceNames.StatusVolume, s_local)]
                     : Array.Empty<(string, ComposeVolume)>(),

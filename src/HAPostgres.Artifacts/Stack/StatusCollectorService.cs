@@ -45,13 +45,13 @@ internal static class StatusCollectorService
             Configs = [ServiceParts.Mount(configs.Topology with { Target = Topology })],
             // Without capabilities root reads its own files alone.
             Secrets = [.. ServiceParts.Secrets(topology, ServiceRole.StatusCollector).Select(static s => s with { Uid = "0" })],
-            Volumes = [ComposeMount.Bind(Engine, Engine), Files, ServiceParts.Scratch("/tmp")],
+            Volumes = [ComposeMount.Bind(Engine, Engine), Files, ServiceParts.Scratch("/tmp"), UsageRecords.Mount],
             CapDrop = ServiceParts.AllCapabilities,
             ReadOnly = true,
             StopGracePeriod = ServiceParts.StopGracePeriod,
             Healthcheck = ServiceParts.RareHealthcheck(start: Duration.FromSeconds(60)) with
             {
-                Test = ["CMD", "bash", "-c", $"find {Heartbeat} -mmin -1 | grep --quiet ."],
+                Test = ["CMD", "bash", "-c", $"record-usage {ServiceNames.StatusCollector}; find {Heartbeat} -mmin -1 | grep --quiet ."],
             },
             Logging = ServiceParts.Logging(topology),
             Deploy = OnManagersWithProxy(topology, collector),

@@ -29,13 +29,20 @@ internal static class StatusService
                 StatusCollectorService.Files,
                 ComposeMount.Volume(ServiceNames.ProxySocketVolume, ProxySocket.Directory),
                 ServiceParts.Scratch("/tmp"),
+                UsageRecords.Mount,
             ],
             CapDrop = ServiceParts.AllCapabilities,
             ReadOnly = true,
             StopGracePeriod = ServiceParts.StopGracePeriod,
             Healthcheck = ServiceParts.RareHealthcheck(start: Duration.FromSeconds(60)) with
             {
-                Test = ["CMD", "bash", "-c", FormattableString.Invariant($": </dev/tcp/127.0.0.1/{Port}")],
+                Test =
+                [
+                    "CMD",
+                    "bash",
+                    "-c",
+                    FormattableString.Invariant($"record-usage {ServiceNames.Status}; : </dev/tcp/127.0.0.1/{Port}"),
+                ],
             },
             Logging = ServiceParts.Logging(topology),
             Deploy = StatusCollectorService.OnManagersWithProxy(topology, page),

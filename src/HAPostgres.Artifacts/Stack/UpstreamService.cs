@@ -22,7 +22,7 @@ internal static class UpstreamService
             Networks = networks,
             Configs = [ServiceParts.Mount(config)],
             Secrets = ServiceParts.Secrets(topology, ServiceRole.Backup, upstream.Source.Name),
-            Volumes = [ServiceParts.Scratch("/tmp")],
+            Volumes = [ServiceParts.Scratch("/tmp"), UsageRecords.Mount],
             CapDrop = ServiceParts.AllCapabilities,
             ReadOnly = true,
             StopGracePeriod = ServiceParts.StopGracePeriod,

@@ -17,14 +17,17 @@ internal static class AgentProtocol
     public const string NoResponse = "no-response";
 
     /// <summary>Loads the code into memory, because the file system may be read-only or full.</summary>
-    public const string Script = """
-        exec python3 -sB -X utf8 -c 'import base64, os, sys
-        archive = os.memfd_create("agent")
-        os.write(archive, base64.b64decode(os.environ.pop("HAPG_AGENT")))
-        sys.path[0] = f"/proc/{os.getpid()}/fd/{archive}"
-        from hapg_agent.contract import main
-        main()'
-        """;
+    public static string ScriptFor(string module) =>
+        $$"""
+            exec python3 -sB -X utf8 -c 'import base64, os, sys
+            archive = os.memfd_create("agent")
+            os.write(archive, base64.b64decode(os.environ.pop("HAPG_AGENT")))
+            sys.path[0] = f"/proc/{os.getpid()}/fd/{archive}"
+            from hapg_agent.{{module}} import main
+            main()'
+            """;
+
+    public static string Script { get; } = ScriptFor("contract");
 
     private const string RequestVariable = "HAPG_REQUEST_";
 
@@ -44,14 +47,16 @@ internal static class AgentProtocol
             }),
         };
 
+    public static string Write(object request, ClusterFacts cluster) =>
+        JsonSerializer.Serialize(new Envelope(Version, AgentJobAttribute.Of(request).Function, cluster, request), Json);
+
     /// <summary>The code and the request, as the environment of <see cref="Script"/>.</summary>
     public static Dictionary<string, string> Environment(object request, ClusterFacts cluster)
     {
-        string function = AgentJobAttribute.Of(request).Function;
-        string json = JsonSerializer.Serialize(new Envelope(Version, function, cluster, request), Json);
-        var parts = json.Chunk(PartLength)
+        var parts = Write(request, cluster)
+            .Chunk(PartLength)
             .Select(static (part, index) => KeyValuePair.Create($"{RequestVariable}{index}", new string(part)));
-        return new(parts) { ["HAPG_AGENT"] = AgentBundle.For(function) };
+        return new(parts) { ["HAPG_AGENT"] = AgentBundle.For(AgentJobAttribute.Of(request).Function) };
     }
 
     /// <summary>The JSON request in a service's environment; empty if it has none.</summary>

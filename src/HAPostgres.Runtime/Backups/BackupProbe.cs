@@ -39,13 +39,16 @@ internal static class BackupProbe
 
     /// <summary>Asks the repositories by the network, and the host of each what it knows of its own.</summary>
     /// <exception cref="DeployException">The manifest has no backup, or no repository answered.</exception>
-    public static async Task<BackupReport> ReadAsync(CommandContext context, CancellationToken cancel)
+    /// <param name="recorded">Whether to prefer the facts that a repository has recorded to those of a job.</param>
+    public static async Task<BackupReport> ReadAsync(CommandContext context, CancellationToken cancel, bool recorded = false)
     {
         Task<BackupSet> set = LookAsync(context, cancel);
         (string Name, Task<Observation<RepositoryFacts>> Facts)[] facts =
         [
             .. Stated(context.Topology)
-                .Repositories.Select(r => (r.Name, Observation.OfAsync(() => FactsAsync(context, r, cancel), cancel))),
+                .Repositories.Select(r =>
+                    (r.Name, Observation.OfAsync(() => FactsAsync(context, r, recorded ? set : null, cancel), cancel))
+                ),
         ];
         await Task.WhenAll(facts.Select(static f => f.Facts));
         return BackupReport.Of(await set, facts.ToDictionary(static f => f.Name, static f => f.Facts.Result));
@@ -59,9 +62,25 @@ internal static class BackupProbe
             "Add a repository to backup.repositories in the manifest, build, then run 'setup' and 'deploy'."
         );
 
-    private static async Task<RepositoryFacts> FactsAsync(CommandContext context, BackupRepository repository, CancellationToken cancel)
+    /// <param name="set">The backups, if recorded facts are acceptable. The record may predate a backup with corrupt pages.</param>
+    private static async Task<RepositoryFacts> FactsAsync(
+        CommandContext context,
+        BackupRepository repository,
+        Task<BackupSet>? set,
+        CancellationToken cancel
+    )
     {
-        FactsResponse found = (await new RepositoryJob(context, repository).RunAsync(new ReadFacts(), s_factsLimit, cancel)).Value;
+        BackupTopology backup = Stated(context.Topology);
+        ReadRecordedFacts request = new(
+            backup.Stanza,
+            repository.Name,
+            backup.Repositories.ToList().IndexOf(repository) + 1,
+            BackupTopology.Port
+        );
+        FactsResponse found =
+            set is not null && await context.Local.TryAsync(request, cancel) is { Succeeded: true } record && !(await set).Damaged.Any()
+                ? record.Value
+                : (await new RepositoryJob(context, repository).RunAsync(new ReadFacts(), s_factsLimit, cancel)).Value;
         RepositoryFacts facts = RepositoryFacts.Parse(repository.Name, found.Facts.GetRawText()) with { Refusal = found.Refusal };
         return facts.Damaged.Count > 0 ? facts with { Damaged = await DamagedRelations.NameAsync(context, facts.Damaged, cancel) } : facts;
     }
@@ -87,6 +106,9 @@ internal static class BackupProbe
 
     [AgentJob("backups", "backup.catalog.read", Reads = true)]
     internal sealed record Request(string Stanza, string[] Repositories, int Port) : IAgentRequest<JsonElement[]>;
+
+    [AgentJob("recorded-facts", "backup.catalog.recorded_facts", Reads = true)]
+    internal sealed record ReadRecordedFacts(string Stanza, string Repository, int Number, int Port) : IAgentRequest<FactsResponse>;
 
     [AgentJob("archive-facts", "backup.repository.facts", Reads = true)]
     internal sealed record ReadFacts : IAgentRequest<FactsResponse>;

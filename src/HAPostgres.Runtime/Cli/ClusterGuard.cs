@@ -7,6 +7,7 @@ using HAPostgres.Runtime.Planning;
 using HAPostgres.Runtime.Proxies;
 using HAPostgres.Runtime.Swarm;
 using HAPostgres.Runtime.Workflows;
+using HAPostgres.Runtime.Workflows.Deploy;
 using HAPostgres.Runtime.Workflows.Import;
 using HAPostgres.Runtime.Workflows.Repair;
 
@@ -18,9 +19,6 @@ namespace HAPostgres.Runtime.Cli;
 /// </summary>
 internal static class ClusterGuard
 {
-    /// <summary>
-    /// Longer than Swarm watches a task that it has just replaced (update_config.monitor) before it calls the update completed.
-    /// </summary>
     private static readonly TimeSpan s_updatePatience = TimeSpan.FromSeconds(30);
 
     /// <param name="work">The command, which gets the token that ends with the lock.</param>
@@ -241,7 +239,11 @@ internal static class ClusterGuard
             s_updatePatience,
             async () =>
             {
-                updating = Updating(context.Topology, await context.Swarm.ServicesAsync(context.Topology.Name, cancel));
+                updating = Updating(
+                    context.Topology,
+                    await context.Swarm.ServicesAsync(context.Topology.Name, cancel),
+                    await context.Swarm.StackTasksAsync(context.Topology.Name, cancel)
+                );
                 if (updating.Count > 0 && !told)
                     context.Report.Line("update", $"waiting for Swarm to finish updating {string.Join(", ", updating)}");
                 told = true;
@@ -257,12 +259,23 @@ internal static class ClusterGuard
             );
     }
 
-    /// <summary>Members' services whose update, or its rollback, Swarm has not ended.</summary>
-    internal static IReadOnlyList<string> Updating(ClusterTopology topology, IEnumerable<SwarmService> services) =>
+    /// <summary>The members whose new task is not healthy yet. Swarm reports an update until update_config.monitor has passed.</summary>
+    internal static IReadOnlyList<string> Updating(
+        ClusterTopology topology,
+        IEnumerable<SwarmService> services,
+        IReadOnlyList<TaskResponse> tasks
+    ) =>
         [
             .. MemberServices
                 .Of(topology, services)
                 .Where(static m => m.Service.UpdateStatus?.State is "updating" or "rollback_started")
+                .Where(m =>
+                    !tasks.Any(t =>
+                        t is { Status.State: TaskState.Running, DesiredState: TaskState.Running }
+                        && t.ServiceID == m.Service.ID
+                        && ServiceUpdateWait.IsAsWanted(t, m.Service)
+                    )
+                )
                 .Select(static m => m.Name),
         ];
 }

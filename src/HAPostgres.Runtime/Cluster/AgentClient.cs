@@ -15,7 +15,7 @@ internal sealed class AgentClient(CommandContext context)
             Purpose = kind.Purpose,
             Image = job.Image.Length > 0 ? job.Image : context.Topology.Patroni.Image,
             Script = AgentProtocol.Script,
-            Environment = job.Environment.Concat(await EnvironmentAsync(request, cancel)).ToDictionary(),
+            Environment = job.Environment.Concat(AgentProtocol.Environment(request, await FactsAsync(cancel))).ToDictionary(),
         };
         AgentResult<T> result = AgentProtocol.Read<T>(await context.Jobs.RunAsync(job, cancel));
         if (!request.Reads || result.Code != AgentProtocol.NoResponse)
@@ -24,6 +24,6 @@ internal sealed class AgentClient(CommandContext context)
         return AgentProtocol.Read<T>(await context.Jobs.RunAsync(job, cancel));
     }
 
-    public async Task<Dictionary<string, string>> EnvironmentAsync(object request, CancellationToken cancel) =>
-        AgentProtocol.Environment(request, new(context.Topology, await MemberServices.PatroniNamesAsync(context, cancel)));
+    public async Task<ClusterFacts> FactsAsync(CancellationToken cancel) =>
+        new(context.Topology, await MemberServices.PatroniNamesAsync(context, cancel));
 }

@@ -8,32 +8,42 @@ using HAPostgres.Runtime.Swarm;
 namespace HAPostgres.Runtime.Cluster;
 
 /// <summary>
-/// Reads the certificates that containers have. The engine shows no secret's content, and this machine may have others: so a one-shot
-/// service mounts them.
+/// Reads the certificates that containers have. The engine does not return a secret's content, so a job mounts the secrets.
+/// A secret never changes, so deployments and rotations record the result by the secret's ID.
 /// </summary>
 internal static class CertificateProbe
 {
     /// <summary>Those that services mount, and where none does, the one that the next deployment takes.</summary>
     /// <exception cref="DeployException">They could not be read.</exception>
-    public static async Task<IReadOnlyList<ClusterCertificate>> ReadAsync(CommandContext context, CancellationToken cancel)
+    /// <param name="record">Whether to update the record. The caller must hold the cluster's lock.</param>
+    public static async Task<IReadOnlyList<ClusterCertificate>> ReadAsync(
+        CommandContext context,
+        CancellationToken cancel,
+        bool record = false
+    )
     {
         ClusterTopology topology = context.Topology;
         SwarmSecrets there = await SwarmSecrets.ReadAsync(context.Swarm, cancel);
         IReadOnlyList<SwarmService> services = await context.Swarm.ServicesAsync(topology.Name, cancel);
         List<Held> held = [.. topology.Secrets.Where(static s => s.Kind == SecretKind.Certificate).SelectMany(Of)];
-        if (held.Count == 0)
-            return [];
-        var result = await new AgentClient(context).RunAsync(
-            new Request([.. held.Select(static (_, i) => Number(i))]),
-            new SwarmJob
-            {
-                Image = await RunningImage.OfAsync(context, ServiceKind.Patroni, cancel) ?? topology.Patroni.Image,
-                Secrets = [.. held.Select(static (h, i) => InternalJob.Reference(Number(i), h.Id, h.Name))],
-            },
-            cancel
-        );
-        string[] texts = result.Need("The certificates could not be read", "Run the command again.");
-        return [.. held.SelectMany((h, i) => Read(h, texts[i]))];
+        StoredList<Recorded> stored = new(context, "certs");
+        IReadOnlyList<Recorded> known = (await Observation.OfAsync(() => stored.ReadAsync(cancel), cancel)).IsSeen(out var seen, out _)
+            ? seen
+            : [];
+        if (!held.TrueForAll(h => known.Any(k => k.Id == h.Id)))
+        {
+            known = await MountAsync(context, held, cancel);
+            if (record)
+                await Cleanup.TryAsync(
+                    context.Report,
+                    "'status' needs a job to read the certificates",
+                    () => stored.ChangeAsync(_ => known, cancel)
+                );
+        }
+        return
+        [
+            .. held.SelectMany(h => known.First(k => k.Id == h.Id).Certificates.Select(c => c with { File = h.File, Holders = h.Holders })),
+        ];
 
         IEnumerable<Held> Of(SecretFile file)
         {
@@ -72,6 +82,18 @@ internal static class CertificateProbe
         }
     }
 
+    private static async Task<Recorded[]> MountAsync(CommandContext context, List<Held> held, CancellationToken cancel)
+    {
+        SwarmJob job = new()
+        {
+            Image = await RunningImage.OfAsync(context, ServiceKind.Patroni, cancel) ?? "",
+            Secrets = [.. held.Select(static (h, i) => InternalJob.Reference(Number(i), h.Id, h.Name))],
+        };
+        var result = await new AgentClient(context).RunAsync(new Request([.. held.Select(static (_, i) => Number(i))]), job, cancel);
+        string[] texts = result.Need("The certificates could not be read", "Run the command again.");
+        return [.. held.Select((h, i) => new Recorded(h.Id, [.. Read(h, texts[i])]))];
+    }
+
     // One file may hold several authorities.
     private static IEnumerable<ClusterCertificate> Read(Held held, string text)
     {
@@ -85,13 +107,15 @@ internal static class CertificateProbe
         foreach (X509Certificate2 certificate in found)
         {
             using (certificate)
-                yield return ClusterCertificate.Of(held.File, held.Name, held.Holders, certificate);
+                yield return ClusterCertificate.Of(held.File, held.Name, [], certificate);
         }
     }
 
     private static string Number(int index) => index.ToString(CultureInfo.InvariantCulture);
 
     private sealed record Held(string File, string Id, string Name, IReadOnlyList<string> Holders);
+
+    private sealed record Recorded(string Id, ClusterCertificate[] Certificates);
 
     [AgentJob("certificates", "credentials.certificates", Reads = true)]
     internal sealed record Request(string[] Files) : IAgentRequest<string[]>;

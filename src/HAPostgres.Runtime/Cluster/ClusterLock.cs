@@ -71,7 +71,6 @@ internal sealed class ClusterLock : IAsyncDisposable
         ClusterLock taken = new(context, command, cancel);
         if (!await taken.CreateAsync(cancel))
             await taken.TakeOverAsync(breakLock, cancel);
-        context.Jobs.AllowsLocalReads = false;
         taken._beating = taken.BeatAsync();
         return taken;
     }

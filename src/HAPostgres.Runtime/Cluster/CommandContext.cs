@@ -18,6 +18,7 @@ internal sealed record CommandContext(
 {
     private ClusterObserver? _observer;
     private PortForward? _ports;
+    private LocalRead? _local;
     private ClusterTopology? _revised;
 
     /// <summary>The topology as the manifest describes it.</summary>
@@ -60,6 +61,8 @@ internal sealed record CommandContext(
     /// <summary>How this machine reaches the ports that clients use.</summary>
     public PortForward Ports => LazyInitializer.EnsureInitialized(ref _ports, () => new PortForward(this));
 
+    public LocalRead Local => LazyInitializer.EnsureInitialized(ref _local, () => new LocalRead(this));
+
     public void UseRevisions(IReadOnlyList<string> images) => _revised = images.Count == 0 ? null : ImageRevisions.Apply(Compiled, images);
 
     public EnvFile ReadEnv() => Secrets.ReadEnv();
@@ -83,5 +86,6 @@ internal sealed record CommandContext(
     {
         _observer?.Dispose();
         _ports?.Dispose();
+        _local?.Dispose();
     }
 }

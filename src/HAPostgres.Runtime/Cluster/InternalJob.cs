@@ -34,7 +34,7 @@ internal sealed class InternalJob(CommandContext context)
     {
         if (
             acceptLocal is not null
-            && await LocalRead.TryAsync(context, request, cancel) is { Succeeded: true } local
+            && await context.Local.TryAsync(request, cancel) is { Succeeded: true } local
             && acceptLocal(local.Value)
         )
             return local;

@@ -1,25 +1,23 @@
-using Docker.DotNet;
 using Docker.DotNet.Models;
 using HAPostgres.Runtime.Agent;
 using HAPostgres.Runtime.Swarm;
 
 namespace HAPostgres.Runtime.Cluster;
 
-/// <summary>Runs a read-only request in a member's container on the connected manager, which is much faster than starting a job.</summary>
+/// <summary>Runs read-only requests in a member's container on the connected manager, which is much faster than starting a job.</summary>
 /// <remarks>
-/// The container may be frozen, be partitioned or lack a secret. A failure says nothing about the cluster, so the caller then runs the job.
+/// The container may be frozen, be partitioned or lack a secret. A failure says nothing about the cluster, so the caller then runs a job.
 /// </remarks>
-internal static class LocalRead
+internal sealed class LocalRead(CommandContext context) : IDisposable
 {
-    /// <summary>If memory runs out, the kernel kills the read instead of the member. The timeout ends an abandoned read.</summary>
-    private const string Wrapper = "echo 1000 >/proc/self/oom_score_adj && HOME=/nonexistent exec timeout 60 bash -c \"$0\"";
-
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(6);
 
+    private readonly List<AgentSession> _sessions = [];
+
     /// <returns>Null if the manager runs no member, or if there is no response in time.</returns>
-    public static async Task<AgentResult<T>?> TryAsync<T>(CommandContext context, IAgentRequest<T> request, CancellationToken cancel)
+    public async Task<AgentResult<T>?> TryAsync<T>(IAgentRequest<T> request, CancellationToken cancel)
     {
-        if (!context.Jobs.AllowsLocalReads)
+        if (context.Swarm.NodeId is null)
             return null;
         List<TaskResponse> tasks = [.. await RunningImage.TasksAsync(context, ServiceKind.Patroni, cancel)];
         // If a member is starting, stopping or lost, the result would probably be rejected after a timeout.
@@ -28,25 +26,34 @@ internal static class LocalRead
         TaskResponse? member = tasks.Find(t => t.DesiredState == TaskState.Running && t.NodeID == context.Swarm.NodeId);
         if (member?.Status?.ContainerStatus?.ContainerID is not { } container)
             return null;
-        var read = await Observation.OfAsync(() => ExecuteAsync(context, container, request, cancel), cancel);
+        AgentSession session = SessionIn(container);
+        string json = AgentProtocol.Write(request, await new AgentClient(context).FactsAsync(cancel));
+        var read = await Observation.OfAsync(() => session.AskAsync(json).WaitAsync(s_timeout, context.Clock, cancel), cancel);
         return read.IsSeen(out string? output, out _) ? AgentProtocol.Read<T>(new(true, 0, output, "")) : null;
     }
 
-    private static async Task<string> ExecuteAsync(CommandContext context, string container, object request, CancellationToken cancel)
+    public void Dispose() => Close(static _ => true);
+
+    private AgentSession SessionIn(string container)
     {
-        SwarmClient swarm = context.Swarm;
-        using CancellationTokenSource timeout = new(s_timeout, swarm.Clock);
-        using CancellationTokenSource either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancel);
-        ContainerExecCreateParameters parameters = new()
+        lock (_sessions)
         {
-            AttachStdout = true,
-            User = "999:999",
-            Cmd = ["/bin/bash", "-c", Wrapper, AgentProtocol.Script],
-            Env = [.. (await new AgentClient(context).EnvironmentAsync(request, cancel)).Select(static e => $"{e.Key}={e.Value}")],
-        };
-        ContainerExecCreateResponse process = await swarm.Api.Exec.CreateContainerExecAsync(container, parameters, either.Token);
-        using MultiplexedStream stream = await swarm.Api.Exec.StartContainerExecAsync(process.ID, new(), either.Token);
-        (string output, _) = await stream.ReadOutputToEndAsync(either.Token);
-        return output;
+            Close(static s => s.HasEnded);
+            if (_sessions.LastOrDefault()?.AcceptsRequests(container) != true)
+                _sessions.Add(new(context.Swarm, container));
+            return _sessions[^1];
+        }
+    }
+
+    private void Close(Predicate<AgentSession> selected)
+    {
+        lock (_sessions)
+        {
+            foreach (AgentSession session in _sessions.FindAll(selected))
+            {
+                _sessions.Remove(session);
+                session.Dispose();
+            }
+        }
     }
 }

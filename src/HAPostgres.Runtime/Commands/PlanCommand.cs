@@ -47,7 +47,10 @@ internal static class PlanCommand
     public static async Task<Plan> MakeAsync(CommandContext context, CancellationToken cancel) =>
         (await PreviewAsync(context, cancel)).Plan;
 
-    private static async Task<(Plan Plan, IReadOnlyList<Step> Steps)> PreviewAsync(CommandContext context, CancellationToken cancel)
+    private static Task<(Plan Plan, IReadOnlyList<Step> Steps)> PreviewAsync(CommandContext context, CancellationToken cancel) =>
+        context.Swarm.Shared.DuringAsync(() => WithRepairsAsync(context, cancel));
+
+    private static async Task<(Plan Plan, IReadOnlyList<Step> Steps)> WithRepairsAsync(CommandContext context, CancellationToken cancel)
     {
         if (!(await UnfinishedOperation.LookAsync(context, cancel)).IsSeen(out IReadOnlyList<UnfinishedOperation>? unfinished, out _))
             return await ChangesAsync(context, cancel);

@@ -67,11 +67,13 @@ internal static class StatusCommand
     /// <returns>Failed where no leader that serves is seen: a script can ask by the exit code.</returns>
     public static async Task<ExitCode> RunAsync(CommandContext context, CancellationToken cancel)
     {
-        StatusReport status = await new StatusCollector(context).CollectAsync(cancel);
+        bool early = context.Report.Interactive && !context.Options.Json;
+        StatusCollector collector = new(context) { MembersRead = early ? first => ShowLeader(context.Report, first) : null };
+        StatusReport status = await collector.CollectAsync(cancel);
         if (context.Options.Json)
             context.Report.Json(status.Json());
         else
-            Show(context.Report, status);
+            Show(context.Report, status, withMembers: !early);
         return status.Leads ? ExitCode.Success : ExitCode.Failed;
     }
 
@@ -85,7 +87,7 @@ internal static class StatusCommand
                     StatusReport status = await new StatusCollector(context).CollectAsync(cancel);
                     if (context.Report.Interactive)
                         context.Report.Console.Clear(home: true);
-                    Show(context.Report, status);
+                    Show(context.Report, status, withMembers: true);
                     context.Report.Line(
                         "status",
                         $"updated {DateTime.UtcNow:u}, refreshing every {pause.TotalSeconds:0} s. Press Ctrl-C to stop."
@@ -96,7 +98,34 @@ internal static class StatusCommand
             cancel
         );
 
-    private static void Show(Reporter report, StatusReport status)
+    private static void ShowLeader(Reporter report, StatusReport status)
+    {
+        if (!status.Members.IsSeen(out var members, out _))
+            report.Warn("leader", "unknown");
+        else if (members.FirstOrDefault(static m => MemberView.Serves(m.Role, m.State)) is { } leader)
+            report.Good("leader", leader.Name);
+        else
+            report.Bad("leader", "none is running");
+        ShowMembers(report, status);
+    }
+
+    private static void ShowMembers(Reporter report, StatusReport status)
+    {
+        if (status.Members.IsSeen(out var members, out _))
+            report.Table(
+                "Patroni",
+                members,
+                ("member", m => m.Name),
+                ("host", m => m.Host),
+                ("role", m => m.Role),
+                ("state", m => m.State),
+                ("timeline", m => m.Timeline),
+                ("lag", m => m.LagBytes is null ? "" : $"{m.LagBytes} B"),
+                ("pending restart", m => m.PendingRestart)
+            );
+    }
+
+    private static void Show(Reporter report, StatusReport status, bool withMembers)
     {
         if (status.Stopped)
             report.Warn("stopped", $"{status.Cluster} is stopped; run 'start' to start it");
@@ -144,18 +173,8 @@ internal static class StatusCommand
                 ("database size", e => e.DatabaseSize),
                 ("version", e => e.Version)
             );
-        if (status.Members.IsSeen(out var members, out _))
-            report.Table(
-                "Patroni",
-                members,
-                ("member", m => m.Name),
-                ("host", m => m.Host),
-                ("role", m => m.Role),
-                ("state", m => m.State),
-                ("timeline", m => m.Timeline),
-                ("lag", m => m.LagBytes is null ? "" : $"{m.LagBytes} B"),
-                ("pending restart", m => m.PendingRestart)
-            );
+        if (withMembers)
+            ShowMembers(report, status);
         if (status.Standby.IsSeen(out var standby, out _) && standby.Count > 0)
             report.Table(
                 "Standby",

@@ -33,7 +33,8 @@ internal sealed class EtcdAdministration(CommandContext context)
     {
         // An anonymous volume has space for the copies, and is removed with the container.
         InternalJob job = new(context) { Settings = new() { Mounts = stored ? [new() { Type = "volume", Target = "/var/tmp" }] : [] } };
-        return (await job.RunAsync(new ReadMembers(names, stored, patience.TotalSeconds), cancel)).Observed;
+        ReadMembers request = new(names, stored, patience.TotalSeconds);
+        return (await job.RunAsync(request, cancel, r => r.DatabaseRead == stored && r.Members.All(static m => m.Healthy))).Observed;
     }
 
     public async Task<EtcdCluster> ChangeAsync(IReadOnlyCollection<string> names, MemberChange change, CancellationToken cancel) =>

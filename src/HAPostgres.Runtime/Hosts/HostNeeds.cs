@@ -1,3 +1,5 @@
+using HAPostgres.Artifacts.Stack;
+
 namespace HAPostgres.Runtime.Hosts;
 
 /// <summary>What a host must have for the members that are placed on it.</summary>
@@ -54,6 +56,7 @@ internal static class HostNeeds
         [
             $"{stack}_{ServiceNames.ProxySocketVolume}",
             $"{stack}_{ServiceNames.StatusVolume}",
+            $"{stack}_{UsageRecords.Volume}",
             .. (topology.Backup?.Repositories ?? []).Select(static r => r.Volume).OfType<string>().Select(v => $"{stack}_{v}"),
         ];
 

@@ -263,6 +263,7 @@ internal static class Planner
                 m.Type == "volume"
                 && m.Source != $"{topology.Name}_{ServiceNames.ProxySocketVolume}"
                 && m.Source != $"{topology.Name}_{ServiceNames.StatusVolume}"
+                && m.Source != $"{topology.Name}_{UsageRecords.Volume}"
             )
         );
 

@@ -34,13 +34,16 @@ internal sealed class StackReader(CommandContext context)
     }
 
     /// <summary>Only what the managers know.</summary>
-    public async Task<ClusterState> ReadSwarmAsync(CancellationToken cancel)
+    public Task<ClusterState> ReadSwarmAsync(CancellationToken cancel) =>
+        context.Swarm.Shared.ReadAsync($"state of {context.Topology.Name}", () => ListAsync(cancel));
+
+    private async Task<ClusterState> ListAsync(CancellationToken cancel)
     {
         string name = context.Topology.Name;
         ClusterState state = await new StateReader(context).SwarmAsync(cancel);
         IReadOnlyList<NetworkResponse> networks = await NetworksAsync(context.Swarm, cancel);
         SwarmSecrets secrets = await SwarmSecrets.ReadAsync(context.Swarm, cancel);
-        IList<SwarmConfig> configs = await context.Swarm.Api.Configs.ListConfigsAsync(cancel);
+        IList<SwarmConfig> configs = [.. await context.Swarm.ConfigsAsync(cancel)];
         IReadOnlyList<DeploymentRecord> records = await new DeploymentHistory(context).ListAsync(cancel);
         List<string> unseen = [];
         IReadOnlyList<ClusterTopology> topologies = DeployedTopologies.Read(context.Topology, configs, records, unseen);

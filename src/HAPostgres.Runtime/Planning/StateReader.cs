@@ -8,7 +8,7 @@ using HAPostgres.Runtime.Proxies;
 
 namespace HAPostgres.Runtime.Planning;
 
-/// <summary>What of a running cluster to ask for: most parts cost a one-shot service, which takes some seconds.</summary>
+/// <summary>What of a running cluster to ask for.</summary>
 [Flags]
 internal enum StateParts
 {
@@ -32,6 +32,12 @@ internal sealed class StateReader(CommandContext context)
     /// <summary>The time after which the parts of <see cref="WithClusterAsync"/> count as failed reads.</summary>
     public TimeSpan Limit { get; init; } = Timeout.InfiniteTimeSpan;
 
+    /// <summary>Whether the repositories' facts may be a few minutes old.</summary>
+    public bool UsesRecordedFacts { get; init; }
+
+    /// <summary>Called before <see cref="WithClusterAsync"/> waits for the other parts.</summary>
+    public Action<Observation<ClusterView>>? MembersRead { get; init; }
+
     /// <summary>Three calls of a manager, cheap enough for a loop.</summary>
     public async Task<ClusterState> SwarmAsync(CancellationToken cancel) =>
         new()
@@ -54,11 +60,11 @@ internal sealed class StateReader(CommandContext context)
         Task<Observation<IReadOnlyList<EtcdStep>>> steps = AskAsync(StateParts.EtcdSteps, () => list.PlanAsync(remove: true, cancel));
         Task<Observation<IReadOnlyList<string>>> learners = AskAsync(StateParts.Learners, () => list.StoredAsLearnersAsync(cancel));
         Task<Observation<JsonObject>> dynamic = AskAsync(StateParts.Dynamic, () => DynamicConfiguration.ReadAsync(context, cancel));
-        // One member that does not answer is a gap, and no reason to have seen none of them.
+        // One member that does not answer is a gap, and no reason to have seen none of them. A fenced member is not waited for.
         Task<Observation<ServerSettings>> settings = AskAsync(
             StateParts.Settings,
             () => ServerSettings.ReadAsync(context, cancel),
-            static s => s.Unseen.Count == 0
+            s => s.Unseen.Keys.All(name => MemberServices.Of(context.Topology, swarm.Services).Any(m => m.Name == name && m.IsFenced))
         );
         Task<Observation<DatabaseFacts>> database = AskAsync(
             StateParts.Database,
@@ -67,7 +73,7 @@ internal sealed class StateReader(CommandContext context)
         Task<Observation<IReadOnlyList<PoolerState>>> poolers = AskAsync(StateParts.Poolers, () => Poolers.LookAsync(context, cancel));
         Task<Observation<BackupReport>> backups = context.Topology.Backup is null
             ? Task.FromResult(Observation.NotYet<BackupReport>())
-            : AskAsync(StateParts.Backups, () => BackupProbe.ReadAsync(context, cancel));
+            : AskAsync(StateParts.Backups, () => BackupProbe.ReadAsync(context, cancel, UsesRecordedFacts));
         Task<Observation<FollowedHistory>> history = LookAsync(
             StateParts.History,
             async () => await FollowedHistory.LookAsync(context, await members, cancel)
@@ -77,6 +83,7 @@ internal sealed class StateReader(CommandContext context)
             StateParts.Certificates,
             () => CertificateProbe.ReadAsync(context, cancel)
         );
+        MembersRead?.Invoke(await members);
         return swarm with
         {
             Members = await members,

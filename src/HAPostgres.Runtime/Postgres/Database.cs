@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Secrets;
 using Npgsql;
@@ -7,11 +8,12 @@ namespace HAPostgres.Runtime.Postgres;
 /// <summary>Logs in as the monitor role, over TLS, at any published port.</summary>
 internal sealed class Database
 {
-    private const int ConnectSeconds = 20;
     private const int CommandSeconds = 30;
 
     /// <summary>For PgBouncer's new connection to the leader.</summary>
     private static readonly TimeSpan s_connecting = TimeSpan.FromSeconds(1);
+
+    private static readonly ConcurrentDictionary<string, NpgsqlDataSource> s_sources = new();
 
     private readonly CommandContext _context;
     private readonly IReadOnlyList<string> _passwords;
@@ -30,6 +32,8 @@ internal sealed class Database
                 "For a new cluster, run 'setup'. If the cluster was set up from another machine, run 'secrets fetch'."
             );
     }
+
+    public int ConnectSeconds { get; init; } = 20;
 
     /// <summary>Where every host with a pooler publishes it.</summary>
     public int PoolerPort => _context.Topology.PgBouncer.Port;
@@ -99,11 +103,12 @@ internal sealed class Database
             SslMode = SslMode.VerifyCA,
             RootCertificate = _context.Secrets.CaPath,
             Pooling = false,
+            GssEncryptionMode = GssEncryptionMode.Disable,
             Timeout = ConnectSeconds,
             CommandTimeout = CommandSeconds,
             ApplicationName = "hapostgres",
         };
-        NpgsqlConnection connection = new(settings.ConnectionString);
+        NpgsqlConnection connection = s_sources.GetOrAdd(settings.ConnectionString, WithBuiltInTypes).CreateConnection();
         try
         {
             await connection.OpenAsync(cancel);
@@ -115,6 +120,10 @@ internal sealed class Database
             throw;
         }
     }
+
+    /// <summary>By default, Npgsql reads the type catalog once for every address.</summary>
+    private static NpgsqlDataSource WithBuiltInTypes(string settings) =>
+        new NpgsqlDataSourceBuilder(settings).ConfigureTypeLoading(static t => t.EnableTypeLoading(false)).Build();
 
     public static async Task<int> ExecuteAsync(NpgsqlConnection connection, string sql, CancellationToken cancel)
     {

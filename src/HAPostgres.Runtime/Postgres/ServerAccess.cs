@@ -30,12 +30,17 @@ internal sealed record ServerAccess(string Name)
 
     public IReadOnlyList<AccessBarrier> Barriers { get; init; } = [];
 
-    /// <param name="deployed">Supplies the roles and databases, which the manifest may be about to change.</param>
-    public static async Task<ServerAccess[]> ReadAsync(CommandContext context, ClusterTopology deployed, CancellationToken cancel)
+    /// <param name="deployed">Supplies the databases, which the manifest may be about to change.</param>
+    public static async Task<ServerAccess[]> ReadAsync(
+        CommandContext context,
+        ClusterTopology deployed,
+        IEnumerable<RolePassword> passwords,
+        CancellationToken cancel
+    )
     {
         SwarmSecrets secrets = await SwarmSecrets.ReadAsync(context.Swarm, cancel);
         HashSet<string> mountable = [.. context.Credentials.Where(s => secrets.Find(s.Name) is not null).Select(static s => s.Target)];
-        var roles = RolePassword.ByRole(RolePassword.All(deployed).Where(r => mountable.Contains(r.Target)));
+        var roles = RolePassword.ByRole(passwords.Where(r => mountable.Contains(r.Target)));
         Request request = new(roles, [.. deployed.Postgres.Databases.Select(static d => d.Name)]);
         var job = InternalJob.AsSuperuser(context, roles.Values);
         // A member keeps an application's previous password until it restarts.

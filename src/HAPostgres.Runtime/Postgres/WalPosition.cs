@@ -37,7 +37,7 @@ internal sealed record WalPosition(bool IsStandby, string System, TimelineHistor
             Networks = [$"{topology.Name}_{topology.Networks.Backend}"],
             Secrets = [.. InternalJob.ClientCertificate, "monitor_password", "replication_password"],
         };
-        var result = await job.RunAsync(new Request(servers), cancel);
+        var result = await job.RunAsync(new Request(servers), cancel, static r => r.Errors.Count == 0);
         return (Read(own), Read(other.Upstream));
 
         Observation<WalPosition> Read(string host) =>

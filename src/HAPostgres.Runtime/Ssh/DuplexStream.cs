@@ -21,6 +21,12 @@ internal class DuplexStream(Stream input, Stream output) : WriteClosableStream
         set => throw new NotSupportedException();
     }
 
+    public static async Task<WriteClosableStream> OfAsync(HttpContent upgraded)
+    {
+        Stream stream = await upgraded.ReadAsStreamAsync();
+        return new DuplexStream(stream, stream);
+    }
+
     public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) =>
         input.ReadAsync(buffer, cancellationToken);
 

@@ -14,11 +14,7 @@ internal sealed class SshTransport : IDockerHandlerFactory<SshHost>
 
     public ResolvedTransport CreateHandler(ResolvedClientOptions clientOptions, ILogger logger) => throw new NotSupportedException();
 
-    public async Task<WriteClosableStream> HijackStreamAsync(HttpContent content)
-    {
-        Stream stream = await content.ReadAsStreamAsync();
-        return new DuplexStream(stream, stream);
-    }
+    public Task<WriteClosableStream> HijackStreamAsync(HttpContent content) => DuplexStream.OfAsync(content);
 
     private sealed class Handler : DelegatingHandler
     {

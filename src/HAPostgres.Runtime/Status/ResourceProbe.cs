@@ -1,47 +1,100 @@
+using Docker.DotNet.Models;
 using HAPostgres.Runtime.Agent;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Hosts;
+using HAPostgres.Runtime.Planning;
 using HAPostgres.Runtime.Swarm;
 
 namespace HAPostgres.Runtime.Status;
 
-/// <summary>What each container of the stack uses, asked of every host's own engine by a one-shot service there.</summary>
+/// <summary>
+/// The resource usage of the stack's containers, as their health checks have recorded it. If a host lacks a record, a job asks its engine.
+/// </summary>
 internal static class ResourceProbe
 {
     /// <param name="unseen">Takes what could not be read of a host, and why.</param>
     public static async Task<IReadOnlyList<ContainerUse>> RunAsync(
         CommandContext context,
-        IReadOnlyList<SwarmNode> nodes,
+        ClusterState state,
         Action<string> unseen,
         CancellationToken cancel
     )
     {
-        IReadOnlyList<SwarmNode> hosts = NodeLabels.ActiveHosts(context.Topology, nodes);
-        List<ContainerUse> all = [];
-        var looks = await Task.WhenAll(hosts.Select(n => Observation.OfAsync(() => HostAsync(context, n, cancel), cancel)));
-        foreach ((SwarmNode host, var look) in hosts.Zip(looks))
+        ClusterTopology topology = context.Topology;
+        var records = await context.Local.TryAsync(new ReadRecords(), cancel) is { Succeeded: true } local ? local.Value.Values : [];
+        var hosts = await Task.WhenAll(
+            NodeLabels
+                .ActiveHosts(topology, state.Nodes)
+                .Select(async n => Recorded(topology, state, n, records) ?? await MeasureAsync(context, n, unseen, cancel))
+        );
+        return
+        [
+            .. hosts
+                .SelectMany(static h => h)
+                .OrderBy(static u => u.Node, StringComparer.Ordinal)
+                .ThenBy(static u => u.Service, StringComparer.Ordinal),
+        ];
+    }
+
+    /// <param name="records">The records of each member's host, by member.</param>
+    /// <returns>Null unless every container on the host has a record.</returns>
+    private static List<ContainerUse>? Recorded(
+        ClusterTopology topology,
+        ClusterState state,
+        SwarmNode host,
+        Dictionary<string, UsageRecord[]> records
+    )
+    {
+        (string Service, long? Limit)[] containers =
+        [
+            .. from task in state.Tasks
+            where task.NodeID == host.Id && task.Status?.State is TaskState.Starting or TaskState.Running
+            join service in state.Services on task.ServiceID equals service.ID
+            select (ServiceKinds.KeyOf(topology, service.Spec!.Name!), task.Spec?.Resources?.Limits?.MemoryBytes),
+        ];
+        List<ContainerUse> rows =
+        [
+            .. from record in containers.SelectMany(c => records.GetValueOrDefault(c.Service, [])).DistinctBy(static r => r.Service)
+            join container in containers on record.Service equals container.Service
+            select new ContainerUse(host.Hostname, record.Service, record.CpuPercent, Size(record.Memory), Size(container.Limit)),
+        ];
+        return rows.Count > 0 && rows.Count == containers.Length ? rows : null;
+    }
+
+    private static async Task<List<ContainerUse>> MeasureAsync(
+        CommandContext context,
+        SwarmNode host,
+        Action<string> unseen,
+        CancellationToken cancel
+    )
+    {
+        SwarmJob job = HostJob.On(host) with { Limit = TimeSpan.FromMinutes(1) };
+        var look = await Observation.OfAsync(
+            async () => (await new AgentClient(context).RunAsync(new Request(), job, cancel)).Value,
+            cancel
+        );
+        if (!look.IsSeen(out Readings<Usage>? read, out string? reason))
         {
-            if (!look.IsSeen(out Readings<Usage>? read, out string? reason))
-            {
-                unseen($"the containers on {host.Hostname}: {reason}");
-                continue;
-            }
-            foreach ((string name, string error) in read.Errors)
-                unseen($"the containers on {host.Hostname}: Docker returned no statistics for {name} ({error})");
-            foreach ((string name, Usage use) in read.Values)
-            {
-                // The name is "stack_service.slot.task".
-                string service = ServiceKinds.KeyOf(context.Topology, name.Split('.')[0]);
-                all.Add(new(host.Hostname, service, use.CpuPercent, Size(use.Memory), Size(use.MemoryLimit)));
-            }
+            unseen($"the containers on {host.Hostname}: {reason}");
+            return [];
         }
-        return [.. all.OrderBy(static u => u.Node, StringComparer.Ordinal).ThenBy(static u => u.Service, StringComparer.Ordinal)];
+        foreach ((string name, string error) in read.Errors)
+            unseen($"the containers on {host.Hostname}: Docker returned no statistics for {name} ({error})");
+        // A container's name is "stack_service.slot.task".
+        return
+        [
+            .. from use in read.Values
+            let service = ServiceKinds.KeyOf(context.Topology, use.Key.Split('.')[0])
+            select new ContainerUse(host.Hostname, service, use.Value.CpuPercent, Size(use.Value.Memory), Size(use.Value.MemoryLimit)),
+        ];
     }
 
     private static string Size(double? bytes) => bytes is { } b ? $"{b / (1 << 20):0} MB" : "";
 
-    private static async Task<Readings<Usage>> HostAsync(CommandContext context, SwarmNode node, CancellationToken cancel) =>
-        (await new AgentClient(context).RunAsync(new Request(), HostJob.On(node) with { Limit = TimeSpan.FromMinutes(1) }, cancel)).Value;
+    [AgentJob("usage", "host.usage.read", Reads = true)]
+    internal sealed record ReadRecords : IAgentRequest<Readings<UsageRecord[]>>;
+
+    internal sealed record UsageRecord(string Service, double? CpuPercent, double Memory);
 
     [AgentJob("stats", "host.engine.statistics", Reads = true)]
     internal sealed record Request : IAgentRequest<Readings<Usage>>;

@@ -12,6 +12,9 @@ namespace HAPostgres.Runtime.Status;
 /// <summary>Gathers what a status report shows, all at once: the state, and what is measured for the report alone.</summary>
 internal sealed class StatusCollector(CommandContext context)
 {
+    private const StateParts Parts =
+        StateParts.Etcd | StateParts.Members | StateParts.Backups | StateParts.History | StateParts.Certificates;
+
     private readonly List<string> _unseen = [];
 
     private ClusterTopology Topology => context.Topology;
@@ -19,22 +22,20 @@ internal sealed class StatusCollector(CommandContext context)
     /// <summary>What could not be read of a part that was seen otherwise, and why.</summary>
     public IReadOnlyList<string> Unseen => _unseen;
 
-    public async Task<StatusReport> CollectAsync(CancellationToken cancel)
-    {
-        StateReader reader = new(context);
-        ClusterState state = await reader.SwarmAsync(cancel);
-        return await CollectAsync(
-            state,
-            () =>
-                reader.WithClusterAsync(
-                    state,
-                    StateParts.Etcd | StateParts.Members | StateParts.Backups | StateParts.History | StateParts.Certificates,
-                    TimeSpan.Zero,
-                    cancel
-                ),
-            cancel
-        );
-    }
+    /// <summary>Called with a partial report as soon as the members are known.</summary>
+    public Action<StatusReport>? MembersRead { get; init; }
+
+    public Task<StatusReport> CollectAsync(CancellationToken cancel) =>
+        context.Swarm.Shared.DuringAsync(async () =>
+        {
+            ClusterState state = await new StateReader(context).SwarmAsync(cancel);
+            StateReader reader = new(context)
+            {
+                UsesRecordedFacts = true,
+                MembersRead = members => MembersRead?.Invoke(StatusReport.Of(Topology, state with { Members = members })),
+            };
+            return await CollectAsync(state, () => reader.WithClusterAsync(state, Parts, TimeSpan.Zero, cancel), cancel);
+        });
 
     /// <param name="state">What the managers know.</param>
     /// <param name="read">The same with what the cluster says of itself; not called where there is none.</param>
@@ -76,7 +77,7 @@ internal sealed class StatusCollector(CommandContext context)
             cancel
         );
         Task<Observation<IReadOnlyList<ContainerUse>>> use = Observation.OfAsync(
-            () => ResourceProbe.RunAsync(context, state.Nodes, Miss, cancel),
+            () => ResourceProbe.RunAsync(context, state, Miss, cancel),
             cancel
         );
         Task<Observation<IReadOnlyList<DrillStatus>>> drills = Observation.OfAsync(
@@ -106,7 +107,8 @@ internal sealed class StatusCollector(CommandContext context)
 
     private async Task<IReadOnlyList<ConnectionStatus>> ConnectionsAsync(IReadOnlyList<SwarmNode> nodes, CancellationToken cancel)
     {
-        Database database = new(context);
+        // A pooler without a leader holds every login until this timeout.
+        Database database = new(context) { ConnectSeconds = 8 };
         List<Task<ConnectionStatus>> tests = [];
         foreach (SwarmNode node in nodes.Where(static n => n.Ready))
         {

@@ -241,7 +241,7 @@ public sealed record PoolStatus(
 
 public sealed record ConnectionStatus(string Endpoint, bool Works, double? Milliseconds, string Detail);
 
-/// <param name="CpuPercent">Of one processor, over one second.</param>
+/// <param name="CpuPercent">Of one processor, usually between the last two health checks.</param>
 public sealed record ContainerUse(string Node, string Service, double? CpuPercent, string Memory, string MemoryLimit);
 
 public sealed record FailureRow(string Service, string Node, DateTime? When, string Error);

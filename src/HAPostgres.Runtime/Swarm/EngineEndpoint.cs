@@ -55,9 +55,13 @@ internal static class EngineEndpoint
         }
         DockerClientBuilder builder = new DockerClientBuilder().WithHeaders(headers).WithEndpoint(uri);
         if (uri.Scheme == "tcp" && certificates is not null)
-            builder = builder
-                .WithAuthProvider(new ClientCertificate(Complete(certificates)))
-                .WithTransportOptions(new NativeHttpTransportOptions());
+            return (
+                builder
+                    .WithAuthProvider(new ClientCertificate(Complete(certificates)))
+                    .WithTransportOptions(new TlsTransport(), new NativeHttpTransportOptions())
+                    .Build(),
+                host
+            );
         return (builder.Build(), host);
     }
 

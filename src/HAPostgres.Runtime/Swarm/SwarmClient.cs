@@ -21,6 +21,8 @@ internal sealed class SwarmClient(IDockerClient api, string endpoint, TimeProvid
 
     public RequestRetries Retries { get; } = new(clock);
 
+    public SharedReads Shared { get; } = new();
+
     /// <summary>As it was asked for: null for the engine that the docker command would take.</summary>
     private string? Host { get; init; }
 
@@ -60,9 +62,13 @@ internal sealed class SwarmClient(IDockerClient api, string endpoint, TimeProvid
         return new(api, endpoint, TimeProvider.System) { Host = host };
     }
 
+    /// <param name="subject">Identifies the list in <see cref="Shared"/>.</param>
+    public Task<T> ListAsync<T>(string subject, Func<Task<T>> request, CancellationToken cancel) =>
+        Shared.ReadAsync(subject, () => Retries.SendAsync(request, cancel));
+
     public async Task<IReadOnlyList<SwarmNode>> NodesAsync(CancellationToken cancel) =>
         [
-            .. (await Retries.SendAsync(() => Api.Swarm.ListNodesAsync(cancel), cancel))
+            .. (await ListAsync("nodes", () => Api.Swarm.ListNodesAsync(cancel), cancel))
                 .Select(SwarmNode.From)
                 .OrderBy(static n => n.Hostname, StringComparer.Ordinal),
         ];
@@ -78,7 +84,8 @@ internal sealed class SwarmClient(IDockerClient api, string endpoint, TimeProvid
     public async Task<IReadOnlyList<SwarmService>> ServicesAsync(string stack, CancellationToken cancel) =>
         [
             .. (
-                await Retries.SendAsync(
+                await ListAsync(
+                    $"services of {stack}",
                     () => Api.Swarm.ListServicesAsync(new ServiceListParameters { Filters = Filters.Stack(stack), Status = true }, cancel),
                     cancel
                 )
@@ -86,7 +93,7 @@ internal sealed class SwarmClient(IDockerClient api, string endpoint, TimeProvid
         ];
 
     public async Task<IReadOnlyList<SwarmConfig>> ConfigsAsync(CancellationToken cancel) =>
-        [.. await Retries.SendAsync(() => Api.Configs.ListConfigsAsync(cancel), cancel)];
+        [.. await ListAsync("configs", () => Api.Configs.ListConfigsAsync(cancel), cancel)];
 
     public async Task<IReadOnlyList<SwarmService>> AllServicesAsync(CancellationToken cancel) =>
         [.. await Retries.SendAsync(() => Api.Swarm.ListServicesAsync(new ServiceListParameters(), cancel), cancel)];
@@ -111,7 +118,7 @@ internal sealed class SwarmClient(IDockerClient api, string endpoint, TimeProvid
     }
 
     public async Task<IReadOnlyList<TaskResponse>> StackTasksAsync(string stack, CancellationToken cancel) =>
-        await TasksAsync(new TasksListParameters { Filters = Filters.Stack(stack) }, cancel);
+        await Shared.ReadAsync($"tasks of {stack}", () => TasksAsync(new TasksListParameters { Filters = Filters.Stack(stack) }, cancel));
 
     /// <summary>
     /// Creates a service, with the credentials of its image's registry: the nodes that pull the image have none of their own. The engine's
@@ -120,6 +127,7 @@ internal sealed class SwarmClient(IDockerClient api, string endpoint, TimeProvid
     public async Task CreateServiceAsync(ServiceSpec service, CancellationToken cancel)
     {
         cancel.ThrowIfCancellationRequested();
+        Shared.End();
         ServiceCreateParameters create = new() { Service = service };
         if (await RegistryCredentials.OfAsync(ImageOf(service), cancel) is { } credentials)
             create.RegistryAuth = credentials;

@@ -37,9 +37,6 @@ internal sealed class SwarmJobRunner(SwarmClient swarm, string cluster)
     /// <summary>Unique to this runner, and on all of its services.</summary>
     public string Owner { get; } = Guid.NewGuid().ToString("N");
 
-    /// <summary>False once the command has locked the cluster, because it may then stop or replace the members' containers.</summary>
-    public bool AllowsLocalReads { get; set; } = true;
-
     public Task<SwarmJobResult> RunAsync(SwarmJob job, CancellationToken cancel) =>
         job.Limit > s_longJob
             ? swarm.Retries.DuringAsync(() => RunOnAnyNodeAsync(job, cancel), null, cancel)

@@ -22,7 +22,7 @@ internal sealed class SwarmSecrets(IEnumerable<Secret> all)
     private readonly HashSet<string> _own = [.. all.Select(static s => s.Spec?.Name ?? "")];
 
     public static async Task<SwarmSecrets> ReadAsync(SwarmClient swarm, CancellationToken cancel) =>
-        new(await swarm.Retries.SendAsync(() => swarm.Api.Secrets.ListAsync(cancel), cancel));
+        new(await swarm.ListAsync("secrets", () => swarm.Api.Secrets.ListAsync(cancel), cancel));
 
     /// <summary>All names that a manifest finds.</summary>
     public IReadOnlySet<string> Names => _versions.Select(static v => v.Key).ToHashSet(StringComparer.Ordinal);

@@ -35,6 +35,9 @@ COPY --from=files /files/program /usr/lib/hapg
 # For the status page's service: the first image that mounts the volume of the proxy's sockets gives it owner and mode.
 RUN install --directory --owner=999 --group=999 --mode=0770 /run/hapg
 
+COPY shared/record-usage.sh /usr/local/bin/record-usage
+RUN chmod 0755 /usr/local/bin/record-usage && install --directory --owner=999 --group=999 --mode=0770 /run/hapg-usage
+
 # No program here runs with another's rights: nothing in the container needs them, and its user has none to gain.
 RUN find / -xdev -type f -perm /6000 -exec chmod a-s {} +
 

@@ -33,6 +33,9 @@ RUN chmod 0755 /usr/local/bin/entrypoint /usr/local/bin/healthcheck /usr/local/b
  && chmod 0644 /usr/local/bin/hold-directory /usr/local/bin/own-name /usr/local/bin/etcd-membership \
  && install --directory --owner=etcd --group=etcd --mode=0700 /var/lib/etcd
 
+COPY shared/record-usage.sh /usr/local/bin/record-usage
+RUN chmod 0755 /usr/local/bin/record-usage && install --directory --owner=999 --group=999 --mode=0770 /run/hapg-usage
+
 # No program here runs with another's rights: nothing in the container needs them, and its user has none to gain.
 RUN find / -xdev -type f -perm /6000 -exec chmod a-s {} +
 

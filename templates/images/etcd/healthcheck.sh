@@ -10,6 +10,8 @@ printf 'GET /livez HTTP/1.0\r\nHost: localhost\r\n\r\n' >&3
 read -r -t 3 _ status _ <&3
 [[ $status == 200 ]]
 
+record-usage "$HOSTNAME" 2>/dev/null || true
+
 # shellcheck source=/dev/null
 source /usr/local/bin/own-name
 require_own_name

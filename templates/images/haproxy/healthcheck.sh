@@ -9,6 +9,8 @@ printf 'GET /health HTTP/1.0\r\n\r\n' >&3
 read -r -t 3 _ status _ <&3
 [[ $status == 200 ]]
 
+record-usage haproxy 2>/dev/null || true
+
 # shellcheck source=/dev/null
 source /usr/local/bin/own-name
 require_own_name

@@ -43,6 +43,9 @@ RUN chmod 0755 /usr/local/bin/entrypoint /usr/local/bin/healthcheck /usr/local/b
  && chmod 0644 /usr/local/bin/own-name /usr/local/share/hapostgres/host-metrics.lua \
  && install --directory --owner=999 --group=999 --mode=0770 /run/hapg
 
+COPY shared/record-usage.sh /usr/local/bin/record-usage
+RUN chmod 0755 /usr/local/bin/record-usage && install --directory --owner=999 --group=999 --mode=0770 /run/hapg-usage
+
 # No program here runs with another's rights: nothing in the container needs them, and its user has none to gain.
 RUN find / -xdev -type f -perm /6000 -exec chmod a-s {} +
 

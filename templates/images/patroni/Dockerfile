@@ -130,6 +130,9 @@ RUN chmod 0644 /usr/local/share/hapostgres/packages \
     fi \
  && rm /tmp/packages
 
+COPY shared/record-usage.sh /usr/local/bin/record-usage
+RUN chmod 0755 /usr/local/bin/record-usage && install --directory --owner=999 --group=999 --mode=0770 /run/hapg-usage
+
 # No program here runs with another's rights: nothing in the container needs them, and its user has none to gain.
 RUN find / -xdev -type f -perm /6000 -exec chmod a-s {} +
 

@@ -12,6 +12,8 @@ elif [[ ! -e /tmp/upgrading ]]; then
   curl --silent --fail --output /dev/null --max-time 3 --insecure https://localhost:8008/liveness
 fi
 
+record-usage "$HOSTNAME" 2>/dev/null || true
+
 # shellcheck source=/dev/null
 source /usr/local/bin/own-name
 require_own_name

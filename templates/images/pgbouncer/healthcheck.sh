@@ -19,6 +19,8 @@ for program in follow-leader ${HAPG_MAX_SERVER_CONNECTIONS:+share-connections}; 
   fi
 done
 
+record-usage pgbouncer 2>/dev/null || true
+
 # shellcheck source=/dev/null
 source /usr/local/bin/own-name
 require_own_name

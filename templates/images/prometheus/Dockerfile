@@ -39,6 +39,9 @@ RUN chmod 0755 /usr/local/bin/entrypoint /usr/local/bin/healthcheck \
  && printf 'alertmanager.url: https://localhost:9093/alertmanager\nhttp.config.file: /tmp/login.yml\n' >/etc/prometheus/amtool.yml \
  && install --directory --owner=999 --group=999 --mode=0700 /var/lib/prometheus
 
+COPY shared/record-usage.sh /usr/local/bin/record-usage
+RUN chmod 0755 /usr/local/bin/record-usage && install --directory --owner=999 --group=999 --mode=0770 /run/hapg-usage
+
 # No program here runs with another's rights: nothing in the container needs them, and its user has none to gain.
 RUN find / -xdev -type f -perm /6000 -exec chmod a-s {} +
 

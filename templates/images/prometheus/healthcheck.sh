@@ -6,6 +6,8 @@ set -euo pipefail
 curl --config /tmp/curl --insecure --silent --fail --fail-early --max-time 4 --output /dev/null --output /dev/null \
   https://localhost:9090/prometheus/-/healthy https://localhost:9093/alertmanager/-/healthy
 
+record-usage prometheus 2>/dev/null || true
+
 # shellcheck source=/dev/null
 source /usr/local/bin/own-name
 require_own_name

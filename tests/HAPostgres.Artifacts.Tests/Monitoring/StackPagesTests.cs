@@ -57,7 +57,7 @@ public class StackPagesTests
         string network = Assert.Single(collector.At("networks")!.Keys());
         Assert.Single(services, s => s.Service.At($"networks/{network}") is not null);
         Assert.Equal("false", Example.Stack(s_topology).Scalar($"networks/{network}/attachable"));
-        Assert.Equal(["/run/docker.sock", "/run/hapg-status", "/tmp"], Targets(collector, "volumes"));
+        Assert.Equal(["/run/docker.sock", "/run/hapg-status", "/tmp", "/run/hapg-usage"], Targets(collector, "volumes"));
         Assert.Null(Example.Stack(s_topology).At("services/status/user"));
     }
 

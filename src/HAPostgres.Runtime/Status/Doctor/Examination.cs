@@ -40,7 +40,7 @@ internal sealed class Examination(CommandContext context, bool forPage = false, 
         var reading = Task.WhenAll(hosts.Select(n => Observation.OfAsync(() => HostAsync(n, nodes, cancel), cancel)));
         var unfinished = await UnfinishedOperation.LookAsync(context, cancel);
         Fault? secrets = LostSecrets.Find(context, (await SwarmSecrets.ReadAsync(context.Swarm, cancel)).Names);
-        Evidence evidence = await new EvidenceReader(context).ReadAsync(
+        Evidence evidence = await new EvidenceReader(context) { ChecksApplicationRoles = true }.ReadAsync(
             members: secrets is null,
             unfinished.IsSeen(out var all, out _) ? all : [],
             cancel

@@ -142,7 +142,11 @@ internal sealed class DeployWorkflow(CommandContext command, DeployOptions optio
     private async Task CheckResultAsync(RollingUpdate update, CancellationToken cancel)
     {
         await update.WaitForSlotsAsync(cancel);
-        if ((await Observation.OfAsync(() => CertificateProbe.ReadAsync(Context, cancel), cancel)).IsSeen(out var all, out string? reason))
+        var certificates = await Observation.OfAsync(
+            () => CertificateProbe.ReadAsync(Context, cancel, record: !Context.Options.DryRun),
+            cancel
+        );
+        if (certificates.IsSeen(out var all, out string? reason))
             CertificateProbe.Warn(Context.Report, Context.Topology, all);
         else
             Context.Report.Warn("certificates", $"could not check certificate expiration: {reason}");

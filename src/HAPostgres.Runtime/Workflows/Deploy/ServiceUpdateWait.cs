@@ -21,7 +21,7 @@ internal sealed record ServiceUpdateWait(string Service, IReadOnlySet<string> Ol
     }
 
     // An update that takes back one that had not reached all tasks leaves the others alone.
-    private static bool IsAsWanted(TaskResponse task, SwarmService service) =>
+    public static bool IsAsWanted(TaskResponse task, SwarmService service) =>
         task.Spec?.ForceUpdate == service.Spec?.TaskTemplate?.ForceUpdate
         && SpecComparer.Same(new ServiceSpec { TaskTemplate = task.Spec }, new ServiceSpec { TaskTemplate = service.Spec?.TaskTemplate })
         && HostPorts(task.Status?.PortStatus?.Ports).SetEquals(HostPorts(service.Spec?.EndpointSpec?.Ports));

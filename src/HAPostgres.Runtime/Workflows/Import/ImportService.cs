@@ -92,9 +92,9 @@ internal sealed class ImportService(CommandContext context)
     {
         byte[] credentials = Credentials();
         await RemoveAsync(cancel);
-        var environment = await new AgentClient(context).EnvironmentAsync(
+        var environment = AgentProtocol.Environment(
             new Serve(ImporterSettings.Of(Topology, id, deployed: true)),
-            cancel
+            await new AgentClient(context).FactsAsync(cancel)
         );
         ServiceSpec spec = new()
         {

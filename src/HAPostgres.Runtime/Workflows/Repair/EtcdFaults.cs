@@ -76,7 +76,7 @@ internal sealed class EtcdFaults(CommandContext context, Evidence evidence)
         var access = await Observation.PatientlyAsync(
             context.Clock,
             TimeSpan.FromMinutes(1),
-            () => Observation.OfAsync(() => ServerAccess.ReadAsync(context, evidence.Deployed, cancel), cancel),
+            () => Observation.OfAsync(() => ServerAccess.ReadAsync(context, evidence.Deployed, passwords: [], cancel), cancel),
             cancel,
             all => MostAdvanced(all) is not null
         );

@@ -15,6 +15,9 @@ internal sealed class EvidenceReader(CommandContext context)
     /// <summary>Otherwise they are read only if they may have expired.</summary>
     public bool AlwaysReadsCertificates { get; init; }
 
+    /// <summary>These roles have no automatic repair, and require a job if a member lacks their current passwords.</summary>
+    public bool ChecksApplicationRoles { get; init; }
+
     /// <param name="members">False to read only what the managers know, and the certificates.</param>
     public async Task<Evidence> ReadAsync(bool members, IReadOnlyList<UnfinishedOperation> unfinished, CancellationToken cancel)
     {
@@ -41,7 +44,16 @@ internal sealed class EvidenceReader(CommandContext context)
         if (swarm.MembersRun(evidence.Deployed))
             evidence = evidence with
             {
-                Access = await Observation.OfAsync(() => ServerAccess.ReadAsync(context, evidence.Deployed, cancel), cancel),
+                Access = await Observation.OfAsync(
+                    () =>
+                        ServerAccess.ReadAsync(
+                            context,
+                            evidence.Deployed,
+                            ChecksApplicationRoles ? RolePassword.All(evidence.Deployed) : RolePassword.Own(evidence.Deployed),
+                            cancel
+                        ),
+                    cancel
+                ),
             };
         // Patroni responds slowly during an outage, so the inspection does not wait for it.
         SwarmService[] failing =

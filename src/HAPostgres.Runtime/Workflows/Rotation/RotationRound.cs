@@ -2,6 +2,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using Docker.DotNet.Models;
 using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Output;
 using HAPostgres.Runtime.Patroni;
 using HAPostgres.Runtime.Planning;
 using HAPostgres.Runtime.Postgres;
@@ -180,6 +181,12 @@ internal sealed record RotationRound(CommandContext Context, SecretChange Change
     {
         if (Update is not null)
             await Update.RemoveUnusedAsync(cancel);
+        if (Secrets.Any(static s => s.Kind == SecretKind.Certificate))
+            await Cleanup.TryAsync(
+                Context.Report,
+                "the new certificates were not recorded",
+                () => CertificateProbe.ReadAsync(Context, cancel, record: true)
+            );
         if (ChangesLookup)
             await PasswordChange.RunAsync(Context, new() { Dropped = SecondRole }, cancel);
         foreach ((string name, string user) in await EarlierSecrets.RemoveAsync(Context, cancel))

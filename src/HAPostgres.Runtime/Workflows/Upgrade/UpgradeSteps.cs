@@ -16,13 +16,26 @@ internal sealed class UpgradeSteps(CommandContext context, UpgradeState state)
         new(command, subject, title, effect, cancel => _jobs.RunAsync(command, member, cancel));
 
     /// <summary>Applies the specifications in order, without waiting. A member converts or reverts its data when it starts.</summary>
-    public async Task ApplyAsync(DesiredState version, IEnumerable<string> members, CancellationToken cancel)
+    public async Task ApplyAsync(DesiredState version, IEnumerable<string> members, CancellationToken cancel) =>
+        await (await PrepareAsync(version, members, cancel))(cancel);
+
+    /// <summary>Does the reads of <see cref="ApplyAsync"/> and creates the configs, so that they can precede the pause.</summary>
+    /// <returns>The updates.</returns>
+    public async Task<Func<CancellationToken, Task>> PrepareAsync(
+        DesiredState version,
+        IEnumerable<string> members,
+        CancellationToken cancel
+    )
     {
         ClusterState swarm = await new StackReader(context).ReadSwarmAsync(cancel);
         StackApplier applier = new(context);
         await applier.PrepareAsync(version, swarm, cancel);
-        foreach (ServiceSpec service in Due(version, swarm, members))
-            await applier.UpdateAsync(service, wait: null, cancel);
+        ServiceSpec[] due = [.. Due(version, swarm, members)];
+        return async token =>
+        {
+            foreach (ServiceSpec service in due)
+                await applier.UpdateAsync(service, wait: null, token);
+        };
     }
 
     /// <summary>pgBackRest requires the same release on both ends, and rejects WAL until the stanza has the cluster's identifier.</summary>

@@ -11,6 +11,7 @@ internal sealed class UpgradeWorkflow(CommandContext context, string? confirm) :
 {
     private readonly HashSet<string> _succeeded = [];
     private Plan? _shown;
+    private Func<CancellationToken, Task>? _updates;
 
     public OperationKind Kind => OperationKind.Upgrade;
 
@@ -150,16 +151,19 @@ internal sealed class UpgradeWorkflow(CommandContext context, string? confirm) :
     private async Task PrepareAsync(UpgradeState state, CancellationToken cancel)
     {
         // This creates the configs, whose contents a later run may not have.
-        await new UpgradeSteps(context, state).ApplyAsync(state.New, [], cancel);
+        _updates = await PrepareUpdatesAsync(state, cancel);
         UpgradeJobs jobs = new(context, state);
         await Task.WhenAll(state.Members.Select(m => jobs.RunAsync("stage", m, cancel)));
         await Task.WhenAll(state.Members.Select(m => jobs.RunAsync("prepare", m, cancel)));
     }
 
     /// <summary>The leader is last, because it then commits the upgrade without this process.</summary>
+    private Task<Func<CancellationToken, Task>> PrepareUpdatesAsync(UpgradeState state, CancellationToken cancel) =>
+        new UpgradeSteps(context, state).PrepareAsync(state.New, [.. state.Replicas, state.Record.Leader], cancel);
+
     private async Task SwitchAsync(UpgradeState state, CancellationToken cancel)
     {
         await MemberFence.FenceAsync(context, $"{Cluster}_{state.Record.Kept}", cancel);
-        await new UpgradeSteps(context, state).ApplyAsync(state.New, [.. state.Replicas, state.Record.Leader], cancel);
+        await (_updates ?? await PrepareUpdatesAsync(state, cancel))(cancel);
     }
 }

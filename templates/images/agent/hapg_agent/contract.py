@@ -62,9 +62,13 @@ def respond(request: Json) -> Json:
         return {'version': VERSION, 'error': {'code': 'failed', 'message': describe(error)}}
 
 
+def encode(response: Json) -> str:
+    # Names may contain invalid UTF-8. The output is ASCII, because Docker can split a long line within a character.
+    return json.dumps(json.loads(json.dumps(response, ensure_ascii=False).encode(errors='replace')))
+
+
 def main() -> None:
     parts = itertools.takewhile(bool, (os.environ.pop(f'HAPG_REQUEST_{number}', '') for number in itertools.count()))
     response = respond(json.loads(''.join(parts)))
-    # Names may contain invalid UTF-8. The output is ASCII, because Docker can split a long line within a character.
-    print(json.dumps(json.loads(json.dumps(response, ensure_ascii=False).encode(errors='replace'))))
+    print(encode(response))
     sys.exit(1 if 'error' in response else 0)

@@ -25,6 +25,7 @@ from croniter import croniter
 
 import hapostgres_findings as findings
 import hapostgres_metrics
+import hapostgres_recorded_facts
 import hapostgres_repository as repository
 from hapostgres_repository import SEGMENTS_PER_LOG, WITHOUT_STANZA, Holdings, Unreadable, wal_name
 from hapostgres_repository_service import HOME, RETRY_PAUSE, NotDone, Repository, say
@@ -307,6 +308,7 @@ def main():
     retention = Retention(int(os.environ['HAPG_KEEP_FULL']), int(days) if days else None)
     if port := os.environ.get('HAPG_METRICS_PORT'):
         tell(schedule, int(port))
+    threading.Thread(target=hapostgres_recorded_facts.maintain, args=[lambda: facts(schedule)], daemon=True).start()
     place = Repository()
     pause = PAUSE
     while True:

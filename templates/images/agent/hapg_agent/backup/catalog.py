@@ -7,7 +7,7 @@ from typing import Any
 
 from hapg_agent.backup.repository import pgbackrest, stanza
 from hapg_agent.cluster import Cluster
-from hapg_agent.common.system import SECRETS, Failure, Json, execute
+from hapg_agent.common.system import SECRETS, Failure, Json, execute, in_parallel
 from hapg_agent.postgres.replication import past_timelines
 
 
@@ -16,21 +16,34 @@ def parse(info: str) -> Any:
     return json.loads(info, strict=False)
 
 
+def ask(cluster: Cluster, repository: str, number: int, port: int, *arguments: str) -> tuple[int, str, str]:
+    """Asks one repository over the network. If pgBackRest 2.55.1 asks several, it reads all but the first as unencrypted."""
+    options = {
+        '': cluster.host(repository), '-type': 'tls', '-port': port, '-ca-file': SECRETS / 'ca.crt',
+        '-cert-file': SECRETS / 'backup-client.crt', '-key-file': SECRETS / 'backup-client.key',
+    }
+    return execute(
+        'pgbackrest', '--no-config', '--log-level-file=off', '--log-level-console=off', '--log-level-stderr=error',
+        '--io-timeout=10', f'--repo={number}', *(f'--repo{number}-host{option}={value}' for option, value in options.items()), *arguments,
+    )
+
+
 def read(cluster: Cluster, stanza: str, repositories: list[str], port: int) -> list[object]:
-    """Asks each repository over the network. If pgBackRest 2.55.1 asks several, it reads all but the first as unencrypted."""
-    def ask(number: int, name: str) -> object:
-        options = {
-            '': cluster.host(name), '-type': 'tls', '-port': port, '-ca-file': SECRETS / 'ca.crt',
-            '-cert-file': SECRETS / 'backup-client.crt', '-key-file': SECRETS / 'backup-client.key',
-        }
-        status, output, error = execute(
-            'pgbackrest', '--no-config', '--log-level-file=off', '--log-level-console=off', '--log-level-stderr=error', '--lock-path=/tmp',
-            '--io-timeout=10', f'--stanza={stanza}', f'--repo={number}', '--output=json',
-            *(f'--repo{number}-host{option}={value}' for option, value in options.items()), 'info',
-        )
+    def info(name: str) -> object:
+        number = repositories.index(name) + 1
+        status, output, error = ask(cluster, name, number, port, f'--stanza={stanza}', '--lock-path=/tmp', '--output=json', 'info')
         return {'fault': error.strip()} if status else parse(output)
 
-    return [ask(number, name) for number, name in enumerate(repositories, 1)]
+    return in_parallel(info, repositories)
+
+
+def recorded_facts(cluster: Cluster, stanza: str, repository: str, number: int, port: int) -> Json:
+    """Reads the file of hapostgres_recorded_facts.py, which exists only while the repository accepts this cluster's WAL."""
+    location = f'--repo{number}-type=posix', f'--repo{number}-path=/dev/shm'
+    status, output, error = ask(cluster, repository, number, port, f'--stanza={stanza}', *location, '--raw', 'repo-get', 'facts.json')
+    if status or (record := json.loads(output))['expires'] < time.time():
+        raise Failure(error.strip() or 'the record has expired')
+    return {'facts': record['facts'], 'refusal': None}
 
 
 def timelines(stanza: str, archive: str = '') -> list[int]:

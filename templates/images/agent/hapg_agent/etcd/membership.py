@@ -52,7 +52,9 @@ def read(cluster: Cluster, members: list[str], stored: bool, patience: float) ->
     # A member that is briefly busy must not count as lost.
     found = in_parallel(lambda url: health.state(Client([url]), 7), client.endpoints)
     states = {state['id']: state for state in found if state}
-    databases = read_each(snapshot.learners, [url for url, state in zip(client.endpoints, found) if state and stored])['values']
+    largest = max((state['size'] for state in states.values()), default=0)
+    urls = [url for url, state in zip(client.endpoints, found) if state and stored]
+    databases = read_each(lambda url: snapshot.learners(url, largest), urls)['values']
 
     def describe(member: Json) -> Json:
         number, learner, urls = int(member['ID']), member.get('isLearner', False), member['peerURLs']

@@ -3,12 +3,15 @@ import base64
 import hashlib
 import json
 import mmap
+import os
 import struct
 import tempfile
 from collections.abc import Iterator
 
 from hapg_agent import network
 from hapg_agent.common.system import Failure, within
+
+IN_MEMORY = 16 << 20
 
 
 def entries(data: mmap.mmap, page: int) -> Iterator[tuple[bytes, int, int]]:
@@ -28,10 +31,10 @@ def bucket(data: mmap.mmap, reference: int) -> Iterator[tuple[bytes, int, int]]:
     return entries(data, number * page_size or reference + 16)
 
 
-def learners(endpoint: str) -> list[int]:
+def learners(endpoint: str, database_size: int) -> list[int]:
     def download() -> list[int]:
-        # A database can have gigabytes, and /tmp is in memory.
-        with tempfile.TemporaryFile(dir='/var/tmp') as file:
+        # A database can have gigabytes. Only a job has a volume at /var/tmp.
+        with open(os.memfd_create('etcd'), 'w+b') if database_size <= IN_MEMORY else tempfile.TemporaryFile(dir='/var/tmp') as file:
             digest, last = hashlib.sha256(), b''
             with network.stream('POST', f'{endpoint}/v3/maintenance/snapshot', '{}', 25) as response:
                 for line in response:

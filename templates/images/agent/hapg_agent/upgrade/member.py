@@ -171,7 +171,7 @@ def require_checkpoint(server: Server, expected_state: str, state: dict[str, Any
 def wait_for(store: Store, *phases: Phase) -> None:
     if store.phase() not in phases:
         log(f"waiting for the phase '{phases[0]}'. Run 'status' to see how to continue an interrupted upgrade")
-        wait_until(lambda: store.phase() in phases, math.inf, 0.5)
+        wait_until(lambda: store.phase() in phases, math.inf, 0.25)
 
 
 def restore_control_file() -> None:

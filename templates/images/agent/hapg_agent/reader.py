@@ -1,0 +1,33 @@
+"""Answers read-only requests concurrently in a member's container, so that a command starts only one process there."""
+import json
+import sys
+import threading
+
+from hapg_agent import contract
+from hapg_agent.backup import catalog
+from hapg_agent.common.system import background
+from hapg_agent.etcd import health, membership
+from hapg_agent.host import usage
+from hapg_agent.importer import client
+from hapg_agent.patroni import api
+from hapg_agent.pooler import control
+from hapg_agent.postgres import access, objects, replication, settings
+
+# These imports determine which modules hapg sends.
+__all__ = ['access', 'api', 'catalog', 'client', 'control', 'health', 'membership', 'objects', 'replication', 'settings', 'usage']
+
+
+def main() -> None:
+    """Each input and output line is a number, a space, and a request or its response. The response is empty if the function crashed."""
+    output = threading.Lock()
+
+    def answer(number: str, request: str) -> None:
+        response = ''
+        try:
+            response = contract.encode(contract.respond(json.loads(request)))
+        finally:
+            with output:
+                print(number, response, flush=True)
+
+    for line in sys.stdin:
+        background(answer, *line.split(' ', 1))
