@@ -9,20 +9,27 @@
 #   build/load.sh backups    how long 1 and 10 GB take to back up and to restore; needs 50 GB of disk
 #   build/load.sh crowd      10,000 clients on one pooler while the leader's host is lost
 #   build/load.sh logins     how long 10,000 clients take to log in at one pooler
-#   build/load.sh reads      how long status, plan, verify and doctor take on an idle cluster
+#   build/load.sh reads      how long check, status, plan, verify, doctor and patronictl list take on an idle cluster
+#   build/load.sh rotation   how long secrets rotate and its steps take
+#   build/load.sh upgrade    the pause of a major upgrade, and its parts
+#   build/load.sh images     how long the images take to reach three hosts over SSH
 #   build/load.sh lost-host  how long requests wait while one of three hosts drops all packets, on two servers without a lab
 #   build/load.sh units      what RunAsync of HAPostgres.Client costs beside a plain transaction, on two servers without a lab
 #   build/load.sh contexts   what queries and SaveChanges cost beside plain EF Core, on two servers without a lab
 #
+# These benchmarks can share one run: build/load.sh images reads rotation upgrade
 # Writes Markdown. None of it passes or fails. Ends everything that it started.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
-case $#,${1-} in
-  1,hops | 1,ways | 1,commits | 1,archiving | 1,monitoring | 1,backups | 1,crowd | 1,logins | 1,reads) ;;
+commands=
+[[ ! "$* " =~ ^((reads|rotation|upgrade|images) )+$ ]] || commands=yes
+case ${commands:-$#,${1-}} in
+  1,hops | 1,ways | 1,commits | 1,archiving | 1,monitoring | 1,backups | 1,crowd | 1,logins | yes) ;;
   1,units | 1,contexts | 1,lost-host) exec dotnet run --configuration Release --project tools/HAPostgres.Load -- "$1" ;;
   *)
-    echo "load.sh: specify hops, ways, commits, archiving, monitoring, backups, crowd, logins, reads, lost-host, units or contexts" >&2
+    echo "load.sh: specify hops, ways, commits, archiving, monitoring, backups, crowd, logins, reads, rotation, upgrade, images," \
+      "lost-host, units or contexts" >&2
     exit 1
     ;;
 esac
@@ -47,4 +54,10 @@ trap clean_up EXIT
 engine=$(build/engine.sh up)
 eval "$engine"
 build/images.sh 17 >&2
+[[ $* != *upgrade* ]] || build/images.sh 18 >&2
+if [[ $commands ]]; then
+  program=$PWD/tools/HAPostgres.Load/bin/hapg
+  dotnet publish src/HAPostgres.Cli --use-current-runtime --self-contained false --output "$program" >&2
+  set -- commands "$program/hapg.dll" "$@"
+fi
 dotnet run --project tools/HAPostgres.Load -- "$@"

@@ -31,8 +31,8 @@ internal static class ImageCopies
             ImageEngine builder = new(new LocalPrograms(), "this machine", line => new(line[0], ["--host", address, .. line[1..]]));
             ImageEngine[] hosts = await HostsAsync(swarm.Lab);
             Console.WriteLine("| Copy to three hosts over SSH | Time |\n|---|---|");
-            for (int run = 0; run < 3; run++)
-                await MeasureAsync("Four images, to empty hosts", builder, hosts, swarm.Images);
+
+            await MeasureAsync("Four images, to empty hosts", builder, hosts, swarm.Images);
             await MeasureAsync("The PgBouncer image, to hosts that have the others", builder, hosts, [swarm.Topology.PgBouncer.Image]);
         }
         finally

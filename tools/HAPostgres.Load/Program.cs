@@ -2,6 +2,11 @@
 using HAPostgres.Cluster;
 using HAPostgres.Load;
 
+if (args is ["commands", var program, .. var benchmarks])
+{
+    await Commands.RunAsync(program, benchmarks);
+    return;
+}
 if (args is ["units" or "contexts" or "lost-host"])
 {
     await (
@@ -17,13 +22,13 @@ if (args is ["units" or "contexts" or "lost-host"])
 {
     ["hops"] => [("session pooling", []), ("transaction pooling", [transactions])],
     ["commits"] => [("quorum", []), ("on", [certain])],
-    ["archiving" or "ways" or "reads"] => [("session pooling", [])],
+    ["archiving" or "ways"] => [("session pooling", [])],
     ["monitoring"] => [("session pooling", [("\"haproxy\": {", "\"monitoring\": { \"prometheus\": \"node3\" }, \"haproxy\": {")])],
     ["backups"] => [("1 GB", []), ("10 GB", [])],
     // A crowd that shares some server connections needs a pool that gives them back after each transaction.
     ["crowd" or "logins"] => [("transaction pooling", [transactions])],
     _ => throw new ArgumentException(
-        "hops, ways, commits, archiving, monitoring, backups, crowd, logins, reads, lost-host, units or contexts"
+        "hops, ways, commits, archiving, monitoring, backups, crowd, logins, commands, lost-host, units or contexts"
     ),
 };
 
@@ -46,11 +51,7 @@ foreach ((string name, (string Text, string Instead)[] edits) in clusters)
     if (variant.Topology.Monitoring is { Prometheus: { } prometheus } monitoring)
         await swarm.Lab.Load(monitoring.Image, prometheus.Image);
     (await swarm.Run(variant, "up", "--yes")).Succeeded();
-    if (args is ["reads"])
-    {
-        await Reads.RunAsync(swarm, variant);
-        continue;
-    }
+
     LabCluster cluster = new(swarm.Lab, variant.Topology);
     string leader = await cluster.LeaderHost();
     // The crowd outlives the leader's host.
