@@ -145,7 +145,7 @@ public sealed class RenderArtifacts : Microsoft.Build.Utilities.Task
     {
         try
         {
-            return new ManifestFile(path, File.ReadAllText(path));
+            return ManifestFile.Read(path);
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {

@@ -10,6 +10,9 @@ namespace HAPostgres;
 /// <summary>From text to topology: the one way that generator, build task and program share.</summary>
 public static class ManifestCompiler
 {
+    /// <summary>More roles and databases never fit into a Swarm config, so the compiler does not spend time on checking them.</summary>
+    private const int MaxObjects = 10_000;
+
     /// <param name="manifest">The manifest.</param>
     /// <param name="overlay">An environment's overlay, merged over it (RFC 7396).</param>
     /// <returns>Never throws for bad input: every mistake is a diagnostic.</returns>
@@ -54,6 +57,15 @@ public static class ManifestCompiler
                     new ManifestPaths(root).SpanOf("hosts"),
                     "\"hosts\" is empty; list at least one host, or three for high availability: [\"a\", \"b\", \"c\"]"
                 );
+            return default;
+        }
+        if ((manifest.Postgres.Roles?.Count ?? 0) + (manifest.Postgres.Databases?.Count ?? 0) is > MaxObjects and int count)
+        {
+            sink.Report(
+                BuildRules.ConfigSize,
+                new ManifestPaths(root).SpanOf("postgres"),
+                $"{count} roles and databases do not fit into a Docker Swarm config. Declare fewer, or split them between clusters"
+            );
             return default;
         }
         ClusterTopology topology = Resolver.Resolve(manifest);

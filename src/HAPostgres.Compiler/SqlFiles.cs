@@ -13,8 +13,6 @@ public sealed record SqlFiles(IReadOnlyDictionary<string, string> Texts, IReadOn
     /// <summary>A file reaches the servers as a config of Docker Swarm, which holds less than 1000 KiB.</summary>
     private const int Limit = BuildRules.ConfigLimit;
 
-    private static readonly UTF8Encoding s_strict = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
-
     /// <summary>Statements that are likely to fail, unless the manifest suppresses them.</summary>
     public IReadOnlyList<ManifestDiagnostic> Warnings { get; init; } = [];
 
@@ -23,41 +21,40 @@ public sealed record SqlFiles(IReadOnlyDictionary<string, string> Texts, IReadOn
 
     public static SqlFiles Read(ClusterTopology topology, ManifestFile manifest, ManifestFile? overlay)
     {
-        var texts = new Dictionary<string, string>(StringComparer.Ordinal);
+        var scripts = new Dictionary<string, SqlScript>(StringComparer.Ordinal);
         List<ManifestDiagnostic> found = [];
         var root = new Lazy<JsonNode>(() => ManifestReader.Read(manifest, overlay, new DiagnosticSink())!);
-        string folder = Path.GetDirectoryName(Path.GetFullPath(manifest.Path))!;
-        EquatableArray<DatabaseTopology> databases = topology.Postgres.Databases;
-        for (int d = 0; d < databases.Count; d++)
+        var uses = topology.Postgres.Databases.SelectMany(
+            static (database, d) =>
+                database.SqlFiles.Select((file, f) => (File: file, database.Name, Setting: $"postgres.databases[{d}].sqlFiles[{f}]"))
+        );
+        foreach ((string file, string database, string setting) in uses.GroupBy(static u => u.File).Select(static g => g.First()))
         {
-            var check = new Lazy<SqlFileCheck>(() => new(topology.Postgres, databases[d]));
-            for (int f = 0; f < databases[d].SqlFiles.Count; f++)
-            {
-                string file = databases[d].SqlFiles[f];
-                if (Fault(Path.Combine(folder, file), out string text) is { } fault)
-                    found.Add(
-                        new ManifestPaths(root.Value).Diagnose(
-                            BuildRules.SqlFile,
-                            $"{file} of the database {databases[d].Name} {fault}",
-                            $"postgres.databases[{d}].sqlFiles[{f}]"
-                        )
-                    );
-                else
-                {
-                    texts[file] = text;
-                    var source = new SourceText(Path.Combine(Path.GetDirectoryName(manifest.Path) ?? "", file), text);
-                    found.AddRange(check.Value.Run(source));
-                }
-            }
+            string path = Path.Combine(Path.GetDirectoryName(manifest.Path) ?? "", file);
+            if (Fault(path, out string text) is { } fault)
+                found.Add(
+                    new ManifestPaths(root.Value).Diagnose(BuildRules.SqlFile, $"{file} of the database {database} {fault}", setting)
+                );
+            else if (SqlEncoding.FirstInvalid(text) is int at)
+                found.Add(new(BuildRules.SqlFile, FileEncoding.InvalidMessage, new SourceSpan(new(path, text), at, at + 1).ToLocation()));
+            else
+                // Every database encoding has a question mark, so the server accepts the comment.
+                scripts[file] = new(new(path, text.Replace(FileEncoding.Invalid, '?')));
         }
         // Several databases can list the same file.
-        ILookup<RuleSeverity, ManifestDiagnostic> bySeverity = found.Distinct().ToLookup(static d => d.Rule.Severity);
+        ILookup<RuleSeverity, ManifestDiagnostic> bySeverity = found
+            .Concat(SqlFileCheck.Run(topology.Postgres, scripts))
+            .Distinct()
+            .ToLookup(static d => d.Rule.Severity);
         bool suppressed =
             bySeverity.Contains(RuleSeverity.Warning)
             && ManifestBinder
                 .Bind(root.Value, new DiagnosticSink())
                 .Manifest.Suppress.Exists(static s => s.Rule == BuildRules.SqlPrivilege.Id);
-        return new(texts, [.. bySeverity[RuleSeverity.Error]]) { Warnings = suppressed ? [] : [.. bySeverity[RuleSeverity.Warning]] };
+        return new(scripts.ToDictionary(static s => s.Key, static s => s.Value.Text), [.. bySeverity[RuleSeverity.Error]])
+        {
+            Warnings = suppressed ? [] : [.. bySeverity[RuleSeverity.Warning]],
+        };
     }
 
     private static string? Fault(string path, out string text)
@@ -66,20 +63,20 @@ public sealed record SqlFiles(IReadOnlyDictionary<string, string> Texts, IReadOn
         try
         {
             if (new FileInfo(path) is { Exists: true, Length: >= Limit and long size })
-                return $"has {size} bytes, but a Docker Swarm config must be smaller than {Limit} bytes. Split the file, or load its "
-                    + "data with psql";
-            byte[] content = File.ReadAllBytes(path);
+                return TooLarge(size);
             // The same on every machine, however git checks it out.
-            text = s_strict.GetString(content).TrimStart('\uFEFF').Replace("\r\n", "\n");
-            return text.Trim().Length == 0 ? "is empty. Add SQL statements, or remove the file from the manifest" : null;
+            text = FileEncoding.Decode(File.ReadAllBytes(path)).Replace("\r\n", "\n");
+            return text.Trim().Length == 0 ? "is empty. Add SQL statements, or remove the file from the manifest"
+                : text is ['\0', ..] or [_, '\0', ..] ? "is in UTF-16 without a byte order mark. Save it as UTF-8"
+                : Encoding.UTF8.GetByteCount(text) is >= Limit and int converted ? TooLarge(converted)
+                : null;
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
             return $"cannot be read: {exception.Message} The path is relative to the manifest's directory";
         }
-        catch (ArgumentException)
-        {
-            return "is not valid UTF-8. Save it as UTF-8";
-        }
     }
+
+    private static string TooLarge(long size) =>
+        $"has {size} bytes, but a Docker Swarm config must be smaller than {Limit} bytes. Split the file, or load its data with psql";
 }

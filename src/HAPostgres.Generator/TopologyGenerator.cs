@@ -1,7 +1,6 @@
 using System.Text;
 using HAPostgres.Generator.Pipeline;
 using Microsoft.CodeAnalysis;
-using Microsoft.CodeAnalysis.Text;
 
 namespace HAPostgres.Generator;
 
@@ -88,7 +87,7 @@ public sealed class TopologyGenerator : IIncrementalGenerator
                 GeneratedFile file = pair.Left;
                 Report(output, file.Diagnostics, pair.Right);
                 if (file.Text is not null)
-                    output.AddSource(file.HintName, SourceText.From(file.Text, Encoding.UTF8));
+                    output.AddSource(file.HintName, Microsoft.CodeAnalysis.Text.SourceText.From(file.Text, Encoding.UTF8));
             }
         );
     }

@@ -117,7 +117,7 @@ public sealed class RenderArtifactsTests : IDisposable
     public void An_SQL_file_that_cannot_be_used_is_an_error_at_its_place(string file, int size, string reason)
     {
         if (file != "missing.sql")
-            File.WriteAllBytes(Path.Combine(_root, file), size < 0 ? [0xe4, 0x20] : [.. Enumerable.Repeat((byte)'-', size)]);
+            File.WriteAllBytes(Path.Combine(_root, file), size < 0 ? [0x41, 0x00] : [.. Enumerable.Repeat((byte)'-', size)]);
 
         Assert.False(Render(Manifest("cluster.hapg.json", WithFile(file))));
 
@@ -137,6 +137,17 @@ public sealed class RenderArtifactsTests : IDisposable
 
         Assert.Equal(("HAPG0097", path, 1), Assert.Single(_log.Warnings.Select(static w => (w.Code, w.File, w.LineNumber))));
         Assert.Equal(("HAPG0096", path, 2), Assert.Single(_log.Errors.Select(static e => (e.Code, e.File, e.LineNumber))));
+    }
+
+    [Fact]
+    public void Invalid_bytes_in_the_manifest_are_an_error()
+    {
+        var manifest = Manifest("cluster.hapg.json", "");
+        File.WriteAllText(Path.Combine(_root, "cluster.hapg.json"), WithFile("ü.sql"), System.Text.Encoding.Latin1);
+
+        Assert.False(Render(manifest));
+
+        Assert.Equal(("HAPG0001", 2, 49), Assert.Single(_log.Errors.Select(static e => (e.Code, e.LineNumber, e.ColumnNumber))));
     }
 
     private static string WithFile(string file) =>

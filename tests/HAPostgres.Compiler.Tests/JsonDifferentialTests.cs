@@ -9,8 +9,7 @@ namespace HAPostgres;
 /// The reader against System.Text.Json with comments skipped, trailing commas allowed and names written once: the same verdict, and the
 /// same values.
 /// The intended differences, which docs/contributing/design.md explains: a byte order mark is skipped; comments may stand wherever space may, and
-/// hold anything;
-/// and bytes that are no UTF-8 have become U+FFFD before the reader is asked.
+/// hold anything.
 /// </summary>
 public class JsonDifferentialTests
 {
@@ -49,9 +48,6 @@ public class JsonDifferentialTests
         );
     }
 
-    /// <summary>
-    /// What a file holds that is no text: whoever reads it for the compiler, be it Roslyn, MSBuild or Deploy, puts U+FFFD there.
-    /// </summary>
     [Theory]
     [InlineData(0xFF)]
     [InlineData(0xC3)]
@@ -59,15 +55,12 @@ public class JsonDifferentialTests
     [InlineData(0xED, 0xA0, 0x80)]
     [InlineData(0xC0, 0xAF)]
     [InlineData(0xF5, 0x80, 0x80, 0x80)]
-    public void Bytes_that_are_no_text_are_read_as_the_replacement_character(params int[] bytes)
+    public void Both_readers_reject_invalid_bytes(params int[] bytes)
     {
         byte[] file = [(byte)'"', .. bytes.Select(static b => (byte)b), (byte)'"'];
 
         Assert.ThrowsAny<Exception>(() => Values(JsonDocument.Parse(file, s_options).RootElement));
-        JsonString read = Assert.IsType<JsonString>(
-            JsonReader.Read(new SourceText("x", System.Text.Encoding.UTF8.GetString(file)), new DiagnosticSink())
-        );
-        Assert.Equal(new string('\uFFFD', read.Value.Length), read.Value);
+        Assert.Null(JsonReader.Read(new SourceText("x", FileEncoding.Decode(file)), new DiagnosticSink()));
     }
 
     private static void Compare(IReadOnlyList<string> documents, int atLeast)

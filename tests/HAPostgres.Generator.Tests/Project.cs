@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
+using System.Text;
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.CSharp;
 using Microsoft.CodeAnalysis.Diagnostics;
@@ -27,9 +28,9 @@ internal sealed class Project
 
     public ImmutableArray<Diagnostic> Diagnostics { get; private set; } = [];
 
-    public Project With(string path, string? text, string role = "Manifest", string overlay = "")
+    public Project With(string path, string? text, string role = "Manifest", string overlay = "", Encoding? encoding = null)
     {
-        File file = new(path, text);
+        File file = new(path, text, encoding);
         _metadata[file] = new()
         {
             ["build_metadata.AdditionalFiles.HAPostgresRole"] = role,
@@ -63,11 +64,12 @@ internal sealed class Project
         return Assert.Single(_driver.GetRunResult().Results);
     }
 
-    private sealed class File(string path, string? text) : AdditionalText
+    private sealed class File(string path, string? text, Encoding? encoding) : AdditionalText
     {
         public override string Path => path;
 
-        public override SourceText? GetText(CancellationToken cancellationToken = default) => text is null ? null : SourceText.From(text);
+        public override SourceText? GetText(CancellationToken cancellationToken = default) =>
+            text is null ? null : SourceText.From(text, encoding);
     }
 
     private sealed class Options(Dictionary<AdditionalText, Dictionary<string, string>> files, string rootNamespace)

@@ -190,6 +190,15 @@ public sealed class CheckTests : IDisposable
         Assert.Equal(0, Check(_directory).Errors);
     }
 
+    [Fact]
+    public void Invalid_bytes_in_a_value_are_an_error()
+    {
+        string path = Path.Combine(_directory, "cluster.hapg.json");
+        File.WriteAllText(path, """{ "name": "x", "hosts": [{ "name": "a", "failureDomain": "Köln" }] }""", System.Text.Encoding.Latin1);
+
+        Assert.Equal("HAPG0001", Assert.Single(Check(path).Findings).Rule.Id);
+    }
+
     private static ManifestCheck Check(params string[] paths) => ManifestCheck.Run(ManifestSource.Find(paths, "", "orders"));
 
     private string Write(string name, string text)

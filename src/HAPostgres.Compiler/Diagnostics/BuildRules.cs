@@ -15,7 +15,7 @@ public static class BuildRules
 
     public static readonly RuleDescriptor SqlFile = new("HAPG0094", "An SQL file of a database cannot be used", RuleSeverity.Error);
 
-    private static readonly RuleDescriptor s_configSize = new(
+    internal static readonly RuleDescriptor ConfigSize = new(
         "HAPG0095",
         "A rendered file is too large for a Swarm config",
         RuleSeverity.Error
@@ -33,7 +33,7 @@ public static class BuildRules
     );
 
     public static IReadOnlyList<RuleDescriptor> All { get; } =
-    [InternalError, Unreadable, OverlayNotFound, NameTaken, NotGenerated, SqlFile, s_configSize, SqlStatement, SqlPrivilege];
+    [InternalError, Unreadable, OverlayNotFound, NameTaken, NotGenerated, SqlFile, ConfigSize, SqlStatement, SqlPrivilege];
 
     /// <param name="rule">The rule whose check threw; null where none had begun.</param>
     public static ManifestDiagnostic Bug(string path, Exception exception, RuleDescriptor? rule = null) =>
@@ -91,9 +91,17 @@ public static class BuildRules
     /// <param name="file">The rendered file, relative to the artifacts directory.</param>
     internal static ManifestDiagnostic LargeConfig(string path, string file, int bytes) =>
         new(
-            s_configSize,
+            ConfigSize,
             $"The rendered file '{file}' has {bytes} bytes, but a Docker Swarm config must be smaller than {ConfigLimit} bytes. Declare "
                 + "fewer roles, databases, grants or settings, or split them between clusters.",
+            StartOf(path)
+        );
+
+    internal static ManifestDiagnostic LargeManifest(string path) =>
+        new(
+            Unreadable,
+            $"The file exceeds the limit of {ManifestFile.MaxLength} characters for a manifest. Check that it is the intended file, "
+                + "or split its roles and databases between clusters.",
             StartOf(path)
         );
 

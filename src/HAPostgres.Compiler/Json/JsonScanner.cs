@@ -93,7 +93,12 @@ internal sealed class JsonScanner
     {
         int start = _at++;
         int plain = _at;
-        while (_at < _text.Length && _text[_at] is not ('"' or '\\') && _text[_at] >= ' ' && !char.IsSurrogate(_text[_at]))
+        while (
+            _at < _text.Length
+            && _text[_at] is not ('"' or '\\' or FileEncoding.Invalid)
+            && _text[_at] >= ' '
+            && !char.IsSurrogate(_text[_at])
+        )
             _at++;
         if (_at < _text.Length && _text[_at] == '"')
             return _text.Substring(plain, _at++ - plain);
@@ -106,6 +111,11 @@ internal sealed class JsonScanner
             {
                 _at++;
                 return value.ToString();
+            }
+            if (c == FileEncoding.Invalid)
+            {
+                Fail(_at, FileEncoding.InvalidMessage);
+                return null;
             }
             if (c < ' ')
             {
@@ -198,6 +208,8 @@ internal sealed class JsonScanner
                 _at++;
             else if (char.IsWhiteSpace(c))
                 Fail(_at, FormattableString.Invariant($"U+{(int)c:X4} is not valid JSON whitespace; replace it with a regular space"));
+            else if (c == FileEncoding.Invalid)
+                Fail(_at, FileEncoding.InvalidMessage);
             else if (c == '#')
                 Fail(_at, "comments start with //, not with #");
             else if (c is '\u201C' or '\u201D' or '\u201E' or '\u201F' or '\u2018' or '\u2019' or '\u00AB' or '\u00BB')

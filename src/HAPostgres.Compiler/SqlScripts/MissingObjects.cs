@@ -27,10 +27,18 @@ internal sealed class MissingObjects
         _unknown = contents.UnknownExtension is not null || database.Template is not (null or "template0" or "template1");
     }
 
-    public string? Warning(SqlStatement statement)
+    /// <returns>The positions of the words that may need an extension. They are the same for every database.</returns>
+    public static int[] Candidates(string[] words) =>
+        [
+            .. Enumerable
+                .Range(1, words.Length - 1)
+                .Where(i => (ForeignType(words[i]) ?? OfType(words[i]) ?? OfFunctionOrOperatorClass(words[i], "(")) is not null),
+        ];
+
+    public string? Warning(SqlStatement statement, int[] candidates)
     {
         Remember(statement);
-        string? warning = _unknown || statement.IsMetaCommand ? null : OfSchema(statement) ?? OfExtension(statement);
+        string? warning = _unknown || statement.IsMetaCommand ? null : OfSchema(statement) ?? OfExtension(statement.Words, candidates);
         _unknown |= statement.Words is ["DO" or "CALL" or "SELECT" or "\\if", ..] && !statement.Words.Contains("SET_CONFIG");
         return warning;
     }
@@ -77,11 +85,10 @@ internal sealed class MissingObjects
             : null;
     }
 
-    private string? OfExtension(SqlStatement statement)
+    private string? OfExtension(string[] words, int[] candidates)
     {
-        string[] words = statement.Words;
-        bool hasColumns = words is ["CREATE" or "ALTER", "TABLE", ..] && !words.Contains("SELECT");
-        for (int i = 1; i < words.Length; i++)
+        bool hasColumns = candidates.Length > 0 && words is ["CREATE" or "ALTER", "TABLE", ..] && !words.Contains("SELECT");
+        foreach (int i in candidates)
         {
             bool isType = hasColumns && IsColumnType(words, i);
             if (isType && ForeignType(words[i]) is { } type && !_created.Contains(Name(words[i])))

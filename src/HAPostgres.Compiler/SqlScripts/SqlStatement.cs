@@ -13,7 +13,7 @@ internal sealed record SqlStatement(int Start, int End, string[] Words, SqlToken
     public static string Name(string word) => word[0] == '"' ? word.Trim('"') : word.ToLowerInvariant();
 
     /// <summary>For a CREATE statement, the kind of object and the words from its name on; otherwise null.</summary>
-    public (string Kind, string[] FromName)? Created =>
+    public (string Kind, string[] FromName)? Created { get; } =
         Words is ["CREATE", ..]
         && Words.Skip(1).SkipWhile(static w => w is "OR" or "REPLACE" or "UNLOGGED" or "MATERIALIZED" or "UNIQUE").ToArray()
             is [var kind, ..] rest
@@ -59,7 +59,7 @@ internal sealed record SqlStatement(int Start, int End, string[] Words, SqlToken
             foreach (SqlStatement found in new[] { statement, command }.OfType<SqlStatement>())
             {
                 yield return found;
-                at = found.Words[0] is "COPY" or "\\copy" && found.Has("FROM", "STDIN") ? EndOfRows(text, found.End) : found.End;
+                at = found.EndOfRows(text);
             }
         }
         if (words.Count > 0)
@@ -91,6 +91,9 @@ internal sealed record SqlStatement(int Start, int End, string[] Words, SqlToken
         return new(start, end, [words[0], .. words.Skip(1).Select(static w => w.ToUpperInvariant())]);
     }
 
-    private static int EndOfRows(string text, int at) =>
-        text.IndexOf("\n\\.\n", at, StringComparison.Ordinal) is >= 0 and int end ? end + "\n\\.".Length : text.Length;
+    /// <returns>The end of the rows that follow COPY FROM STDIN. For other statements, this is <see cref="End"/>.</returns>
+    public int EndOfRows(string text) =>
+        Words[0] is not ("COPY" or "\\copy") || !Has("FROM", "STDIN") ? End
+        : text.IndexOf("\n\\.\n", End, StringComparison.Ordinal) is >= 0 and int end ? end + "\n\\.".Length
+        : text.Length;
 }

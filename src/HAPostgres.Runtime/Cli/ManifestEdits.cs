@@ -14,11 +14,11 @@ internal static class ManifestEdits
         string[] manifests = Directory.Exists(folder) ? Directory.GetFiles(folder, "*.hapg.json") : [];
         foreach (string file in manifests.Order(StringComparer.Ordinal))
         {
-            ManifestFile manifest = Read(file);
+            ManifestFile manifest = ManifestFile.Read(file);
             ManifestFile?[] overlays =
             [
                 null,
-                .. Directory.GetFiles(folder!, $"{Path.GetFileNameWithoutExtension(file)}.*.json").Select(Read),
+                .. Directory.GetFiles(folder!, $"{Path.GetFileNameWithoutExtension(file)}.*.json").Select(ManifestFile.Read),
             ];
             ClusterTopology[] topologies =
             [
@@ -34,6 +34,4 @@ internal static class ManifestEdits
         }
         return edited;
     }
-
-    private static ManifestFile Read(string path) => new(path, File.ReadAllText(path));
 }

@@ -89,7 +89,7 @@ internal sealed record ManifestSource(ManifestFile Manifest, ManifestFile? Overl
     {
         try
         {
-            return new ManifestFile(path, File.ReadAllText(path));
+            return ManifestFile.Read(path);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException)
         {
