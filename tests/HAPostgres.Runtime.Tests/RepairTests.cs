@@ -99,12 +99,12 @@ public class RepairTests
         {
             using InMemoryCluster cluster = await CommandRun.UpAsync(clock);
             using CommandContext context = cluster.Open(cluster.Manifest);
-            Dictionary<string, string> passwords = EnvFile.Parse(EnvFile.Lines(context.Secrets.EnvPath));
+            Dictionary<string, string> passwords = EnvFile.Load(context.Secrets.EnvPath).Values();
             Directory.Delete(context.Secrets.FullPath, recursive: true);
 
             await FollowAdviceAsync(cluster, "secrets are missing", "secrets fetch");
 
-            Assert.Equal(passwords, EnvFile.Parse(EnvFile.Lines(context.Secrets.EnvPath)));
+            Assert.Equal(passwords, EnvFile.Load(context.Secrets.EnvPath).Values());
         });
 
     [Fact]

@@ -25,7 +25,7 @@ public class SecretFetchTests
             CommandAnswer answer = await cluster.RunAsync(SecretsCommand.Definition, "fetch");
 
             Assert.Equal(["monitor_password", "haproxy_stats_password", "ca.crt"], answer.Strings("changed"));
-            Assert.Equal([Monitor, "HAPROXY_STATS_PASSWORD"], EnvFile.Parse(EnvFile.Lines(secrets.EnvPath)).Keys);
+            Assert.Equal([Monitor, "HAPROXY_STATS_PASSWORD"], EnvFile.Load(secrets.EnvPath).Values().Keys);
             Assert.Equal((monitor, authority), (secrets.ReadEnv()[Monitor], await File.ReadAllTextAsync(secrets.CaPath)));
             Assert.DoesNotContain(monitor!, answer.Said, StringComparison.Ordinal);
             Assert.Empty(SecretsUpkeep.Exposed(secrets.FullPath));

@@ -3,8 +3,7 @@ using System.Security.Cryptography;
 namespace HAPostgres.Runtime.Secrets;
 
 /// <summary>
-/// The operator's <c>.env</c>: passwords as KEY=value lines. What stands there is kept, comments included; only missing values are
-/// appended. What a pipeline gives in its environment counts before what stands there, and is not written to the file.
+/// The passwords in the operator's <c>.env</c>. Environment variables take precedence and are not written to the file.
 /// </summary>
 internal sealed class EnvFile(string path, GivenSecrets given)
 {
@@ -13,7 +12,7 @@ internal sealed class EnvFile(string path, GivenSecrets given)
     /// <summary>Letters and digits only: they need no quoting in a URL, a connection string, SQL or a shell.</summary>
     private const string Alphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789";
 
-    private readonly Dictionary<string, string> _values = File.Exists(path) ? Parse(Lines(path)) : [];
+    private Dictionary<string, string> _values = Load(path).Values();
 
     public string Path { get; } = path;
 
@@ -35,11 +34,23 @@ internal sealed class EnvFile(string path, GivenSecrets given)
     public static EnvFile Read(string path, GivenSecrets given) => new(path, given);
 
     /// <exception cref="DeployException">The file cannot be read.</exception>
-    public static string[] Lines(string path)
+    public static string[] Lines(string path) => Open(path, File.ReadAllLines);
+
+    /// <summary>If the file does not exist, the document has only a heading.</summary>
+    /// <exception cref="DeployException">The file cannot be read or has an invalid line.</exception>
+    public static EnvDocument Load(string path) =>
+        new(
+            path,
+            File.Exists(path)
+                ? Open(path, File.ReadAllBytes)
+                : [.. "# Cluster passwords. Back up this file: if the swarm is lost, its secrets are lost too.\n"u8]
+        );
+
+    private static T Open<T>(string path, Func<string, T> read)
     {
         try
         {
-            return File.ReadAllLines(path);
+            return read(path);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -50,55 +61,25 @@ internal sealed class EnvFile(string path, GivenSecrets given)
         }
     }
 
-    public static Dictionary<string, string> Parse(IEnumerable<string> lines)
-    {
-        Dictionary<string, string> values = [];
-        foreach (string line in lines.Select(static l => l.Trim()).Where(static l => l.Length > 0 && l[0] != '#'))
-        {
-            int equals = line.IndexOf('=', StringComparison.Ordinal);
-            if (equals > 0)
-                values[line[..equals].Trim()] = Unquote(line[(equals + 1)..].Trim());
-        }
-        return values;
-    }
-
     public static string NewPassword() => RandomNumberGenerator.GetString(Alphabet, PasswordLength);
 
-    /// <summary>Makes the missing values and appends them; the file is readable for its owner alone.</summary>
+    /// <summary>Generates and stores the missing values.</summary>
     /// <returns>The names of the values that were made.</returns>
     public IReadOnlyList<string> Complete(IEnumerable<string> names)
     {
         List<string> made = [.. names.Where(n => this[n] is null)];
         if (made.Count > 0)
-        {
-            string old = File.Exists(Path)
-                ? File.ReadAllText(Path)
-                : "# Cluster passwords. Back up this file: if the swarm is lost, its secrets are lost too.\n";
-            if (old.Length > 0 && !old.EndsWith('\n'))
-                old += "\n";
-            foreach (string name in made)
-                _values[name] = NewPassword();
-            PrivateFile.Write(Path, old + string.Concat(made.Select(n => $"{n}={_values[n]}\n")));
-        }
+            Set(made.Distinct().ToDictionary(static n => n, static string? (_) => NewPassword()));
         return made;
     }
 
     /// <summary>Replaces values, or removes their lines where they are null. All other lines stay as they are.</summary>
     public void Set(IReadOnlyDictionary<string, string?> changes)
     {
-        IEnumerable<string> others = (File.Exists(Path) ? Lines(Path) : []).Where(l =>
-            !changes.ContainsKey(Parse([l]).Keys.FirstOrDefault(""))
-        );
-        IEnumerable<string> added = changes.Where(static c => c.Value is not null).Select(static c => $"{c.Key}={c.Value}");
-        PrivateFile.Write(Path, string.Concat(others.Concat(added).Select(static l => l + "\n")));
+        EnvDocument document = Load(Path);
         foreach ((string name, string? value) in changes)
-        {
-            _values.Remove(name);
-            if (value is not null)
-                _values[name] = value;
-        }
+            document.Set(name, value);
+        PrivateFile.Write(Path, document.Content);
+        _values = document.Values();
     }
-
-    private static string Unquote(string value) =>
-        value.Length > 1 && value[0] is '"' or '\'' && value[^1] == value[0] ? value[1..^1] : value;
 }

@@ -15,7 +15,7 @@ internal sealed record SecretsOwner(string Cluster, string Swarm)
         string path = Path.Combine(directory, FileName);
         if (!File.Exists(path))
             return null;
-        Dictionary<string, string> values = EnvFile.Parse(EnvFile.Lines(path));
+        Dictionary<string, string> values = EnvFile.Load(path).Values();
         return new SecretsOwner(values.GetValueOrDefault("cluster", ""), values.GetValueOrDefault("swarm", ""));
     }
 

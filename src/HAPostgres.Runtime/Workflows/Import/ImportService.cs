@@ -7,6 +7,7 @@ using HAPostgres.Runtime.Agent;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Hosts;
 using HAPostgres.Runtime.Output;
+using HAPostgres.Runtime.Secrets;
 using HAPostgres.Runtime.Swarm;
 
 namespace HAPostgres.Runtime.Workflows.Import;
@@ -17,7 +18,7 @@ namespace HAPostgres.Runtime.Workflows.Import;
 /// </summary>
 internal sealed class ImportService(CommandContext context)
 {
-    private const string PasswordVariable = "HAPOSTGRES_IMPORT_PASSWORD";
+    private const string PasswordVariable = EnvEntry.ImportPassword;
 
     /// <summary>Sufficient for the largest change that importer/stream.py accepts.</summary>
     private const long MemoryLimit = 4L << 30;
@@ -176,6 +177,11 @@ internal sealed class ImportService(CommandContext context)
             ?? throw DeployException.PreconditionMissing(
                 $"The password of {Topology.ImportFrom!.User} at {Topology.ImportFrom.Host} is missing.",
                 $"Set {PasswordVariable} in {context.Secrets.EnvPath} or in the environment."
+            );
+        if (parameters["password"].Split().Skip(1).Any(static word => word.StartsWith('#')))
+            context.Report.Warn(
+                PasswordVariable,
+                "the text from # on is part of the password. If it is a comment, move it to its own line"
             );
         return JsonSerializer.SerializeToUtf8Bytes(parameters);
     }

@@ -51,11 +51,12 @@ internal sealed class InheritedSecrets
         foreach (string file in _files)
         {
             string target = Path.Combine(secrets.Chosen, file);
-            string text = File.ReadAllText(Path.Combine(_from.FullPath, file));
-            // The credentials of a repository may be there already. Of two lines with a name the last counts.
-            if (file == SecretsDirectory.EnvFileName && File.Exists(target))
-                text = $"{text.TrimEnd('\n')}\n{File.ReadAllText(target)}";
-            PrivateFile.Write(target, text);
+            string source = Path.Combine(_from.FullPath, file);
+            // The target may already contain a repository's credentials. Its lines come last, so they take precedence.
+            if (file == SecretsDirectory.EnvFileName)
+                PrivateFile.Write(target, [.. EnvFile.Load(source).Content, .. File.Exists(target) ? EnvFile.Load(target).Content : []]);
+            else
+                PrivateFile.Write(target, File.ReadAllText(source));
         }
         report.Detail("copied", $"{string.Join(", ", _files)} to {secrets.Chosen}");
     }
