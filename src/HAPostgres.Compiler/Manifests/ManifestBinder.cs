@@ -72,8 +72,7 @@ internal sealed class ManifestBinder
                 SyntaxRules.PlaintextSecret,
                 property.Value.Span,
                 path,
-                $"\"{path}\" would store a secret in source control. Remove it. 'hapg setup' generates passwords and stores them as Swarm "
-                    + "secrets. To use an existing Swarm secret, add its name to secrets.names"
+                $"\"{path}\" would store a secret in source control. Remove it. {SecretNames.Remedy(path)}"
             );
             return null;
         }

@@ -20,11 +20,15 @@ internal sealed class NobodyServesReadsRule : Rule
         // A member that never leads is always a replica.
         if (patroni.Members.Count < 2 || serving.Length > 1 || serving is [{ MayLead: false }])
             return;
+        (string result, string minimum) =
+            context.Topology.HAProxy.ReplicasFallback == ReplicasFallback.None
+                ? ("rejects all connections", "three")
+                : ("all reads go to the leader", "two");
         string when = serving.Length == 0 ? "" : $"while \"{serving[0].Name}\" is the leader, ";
         context.Report(
             Descriptor,
             $"{patroni.Members.Count - serving.Length} of {patroni.Members.Count} members have noLoadBalance, so {when}port "
-                + $"{context.Topology.HAProxy.ReplicasPort} has no replica and all reads go to the leader. Keep at least two members "
+                + $"{context.Topology.HAProxy.ReplicasPort} has no replica and {result}. Keep at least {minimum} members "
                 + "without noLoadBalance",
             "patroni.members"
         );
