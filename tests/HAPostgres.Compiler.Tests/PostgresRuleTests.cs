@@ -113,4 +113,17 @@ public class PostgresRuleTests
         Samples.Compile(
             $$"""{ "name": "orders", "hosts": ["a", "b", "c"], "postgres": { "parameters": { {{parameters}} } }, {{Samples.NoBackup}} }"""
         );
+
+    [Theory]
+    [InlineData("'template': 'seed', 'localeProvider': 'icu', 'locale': '@'", "de", "sv")]
+    [InlineData("'template': 'copy', 'localeProvider': 'icu', 'locale': '@'", "de", "sv")]
+    [InlineData("'template': 'template1', 'encoding': '@'", "LATIN1", "UTF8")]
+    public void A_database_may_repeat_the_encoding_and_locale_of_its_template(string options, string wrong, string right) =>
+        Mistakes.AssertFixed(
+            "'postgres': { 'databases': [{ 'name': 'seed', 'localeProvider': 'icu', 'locale': 'sv' }, "
+                + $"{{ 'name': 'copy', 'template': 'seed' }}, {{ 'name': 'app', {options} }}] }}",
+            wrong,
+            right,
+            "HAPG3089"
+        );
 }

@@ -109,7 +109,7 @@ public class RuleTests
     [InlineData("HAPG3089", "\"postgres\": { \"databases\": [{ \"name\": \"x\", \"localeProvider\": \"icu\", \"locale\": \"germany\" }] }")]
     [InlineData("HAPG3089", "\"postgres\": { \"databases\": [{ \"name\": \"x\", \"locale\": \"C.UTF-8\", \"encoding\": \"LATIN1\" }] }")]
     [InlineData("HAPG3089", "\"postgres\": { \"databases\": [{ \"name\": \"x\", \"template\": \"y\" }, \"y\"] }")]
-    [InlineData("HAPG3089", "\"postgres\": { \"databases\": [\"y\", { \"name\": \"x\", \"template\": \"y\", \"encoding\": \"UTF8\" }] }")]
+    [InlineData("HAPG3089", "\"postgres\": { \"databases\": [\"y\", { \"name\": \"x\", \"template\": \"y\", \"encoding\": \"LATIN1\" }] }")]
     [InlineData("HAPG3086", "\"postgres\": { \"databases\": [{ \"name\": \"x\", \"sqlFiles\": [\"a.sql\", \"b.sql\", \"a.sql\"] }] }")]
     [InlineData(
         "HAPG3086",

@@ -56,11 +56,7 @@ public class ExtensionImageTests
         await Created(version, [.. DebianPackages.Of(version)!.Extensions]);
 
     public static TheoryData<int> Versions { get; } =
-    [
-        .. ParameterCatalog
-            .Versions.Where(static v => DebianPackages.Of(v) is not null)
-            .Select(static v => new TheoryDataRow<int>(v) { Skip = LongTests.Skip }),
-    ];
+    [.. ImageInventory.Versions.Select(static v => new TheoryDataRow<int>(v) { Skip = LongTests.Skip })];
 
     private static async Task Created(int version, string[] extensions)
     {

@@ -16,7 +16,11 @@ internal sealed class DebianPackages
     private DebianPackages(int version)
     {
         int catalog = CatalogVersion(version);
-        ILookup<string, string[]> rows = EmbeddedTable.Read($"packages-{catalog}.tsv").ToLookup(static r => r[0], StringComparer.Ordinal);
+        // The table of version 16 has only the rows that differ from version 17.
+        ILookup<string, string[]> rows = new[] { version, catalog }
+            .Distinct()
+            .SelectMany(static v => EmbeddedTable.Read($"packages-{v}.tsv"))
+            .ToLookup(static r => r[0], StringComparer.Ordinal);
         string Package(string[] row) => row[2].Replace($"-{catalog}", $"-{version}");
         _extensions = rows["extension"].ToDictionary(static r => r[1], Package, StringComparer.Ordinal);
         _libraries = rows["library"].ToDictionary(static r => r[1], Package, StringComparer.Ordinal);
@@ -31,10 +35,8 @@ internal sealed class DebianPackages
     public IEnumerable<string> Locales => _locales.Keys;
 
     /// <returns>Null for a version without an image.</returns>
-    public static DebianPackages? Of(int version) => ImageInventory.Versions.Contains(version) ? ForImage(version) : null;
-
-    /// <summary>Like <see cref="Of"/>, but includes the assumed packages of version 16, which are not used for validation.</summary>
-    public static DebianPackages ForImage(int version) => s_known.GetOrAdd(version, static v => new DebianPackages(v));
+    public static DebianPackages? Of(int version) =>
+        ParameterCatalog.Versions.Contains(version) ? s_known.GetOrAdd(version, static v => new DebianPackages(v)) : null;
 
     /// <summary>Debian does not package version 16. PGDG names its packages like those of version 17.</summary>
     public static int CatalogVersion(int version) => version == 16 ? 17 : version;
@@ -51,7 +53,7 @@ internal sealed class DebianPackages
     public string? SchemaOf(string extension) => _schemas[extension].FirstOrDefault();
 
     /// <returns>The versions in which the extension can be created; empty for an unknown extension.</returns>
-    public string[] VersionsOf(string extension) => [.. _versions[extension].SelectMany(static v => v.Split(' '))];
+    public string[] VersionsOf(string extension) => _versions[extension].FirstOrDefault()?.Split(' ') ?? [];
 
     /// <summary>What the image of a cluster needs beside PostgreSQL's own package, in the order of their names.</summary>
     /// <param name="plugins">Output plugins of its slots.</param>
@@ -84,14 +86,14 @@ internal sealed class DebianPackages
                 .OfType<string>()
                 .Where(static l => !LibcLocale.IsBuiltIn(l)),
         ];
-        ImageInventory? own = ImageInventory.Of(CatalogVersion(postgres.Version));
+        ImageInventory? own = ImageInventory.Of(postgres.Version);
         // Most clusters need none, and then the table is not read.
         if (
             own is null
             || (locales.Length == 0 && extensions.All(own.HasExtension) && libraries.All(l => l.Length == 0 || own.HasOwnLibrary(l)))
         )
             return [];
-        DebianPackages packages = ForImage(postgres.Version);
+        DebianPackages packages = Of(postgres.Version)!;
         return extensions
             .Select(packages.OfExtension)
             .Concat(locales.Select(packages.OfLocale))

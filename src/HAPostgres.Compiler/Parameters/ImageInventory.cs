@@ -15,7 +15,12 @@ internal sealed class ImageInventory
     private ImageInventory(int version)
     {
         _version = version;
-        _names = EmbeddedTable.Read($"image-{version}.tsv").ToLookup(static row => row[0], static row => row[1], StringComparer.Ordinal);
+        // The image of version 16 has the same Debian release as that of version 17, which removed two modules and added none.
+        string[] removed = version == 16 ? ["adminpack", "old_snapshot"] : [];
+        _names = EmbeddedTable
+            .Read($"image-{DebianPackages.CatalogVersion(version)}.tsv")
+            .Concat(removed.SelectMany(static name => new string[][] { ["extension", name], ["library", name] }))
+            .ToLookup(static row => row[0], static row => row[1], StringComparer.Ordinal);
     }
 
     public IEnumerable<string> Libraries => _names["library"];
@@ -33,7 +38,7 @@ internal sealed class ImageInventory
 
     /// <returns>Null for a version without an image.</returns>
     public static ImageInventory? Of(int version) =>
-        Versions.Contains(version) ? s_known.GetOrAdd(version, static v => new ImageInventory(v)) : null;
+        ParameterCatalog.Versions.Contains(version) ? s_known.GetOrAdd(version, static v => new ImageInventory(v)) : null;
 
     public bool HasExtension(string name) => Set("extension", StringComparer.Ordinal).Contains(name);
 

@@ -14,7 +14,7 @@ internal static class LostPackages
     /// <summary>What the image has now and is to be without; nothing for an image of the user's own, whose content is not known.</summary>
     public static IReadOnlyList<string> Of(ClusterTopology wanted, ClusterState basis) =>
         wanted.Patroni.Image.Contains("hapostgres/patroni:", StringComparison.Ordinal)
-        && (wanted.Patroni.UsesPgdg || ImageInventory.Of(wanted.Postgres.Version) is not null)
+        && (wanted.Patroni.UsesPgdg || ImageInventory.Versions.Contains(wanted.Postgres.Version))
             ? [.. basis.DeployedTopologies.SelectMany(static d => d.Patroni.Packages).Except(wanted.Patroni.Packages)]
             : [];
 

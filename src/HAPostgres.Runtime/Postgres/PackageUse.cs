@@ -16,12 +16,12 @@ internal sealed record PackageUse(string Database, string Kind, string Name)
     public bool IsMissingIn(ClusterTopology topology)
     {
         int version = topology.Postgres.Version;
-        DebianPackages packages = DebianPackages.ForImage(version);
+        DebianPackages packages = DebianPackages.Of(version)!;
         // Every locale that is not built in comes with one package, also those that no manifest may name.
         (bool own, string? package) =
             Kind == "locale"
                 ? (LibcLocale.IsBuiltIn(Name), packages.OfLocale("en_US.UTF-8"))
-                : (ImageInventory.Of(DebianPackages.CatalogVersion(version))!.HasExtension(Name), packages.OfExtension(Name));
+                : (ImageInventory.Of(version)!.HasExtension(Name), packages.OfExtension(Name));
         return !own && !topology.Patroni.Packages.Contains(package);
     }
 

@@ -17,9 +17,9 @@ internal sealed class DatabaseLocaleRule : Rule
         {
             DatabaseTopology database = postgres.Databases[i];
             string path = $"postgres.databases[{i}]";
-            if ((database.LocaleProvider == LocaleProvider.Icu ? OfIcu(database, image) : OfLibrary(database, own)) is { } fault)
+            if (OfLocale(database, image, own) is { } fault)
                 context.Report(
-                    Descriptor,
+                    OfLocale(database, null, null) is null ? ExtensionOptionsRule.WarningOn16(context, Descriptor) : Descriptor,
                     $"{database.Name}: {fault}",
                     $"{path}.{(database.Locale is null ? "localeProvider" : "locale")}",
                     $"{path}.encoding"
@@ -28,6 +28,9 @@ internal sealed class DatabaseLocaleRule : Rule
                 context.Report(Descriptor, $"{database.Name}: {unfit}", $"{path}.template", $"{path}.locale", $"{path}.encoding");
         }
     }
+
+    private static string? OfLocale(DatabaseTopology database, ImageInventory? image, int? version) =>
+        database.LocaleProvider == LocaleProvider.Icu ? OfIcu(database, image) : OfLibrary(database, version);
 
     private static string? OfIcu(DatabaseTopology database, ImageInventory? image) =>
         database.Locale is not { } locale
@@ -56,11 +59,24 @@ internal sealed class DatabaseLocaleRule : Rule
 
     private static string? OfTemplate(DatabaseTopology database, IEnumerable<DatabaseTopology> earlier) =>
         database.Template is null or "template0" ? null
-        : database.Encoding is not null || database.LocaleProvider is not null
+        : (database.Encoding is not null || database.LocaleProvider is not null) && !MatchesTemplate(database, earlier)
             ? $"a database created from {database.Template} inherits its encoding and locale. Remove these options, or use \"template0\""
         : database.Template == "template1" || earlier.Any(d => d.Name == database.Template) ? null
         : $"the template \"{database.Template}\" does not exist when this database is created. Use template0, template1, or a database "
             + "that is listed earlier in postgres.databases";
+
+    private static bool MatchesTemplate(DatabaseTopology database, IEnumerable<DatabaseTopology> earlier)
+    {
+        // A template can itself be a copy. Null represents template1.
+        DatabaseTopology? origin = earlier
+            .Reverse()
+            .Aggregate((DatabaseTopology?)null, (found, d) => d.Name == (found ?? database).Template ? d : found);
+        return (database.Encoding ?? "UTF8") == (origin?.Encoding ?? "UTF8")
+            && (
+                database is { Encoding: "UTF8", Locale: null }
+                || (database.LocaleProvider, database.Locale) == (origin?.LocaleProvider, origin?.Locale)
+            );
+    }
 
     /// <summary>Encodings of PostgreSQL for which ICU has no name (pg_enc2icu_tbl in encnames.c).</summary>
     private static readonly string?[] s_notOfIcu = ["SQL_ASCII", "EUC_JIS_2004", "MULE_INTERNAL", "LATIN10", "WIN874"];

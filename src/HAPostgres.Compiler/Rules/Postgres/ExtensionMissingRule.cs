@@ -67,7 +67,8 @@ internal sealed class ExtensionMissingRule : Rule
                 else if (known.Count > 0 && !known.Contains(extension))
                     context.ReportUnusable(
                         Descriptor,
-                        $"Debian has no extension \"{extension}\" for PostgreSQL {postgres.Version}, so the bootstrap would fail. "
+                        (context.Topology.Patroni.UsesPgdg ? "the HAPostgres image" : "Debian")
+                            + $" has no extension \"{extension}\" for PostgreSQL {postgres.Version}, so the bootstrap would fail. "
                             + Remedy(extension, spelling.Nearest(extension)),
                         path
                     );

@@ -13,6 +13,10 @@ internal sealed class ExtensionOptionsRule : Rule
 
     public override RuleDescriptor Descriptor => Finding;
 
+    /// <summary>For a value that the server may accept. Deployed PostgreSQL 16 clusters can have it, so they get only a warning.</summary>
+    public static RuleDescriptor WarningOn16(RuleContext context, RuleDescriptor error) =>
+        context.Topology.Postgres.Version == 16 ? Finding : error;
+
     public override void Check(RuleContext context)
     {
         PostgresTopology postgres = context.Topology.Postgres;
@@ -58,7 +62,7 @@ internal sealed class ExtensionOptionsRule : Rule
             context.Report(
                 Descriptor,
                 $"the image for PostgreSQL {major} does not contain version {version} of {extension}. As of this HAPostgres release, "
-                    + $"Debian's package has {string.Join(", ", versions.Where(static v => char.IsDigit(v[0])))}. Use an available "
+                    + $"the package has {string.Join(", ", versions.Where(static v => char.IsDigit(v[0])))}. Use an available "
                     + "version, or remove the version",
                 path
             );

@@ -43,7 +43,9 @@ internal sealed class NotInImageRule : Rule
                 && reported.Add(parameter.Key.StartsWith("lc_", StringComparison.OrdinalIgnoreCase) ? parameter.Value : parameter.Key)
             )
                 context.Report(
-                    Descriptor,
+                    parameter.Key.ToLowerInvariant().Contains("timezone")
+                        ? Descriptor
+                        : ExtensionOptionsRule.WarningOn16(context, Descriptor),
                     $"{parameter.Key} is \"{parameter.Value}\", but the HAPostgres image for PostgreSQL {postgres.Version} has no {fault}",
                     $"postgres.parameters.{parameter.Key}"
                 );
@@ -53,12 +55,12 @@ internal sealed class NotInImageRule : Rule
     private static string? TimeZone(string value, ImageInventory image)
     {
         string name = value.StartsWith(":", StringComparison.Ordinal) ? value.Substring(1) : value;
-        // PostgreSQL also reads offsets and POSIX's own rules, which have a digit or a sign ("-7", "CET-1CEST"), and the system's own zone.
+        // PostgreSQL also reads offsets and POSIX's own rules, which have a digit ("-7", "CET-1CEST"), and the system's own zone.
         if (
             image.HasTimeZone(name)
             || LibcParsing.EqualsIgnoringCase(name, "GMT")
             || name is "localtime" or "posixrules"
-            || name.Any(static c => c is (>= '0' and <= '9') or '+' or '-')
+            || name.Any(static c => c is >= '0' and <= '9')
         )
             return null;
         string meant = Spelling.Nearest(name, image.TimeZones) is string near

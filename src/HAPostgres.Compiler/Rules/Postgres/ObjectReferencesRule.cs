@@ -112,7 +112,10 @@ internal sealed class ObjectReferencesRule : Rule
                     path
                 );
             else
-                Report(
+                context.Report(
+                    contents.Extensions.Any() && !IsReserved(grant.Schema)
+                        ? ExtensionOptionsRule.WarningOn16(context, Descriptor)
+                        : Descriptor,
                     $"{fault}. Add it to schemas"
                         + (
                             database.SqlFiles.Count > 0
