@@ -130,6 +130,15 @@ public class ProjectRulesTests
     public void A_standby_cluster_reads_no_backups_that_nobody_takes() =>
         AssertFollows("", $"\"repository\": {Bucket("")}", "", "HAPG9303");
 
+    [Theory]
+    [InlineData(""" "postgres": { "databases": [{ "name": "app", "extensions": ["postgis"] }] } """)]
+    [InlineData(""" "postgres": { "databases": [{ "name": "app", "locale": "de_DE.UTF-8" }] } """)]
+    public void A_standby_cluster_needs_the_packages_of_its_primary(string postgres)
+    {
+        AssertFollows(postgres, Hosts, "", "HAPG9312");
+        AssertFollows(postgres, Hosts, postgres, null);
+    }
+
     private const string Hosts = "\"hosts\": [\"a.example\"]",
         Timezone = "\"postgres\": { \"parameters\": { \"timezone\": \"Europe/Berlin\" } }",
         Decoded = "\"postgres\": { \"parameters\": { \"wal_level\": \"logical\" } }",

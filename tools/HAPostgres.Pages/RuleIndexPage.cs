@@ -60,6 +60,11 @@ internal static class RuleIndexPage
         - Host properties such as shared or network disks, huge pages and the number of Swarm managers. `setup` and `doctor` check these.
         - An application's behavior inside a transaction, and SQL that is built at run time.
 
+        In one measurement, the compiler reported 43 of 45 mistakes (96%) in settings for imports, repositories, standby clusters and other
+        features. It rejected one of 19 valid manifests. The cases are model-labelled: a language model wrote them without seeing the
+        rules. A twentieth control was excluded, because pgBackRest rejects its bucket name. The figures do not include the corrections
+        that these cases prompted.
+
         """;
 
     private const string Applications = """

@@ -12,8 +12,8 @@ internal sealed class StandbySettings
     public string? Cluster { get; set; }
 
     [Setting(
-        "Host names or addresses of the primary cluster. They must be reachable from this cluster and listed in the primary cluster's "
-            + "certificates. The standby cluster streams from the current leader.",
+        "Host names or addresses of the primary cluster. They must be reachable from this cluster. No certificate needs to list "
+            + "them. The standby cluster streams from the current leader.",
         Pattern = NamePatterns.HostName,
         PatternText = NamePatterns.HostNameText
     )]

@@ -28,6 +28,7 @@ public static class ProjectRules
         new StandbyNameRule(),
         new StandbyBehaviourRule(),
         new StandbyWayDiffersRule(),
+        new ImportFromClusterRule(),
     ];
 
     /// <param name="manifests">Those without an error of their own.</param>

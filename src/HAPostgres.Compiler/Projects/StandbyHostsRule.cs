@@ -1,3 +1,5 @@
+using HAPostgres.Rules;
+
 namespace HAPostgres.Projects;
 
 internal sealed class StandbyHostsRule : StandbyRule
@@ -17,8 +19,23 @@ internal sealed class StandbyHostsRule : StandbyRule
                     [FormattableString.Invariant($"standbyOf.hosts[{i}]")],
                     ["haproxy.hosts", "hosts"]
                 );
+            else if (IsUnknown(other, name))
+                yield return new(
+                    $"\"{name}\" is neither a host of {other.Name} nor in its certificates.extraNames, so it may not reach that cluster. "
+                        + $"Use the hosts in haproxy.hosts ({string.Join(", ", other.HAProxy.Hosts)}), or suppress this warning "
+                        + "for an alias",
+                    [FormattableString.Invariant($"standbyOf.hosts[{i}]")],
+                    ["haproxy.hosts", "hosts"]
+                );
         }
     }
+
+    /// <summary>Without DNS, a name cannot be compared with an address.</summary>
+    private static bool IsUnknown(ClusterTopology topology, string name) =>
+        Knows(topology, name) is null
+        && !topology.HasName(name)
+        && !topology.ExtraCertificateNames.Contains(name, StringComparer.OrdinalIgnoreCase)
+        && topology.Hosts.All(h => PrivateNames.IsAddress(h.Name) == PrivateNames.IsAddress(name));
 
     /// <summary>By its name, or as the first part of a name in DNS.</summary>
     private static string? Knows(ClusterTopology topology, string name) =>

@@ -26,6 +26,16 @@ internal sealed class StandbySuccessionRule : StandbyRule
                 ["patroni.image"],
                 ["patroni.image"]
             );
+        else if (
+            other.Patroni.Packages.Except(standby.Patroni.Packages).ToList() is { Count: > 0 } packages
+            && standby.Postgres.Version == other.Postgres.Version
+        )
+            yield return new(
+                $"the image of {other.Name} contains {string.Join(", ", packages)}, but the image of {standby.Name} does not. Data that "
+                    + "needs these packages would be unusable. Declare the same extensions, libraries and locales in both manifests",
+                ["postgres.databases"],
+                ["postgres.databases"]
+            );
         if (Undeclared(standby.Postgres.Roles.Select(static r => r.Name), other.Postgres.Roles.Select(static r => r.Name)) is { } roles)
             yield return Missing("role", roles, standby, other);
         if (

@@ -8,7 +8,7 @@ internal sealed class BucketNameInEndpointRule : Rule
 
     public override void Check(RuleContext context)
     {
-        foreach ((S3Repository bucket, string path) in StatedBuckets.Of(context.Topology))
+        foreach ((S3Repository bucket, string path) in StatedRepositories.Buckets(context.Topology))
         {
             if (bucket.PathStyle)
                 continue;

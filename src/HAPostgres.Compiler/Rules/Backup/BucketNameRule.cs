@@ -11,7 +11,7 @@ internal sealed class BucketNameRule : Rule
     public override void Check(RuleContext context)
     {
         int version = context.Topology.Postgres.Version;
-        foreach ((S3Repository bucket, string path) in StatedBuckets.Of(context.Topology))
+        foreach ((S3Repository bucket, string path) in StatedRepositories.Buckets(context.Topology))
         {
             if (!bucket.Bucket.Contains('.') || (bucket.PathStyle && version >= TakesDotsInPaths))
                 continue;

@@ -18,7 +18,7 @@ internal sealed class BucketRegionRule : Rule
 
     public override void Check(RuleContext context)
     {
-        foreach ((S3Repository bucket, string path) in StatedBuckets.Of(context.Topology))
+        foreach ((S3Repository bucket, string path) in StatedRepositories.Buckets(context.Topology))
         {
             if (
                 RegionOf(bucket.Endpoint) is { } region

@@ -10,7 +10,7 @@ internal sealed class BucketServerRule : Rule
 
     public override void Check(RuleContext context)
     {
-        foreach ((S3Repository bucket, string path) in StatedBuckets.Of(context.Topology))
+        foreach ((S3Repository bucket, string path) in StatedRepositories.Buckets(context.Topology))
         foreach ((string setting, string message) in Faults(bucket))
             context.Report(Descriptor, message, $"{path}.{setting}", $"{path}.endpoint");
     }
@@ -23,6 +23,18 @@ internal sealed class BucketServerRule : Rule
             yield return ("endpoint", $"{endpoint} is {page.What} and does not accept S3 uploads. Use {page.Instead}");
             yield break;
         }
+        // HAPG9118 reports the bucket's own name in a virtual-hosted request.
+        if (
+            s_ofBucket.Match(endpoint) is { Success: true, Groups: var parts }
+            && (bucket.PathStyle || parts["bucket"].Value != bucket.Bucket)
+        )
+            yield return (
+                "endpoint",
+                $"{endpoint} includes the bucket name \"{parts["bucket"].Value}\", and pgBackRest adds \"{bucket.Bucket}\" to it. Check "
+                    + $"the bucket name, and set \"endpoint\": \"{parts["service"].Value}\""
+            );
+        if (endpoint == "s3.amazonaws.com" && !s_awsRegion.IsMatch(bucket.Region))
+            yield return ("region", $"AWS has no region \"{bucket.Region}\". Use the bucket's region, such as \"us-east-1\"");
         if (s_plain.TryGetValue(bucket.Port, out string? usual))
             yield return (
                 "endpoint",
@@ -72,6 +84,10 @@ internal sealed class BucketServerRule : Rule
         [9001] = "the MinIO console",
     };
 
+    private static readonly Regex s_awsRegion = Of("^([a-z]+-){2,3}[0-9]+$");
+
+    private static readonly Regex s_ofBucket = Of(@"^(?<bucket>[^.]+)\.(?<service>s3(\.[a-z0-9-]+)?\.amazonaws\.com)$");
+
     /// <summary>Public services that take the bucket in the path alone.</summary>
     private static readonly Regex s_paths = Of(@"\.contabostorage\.com$");
 
@@ -81,6 +97,11 @@ internal sealed class BucketServerRule : Rule
         (Of(@"(^|\.)console\.aws\.amazon\.com$"), "the AWS console", "\"s3.REGION.amazonaws.com\""),
         (Of(@"[.-]s3-website[.-].*amazonaws\.com$|^s3-website[.-]"), "a static website endpoint", "\"s3.REGION.amazonaws.com\""),
         (Of(@"\.cloudfront\.net$|\.r2\.dev$|\.cdn\.digitaloceanspaces\.com$"), "a read-only endpoint", "the provider's S3 API endpoint"),
+        (
+            Of(@"^(ec2|glacier|iam|rds|sts|s3-control)\.([a-z0-9-]+\.)?amazonaws\.com$"),
+            "another AWS service",
+            "\"s3.REGION.amazonaws.com\""
+        ),
         (Of(@"^(console|storage)\.cloud\.google\.com$"), "the Google Cloud console", "\"storage.googleapis.com\""),
         (Of(@"^(dash\.cloudflare|cloud\.digitalocean)\.com$"), "a web console", "the S3 endpoint shown in the console"),
         (Of(@"\.(blob|dfs)\.core\.windows\.net$"), "an Azure Storage endpoint", "\"azure\" instead of \"s3\""),

@@ -17,6 +17,20 @@ internal sealed class RepositoriesTogetherRule : Rule
                     $"directory \"{server.Path}\" on {server.Host} {fault}. Use a directory on persistent storage",
                     FormattableString.Invariant($"backup.repositories[{i}].sftp.path")
                 );
+            if (repository.Sftp is { Host: var host } && context.Topology.Patroni.Members.Any(m => m.Host == host))
+                context.Report(
+                    Descriptor,
+                    $"the SFTP server {host} also stores a member's data, so its failure affects both. Use a server outside the cluster",
+                    FormattableString.Invariant($"backup.repositories[{i}].sftp.host")
+                );
+            if (repository.Place == context.Topology.StandbyOf?.Repository?.Source.Place)
+                context.Report(
+                    Descriptor,
+                    $"the primary cluster also stores its backups in {repository.Place}, so each cluster can delete the other's backups. "
+                        + "Use a separate path",
+                    FormattableString.Invariant($"backup.repositories[{i}]"),
+                    "standbyOf.repository"
+                );
             // The same place twice is HAPG9116's, and the same host HAPG1003's.
             if (
                 repositories.Take(i).FirstOrDefault(r => Keeper(repository) is string k && Keeper(r) == k && r.Place != repository.Place) is

@@ -11,7 +11,7 @@ internal sealed class StandbyOfItselfRule : Rule
         for (int i = 0; i < topology.StandbyOf?.Hosts.Count; i++)
         {
             string name = topology.StandbyOf.Hosts[i];
-            if (topology.Hosts.Any(h => h.Name == name))
+            if (topology.HasName(name))
                 context.Report(
                     Descriptor,
                     $"\"{name}\" is a host of {topology.Name} itself, and its proxy does not route to the leader of "

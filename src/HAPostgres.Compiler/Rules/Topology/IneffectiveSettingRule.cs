@@ -63,6 +63,13 @@ internal sealed class IneffectiveSettingRule : Rule
             (manifest.PgBouncer is { Published: false, Port: not 6432 }, "pgbouncer.port", Unpublished, "pgbouncer.published"),
             (proxy is { Published: false, PrimaryPort: not 5000 }, "haproxy.primaryPort", Unpublished, "haproxy.published"),
             (proxy is { Published: false, ReplicasPort: not 5001 }, "haproxy.replicasPort", Unpublished, "haproxy.published"),
+            (topology.StandbyOf is { Hosts.Count: 0, Port: not 5000 }, "standbyOf.port", "the cluster does not stream", "standbyOf.hosts"),
+            (
+                topology.StandbyOf is { Repository: null },
+                "standbyOf.repository.encrypted",
+                "the repository has no s3, azure or sftp location",
+                "standbyOf.repository"
+            ),
             (topology.Etcd.Members.Count == 1, "etcd.hostPort", "a single etcd member has no peers", "etcd.members"),
             (
                 topology.PgBouncer.ReadPools && topology.Patroni.Members.Count == 1,

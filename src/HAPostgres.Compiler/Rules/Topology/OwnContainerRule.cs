@@ -24,27 +24,24 @@ internal sealed class OwnContainerRule : Rule
 
     public static IEnumerable<(string Host, string Path)> Servers(ClusterTopology topology)
     {
-        foreach ((S3Repository bucket, string path) in StatedBuckets.Of(topology))
-            yield return (bucket.Endpoint, $"{path}.endpoint");
-        EquatableArray<BackupRepository> repositories = topology.Backup?.Repositories ?? [];
-        for (int i = 0; i < repositories.Count; i++)
+        foreach ((BackupRepository repository, string path) in StatedRepositories.Of(topology))
         {
-            if (repositories[i].Azure is { } azure)
-                yield return (azure.Host, FormattableString.Invariant($"backup.repositories[{i}].azure.endpoint"));
-            if (repositories[i].Sftp is { } sftp)
-                yield return (sftp.Host, FormattableString.Invariant($"backup.repositories[{i}].sftp.host"));
+            if (repository.S3 is { } bucket)
+                yield return (bucket.Endpoint, $"{path}.s3.endpoint");
+            if (repository.Azure is { } azure)
+                yield return (azure.Host, $"{path}.azure.endpoint");
+            if (repository.Sftp is { } sftp)
+                yield return (sftp.Host, $"{path}.sftp.host");
         }
-        if (topology.StandbyOf?.Repository?.Source.Azure is { } container)
-            yield return (container.Host, "standbyOf.repository.azure.endpoint");
-        if (topology.StandbyOf?.Repository?.Source.Sftp is { } upstream)
-            yield return (upstream.Host, "standbyOf.repository.sftp.host");
+        if (topology.ImportFrom is { } import)
+            yield return (import.Host, "importFrom.host");
         EquatableArray<string> followed = topology.StandbyOf?.Hosts ?? [];
         for (int i = 0; i < followed.Count; i++)
             yield return (followed[i], FormattableString.Invariant($"standbyOf.hosts[{i}]"));
     }
 
     /// <summary>RFC 1122, 3.2.1.3, and RFC 6761, 6.3.</summary>
-    private static bool IsOwn(string host) =>
+    public static bool IsOwn(string host) =>
         IPAddress.TryParse(host, out IPAddress? address)
             ? IPAddress.IsLoopback(address) || address.Equals(IPAddress.Any)
             : host.Equals("localhost", StringComparison.OrdinalIgnoreCase)

@@ -24,7 +24,9 @@ internal sealed class SubnetInUseRule : Rule
 
     private static (string Use, string? Path)? Conflict(ClusterTopology topology, Subnet subnet)
     {
-        IEnumerable<(string Host, string Path)> hosts = topology.Hosts.Select(static (h, i) => (h.Name, $"hosts[{i}].name"));
+        IEnumerable<(string Host, string Path)> hosts = topology
+            .Hosts.Select(static (h, i) => (h.Name, $"hosts[{i}].name"))
+            .Concat(topology.ExtraCertificateNames.Select(static (name, i) => (name, $"certificates.extraNames[{i}]")));
         foreach ((string host, string path) in hosts.Concat(OwnContainerRule.Servers(topology)))
         {
             if (Subnet.OfAddress(host)?.Overlaps(subnet) == true)
