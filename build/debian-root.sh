@@ -3,7 +3,7 @@
 #
 #   build/debian-root.sh SUITE [ARCHITECTURE]     makes it unless it is cached, and prints its path
 #
-# The mirror is that of this machine's own apt sources; HAPG_DEBIAN_MIRROR=URL names another one.
+# The mirror is that of this machine's apt sources, or else debootstrap's default. HAPG_DEBIAN_MIRROR=URL names another one.
 # Installs debootstrap.
 set -euo pipefail
 
@@ -31,6 +31,8 @@ find_mirrors() {
     mirror=$(targets Debian)
     security=$(targets Debian-Security)
   fi
+  # Ubuntu has no Debian archive in its sources.
+  [[ -n $mirror ]] || mirror=$(sed -n 's/^DEF_MIRROR="\(.*\)"$/\1/p' "$(command -v debootstrap)")
   mirror=${mirror%/}
   [[ -n $mirror ]] || die "no Debian archive in this machine's apt sources. Set HAPG_DEBIAN_MIRROR=URL"
   [[ -n $security ]] || security=$mirror-security
@@ -109,7 +111,7 @@ architecture=${2-}
 tarball=$cache/debian-$1${architecture:+-$architecture}.tar
 if [[ ! -e $tarball ]]; then
   ((EUID == 0)) || die "debootstrap needs root"
-  "$here/packages.sh" --why "to create a Debian base system without a registry" debootstrap wget
+  "$here/packages.sh" --why "to create a Debian base system without a registry" debootstrap debian-archive-keyring wget
   mkdir -p "$cache"
   exec 9>"${tarball%.tar}.lock"
   flock 9

@@ -25,7 +25,31 @@ jobs:
       - uses: actions/setup-dotnet@v5
         with:
           global-json-file: global.json
+      - name: Free disk space for the images and the lab's hosts
+        run: sudo rm -rf /usr/local/lib/android /usr/local/.ghcup /opt/hostedtoolcache/CodeQL
       - name: Test as root, which the lab requires
         run: sudo --preserve-env=DOTNET_ROOT env "PATH=$PATH" build/test.sh ${PART:+long "$PART"}
         env:
           PART: ${{ inputs.part }}
+
+  laptop:
+    if: ${{ !inputs.part }}
+    strategy:
+      fail-fast: false
+      matrix:
+        system: [windows-2025, macos-15]
+    runs-on: ${{ matrix.system }}
+    timeout-minutes: 45
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0
+          persist-credentials: false
+      - uses: actions/setup-dotnet@v5
+        with:
+          global-json-file: global.json
+      - run: dotnet build HAPostgres.sln
+      - name: Run the tests that need no engine and no server
+        run: >-
+          dotnet test --no-build --solution HAPostgres.sln --ignore-exit-code 8
+          --filter-not-trait Category=Swarm Category=Container Category=LocalServer Category=Build Category=Slow

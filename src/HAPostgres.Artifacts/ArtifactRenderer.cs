@@ -54,7 +54,7 @@ public static class ArtifactRenderer
             .. templates.Below(ManifestSchema).Select(static file => Artifact.From(file.Path, file.Text)),
             .. templates
                 .Below("images/")
-                .Select(file => Artifact.From(file.Path, WithVersion(file.Text) + OwnImages.AppendedTo(file.Path, topology.Patroni))),
+                .Select(file => Artifact.From(file.Path, OwnImages.Render(file.Path, WithVersion(file.Text), topology))),
         ];
         artifacts.Add(ArtifactSums.Of(artifacts.OrderBy(static a => a.RelativePath, StringComparer.Ordinal)));
         return [.. artifacts.OrderBy(static a => a.RelativePath, StringComparer.Ordinal)];

@@ -6,7 +6,7 @@
 # Options, with their environment variable and default:
 #   --pg MAJOR          PostgreSQL version: 15, 17 or 18, or 16 with PGDG     (HAPG_PG_MAJOR, 17)
 #   --tag TAG           Tag for all images. Must match images.tag in the manifest. The patroni image gets the suffix -pgMAJOR.
-#                                                                             (HAPG_TAG, a hash of each image's sources)
+#                                                                             (HAPG_TAG, each image's line in the file tags)
 #   --registry PREFIX   Image name prefix, such as registry.example.org:5000  (HAPG_REGISTRY, 127.0.0.1:1)
 #   --platform PLATFORM linux/amd64 or linux/arm64. A platform other than the engine's requires emulation.
 #                                                                             (DOCKER_DEFAULT_PLATFORM, the engine's platform)
@@ -68,32 +68,25 @@ Give Docker access to a registry that has the image, or create it from Debian pa
   debootstrap --arch=${platform#*/} --variant=minbase $1 /tmp/$1 && tar -C /tmp/$1 -c . | docker import --platform $platform - $image"
 }
 
-hash_of() { # [FILE]...: as sha256sum prints it, which not every system has
-  if command -v sha256sum >/dev/null; then sha256sum "$@"; else shasum --algorithm 256 "$@"; fi
-}
-
-# The compiler names the images in the same way: one that changes gets another name, and is rolled out.
-content_of() { # NAME
-  local folders=("$1")
-  ! grep -q 'COPY shared/' "$here/$1/Dockerfile" || folders+=(shared)
-  [[ $1 != patroni ]] || folders+=(agent/hapg_agent/common)
-  (
-    cd "$here"
-    export LC_ALL=C
-    # shellcheck disable=SC2046 # No name here has a blank in it.
-    hash_of $(find "${folders[@]}" -type f -not -path '*/__pycache__/*' | sort) | hash_of | cut -c 1-12
-  )
+# Docker Hub has no nested repositories, so its names are joined with hyphens.
+prefix_of() { # REGISTRY
+  local path=$1/
+  case ${1%%/*} in
+    docker.io | index.docker.io | registry-1.docker.io | registry.hub.docker.com) path=${path#*/} ;;
+    localhost | *[.:[:upper:]]*) path= ;;
+  esac
+  if [[ -z $path ]]; then echo "$1/hapostgres/"; else echo "docker.io/${path%%/*}/$(tr / - <<<"${path#*/}")hapostgres-"; fi
 }
 
 image_of() { # NAME
   local image=${registry:-$no_registry}
-  image=${image%/}/hapostgres/$1:
+  image=$(prefix_of "${image%/}")$1:
   if [[ -n $tag ]]; then
     image+=$tag
   elif [[ $1 == cli ]]; then
     image+=$version
   else
-    image+=$(content_of "$1")
+    image+=$(awk -v name="$1" '$1 == name { print $2 }' "$here/tags")
   fi
   [[ $1 != patroni ]] || image+=-pg$pg
   echo "$image"
@@ -229,6 +222,7 @@ while (($#)); do
 done
 
 suite_of patroni >/dev/null
+[[ -n $tag || -s $here/tags ]] || fail "$here/tags is missing. Render the files again, or specify --tag."
 [[ $push == no || -n $registry ]] ||
   fail "--push requires --registry, for example --registry registry.example.org:5000. Set images.registry to the same value."
 [[ $no_cache == false || -n $tag ]] ||

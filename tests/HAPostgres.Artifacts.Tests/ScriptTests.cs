@@ -26,6 +26,7 @@ public sealed class ScriptTests : IDisposable
 
     public ScriptTests()
     {
+        Assert.SkipUnless(OperatingSystem.IsLinux(), "the scripts run on a manager");
         ArtifactWriter.Write(Artifacts, Example.Artifacts);
         Directory.CreateDirectory(Path.Combine(_root, "bin"));
         File.WriteAllText(Path.Combine(_root, "bin/docker"), Docker);

@@ -17,6 +17,7 @@ internal static class Tool
         TimeSpan? timeout = null
     )
     {
+        Assert.SkipUnless(OperatingSystem.IsLinux(), $"the test runs {program} with the tools of Linux");
         ProcessStartInfo start = new(program, arguments)
         {
             RedirectStandardInput = true,

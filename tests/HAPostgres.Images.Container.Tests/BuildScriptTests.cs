@@ -71,40 +71,27 @@ public class BuildScriptTests
         Assert.Contains($"[<{expected}>]", output, StringComparison.Ordinal);
     }
 
-    /// <summary>The compiler's tags match the script's only if both hash the same files.</summary>
     [Fact]
-    public async Task Of_the_agent_only_the_common_code_changes_a_tag_and_only_that_of_Patroni()
+    public async Task A_stray_file_changes_no_tag()
     {
         using RenderedImages images = new(17, "debian");
-        ClusterTopology topology = images.Topology;
-        string agent = Path.Combine(images.Folder, "agent/hapg_agent");
-        string[] before = await Tags();
-        Assert.Superset(
-            new HashSet<string> { topology.Patroni.Image, topology.Etcd.Image, topology.PgBouncer.Image, topology.HAProxy.Image },
-            before.ToHashSet()
-        );
+        File.WriteAllText($"{images.Folder}/etcd/.DS_Store", "");
 
-        await Change("contract.py");
-        await Change("restore/data.py");
-        await Change("importer/service.py");
-        Assert.Equal(before, await Tags());
+        Assert.Contains($"--tag {images.Topology.Etcd.Image} ", (await Build(images, "etcd")).Output, StringComparison.Ordinal);
+    }
 
-        await Change("common/recovery.py");
-        Assert.Equal([topology.Patroni.Image], before.Except(await Tags()));
+    [Theory]
+    [InlineData("docker.io/acme", "docker.io/acme/hapostgres-")]
+    [InlineData("acme", "docker.io/acme/hapostgres-")]
+    [InlineData("index.docker.io/acme/db", "docker.io/acme/db-hapostgres-")]
+    [InlineData("localhost/acme", "localhost/acme/hapostgres/")]
+    [InlineData("registry:5000", "registry:5000/hapostgres/")]
+    public async Task The_script_and_the_compiler_agree_on_the_prefix(string registry, string prefix)
+    {
+        using RenderedImages images = new(17, "debian");
 
-        Task Change(string file)
-        {
-            string path = Path.Combine(agent, file);
-            Directory.CreateDirectory(Path.GetDirectoryName(path)!);
-            return File.AppendAllTextAsync(path, "# Changed.\n", TestContext.Current.CancellationToken);
-        }
-
-        async Task<string[]> Tags()
-        {
-            (int code, string output) = await Build(images, "--pg 17 patroni etcd pgbouncer haproxy metrics prometheus");
-            Assert.True(code == 0, output);
-            return [.. output.Split("--tag ").Skip(1).Select(static rest => rest.Split(' ')[0]).Order()];
-        }
+        Assert.Equal(prefix, OwnImages.PrefixOf(registry));
+        Assert.Contains($"--tag {prefix}etcd:", (await Build(images, $"--registry {registry} etcd")).Output, StringComparison.Ordinal);
     }
 
     /// <param name="build">Runs instead of <c>docker build</c>.</param>

@@ -77,6 +77,15 @@ public sealed class ImageCopyTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task An_image_that_was_not_unpacked_is_an_error_and_stays_missing()
+    {
+        ImageEngine full = Target("a", $""" "$@" && echo "Error unpacking image {First}: apply layer error: no space left on device" """);
+
+        Assert.Contains("no space left", Assert.Single(await CopyAsync((full, First), (full, Second))), StringComparison.Ordinal);
+        Assert.Equal([Second], (await full.FindAsync([First, Second], Cancel)).Keys);
+    }
+
+    [Fact]
     public void Progress_counts_a_shared_layer_once()
     {
         using ImageArchive archive = new();

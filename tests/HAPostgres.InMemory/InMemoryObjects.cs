@@ -24,9 +24,9 @@ internal sealed class InMemoryObjects(InMemorySwarm swarm)
     public Dictionary<string, string> Registry { get; } = [];
 
     public DistributionInspectResponse InspectDistribution(string image) =>
-        Registry.TryGetValue(image, out string? digest)
-            ? new() { Descriptor = new() { Digest = digest } }
-            : throw NotFound($"manifest unknown: {image}");
+        Registry.TryGetValue(image, out string? digest) ? new() { Descriptor = new() { Digest = digest } }
+        : image.StartsWith("docker.io/", StringComparison.Ordinal) ? throw NotFound("denied: requested access to the resource is denied")
+        : throw NotFound($"manifest unknown: {image}");
 
     /// <summary>The networks that every engine has.</summary>
     public void AddNetworksOfTheEngine()

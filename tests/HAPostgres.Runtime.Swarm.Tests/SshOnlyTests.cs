@@ -31,7 +31,7 @@ public sealed class SshOnlyTests
         printf '%s\n' "IdentityFile $WORK/key" "UserKnownHostsFile $WORK/known_hosts" >"$WORK/config"
         cat >"$WORK/ssh" <<'END'
         #!/bin/bash
-        if [[ $* == *"$HAPG_LAB_SUBNET.12 'docker' 'load'"* ]] && mkdir "$WORK/interrupted" 2>/dev/null; then
+        if [[ $* == *"$HAPG_LAB_SUBNET.12 "*"'docker' 'load'"* ]] && mkdir "$WORK/interrupted" 2>/dev/null; then
           head -c 50M | /usr/bin/ssh -F "$WORK/config" "$@"
         else
           exec /usr/bin/ssh -F "$WORK/config" "$@"

@@ -45,6 +45,17 @@ public sealed class DevTopologyTests
         );
 
     [Fact]
+    public void No_image_has_the_name_of_a_deployed_image()
+    {
+        ClusterTopology deployed = Compile("""{ "name": "orders", "hosts": ["a"] }""");
+
+        Assert.Empty(Images(deployed).Intersect(Images(DevTopology.Of(deployed, 20000))));
+
+        static IEnumerable<string?> Images(ClusterTopology topology) =>
+            DesiredState.Of(topology).Services.Select(static s => s.TaskTemplate!.ContainerSpec!.Image);
+    }
+
+    [Fact]
     public void What_applications_see_is_kept()
     {
         Assert.Equal((s_production.Postgres.Roles, s_production.Postgres.Databases), (s_dev.Postgres.Roles, s_dev.Postgres.Databases));

@@ -24,11 +24,13 @@ public sealed class EngineContextTests : IDisposable
     }
 
     [Fact]
-    public void A_context_without_certificates_and_one_that_is_not_there_are_left_to_the_client_library()
+    public void A_context_of_Docker_Desktop_has_a_pipe_and_an_unknown_context_is_an_error()
     {
-        Write("local", "unix:///run/docker.sock", certificates: false);
-        Assert.Null(EngineContext.Read(_home, "local"));
-        Assert.Null(EngineContext.Read(_home, "nothing"));
+        const string Pipe = "npipe:////./pipe/dockerDesktopLinuxEngine";
+        Write("desktop-linux", Pipe, certificates: false);
+
+        Assert.Equal(new EngineContext(Pipe, null), EngineContext.Read(_home, "desktop-linux"));
+        Assert.Equal(ExitCode.BadUsage, Assert.Throws<DeployException>(() => EngineContext.Read(_home, "nothing")).ExitCode);
     }
 
     [Fact]

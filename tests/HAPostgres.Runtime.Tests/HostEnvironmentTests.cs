@@ -25,6 +25,7 @@ public sealed class HostEnvironmentTests
     [Fact]
     public void The_proxy_of_a_standby_finds_the_primary_in_the_hosts_file()
     {
+        Assert.SkipUnless(OperatingSystem.IsLinux(), "the script runs only on Linux");
         const string Standby = """ "standbyOf": { "cluster": "shop", "hosts": ["db1", "192.0.2.9", "db2"], "slot": "dr" }, """;
         using InMemoryCluster cluster = new(TimeProvider.System, "a", "b", "c");
         using CommandContext context = cluster.Open("{" + Standby + InMemoryRun.Manifest.TrimStart()[1..]);

@@ -11,6 +11,8 @@ public class ImageSupplyTests
     private const string Cluster = """ "name": "orders", "hosts": ["a", "b", "c"] """;
     private const string Registry = $$"""{ {{Cluster}}, "images": { "registry": "registry.example:5000" } }""";
 
+    private const string Hub = $$"""{ {{Cluster}}, "images": { "registry": "docker.io/acme" } }""";
+
     private static string Etcd => RenderedManifest.Of(InMemoryRun.Manifest).Topology.Etcd.Image;
 
     internal static string PatroniImage => RenderedManifest.Of(InMemoryRun.Manifest).Topology.Patroni.Image;
@@ -27,7 +29,8 @@ public class ImageSupplyTests
                 Assert.Single(images.Calls, static c => c.Contains("docker save", StringComparison.Ordinal));
                 Assert.Contains(
                     images.Calls,
-                    static c => c.EndsWith("-J ops@a:2222 -l ops -p 2222 -- 127.77.0.2 docker load --quiet", StringComparison.Ordinal)
+                    static c =>
+                        c.EndsWith("-oProxyJump=ops@a:2222 -l ops -p 2222 -- 127.77.0.2 docker load --quiet", StringComparison.Ordinal)
                 );
 
                 images.Calls.Clear();
@@ -56,7 +59,7 @@ public class ImageSupplyTests
         Run(
             static async (cluster, images) =>
             {
-                images.FailureOf = Failing("^local| -J ", "refused");
+                images.FailureOf = Failing("^local|ProxyJump", "refused");
 
                 Assert.Contains("on the manager", (await SetupAsync(cluster)).Said, StringComparison.Ordinal);
                 Assert.Equal(12, images.Images.Count);
@@ -67,7 +70,7 @@ public class ImageSupplyTests
     [InlineData("^b:", "Host key verification failed", "Could not reach b", ExitCode.PreconditionMissing)]
     [InlineData("^b:.* load", "no space left on device", "from this machine to b", ExitCode.Failed)]
     [InlineData("docker save", "input/output error", "Could not export", ExitCode.Failed)]
-    [InlineData("build.sh", "apt-get failed", "Could not build", ExitCode.Failed)]
+    [InlineData("docker build", "apt-get failed", "Could not build", ExitCode.Failed)]
     public void A_failure_names_its_cause_and_a_second_run_continues(string call, string cause, string message, ExitCode code) =>
         Run(
             async (cluster, images) =>
@@ -142,6 +145,19 @@ public class ImageSupplyTests
         );
 
     [Fact]
+    public void Docker_Hub_gets_a_new_repository_for_each_image() =>
+        Run(
+            static async (cluster, _) =>
+            {
+                await UpAsync(cluster);
+
+                Assert.Equal(Deployed(cluster), cluster.Swarm.Objects.Registry.Keys.Order());
+                Assert.All(Deployed(cluster), static image => Assert.Matches("^docker.io/acme/hapostgres-[a-z]+:", image));
+            },
+            Hub
+        );
+
+    [Fact]
     public void A_dry_run_lists_the_image_steps_and_builds_nothing() =>
         Run(
             static async (cluster, images) =>
@@ -178,6 +194,7 @@ public class ImageSupplyTests
     [Theory]
     [InlineData(InMemoryRun.Manifest)]
     [InlineData(Registry)]
+    [InlineData(Hub)]
     public void A_rebuild_deploys_changed_images_under_new_names_that_later_commands_keep_until_a_rollback(string manifest) =>
         Run(
             static async (cluster, images) =>
@@ -213,9 +230,9 @@ public class ImageSupplyTests
                 await DeployAsync(cluster, "--rebuild");
                 string[] before = Deployed(cluster);
                 images.Versions["patroni"] = images.Versions["haproxy"] = "3";
-                images.FailureOf = Failing("build.sh", "no mirror");
+                images.FailureOf = Failing("docker build", "no mirror");
                 await cluster.RefusesAsync(ExitCode.Failed, "no mirror", DeployCommand.Definition, "--yes", "--rebuild");
-                images.FailureOf = Failing("build.sh.* patroni", "no package");
+                images.FailureOf = Failing("docker build.*patroni", "no package");
 
                 await cluster.RefusesAsync(
                     ExitCode.Failed,
@@ -238,6 +255,7 @@ public class ImageSupplyTests
     [InlineData("head -c 1024 /dev/zero", "is not an image archive")]
     public async Task A_broken_export_reports_its_cause(string source, string cause)
     {
+        Assert.SkipWhen(OperatingSystem.IsWindows(), "the test runs Unix programs");
         using ImageArchive archive = new();
 
         DeployException failure = await Assert.ThrowsAsync<DeployException>(() =>
@@ -250,6 +268,7 @@ public class ImageSupplyTests
     [Fact]
     public async Task A_copy_to_a_stalled_host_can_be_canceled()
     {
+        Assert.SkipWhen(OperatingSystem.IsWindows(), "the test runs Unix programs");
         using CancellationTokenSource interrupt = new();
 
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() =>

@@ -3,13 +3,12 @@ using System.Formats.Tar;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using HAPostgres.InMemory;
-using HAPostgres.Resolving;
 using HAPostgres.Runtime.Swarm;
 using HAPostgres.Runtime.Workflows.Images;
 
 namespace HAPostgres.Runtime.Tests;
 
-/// <summary>Simulates ssh, docker and images/build.sh. The content of an image is the version of its only package.</summary>
+/// <summary>Simulates ssh and docker. The content of an image is the version of its only package.</summary>
 internal sealed class InMemoryImages(InMemoryCluster cluster) : ILocalPrograms
 {
     public const string Local = "local";
@@ -33,11 +32,14 @@ internal sealed class InMemoryImages(InMemoryCluster cluster) : ILocalPrograms
 
     public Task<string[]> RunAsync(ProcessStartInfo program, CancellationToken cancel)
     {
+        if (program.ArgumentList is ["-G", ..] || program.FileName == "dotnet")
+            return Task.FromResult<string[]>([]);
         (string engine, string[] line) = Parse(program);
         switch (line)
         {
-            case ["bash", ..]:
-                Build(engine, line);
+            case ["docker", "build", "--platform", var platform, .., "--tag", var image, _]:
+                Built.Add(ImageBuild.KindOf(image));
+                Images[(engine, image)] = new(platform, Versions.GetValueOrDefault(Built[^1], "1"));
                 break;
             case ["docker", "tag", var from, var to]:
                 Images[(engine, to)] = Images[(engine, from)];
@@ -95,7 +97,7 @@ internal sealed class InMemoryImages(InMemoryCluster cluster) : ILocalPrograms
         return Task.CompletedTask;
     }
 
-    public Task WriteAsync(ProcessStartInfo program, Action<Stream> write, CancellationToken cancel)
+    public Task<string[]> WriteAsync(ProcessStartInfo program, Action<Stream> write, CancellationToken cancel)
     {
         string engine = Parse(program).Engine;
         using MemoryStream archive = new();
@@ -107,20 +109,7 @@ internal sealed class InMemoryImages(InMemoryCluster cluster) : ILocalPrograms
             files[entry.Name] = JsonNode.Parse(entry.DataStream!)!;
         foreach (JsonNode? image in files["manifest.json"].AsArray())
             Images[(engine, $"{image!["RepoTags"]![0]}")] = files[$"{image["Config"]}"]["image"].Deserialize<StoredImage>()!;
-        return Task.CompletedTask;
-    }
-
-    private void Build(string engine, string[] line)
-    {
-        ClusterTopology topology = RenderedManifest.Of(cluster.Manifest).Topology;
-        foreach (string kind in line.Intersect(["etcd", "patroni", "pgbouncer", "haproxy"]))
-        {
-            Built.Add(kind);
-            string name = ImageBuild.NameOf(topology, kind, Option("--tag") ?? OwnImages.DefaultTag(topology, kind));
-            Images[(engine, name)] = new(Option("--platform")!, Versions.GetValueOrDefault(kind, "1"));
-        }
-
-        string? Option(string name) => line.SkipWhile(w => w != name).ElementAtOrDefault(1);
+        return Task.FromResult<string[]>([]);
     }
 
     private (string Engine, string[] Line) Parse(ProcessStartInfo program)

@@ -9,6 +9,7 @@ public class LogSpoolTests
     [Fact]
     public void Lines_of_hundreds_of_tasks_are_merged_with_a_file_or_two_open()
     {
+        Assert.SkipUnless(OperatingSystem.IsLinux(), "the test reads /proc");
         const int Tasks = 300;
         const int Lines = 5;
         // Each second line does not fit into memory with the one before.

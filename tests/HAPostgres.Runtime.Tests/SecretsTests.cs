@@ -130,7 +130,7 @@ public sealed class SecretsTests : IDisposable
         Write("config/hapostgres/orders/tls/ca.key", "key");
         File.SetUnixFileMode(Path.Combine(Chosen, "tls/ca.key"), (UnixFileMode)0b110_100_100);
         File.SetUnixFileMode(Chosen, (UnixFileMode)0b111_101_101);
-        Assert.Contains((Path.Combine(Chosen, "tls/ca.key"), "0644"), SecretsUpkeep.Exposed(Chosen));
+        Assert.Contains((Path.Combine(Chosen, "tls/ca.key"), "mode 0644"), SecretsUpkeep.Exposed(Chosen));
 
         SecretsUpkeep upkeep = new(Find(Chosen), s_owner);
         Assert.Contains(

@@ -11,6 +11,8 @@ namespace HAPostgres.Runtime.Tests;
 /// <summary>A real sshd on loopback. Its sessions run the real Docker CLI against a minimal engine.</summary>
 internal sealed class SshServer : IDisposable
 {
+    public const string NodeId = "node2";
+
     private const string Sshd = "/usr/sbin/sshd";
 
     private readonly string _directory = Directory.CreateTempSubdirectory("hapg").FullName;
@@ -63,6 +65,8 @@ internal sealed class SshServer : IDisposable
 
     /// <summary>The number of open connections to the engine.</summary>
     public int Connections => Volatile.Read(ref _connections);
+
+    public int Port => _port;
 
     public string PathOf(string name) => Path.Combine(_directory, name);
 
@@ -125,7 +129,8 @@ internal sealed class SshServer : IDisposable
                     await stream.CopyToAsync(stream);
                     return;
                 }
-                await stream.WriteAsync("HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n"u8.ToArray());
+                string body = request.Contains("_ping", StringComparison.Ordinal) ? "" : $$"""{ "Swarm": { "NodeID": "{{NodeId}}" } }""";
+                await stream.WriteAsync(Encoding.ASCII.GetBytes($"HTTP/1.1 200 OK\r\nContent-Length: {body.Length}\r\n\r\n{body}"));
             }
         }
         finally

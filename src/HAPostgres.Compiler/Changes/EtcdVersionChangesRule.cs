@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
 using HAPostgres.Names;
+using HAPostgres.Resolving;
 
 namespace HAPostgres.Changes;
 
@@ -42,7 +43,7 @@ internal sealed class EtcdVersionChangesRule : ChangeRule
 
     /// <returns>Null where the image's name does not say.</returns>
     private static EtcdVersion? VersionOf(string image) =>
-        s_ownImage.IsMatch(image) ? s_own
+        s_ownImage.IsMatch(image) || OwnImages.IsOnHub(image) ? s_own
         : s_tag.Match(image) is { Success: true } found ? new(Part(found, "major"), Part(found, "minor"), Part(found, "patch"))
         : null;
 

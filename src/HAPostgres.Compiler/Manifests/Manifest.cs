@@ -137,7 +137,7 @@ internal sealed class ImageSettings
 {
     [Setting(
         "The registry for the HAPostgres images, with an optional port and path. If it is not set, the images must be present on every "
-            + "host.",
+            + "host. For Docker Hub, use docker.io/ACCOUNT.",
         Pattern = NamePatterns.Registry,
         PatternText = NamePatterns.RegistryText
     )]

@@ -8,7 +8,7 @@ namespace HAPostgres.Resolving;
 
 /// <summary>
 /// Names of the product's own images. Each says what the image is made of: one that changes is rolled out, and one that does not is left
-/// running. images/build.sh finds the same names.
+/// running. images/build.sh reads the tags from a rendered file.
 /// </summary>
 internal static class OwnImages
 {
@@ -18,7 +18,14 @@ internal static class OwnImages
     /// </summary>
     public const string NoRegistry = "127.0.0.1:1";
 
+    /// <summary>The rendered file that contains <see cref="TagList"/>.</summary>
+    public const string TagFile = Root + "tags";
+
     private const string Namespace = "hapostgres/";
+
+    private const string Hub = "docker.io/";
+
+    private const string HubNamespace = "hapostgres-";
 
     private const string Root = "images/";
 
@@ -30,6 +37,9 @@ internal static class OwnImages
 
     private static readonly ConcurrentDictionary<(string Kind, string Packages, bool Pgdg), string> s_contents = new();
 
+    /// <summary>All images except "cli".</summary>
+    public static IReadOnlyList<string> HashedKinds { get; } = ["etcd", "patroni", "pgbouncer", "haproxy", "metrics", "prometheus"];
+
     /// <param name="kind">"etcd", "patroni", "pgbouncer", "haproxy" or "cli".</param>
     /// <param name="packages">Debian packages that it gets for this cluster.</param>
     public static string NameOf(Manifest manifest, string kind, EquatableArray<string> packages = default)
@@ -38,10 +48,38 @@ internal static class OwnImages
         // The program's image is made of the program, which no hash of scripts tells.
         string tag = manifest.Images.Tag ?? (kind == "cli" ? ProductVersion.Full : TagOf(kind, packages, pgdg));
         string major = kind == "patroni" ? $"-pg{manifest.Postgres.Version}" : "";
-        return $"{manifest.Images.Registry ?? NoRegistry}/{Namespace}{kind}:{tag}{major}";
+        return $"{PrefixOf(manifest.Images.Registry ?? NoRegistry)}{kind}:{tag}{major}";
     }
 
-    /// <summary>The tag that the rendered images/build.sh gives an image other than "cli" by default.</summary>
+    /// <summary>The part of a name before the kind. Docker Hub has no nested repositories, so its names are joined with hyphens.</summary>
+    public static string PrefixOf(string registry)
+    {
+        string[] parts = registry.Split('/');
+        string[] path =
+            parts[0] is "docker.io" or "index.docker.io" or "registry-1.docker.io" or "registry.hub.docker.com" ? [.. parts.Skip(1)]
+            : parts[0] == "localhost" || parts[0].Any(static c => c is '.' or ':' || char.IsUpper(c)) ? []
+            : parts;
+        return path.Length == 0 ? $"{registry}/{Namespace}" : $"{Hub}{path[0]}/{string.Join("-", path.Skip(1).Append(HubNamespace))}";
+    }
+
+    /// <summary>Whether the name has a Docker Hub prefix of <see cref="PrefixOf"/>.</summary>
+    public static bool IsOnHub(string image) =>
+        image.StartsWith(Hub, StringComparison.Ordinal) && image.Split('/').Last().Split(':')[0].Contains(HubNamespace);
+
+    /// <summary>The last two parts of the repository, such as "hapostgres/patroni". They are the same in every registry.</summary>
+    public static string RepositoryOf(string image)
+    {
+        string[] parts = image.Split('@')[0].Split('/');
+        string last = parts.Last().Split(':')[0];
+        return IsOnHub(image) ? Namespace + last.Split('-').Last()
+            : parts.Length > 1 ? $"{parts[parts.Length - 2]}/{last}"
+            : last;
+    }
+
+    /// <summary>A line "KIND TAG" for each of <see cref="HashedKinds"/>.</summary>
+    public static string TagList(ClusterTopology topology) => string.Concat(HashedKinds.Select(k => $"{k} {DefaultTag(topology, k)}\n"));
+
+    /// <summary>The tag of an image other than "cli" if images.tag is not set.</summary>
     public static string DefaultTag(ClusterTopology topology, string kind) =>
         TagOf(kind, topology.Patroni.Packages, topology.Patroni.UsesPgdg);
 
@@ -57,13 +95,14 @@ internal static class OwnImages
     /// <summary>Whether Patroni's image is based on Debian 12, which has pgBackRest 2.45.</summary>
     public static bool UsesDebian12(ClusterTopology topology) => SuiteOf(topology, "patroni") == "bookworm";
 
-    /// <summary>The cluster's own lines at the end of a rendered file under images/.</summary>
-    public static string AppendedTo(string path, PatroniTopology patroni) =>
+    /// <summary>The cluster's version of a file under images/.</summary>
+    public static string Render(string path, string text, ClusterTopology topology) =>
         path switch
         {
-            Root + Packages => ListOf(patroni.Packages),
-            Root + Source => SourceLine(patroni.UsesPgdg),
-            _ => "",
+            TagFile => TagList(topology),
+            Root + Packages => text + ListOf(topology.Patroni.Packages),
+            Root + Source => text + SourceLine(topology.Patroni.UsesPgdg),
+            _ => text,
         };
 
     /// <summary>Whether the name is under <see cref="NoRegistry"/>, so that an engine can only use its local image.</summary>

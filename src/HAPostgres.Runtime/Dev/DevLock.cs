@@ -13,11 +13,13 @@ internal static class DevLock
     {
         PrivateFile.CreateDirectory(DevSession.Root);
         string path = Path.Combine(DevSession.Root, "lock");
+        // Windows denies access to a file while its deletion is pending.
+        FileOptions options = OperatingSystem.IsWindows() ? FileOptions.None : FileOptions.DeleteOnClose;
         for (int attempt = 0; ; attempt++)
         {
             try
             {
-                return new FileStream(path, FileMode.OpenOrCreate, FileAccess.Write, FileShare.None, 0, FileOptions.DeleteOnClose);
+                return new FileStream(path, FileMode.OpenOrCreate, FileAccess.Write, FileShare.None, 0, options);
             }
             catch (IOException e) when (s_held.Contains(e.HResult))
             {

@@ -12,6 +12,9 @@ internal static class DevTopology
 {
     public const string Host = "localhost";
 
+    /// <summary>The prefix differs from that of a deployment, whose images this machine may build for another platform.</summary>
+    private static readonly string s_cliImage = $"{OwnImages.NoRegistry}/dev/hapostgres/cli:{ProductVersion.Full}";
+
     /// <summary>They depend on the size of a production host, or they reach its archive or its other servers.</summary>
     private static readonly string[] s_droppedParameters =
     [
@@ -104,7 +107,7 @@ internal static class DevTopology
                 Resources = Limit(128),
             },
             Networks = Networks.Resolve(new NetworkSettings(), name),
-            CliImage = $"{OwnImages.NoRegistry}/hapostgres/cli:{ProductVersion.Full}",
+            CliImage = s_cliImage,
             Logging = source.Logging,
             Secrets = SecretFiles
                 .Of(name, new SecretSettings(), postgres.Roles, backup: null, upstream: null, monitoring: null)
@@ -168,7 +171,7 @@ internal static class DevTopology
         if (!ImageBuild.Produces(source, image))
             return image;
         string kind = ImageBuild.KindOf(image);
-        return ImageBuild.NameOf(source with { CliImage = OwnImages.Local("hapostgres/cli") }, kind, OwnImages.DefaultTag(source, kind));
+        return ImageBuild.NameOf(source with { CliImage = s_cliImage }, kind, OwnImages.DefaultTag(source, kind));
     }
 
     private static ResourceTopology Limit(int megabytes) =>

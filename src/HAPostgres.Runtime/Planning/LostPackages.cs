@@ -1,4 +1,5 @@
 using HAPostgres.Parameters;
+using HAPostgres.Resolving;
 using HAPostgres.Runtime.Postgres;
 
 namespace HAPostgres.Runtime.Planning;
@@ -13,7 +14,7 @@ internal static class LostPackages
 
     /// <summary>What the image has now and is to be without; nothing for an image of the user's own, whose content is not known.</summary>
     public static IReadOnlyList<string> Of(ClusterTopology wanted, ClusterState basis) =>
-        wanted.Patroni.Image.Contains("hapostgres/patroni:", StringComparison.Ordinal)
+        OwnImages.RepositoryOf(wanted.Patroni.Image) == "hapostgres/patroni"
         && (wanted.Patroni.UsesPgdg || ImageInventory.Versions.Contains(wanted.Postgres.Version))
             ? [.. basis.DeployedTopologies.SelectMany(static d => d.Patroni.Packages).Except(wanted.Patroni.Packages)]
             : [];

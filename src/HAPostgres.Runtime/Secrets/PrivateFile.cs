@@ -6,7 +6,7 @@ internal static class PrivateFile
     private const UnixFileMode OwnerFile = UnixFileMode.UserRead | UnixFileMode.UserWrite;
 
     /// <summary>All that a private file or directory may allow.</summary>
-    public const UnixFileMode OwnerOnly = OwnerFile | UnixFileMode.UserExecute;
+    private const UnixFileMode OwnerOnly = OwnerFile | UnixFileMode.UserExecute;
 
     /// <summary>Written beside the old file and moved over it: an interruption leaves one or the other, never half of one.</summary>
     /// <exception cref="DeployException">It cannot be written.</exception>
@@ -19,10 +19,7 @@ internal static class PrivateFile
             () =>
             {
                 string fresh = path + ".new";
-                FileStreamOptions options = new() { Mode = FileMode.Create, Access = FileAccess.Write };
-                if (!OperatingSystem.IsWindows())
-                    options.UnixCreateMode = OwnerFile;
-                using (FileStream stream = new(fresh, options))
+                using (FileStream stream = Create(fresh))
                     stream.Write(content);
                 Protect(fresh);
                 File.Move(fresh, path, overwrite: true);
@@ -36,7 +33,9 @@ internal static class PrivateFile
             path,
             () =>
             {
-                if (!OperatingSystem.IsWindows())
+                if (OperatingSystem.IsWindows())
+                    WindowsAccess.Protect(path);
+                else
                     File.SetUnixFileMode(path, Directory.Exists(path) ? OwnerOnly : OwnerFile);
             }
         );
@@ -48,11 +47,33 @@ internal static class PrivateFile
             () =>
             {
                 if (OperatingSystem.IsWindows())
-                    Directory.CreateDirectory(path);
+                    WindowsAccess.CreateDirectory(path);
                 else
                     Directory.CreateDirectory(path, OwnerOnly);
             }
         );
+
+    /// <returns>The permissions of a file or directory, such as "mode 0644". Null if it is private.</returns>
+    public static string? Exposure(string path)
+    {
+        if (OperatingSystem.IsWindows())
+            return WindowsAccess.Others(path) is [_, ..] others ? $"access for {string.Join(", ", others)}" : null;
+        UnixFileMode mode = File.GetUnixFileMode(path);
+        return (mode & ~OwnerOnly) == 0 ? null : $"mode {Convert.ToString((int)mode, 8).PadLeft(4, '0')}";
+    }
+
+    private static FileStream Create(string path) =>
+        OperatingSystem.IsWindows()
+            ? WindowsAccess.CreateFile(path)
+            : new(
+                path,
+                new FileStreamOptions
+                {
+                    Mode = FileMode.Create,
+                    Access = FileAccess.Write,
+                    UnixCreateMode = OwnerFile,
+                }
+            );
 
     private static void Try(string path, Action work)
     {

@@ -14,6 +14,9 @@ internal sealed class SecretsDirectory
 
     private static readonly string[] s_ownFiles = [EnvFileName, TlsName, SecretsOwner.FileName, ".gitignore"];
 
+    /// <summary>Finder and Explorer create these files in a directory that a user opens.</summary>
+    internal static readonly string[] FileManagerFiles = [".DS_Store", "desktop.ini", "Thumbs.db"];
+
     private SecretsDirectory(string chosen, string besideArtifacts, GivenSecrets given)
     {
         Chosen = chosen;
@@ -66,7 +69,8 @@ internal sealed class SecretsDirectory
         string chosen = Path.TrimEndingDirectorySeparator(
             Path.GetFullPath(option ?? Named(variable, Variable) ?? Path.Combine(Home(variable), "hapostgres", cluster))
         );
-        if (WithSeparator(chosen).StartsWith(WithSeparator(artifacts), StringComparison.Ordinal))
+        StringComparison paths = OperatingSystem.IsLinux() ? StringComparison.Ordinal : StringComparison.OrdinalIgnoreCase;
+        if (WithSeparator(chosen).StartsWith(WithSeparator(artifacts), paths))
             throw Refuse($"The secrets directory {chosen} is inside the artifacts directory, which is build output.");
         if (File.Exists(chosen))
             throw Refuse($"{chosen} is a file, not a directory.");
@@ -130,7 +134,9 @@ internal sealed class SecretsDirectory
             .. Directory
                 .EnumerateFileSystemEntries(Chosen)
                 .Select(static e => Path.GetFileName(e)!)
-                .Where(static n => !s_ownFiles.Contains(n) && !n.EndsWith(".new", StringComparison.Ordinal))
+                .Where(static n =>
+                    !s_ownFiles.Contains(n) && !FileManagerFiles.Contains(n) && !n.EndsWith(".new", StringComparison.Ordinal)
+                )
                 .Order(StringComparer.Ordinal),
         ];
         if (others.Length == 0)

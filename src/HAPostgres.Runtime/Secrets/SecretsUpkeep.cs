@@ -25,7 +25,7 @@ internal sealed class SecretsUpkeep(SecretsDirectory secrets, SecretsOwner owner
             yield return $"move {string.Join(", ", _moves)} from {secrets.BesideArtifacts} to {secrets.Chosen}, outside the build output";
         }
         foreach ((string path, string mode) in _exposed)
-            yield return $"make {path} private: its mode is {mode}, so other users of this machine may have read it";
+            yield return $"make {path} private: it has {mode}, so other users of this machine may have read it";
         if (_unmarked)
             yield return $"mark {secrets.Chosen} as the secrets directory of {owner.Cluster} in swarm {owner.Swarm}, "
                 + "and exclude it from Git";
@@ -79,17 +79,14 @@ internal sealed class SecretsUpkeep(SecretsDirectory secrets, SecretsOwner owner
     /// <summary>Files and directories that others than their owner may read, with their modes.</summary>
     public static IReadOnlyList<(string Path, string Mode)> Exposed(string directory)
     {
-        if (OperatingSystem.IsWindows() || FilesIn(directory).Count == 0)
+        if (FilesIn(directory).Count == 0)
             return [];
         List<(string, string)> exposed = [];
         string[] names = ["", SecretsDirectory.TlsName, .. FilesIn(directory)];
         foreach (string path in names.Select(n => Path.Combine(directory, n)))
         {
-            if (!Path.Exists(path))
-                continue;
-            UnixFileMode mode = File.GetUnixFileMode(path);
-            if ((mode & ~PrivateFile.OwnerOnly) != 0)
-                exposed.Add((path, Convert.ToString((int)mode, 8).PadLeft(4, '0')));
+            if (Path.Exists(path) && PrivateFile.Exposure(path) is { } mode)
+                exposed.Add((path, mode));
         }
         return exposed;
     }
@@ -130,6 +127,7 @@ internal sealed class SecretsUpkeep(SecretsDirectory secrets, SecretsOwner owner
                 Directory
                     .EnumerateFiles(tls)
                     .Select(static f => Path.GetFileName(f))
+                    .Except(SecretsDirectory.FileManagerFiles)
                     .OrderBy(static f => f == "ca.crt")
                     .ThenBy(static f => f, StringComparer.Ordinal)
                     .Select(static f => $"{SecretsDirectory.TlsName}/{f}")

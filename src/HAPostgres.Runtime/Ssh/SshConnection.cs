@@ -7,39 +7,25 @@ namespace HAPostgres.Runtime.Ssh;
 /// <summary>One ssh process whose standard streams are connected to a Docker Engine. It exits when this program does.</summary>
 internal sealed class SshConnection : DuplexStream
 {
-    /// <summary>By default, sshd starts to drop connections when 10 are not yet authenticated (MaxStartups).</summary>
-    private const int ConcurrentLogins = 4;
-
     private const int ErrorLines = 4;
 
     /// <summary>A ControlPersist master or a ProxyCommand can keep standard error open after ssh has exited.</summary>
     private static readonly TimeSpan s_exitTimeout = TimeSpan.FromSeconds(5);
 
-    private static readonly string[] s_options =
-    [
-        "-T",
-        "-oBatchMode=yes",
-        "-oConnectTimeout=20",
-        "-oServerAliveInterval=10",
-        "-oRemoteCommand=none",
-    ];
-
-    private static readonly ConcurrentDictionary<string, SemaphoreSlim> s_logins = new();
-
     private readonly Process _process;
+    private readonly Stream _input;
     private readonly ConcurrentQueue<string> _errors = new();
     private readonly Task _errorsRead;
     private readonly Task<int> _exit;
-    private readonly CancellationTokenRegistration _lifetime;
+    private CancellationTokenRegistration _lifetime;
     private int _disposed;
 
-    private SshConnection(Process process, CancellationToken lifetime)
+    private SshConnection(Process process)
         : base(process.StandardOutput.BaseStream, process.StandardInput.BaseStream)
     {
-        _process = process;
+        (_process, _input) = (process, process.StandardInput.BaseStream);
         _errorsRead = ReadErrorsAsync();
         _exit = WaitForExitAsync();
-        _lifetime = lifetime.Register(Dispose);
     }
 
     public bool HasExited => _exit.IsCompleted;
@@ -53,24 +39,31 @@ internal sealed class SshConnection : DuplexStream
     /// <exception cref="DeployException">The login or the remote command failed.</exception>
     public static async Task<SshConnection> OpenAsync(SshHost host, string[] options, CancellationToken lifetime, CancellationToken cancel)
     {
-        SemaphoreSlim logins = s_logins.GetOrAdd(host.Address, static _ => new SemaphoreSlim(ConcurrentLogins));
-        await logins.WaitAsync(cancel);
+        using var opening = CancellationTokenSource.CreateLinkedTokenSource(lifetime, cancel);
         SshConnection? connection = null;
         try
         {
-            lifetime.ThrowIfCancellationRequested();
-            connection = new SshConnection(Start(host, options), lifetime);
-            await connection.PingAsync(host, cancel);
-            return connection;
+            return await SshLogin.StartAsync(
+                [.. options, .. host.Login],
+                host.Command,
+                async ssh =>
+                {
+                    connection = new SshConnection(ssh);
+                    await connection.PingAsync(host, opening.Token);
+                    connection._lifetime = lifetime.Register(connection.Dispose);
+                    return connection;
+                },
+                opening.Token
+            );
+        }
+        catch (Win32Exception e)
+        {
+            throw host.Failure($"exec: ssh: {e.Message.TrimEnd('.')}", exitCode: 127);
         }
         catch when (connection is not null)
         {
             await connection.DisposeAsync();
             throw;
-        }
-        finally
-        {
-            logins.Release();
         }
     }
 
@@ -91,6 +84,8 @@ internal sealed class SshConnection : DuplexStream
         try
         {
             await base.WriteAsync(buffer, cancellationToken);
+            // On Windows, the standard input of a process is buffered.
+            await _input.FlushAsync(cancellationToken);
         }
         catch (IOException)
         {
@@ -100,7 +95,7 @@ internal sealed class SshConnection : DuplexStream
 
     public override void Flush()
     {
-        // The pipe is unbuffered, and flushing a broken one would throw.
+        // Each write is flushed, and flushing a broken pipe would throw.
     }
 
     protected override void Dispose(bool disposing)
@@ -111,24 +106,13 @@ internal sealed class SshConnection : DuplexStream
             _process.Kill();
             _ = _exit.ContinueWith(_ => _process.Dispose(), TaskScheduler.Default);
         }
-        base.Dispose(disposing);
-    }
-
-    private static Process Start(SshHost host, string[] options)
-    {
-        string[] arguments = [.. s_options, .. options, .. host.Login, host.Command];
-        // Ctrl-C signals the whole process group, but cleanup and psql still need their connections.
-        ProcessStartInfo start = OperatingSystem.IsWindows()
-            ? new("ssh", arguments)
-            : new("/bin/sh", ["-c", "trap '' INT; exec ssh \"$@\"", "sh", .. arguments]);
-        start.RedirectStandardInput = start.RedirectStandardOutput = start.RedirectStandardError = true;
         try
         {
-            return Process.Start(start)!;
+            base.Dispose(disposing);
         }
-        catch (Win32Exception e)
+        catch (IOException)
         {
-            throw host.Failure(e.Message.TrimEnd('.'));
+            // On Windows, closing a broken pipe repeats its last failed write.
         }
     }
 
@@ -136,14 +120,10 @@ internal sealed class SshConnection : DuplexStream
     private async Task PingAsync(SshHost host, CancellationToken cancel)
     {
         await WriteAsync("HEAD /_ping HTTP/1.1\r\nHost: docker\r\n\r\n"u8.ToArray(), cancel);
-        byte[] last = new byte[4];
         try
         {
-            while (!last.AsSpan().SequenceEqual("\r\n\r\n"u8))
-            {
-                Array.Copy(last, 1, last, 0, 3);
-                await ReadExactlyAsync(last.AsMemory(3), cancel);
-            }
+            if (!await SshLogin.SkipPastAsync(this, "\r\n\r\n", cancel))
+                throw new EndOfStreamException("the connection was closed");
         }
         catch (EndOfStreamException e)
         {

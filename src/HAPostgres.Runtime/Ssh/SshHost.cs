@@ -19,18 +19,22 @@ internal sealed partial record SshHost(string Address, IReadOnlyList<string> Log
     /// <exception cref="DeployException">The address is not valid.</exception>
     public static SshHost Parse(string address)
     {
+        // The part before the @ may contain a password.
+        string shown = address.LastIndexOf('@') is >= 0 and var at ? $"ssh://…{address[at..]}" : address;
+        return TryParse(address)
+            ?? throw DeployException.BadUsage(
+                $"'{shown}' is not a valid SSH address.",
+                "Use ssh://[user@]host[:port][/socket], without a password. Put other SSH settings in ~/.ssh/config."
+            );
+    }
+
+    public static SshHost? TryParse(string address)
+    {
         Match match = Syntax().Match(address);
         string Part(string name) => match.Groups[name].Value;
         string[] Option(string option, string name) => Part(name).Length == 0 ? [] : [option, Part(name)];
         if (!match.Success || (Part("port").Length > 0 && !ushort.TryParse(Part("port"), CultureInfo.InvariantCulture, out _)))
-        {
-            // The part before the @ may contain a password.
-            string shown = address.LastIndexOf('@') is >= 0 and var at ? $"ssh://…{address[at..]}" : address;
-            throw DeployException.BadUsage(
-                $"'{shown}' is not a valid SSH address.",
-                "Use ssh://[user@]host[:port][/socket], without a password. Put other SSH settings in ~/.ssh/config."
-            );
-        }
+            return null;
         return new SshHost(
             address,
             [.. Option("-l", "user"), .. Option("-p", "port"), "--", Part("host")],

@@ -27,7 +27,7 @@ internal sealed class SshTransport : IDockerHandlerFactory<SshHost>
             InnerHandler = new SocketsHttpHandler
             {
                 UseProxy = false,
-                ConnectCallback = async (_, cancel) => await SshConnection.OpenAsync(host, ["-oClearAllForwardings=yes"], lifetime, cancel),
+                ConnectCallback = async (_, cancel) => await SshConnection.OpenAsync(host, [], lifetime, cancel),
             };
         }
 

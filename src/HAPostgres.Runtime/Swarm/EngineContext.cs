@@ -1,13 +1,11 @@
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
-using HAPostgres.Runtime.Ssh;
 
 namespace HAPostgres.Runtime.Swarm;
 
-/// <summary>A Docker context that uses TLS or SSH, which the client library does not support.</summary>
-/// <param name="Host">"tcp://…" or "ssh://…".</param>
-/// <param name="Certificates">The directory of ca.pem, cert.pem and key.pem, or null for SSH.</param>
+/// <summary>The engine of a Docker context.</summary>
+/// <param name="Certificates">The directory of ca.pem, cert.pem and key.pem, or null without TLS.</param>
 internal sealed record EngineContext(string Host, string? Certificates)
 {
     /// <summary>The directory of the docker CLI's own configuration.</summary>
@@ -16,26 +14,27 @@ internal sealed record EngineContext(string Host, string? Certificates)
             ? stated
             : Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".docker");
 
-    /// <returns>The context that DOCKER_CONTEXT or the CLI's configuration selects, or null unless it uses TLS or SSH.</returns>
+    /// <returns>The context that DOCKER_CONTEXT or the CLI's configuration selects, or null for the default.</returns>
     public static EngineContext? Current()
     {
         string home = ConfigDirectory;
         string? name = Environment.GetEnvironmentVariable("DOCKER_CONTEXT") is { Length: > 0 } variable
             ? variable
             : Text(Path.Combine(home, "config.json"), "currentContext");
-        return name is null or "default" ? null : Read(home, name);
+        return name is null or "" or "default" ? null : Read(home, name);
     }
 
-    internal static EngineContext? Read(string home, string name)
+    internal static EngineContext Read(string home, string name)
     {
         string id = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(name)));
         string certificates = Path.Combine(home, "contexts", "tls", id, "docker");
-        return Text(Path.Combine(home, "contexts", "meta", id, "meta.json"), "Endpoints", "docker", "Host") switch
-        {
-            { } host when SshHost.HasScheme(host) => new EngineContext(host, null),
-            { } host when host.StartsWith("tcp:", StringComparison.Ordinal) && Directory.Exists(certificates) => new(host, certificates),
-            _ => null,
-        };
+        return Text(Path.Combine(home, "contexts", "meta", id, "meta.json"), "Endpoints", "docker", "Host") is { } host
+            ? new(host, Directory.Exists(certificates) ? certificates : null)
+            : throw DeployException.BadUsage(
+                $"The Docker context '{name}' does not exist in {home}.",
+                "List the contexts with 'docker context ls', and select a context with DOCKER_CONTEXT or 'docker context use'. "
+                    + "Alternatively, use --host."
+            );
     }
 
     private static string? Text(string file, params string[] path)

@@ -11,9 +11,11 @@ namespace HAPostgres.Runtime.Swarm;
 /// <summary>Finds the engine in the order of the docker CLI: option, DOCKER_HOST, docker context, default socket.</summary>
 internal static class EngineEndpoint
 {
-    private static readonly string[] s_schemes = ["unix", "tcp", "http", "https", "npipe"];
+    private static readonly string[] s_schemes = ["unix", "tcp", "http", "https"];
 
     private static readonly string[] s_files = ["ca.pem", "cert.pem", "key.pem"];
+
+    private static string Default => OperatingSystem.IsWindows() ? "npipe:////./pipe/docker_engine" : "unix:///var/run/docker.sock";
 
     /// <param name="registry">Credentials for what the engine asks a registry itself; the client library has no parameter for them.</param>
     public static (IDockerClient Api, string Endpoint) Open(string? host, AuthConfig? registry = null)
@@ -23,36 +25,23 @@ internal static class EngineEndpoint
         string? certificates = Environment.GetEnvironmentVariable("DOCKER_TLS_VERIFY") is { Length: > 0 } ? CertificateDirectory() : null;
         if (host is null && EngineContext.Current() is { } context)
             (host, certificates) = (context.Host, context.Certificates);
-        if (host is null)
-        {
-            try
-            {
-                DockerClient client = new DockerClientBuilder().WithHeaders(headers).Build();
-                return (client, client.Options.Endpoint.ToString());
-            }
-            catch (DockerConfigurationException e)
-            {
-                throw DeployException.BadUsage(
-                    e.Message,
-                    "List the contexts with 'docker context ls', and select a context with DOCKER_CONTEXT or 'docker context use'. "
-                        + "Alternatively, use --host."
+        host ??= Default;
+
+        if (PipeAddress.TryParse(host) is { } pipe)
+            return OperatingSystem.IsWindows()
+                ? (new DockerClientBuilder().WithHeaders(headers).WithEndpoint(pipe.ForClient).Build(), pipe.ForDocker)
+                : throw DeployException.BadUsage(
+                    $"'{host}' is a named pipe, which is only supported on Windows.",
+                    "Use --host unix:///var/run/docker.sock or --host tcp://manager:2376."
                 );
-            }
-        }
         if (SshHost.HasScheme(host))
             return (OverSsh(SshHost.Parse(host), headers), host);
         if (!Uri.TryCreate(host, UriKind.Absolute, out Uri? uri) || !s_schemes.Contains(uri.Scheme))
             throw DeployException.BadUsage(
                 $"'{host}' is not a valid Docker Engine address.",
-                "Use --host ssh://user@manager, --host unix:///var/run/docker.sock or --host tcp://manager:2376."
+                $"Use --host ssh://user@manager, --host {Default} or --host tcp://manager:2376."
             );
-        if (uri.Scheme == "npipe" && !OperatingSystem.IsWindows())
-        {
-            throw DeployException.BadUsage(
-                $"'{host}' is a named pipe, which is only supported on Windows.",
-                "Use --host unix:///var/run/docker.sock or --host tcp://manager:2376."
-            );
-        }
+
         DockerClientBuilder builder = new DockerClientBuilder().WithHeaders(headers).WithEndpoint(uri);
         if (uri.Scheme == "tcp" && certificates is not null)
             return (
@@ -98,7 +87,10 @@ internal static class EngineEndpoint
             try
             {
                 policy.CustomTrustStore.ImportFromPemFile(Path.Combine(directory, "ca.pem"));
-                var client = X509Certificate2.CreateFromPemFile(Path.Combine(directory, "cert.pem"), Path.Combine(directory, "key.pem"));
+                using var pem = X509Certificate2.CreateFromPemFile(Path.Combine(directory, "cert.pem"), Path.Combine(directory, "key.pem"));
+                // TLS on Windows cannot use a key that exists only in memory. A PKCS #12 import stores the key until it is disposed.
+                X509Certificate2 client = X509CertificateLoader.LoadPkcs12(pem.Export(X509ContentType.Pkcs12), password: null);
+                AppDomain.CurrentDomain.ProcessExit += (_, _) => client.Dispose();
                 sockets.SslOptions = new SslClientAuthenticationOptions { ClientCertificates = [client], CertificateChainPolicy = policy };
                 return sockets;
             }

@@ -5,12 +5,16 @@ namespace HAPostgres.Runtime.Swarm;
 /// <summary>Tells a connection to the engine that failed from everything else that can fail, such as a file of this machine.</summary>
 internal static class EngineFailure
 {
+    /// <summary>ERROR_BROKEN_PIPE, ERROR_NO_DATA and ERROR_PIPE_NOT_CONNECTED of a Windows named pipe.</summary>
+    private static readonly uint[] s_brokenPipe = [0x8007006D, 0x800700E8, 0x800700E9];
+
     /// <summary>Whether the exception, or one inside it, is of the network.</summary>
     public static bool IsConnection(Exception exception) =>
         exception switch
         {
             HttpRequestException or HttpIOException or SocketException or TimeoutException or EndOfStreamException => true,
             AggregateException all => all.InnerExceptions.Count > 0 && all.InnerExceptions.All(IsConnection),
+            IOException when s_brokenPipe.Contains(unchecked((uint)exception.HResult)) => true,
             // A stream of the network reports the socket's failure inside; a file has none.
             IOException { InnerException: { } inner } => IsConnection(inner),
             OperationCanceledException => true,
@@ -33,7 +37,7 @@ internal static class EngineFailure
             && !File.Exists(path)
         )
             return $"socket {path} does not exist";
-        return cause.Message;
+        return cause is TimeoutException && PipeAddress.TryParse(endpoint) is not null ? "no engine listens on this pipe" : cause.Message;
     }
 
     private static string? SocketPath(string endpoint) =>

@@ -11,8 +11,6 @@ internal sealed class ImageEngine(ILocalPrograms programs, string name, Func<str
 {
     public string Name => name;
 
-    public ProcessStartInfo Command(params string[] line) => command(line);
-
     public Task<string[]> DockerAsync(string[] arguments, CancellationToken cancel) =>
         programs.RunAsync(command(["docker", .. arguments]), cancel);
 
@@ -30,7 +28,7 @@ internal sealed class ImageEngine(ILocalPrograms programs, string name, Func<str
         if (await DockerAsync(["info", "--format", "{{.Driver}}"], cancel) is not [.., "overlay2"])
             return [];
         IEnumerable<string> own = (await NamesAsync(cancel)).Where(static n =>
-            n.Contains("/hapostgres/", StringComparison.Ordinal) && !n.EndsWith(":<none>", StringComparison.Ordinal)
+            n.Contains("hapostgres", StringComparison.Ordinal) && !n.EndsWith(":<none>", StringComparison.Ordinal)
         );
         return [.. (await InspectAsync([.. own.Distinct()], cancel)).Values.Select(static i => i.Layers.Trim('[', ']').Split(' '))];
     }
@@ -46,9 +44,9 @@ internal sealed class ImageEngine(ILocalPrograms programs, string name, Func<str
             ["image", "inspect", "--format", "{{.Os}}/{{.Architecture}}|{{.RootFS.Layers}}", .. present],
             cancel
         );
-        // A login script may print lines before the answer.
+
         return present
-            .Zip(lines.TakeLast(present.Length).Select(static l => l.Split('|')))
+            .Zip(lines.Select(static l => l.Split('|')))
             .ToDictionary(static p => p.First, static p => new StoredImage(p.Second[0], p.Second[^1]));
     }
 
@@ -70,8 +68,18 @@ internal sealed class ImageEngine(ILocalPrograms programs, string name, Func<str
         programs.ReadAsync(command(["docker", "save", .. images]), read, cancel);
 
     /// <summary>An engine names an image only after it has received all of it, so an interrupted copy leaves the image missing.</summary>
-    public Task LoadAsync(Action<Stream> write, CancellationToken cancel) =>
-        programs.WriteAsync(Command("docker", "load", "--quiet"), write, cancel);
+    public async Task LoadAsync(Action<Stream> write, CancellationToken cancel)
+    {
+        // The containerd image store names an image before it unpacks it, and "docker load" exits with 0 if that fails.
+        const string Prefix = "Error unpacking image ";
+        string[] output = await programs.WriteAsync(command(["docker", "load", "--quiet"]), write, cancel);
+        string[] errors = [.. output.Where(static line => line.StartsWith(Prefix, StringComparison.Ordinal))];
+        if (errors.Length == 0)
+            return;
+        string[] removal = ["image", "rm", .. errors.Select(static line => line[Prefix.Length..].Split(": ")[0])];
+        bool removed = (await Observation.OfAsync(() => DockerAsync(removal, cancel), cancel)).IsSeen(out _, out _);
+        throw DeployException.Failed(removed ? errors[0] : $"{errors[0]}. Run 'docker {string.Join(' ', removal)}' on {name}");
+    }
 }
 
 /// <param name="Layers">Identifies the content. An image's ID does not, because it depends on the engine's image store.</param>

@@ -40,7 +40,7 @@ internal sealed class JobImages(SwarmClient swarm, string cluster)
         TaskResponse[] tasks =
         [
             .. (await swarm.StackTasksAsync(cluster, cancel)).Where(t =>
-                (job.NodeId is null || t.NodeID == job.NodeId) && Repository(ImageOf(t)) == Repository(job.Image)
+                (job.NodeId is null || t.NodeID == job.NodeId) && OwnImages.RepositoryOf(ImageOf(t)) == OwnImages.RepositoryOf(job.Image)
             ),
         ];
         if (Array.Find(tasks, static t => t.Status?.State == TaskState.Running) is { } running)
@@ -65,7 +65,4 @@ internal sealed class JobImages(SwarmClient swarm, string cluster)
             return null;
         }
     }
-
-    // "registry:5000/hapostgres/patroni:1-pg17@sha256:..." without its registry, tag and digest.
-    private static string Repository(string image) => string.Join('/', image.Split('@')[0].Split('/').TakeLast(2)).Split(':')[0];
 }

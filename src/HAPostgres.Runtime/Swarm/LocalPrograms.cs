@@ -1,9 +1,11 @@
 using System.ComponentModel;
 using System.Diagnostics;
+using System.Text;
+using HAPostgres.Runtime.Ssh;
 
 namespace HAPostgres.Runtime.Swarm;
 
-/// <summary>Runs programs on the operator's machine. A failure is a <see cref="DeployException"/> with their standard error.</summary>
+/// <summary>Runs programs on the operator's machine. A failure is a <see cref="DeployException"/> with their last output.</summary>
 internal interface ILocalPrograms
 {
     /// <returns>The lines of standard output.</returns>
@@ -13,90 +15,111 @@ internal interface ILocalPrograms
     Task ReadAsync(ProcessStartInfo program, Action<Stream> read, CancellationToken cancel);
 
     /// <param name="write">Receives standard input, and may block.</param>
-    Task WriteAsync(ProcessStartInfo program, Action<Stream> write, CancellationToken cancel);
+    /// <returns>The lines of standard output.</returns>
+    Task<string[]> WriteAsync(ProcessStartInfo program, Action<Stream> write, CancellationToken cancel);
 }
 
+/// <summary>All SSH logins go through <see cref="SshLogin"/>, including those for a docker command with an ssh:// address.</summary>
 internal sealed class LocalPrograms : ILocalPrograms
 {
-    public async Task<string[]> RunAsync(ProcessStartInfo program, CancellationToken cancel)
-    {
-        using Running running = new(program);
-        running.Process.StandardInput.Close();
-        string output = await running.Process.StandardOutput.ReadToEndAsync(cancel);
-        return await running.FailureAsync(cancel) is { } failure
-            ? throw DeployException.Failed(failure)
-            : output.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
-    }
+    public const string DockerHost = "DOCKER_HOST";
+
+    private const int ErrorLines = 20;
+
+    public Task<string[]> RunAsync(ProcessStartInfo program, CancellationToken cancel) => RunAsync(program, static _ => { }, cancel);
 
     public Task ReadAsync(ProcessStartInfo program, Action<Stream> read, CancellationToken cancel) =>
-        StreamAsync(program, process => read(process.StandardOutput.BaseStream), cancel);
+        RunAsync(program, process => read(process.StandardOutput.BaseStream), cancel, binary: true);
 
-    public Task WriteAsync(ProcessStartInfo program, Action<Stream> write, CancellationToken cancel) =>
-        StreamAsync(program, process => write(process.StandardInput.BaseStream), cancel);
+    public Task<string[]> WriteAsync(ProcessStartInfo program, Action<Stream> write, CancellationToken cancel) =>
+        RunAsync(program, process => write(process.StandardInput.BaseStream), cancel);
 
-    private static async Task StreamAsync(ProcessStartInfo program, Action<Process> transfer, CancellationToken cancel)
+    /// <param name="binary">Whether to discard the output that <paramref name="transfer"/> does not read.</param>
+    private static async Task<string[]> RunAsync(
+        ProcessStartInfo program,
+        Action<Process> transfer,
+        CancellationToken cancel,
+        bool binary = false
+    )
     {
-        using Running running = new(program);
-        // A blocked read or write returns when the program exits.
-        await using CancellationTokenRegistration stop = cancel.Register(running.Stop);
-        IOException? broken = null;
+        await using SshRelay? relay = RelayFor(program);
+        using Process process = await StartAsync(program, cancel);
         try
         {
-            await using Stream input = running.Process.StandardInput.BaseStream;
-            await Task.Factory.StartNew(() => transfer(running.Process), cancel, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+            // A blocked read or write returns when the program exits.
+            await using CancellationTokenRegistration stop = cancel.Register(Stop);
+            Task<string> errors = process.StandardError.ReadToEndAsync(CancellationToken.None);
+            IOException? broken = await TransferAsync(process, transfer, cancel);
+            if (binary)
+                await process.StandardOutput.BaseStream.CopyToAsync(Stream.Null, cancel);
+            string[] output = Lines(await process.StandardOutput.ReadToEndAsync(cancel));
+            await process.WaitForExitAsync(cancel);
+            cancel.ThrowIfCancellationRequested();
+            if (process.ExitCode == 0)
+                return broken is null ? output : throw DeployException.Failed(broken.Message, cause: broken);
+
+            // The program's own message explains a broken pipe or a truncated stream. Builds print their errors to either stream.
+            IEnumerable<string> message = output
+                .Concat(Lines(await errors.WaitAsync(cancel)))
+                .TakeLast(ErrorLines)
+                .DefaultIfEmpty($"{program.FileName} exited with code {process.ExitCode}");
+            throw DeployException.Failed(relay?.Failure ?? string.Join('\n', message), cause: broken);
+        }
+        finally
+        {
+            Stop();
+        }
+
+        // The child of ssh may be the jump connection of a persistent master.
+        void Stop()
+        {
+            if (!process.HasExited)
+                process.Kill(entireProcessTree: !IsLogin(program));
+        }
+    }
+
+    private static bool IsLogin(ProcessStartInfo program) => program is { FileName: "ssh", ArgumentList: not ["-G", ..] };
+
+    private static SshRelay? RelayFor(ProcessStartInfo program)
+    {
+        if (
+            program.FileName != "docker"
+            || !program.Environment.TryGetValue(DockerHost, out string? host)
+            || !SshHost.HasScheme(host ?? "")
+        )
+            return null;
+        SshRelay relay = new(SshHost.Parse(host!));
+        program.Environment[DockerHost] = relay.Address;
+        return relay;
+    }
+
+    private static async Task<Process> StartAsync(ProcessStartInfo program, CancellationToken cancel)
+    {
+        program.RedirectStandardInput = program.RedirectStandardOutput = program.RedirectStandardError = true;
+        program.StandardOutputEncoding = program.StandardErrorEncoding = Encoding.UTF8;
+        try
+        {
+            return IsLogin(program) ? await SshLogin.RunAsync([.. program.ArgumentList], cancel) : Process.Start(program)!;
+        }
+        catch (Win32Exception e)
+        {
+            throw DeployException.Failed($"'{program.FileName}' is not installed on this machine or cannot be started", cause: e);
+        }
+    }
+
+    private static async Task<IOException?> TransferAsync(Process process, Action<Process> transfer, CancellationToken cancel)
+    {
+        try
+        {
+            await using Stream input = process.StandardInput.BaseStream;
+            await Task.Factory.StartNew(() => transfer(process), cancel, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+            return null;
         }
         catch (IOException e)
         {
-            broken = e;
-        }
-        await running.Process.StandardOutput.BaseStream.CopyToAsync(Stream.Null, cancel);
-        // The program's own message explains a broken pipe or a truncated stream.
-        string? failure = await running.FailureAsync(cancel) ?? broken?.Message;
-        cancel.ThrowIfCancellationRequested();
-        if (failure is not null)
-            throw DeployException.Failed(failure, cause: broken);
-    }
-
-    private sealed class Running : IDisposable
-    {
-        private readonly Task<string> _errors;
-
-        public Running(ProcessStartInfo program)
-        {
-            program.RedirectStandardInput = program.RedirectStandardOutput = program.RedirectStandardError = true;
-            try
-            {
-                Process = Process.Start(program)!;
-            }
-            catch (Win32Exception e)
-            {
-                throw DeployException.Failed($"'{program.FileName}' is not installed on this machine or cannot be started", cause: e);
-            }
-            _errors = Process.StandardError.ReadToEndAsync();
-        }
-
-        public Process Process { get; }
-
-        /// <returns>Null if the program succeeded.</returns>
-        public async Task<string?> FailureAsync(CancellationToken cancel)
-        {
-            await Process.WaitForExitAsync(cancel);
-            if (Process.ExitCode == 0)
-                return null;
-            string errors = (await _errors.WaitAsync(cancel)).ReplaceLineEndings("\n").Trim();
-            return errors.Length > 0 ? errors : $"{Process.StartInfo.FileName} exited with code {Process.ExitCode}";
-        }
-
-        public void Stop()
-        {
-            if (!Process.HasExited)
-                Process.Kill(entireProcessTree: true);
-        }
-
-        public void Dispose()
-        {
-            Stop();
-            Process.Dispose();
+            return e;
         }
     }
+
+    private static string[] Lines(string text) => text.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
 }

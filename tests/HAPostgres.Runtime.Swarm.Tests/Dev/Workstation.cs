@@ -117,6 +117,8 @@ public sealed class Workstation : IAsyncLifetime, ICollectionFixture<Workstation
         (await Lab.Docker("node2", "swarm", "leave")).Succeeded();
         await Lab.KillEngine("node2");
         await Lab.Load(_example.Images);
+        foreach (string image in _example.Images)
+            (await Lab.Docker(Host, "tag", image, image.Replace("/hapostgres/", "/dev/hapostgres/", StringComparison.Ordinal))).Succeeded();
     }
 
     private static async Task DotNet(params string[] arguments) =>

@@ -191,7 +191,7 @@ internal sealed class SwarmFindings(ClusterTopology topology, ClusterState clust
         foreach ((string path, string mode) in facts.ExposedSecrets)
             yield return Finding.Problem(
                 path,
-                $"accessible to other users of this machine (mode {mode})",
+                $"accessible to other users of this machine ({mode})",
                 "Run 'setup' to restrict the permissions. If other users may have read the passwords and keys, treat them as "
                     + "compromised."
             );

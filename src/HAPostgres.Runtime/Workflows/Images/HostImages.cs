@@ -23,8 +23,8 @@ internal sealed record HostImages(
             ? engine
             : throw DeployException.PreconditionMissing(
                 $"Could not reach {Node.Hostname} to transfer images: {reason}.",
-                "The user and port of --host ssh://USER@MANAGER must work on every host without a prompt. Check the login and "
-                    + $"the host key with 'ssh -J USER@MANAGER USER@{Node.Address} docker info'. Then run the command again."
+                $"For a local engine, install the docker command. Otherwise, check 'ssh -J USER@MANAGER USER@{Node.Address} docker info'. "
+                    + $"If this host needs another user, port or key than the manager, add a 'Host {Node.Address}' entry to ~/.ssh/config."
             );
 
     public HostImages Without(string image) =>

@@ -1,65 +1,105 @@
-using System.Diagnostics;
-using System.Globalization;
 using HAPostgres.Resolving;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Swarm;
 
 namespace HAPostgres.Runtime.Workflows.Images;
 
-/// <summary>Builds images with the rendered images/build.sh, which runs the builds in parallel.</summary>
+/// <summary>Builds images concurrently from the rendered images directory.</summary>
 internal sealed class ImageBuild(CommandContext context, ILocalPrograms programs, ImageEngine engine, string platform)
 {
-    private const string Namespace = "/hapostgres/";
+    private const string Cli = "cli";
 
-    private static readonly string[] s_kinds = ["etcd", "patroni", "pgbouncer", "haproxy", "metrics", "prometheus", "cli"];
+    /// <summary>The last stage that the Dockerfiles have in common.</summary>
+    private const string SharedStage = "with-perl";
 
-    /// <summary>Whether the script produces this name. A custom image or an image of another release must never be replaced.</summary>
+    private string Sources => context.Artifacts.File("images");
+
+    /// <summary>Whether a build produces this name. A custom image or an image of another release must never be replaced.</summary>
     public static bool Produces(ClusterTopology topology, string image) =>
         KindOf(image) is var kind
-        && s_kinds.Contains(kind)
-        && (HasSharedTag(topology, image) || image == NameOf(topology, kind, OwnImages.DefaultTag(topology, kind)));
+        && !OwnImages.IsUnqualified(image)
+        && (kind == Cli || OwnImages.HashedKinds.Contains(kind))
+        && (
+            image == NameOf(topology, kind, topology.CliImage.Split(':')[^1])
+            || (kind != Cli && image == NameOf(topology, kind, OwnImages.DefaultTag(topology, kind)))
+        );
 
     /// <summary>The last part of the repository, such as "patroni".</summary>
-    public static string KindOf(string image) => image.Split('/')[^1].Split(':')[0];
+    public static string KindOf(string image) => OwnImages.RepositoryOf(image).Split('/')[^1];
 
     public static string Kinds(IEnumerable<string> images) => string.Join(", ", images.Select(KindOf));
 
     public static string NameOf(ClusterTopology topology, string kind, string tag) =>
-        $"{Registry(topology)}{Namespace}{kind}:{tag}{(kind == "patroni" ? $"-pg{topology.Postgres.Version}" : "")}";
+        $"{Prefix(topology)}{kind}:{tag}{(kind == "patroni" ? $"-pg{topology.Postgres.Version}" : "")}";
 
-    /// <summary>Builds the images under their own names.</summary>
-    public async Task RunAsync(IEnumerable<string> images, CancellationToken cancel)
+    /// <param name="cached">False to install the current packages.</param>
+    public async Task RunAsync(IReadOnlyList<string> images, bool cached, CancellationToken cancel)
     {
-        // Concurrent runs of the script would each build their own copy of the shared layers.
-        foreach (IGrouping<bool, string> group in images.GroupBy(i => HasSharedTag(context.Topology, i)))
-            await RunAsync([.. group], group.Key ? ["--tag", SharedTag(context.Topology)] : [], cancel);
-    }
+        Task builds = BuildAllAsync();
+        await new WaitProgress(context.Report, context.Clock).WatchAsync(builds, () => $"building {Kinds(images)}");
+        await builds;
 
-    public async Task RunAsync(IReadOnlyList<string> images, string[] options, CancellationToken cancel)
-    {
-        string major = context.Topology.Postgres.Version.ToString(CultureInfo.InvariantCulture);
-        string[] script = ["bash", context.Artifacts.File("images/build.sh"), "--registry", Registry(context.Topology), "--pg", major];
-        ProcessStartInfo start = engine.Command([.. script, "--platform", platform, .. options, .. images.Select(KindOf)]);
-        // The cli image is installed from the project's NuGet sources, unless this program is hapg itself.
-        start.WorkingDirectory = context.Artifacts.FullPath;
-        if (File.Exists(Path.Combine(AppContext.BaseDirectory, "hapg.dll")))
-            start.Environment.TryAdd("HAPG_PROGRAM", AppContext.BaseDirectory);
-        start.Environment.Remove("HAPG_TAG");
-        Task<Observation<string[]>> build = Observation.OfAsync(() => programs.RunAsync(start, cancel), cancel);
-        await new WaitProgress(context.Report, context.Clock).WatchAsync(build, () => $"building {Kinds(images)}");
-        if (!(await build).IsSeen(out _, out string? reason))
-            throw DeployException.Failed(
-                $"Could not build {Kinds(images)} for {platform} on {engine.Name}: {reason}.",
-                "Fix the cause, then run the command again. A build for another architecture requires QEMU emulation."
-            );
+        async Task BuildAllAsync()
+        {
+            await ExplainAsync(images, () => PrepareAsync(images, cached, cancel));
+            await Task.WhenAll(images.Select(image => ExplainAsync([image], () => BuildAsync(image, cached, cancel))));
+        }
     }
 
     // The cli image cannot be customized, so its name shows images.registry and images.tag.
-    private static string Registry(ClusterTopology topology) =>
-        topology.CliImage[..Math.Max(0, topology.CliImage.LastIndexOf(Namespace, StringComparison.Ordinal))];
+    private static string Prefix(ClusterTopology topology) =>
+        topology.CliImage[..Math.Max(0, topology.CliImage.LastIndexOf($"{Cli}:", StringComparison.Ordinal))];
 
-    private static string SharedTag(ClusterTopology topology) => topology.CliImage.Split(':')[^1];
+    private async Task PrepareAsync(IReadOnlyList<string> images, bool cached, CancellationToken cancel)
+    {
+        // Docker's classic builder does not replace a local base image of another platform.
+        string[] bases = [.. images.Select(i => $"debian:{OwnImages.SuiteOf(context.Topology, KindOf(i))}-slim").Distinct()];
+        Dictionary<string, StoredImage> stored = await engine.FindAsync(bases, cancel);
+        foreach (string image in bases.Where(b => stored.GetValueOrDefault(b)?.Platform != platform))
+            await engine.DockerAsync(["pull", "--quiet", "--platform", platform, image], cancel);
 
-    private static bool HasSharedTag(ClusterTopology topology, string image) =>
-        image == NameOf(topology, KindOf(image), SharedTag(topology));
+        // Concurrent builds share a layer only if it is cached before they start. Files that an earlier release rendered share none.
+        string common = Dockerfile("metrics");
+        if (cached && images.Count > 1 && File.Exists(common) && File.ReadAllText(common).Contains(SharedStage, StringComparison.Ordinal))
+            await DockerBuildAsync("metrics", ["--target", SharedStage, Sources], cancel);
+    }
+
+    private async Task BuildAsync(string image, bool cached, CancellationToken cancel)
+    {
+        string kind = KindOf(image);
+        using CliContext? cli = kind == Cli ? new(programs, Sources) : null;
+        string directory = cli is null ? Sources : await cli.StageAsync(CliContext.LocalProgram, platform, cancel);
+        string[] major = kind == "patroni" ? ["--build-arg", $"PG_MAJOR={context.Topology.Postgres.Version}"] : [];
+        await DockerBuildAsync(kind, [cached ? "--no-cache=false" : "--no-cache", .. major, "--tag", image, directory], cancel);
+    }
+
+    private Task<string[]> DockerBuildAsync(string kind, string[] arguments, CancellationToken cancel)
+    {
+        // On the host's network, a build also works without a bridge or behind a VPN.
+        string network = Environment.GetEnvironmentVariable("HAPG_BUILD_NETWORK") is { Length: > 0 } configured ? configured : "host";
+        string[] options = ["--platform", platform, "--network", network, "--file", Dockerfile(kind)];
+        return engine.DockerAsync(
+            ["build", .. options, "--build-arg", $"DEBIAN={OwnImages.SuiteOf(context.Topology, kind)}", .. arguments],
+            cancel
+        );
+    }
+
+    private string Dockerfile(string kind) => Path.Combine(Sources, kind, "Dockerfile");
+
+    private async Task ExplainAsync(IEnumerable<string> images, Func<Task> build)
+    {
+        try
+        {
+            await build();
+        }
+        catch (Exception e) when (e is DeployException || EngineFailure.IsFile(e))
+        {
+            throw DeployException.Failed(
+                $"Could not build {Kinds(images)} for {platform} on {engine.Name}: {Observation.Reason(e)}.",
+                e.Message.Contains("exec format error", StringComparison.Ordinal)
+                    ? $"Install qemu-user-static on the host of that engine, or set DOCKER_HOST to a {platform} engine."
+                    : "Fix the cause, then run the command again."
+            );
+        }
+    }
 }

@@ -51,7 +51,7 @@ internal sealed class ImageRebuild(CommandContext context, ImageEngines engines,
         try
         {
             ImageBuild build = new(context, engines.Programs, builder, platform);
-            Task[] builds = [.. images.Select(i => build.RunAsync([i], ["--no-cache", "--tag", tag], cancel))];
+            Task[] builds = [.. fresh.Select(i => build.RunAsync([i], cached: false, cancel))];
             await Task.WhenAll(builds)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
             string[] chosen = [.. images];

@@ -44,7 +44,11 @@ internal sealed class ImageSupply(CommandContext context, ImageEngines engines, 
     /// <returns>False unless the registry answers that it lacks the image, so that a push never replaces an image.</returns>
     public static async Task<bool> RegistryLacksAsync(CommandContext context, string image, CancellationToken cancel) =>
         !(await context.Swarm.DigestOfAsync(image, cancel)).IsSeen(out _, out string? reason)
-        && Array.Exists(["manifest unknown", "name unknown", "not found"], w => reason.Contains(w, StringComparison.OrdinalIgnoreCase))
+        && (
+            Array.Exists(["manifest unknown", "name unknown", "not found"], w => reason.Contains(w, StringComparison.OrdinalIgnoreCase))
+            // Docker Hub denies access to a repository that does not exist. A user who cannot read a repository cannot push to it.
+            || (OwnImages.IsOnHub(image) && reason.Contains("requested access to the resource is denied", StringComparison.Ordinal))
+        )
         && reason.StartsWith(Observation.Rejected, StringComparison.Ordinal);
 
     public async Task<IReadOnlyList<Step>> StepsAsync(CancellationToken cancel)
@@ -83,7 +87,7 @@ internal sealed class ImageSupply(CommandContext context, ImageEngines engines, 
         string[] nowhere = [.. missing.Except(found.SelectMany(static h => h.Present))];
         if (nowhere.Length > 0 || !missing.All(OwnImages.IsLocal))
         {
-            ImageEngine builder = await engines.BuilderAsync(cancel);
+            ImageEngine builder = context.Topology.IsDevelopment ? found.Single().Engine() : await engines.BuilderAsync(cancel);
             string[] built =
             [
                 .. (await builder.FindAsync(nowhere, cancel)).Where(i => i.Value.Platform == platform).Select(static i => i.Key),
@@ -97,7 +101,10 @@ internal sealed class ImageSupply(CommandContext context, ImageEngines engines, 
         }
         (ImageEngine, string)[] copies =
         [
-            .. found.SelectMany(h => h.Missing.Where(i => OwnImages.IsLocal(i) && sources.ContainsKey(i)).Select(i => (h.Engine(), i))),
+            .. found.SelectMany(h =>
+                h.Missing.Where(i => OwnImages.IsLocal(i) && sources.TryGetValue(i, out ImageEngine? source) && source != h.Engine())
+                    .Select(i => (h.Engine(), i))
+            ),
         ];
         if (copies.Length > 0)
             steps.Add(transfer.Copy(copies));
@@ -114,7 +121,7 @@ internal sealed class ImageSupply(CommandContext context, ImageEngines engines, 
     private Step Build(string[] images, ImageEngine builder, string platform)
     {
         ImageBuild build = new(context, engines.Programs, builder, platform);
-        return new("build-images", "images", "build images", Effect.Nothing, c => build.RunAsync(images, c))
+        return new("build-images", "images", "build images", Effect.Nothing, c => build.RunAsync(images, cached: true, c))
         {
             Reason = $"{ImageBuild.Kinds(images)} for {platform} on {builder.Name}",
         };

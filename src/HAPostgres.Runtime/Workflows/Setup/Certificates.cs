@@ -98,7 +98,9 @@ internal sealed class Certificates(string directory, ClusterTopology topology)
         if (CanSign())
         {
             using X509Certificate2 current = Issuer([]);
-            using ECDsa key = current.GetECDsaPrivateKey()!;
+            // Windows and macOS can prohibit the export of a certificate's key.
+            using ECDsa key = ECDsa.Create();
+            key.ImportFromPem(File.ReadAllText(FullName("ca.key")));
             WriteAuthority(into, current.SubjectName, key, "");
         }
         else

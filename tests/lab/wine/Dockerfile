@@ -1,0 +1,7 @@
+FROM debian:trixie-slim
+RUN apt-get update \
+ && DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends wine wine64 socat \
+ && rm -rf /var/lib/apt/lists/*
+ENV WINEDEBUG=-all LANG=C.UTF-8 DOTNET_EnableWriteXorExecute=0
+# Without the overrides, Wine offers to download Mono and Gecko.
+RUN WINEDLLOVERRIDES=mscoree,mshtml= wineboot --init && wineserver --wait
