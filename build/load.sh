@@ -6,6 +6,7 @@
 #   build/load.sh commits    what it costs that a commit waits for a replica
 #   build/load.sh archiving  what it costs that WAL is archived
 #   build/load.sh monitoring what it costs that Prometheus scrapes the cluster
+#   build/load.sh statements what pg_stat_statements costs, on one server without a lab
 #   build/load.sh backups    how long 1 and 10 GB take to back up and to restore; needs 50 GB of disk
 #   build/load.sh crowd      10,000 clients on one pooler while the leader's host is lost
 #   build/load.sh logins     how long 10,000 clients take to log in at one pooler
@@ -25,11 +26,11 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 commands=
 [[ ! "$* " =~ ^((reads|rotation|upgrade|images) )+$ ]] || commands=yes
 case ${commands:-$#,${1-}} in
-  1,hops | 1,ways | 1,commits | 1,archiving | 1,monitoring | 1,backups | 1,crowd | 1,logins | yes) ;;
+  1,hops | 1,ways | 1,commits | 1,archiving | 1,monitoring | 1,backups | 1,crowd | 1,logins | 1,statements | yes) ;;
   1,units | 1,contexts | 1,lost-host) exec dotnet run --configuration Release --project tools/HAPostgres.Load -- "$1" ;;
   *)
     echo "load.sh: specify hops, ways, commits, archiving, monitoring, backups, crowd, logins, reads, rotation, upgrade, images," \
-      "lost-host, units or contexts" >&2
+      "statements, lost-host, units or contexts" >&2
     exit 1
     ;;
 esac
@@ -54,6 +55,10 @@ trap clean_up EXIT
 engine=$(build/engine.sh up)
 eval "$engine"
 build/images.sh 17 >&2
+if [[ $1 == statements ]]; then
+  docker run --rm --network none --entrypoint bash "hapostgres/patroni:$(build/version.sh)-pg17" -c "$(<tools/HAPostgres.Load/statements.sh)"
+  exit
+fi
 [[ $* != *upgrade* ]] || build/images.sh 18 >&2
 if [[ $commands ]]; then
   program=$PWD/tools/HAPostgres.Load/bin/hapg

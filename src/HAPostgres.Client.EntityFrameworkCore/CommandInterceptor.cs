@@ -4,7 +4,7 @@ using Npgsql;
 
 namespace HAPostgres.Client;
 
-/// <summary>Starts a transaction for a command that needs one. EF Core executes the command itself.</summary>
+/// <summary>Starts a transaction for a command that needs one, and sets the timeouts of migrations.</summary>
 internal sealed class CommandInterceptor : DbCommandInterceptor
 {
     public override InterceptionResult<int> NonQueryExecuting(
@@ -53,7 +53,13 @@ internal sealed class CommandInterceptor : DbCommandInterceptor
         await session.ThrowIfSessionWasLostAsync(async).ConfigureAwait(false);
         if (command.Connection is not NpgsqlConnection connection)
             return result;
-        if (IsBulkWrite(eventData) && !session.HasTransaction)
+        if (eventData.CommandSource == CommandSource.Migrations)
+{
+MigrationTransaction.ExtendTimeout(session, command);
+if (MigrationTransaction.Of(session, command, eventData) is { } migration)
+await migration.ExecutingAsync(command, async, cancel).ConfigureAwait(false);
+}
+else if (IsBulkWrite(eventData) && !session.HasTransaction)
         {
             await session.Database.PrepareAsync(connection, async, cancel).ConfigureAwait(false);
             session.CommandTransaction = await connection.TryBeginAsync(async).ConfigureAwait(false);

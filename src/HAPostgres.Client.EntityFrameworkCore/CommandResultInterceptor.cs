@@ -10,6 +10,9 @@ namespace HAPostgres.Client;
 /// <summary>Ends the transaction that <see cref="CommandInterceptor"/> started, and records what a command may have committed.</summary>
 internal sealed partial class CommandResultInterceptor : DbCommandInterceptor
 {
+/// <summary>The provider checks for the database with this non-query, and attributes it to migrations.</summary>
+public const string Probe = "SELECT 1";
+
     public override int NonQueryExecuted(DbCommand command, CommandExecutedEventData eventData, int result) =>
         ExecutedAsync(command, eventData, result, async: false).GetAwaiter().GetResult();
 
@@ -48,7 +51,7 @@ internal sealed partial class CommandResultInterceptor : DbCommandInterceptor
         CancellationToken cancellationToken = default
     ) => FailedAsync(command, eventData, null, async: true);
 
-    private static async Task<T> ExecutedAsync<T>(DbCommand command, CommandEventData eventData, T result, bool async)
+    private static async Task<T> ExecutedAsync<T>(DbCommand command, CommandExecutedEventData eventData, T result, bool async)
     {
         if (eventData.Context is null)
             return result;
@@ -57,6 +60,8 @@ internal sealed partial class CommandResultInterceptor : DbCommandInterceptor
         if (session.HasTransaction)
         {
             NoteInTransaction(session, command, eventData);
+if (MigrationTransaction.Of(session, command, eventData) is { } migration)
+await migration.ExecutedAsync(command, eventData.Duration, async).ConfigureAwait(false);
         }
         else if (session.CommandTransaction is null)
         {
@@ -81,7 +86,7 @@ internal sealed partial class CommandResultInterceptor : DbCommandInterceptor
         if (error is not null)
         {
             session.Failure = error;
-            session.Database.Advise(error);
+            session.Database.Log.Advise(error);
         }
         if (session.CommandTransaction is not null)
         {
@@ -99,7 +104,8 @@ internal sealed partial class CommandResultInterceptor : DbCommandInterceptor
             if (!CommandInterceptor.IsBulkWrite(eventData) || command.Connection is not NpgsqlConnection)
                 NoteAutocommit(command, eventData);
         }
-        if (MissingMapping.Explain(error) is { } explained)
+        MigrationTransaction.Of(session, command, eventData)?.Failed(error);
+if (MissingMapping.Explain(error) is { } explained)
             throw explained;
     }
 
@@ -122,7 +128,7 @@ internal sealed partial class CommandResultInterceptor : DbCommandInterceptor
                 isMigration || eventData.CommandSource == CommandSource.SaveChanges || CommandInterceptor.IsBulkWrite(eventData);
         if (eventData.CommandSource == CommandSource.SaveChanges)
             transaction.SavedStatements += command.CommandText.AsSpan().Count(';');
-        transaction.IsMigration |= isMigration;
+        
         transaction.ChangesTypes |= isMigration && TypeChange().IsMatch(command.CommandText);
     }
 
@@ -145,10 +151,10 @@ internal sealed partial class CommandResultInterceptor : DbCommandInterceptor
             Attempt.NoteCommit();
     }
 
-    /// <summary>The provider checks for the database with a non-query <c>SELECT 1</c> that it attributes to migrations.</summary>
-    private static bool IsMigration(DbCommand command, CommandEventData eventData) =>
+    
+    public static bool IsMigration(DbCommand command, CommandEventData eventData) =>
         eventData is { CommandSource: CommandSource.Migrations, ExecuteMethod: DbCommandMethod.ExecuteNonQuery }
-        && command.CommandText != "SELECT 1";
+        && command.CommandText != Probe;
 
     /// <summary>Whether the command creates the history table, which <c>Migrate</c> does only if the table is missing.</summary>
     private static bool IsCheckedByMigrate(DbCommand command, CommandEventData eventData) =>

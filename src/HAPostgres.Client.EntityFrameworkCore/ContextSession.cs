@@ -70,7 +70,10 @@ internal sealed class ContextSession
     /// <summary>Whether a migration has changed types since they were last loaded.</summary>
     public bool HasChangedTypes { get; set; }
 
-    /// <summary>The last failure that has not been inspected.</summary>
+    /// <summary>The number of rows in the history table when the running migration last held its lock.</summary>
+public object? AppliedMigrations { get; set; }
+
+/// <summary>The last failure that has not been inspected.</summary>
     public Exception? Failure { get; set; }
 
     /// <summary>Whether the context connects with the settings of its data source, and not with settings from the application.</summary>
@@ -193,7 +196,7 @@ internal sealed class StartedTransaction(Guid id)
     /// <summary>The number of statements of <c>SaveChanges</c>.</summary>
     public int SavedStatements { get; set; }
 
-    public bool IsMigration { get; set; }
+    public MigrationTransaction? Migration { get; set; }
 
     public bool ChangesTypes { get; set; }
 }

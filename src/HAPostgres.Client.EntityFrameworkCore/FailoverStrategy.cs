@@ -12,7 +12,7 @@ namespace HAPostgres.Client;
 internal sealed class FailoverStrategy(ExecutionStrategyDependencies dependencies, HAPostgresDataSource database)
     : NpgsqlRetryingExecutionStrategy(dependencies, int.MaxValue, TimeSpan.FromSeconds(1), errorCodesToAdd: null)
 {
-    private Retries? _retries;
+    private (Retries? Failover, MigrationRetries? Migration) _retries;
 
     public override bool RetriesOnFailure => true;
 
@@ -22,8 +22,8 @@ internal sealed class FailoverStrategy(ExecutionStrategyDependencies dependencie
         Func<DbContext, TState, ExecutionResult<TResult>>? verifySucceeded
     )
     {
-        (ExecutionStrategy? outer, Retries? outerRetries) = (Current, _retries);
-        (Current, _retries) = (null, null);
+        (ExecutionStrategy? outer, var outerRetries) = (Current, _retries);
+        (Current, _retries) = (null, default);
         try
         {
             return base.Execute(state, operation, verifySucceeded);
@@ -41,8 +41,8 @@ internal sealed class FailoverStrategy(ExecutionStrategyDependencies dependencie
         CancellationToken cancellationToken = default
     )
     {
-        Retries? outerRetries = _retries;
-        (Current, _retries) = (null, null);
+        var outerRetries = _retries;
+        (Current, _retries) = (null, default);
         try
         {
             return await base.ExecuteAsync(state, operation, verifySucceeded, cancellationToken).ConfigureAwait(false);
@@ -54,8 +54,15 @@ internal sealed class FailoverStrategy(ExecutionStrategyDependencies dependencie
     }
 
     /// <summary>The limit is a time, not a number of attempts.</summary>
-    protected override TimeSpan? GetNextDelay(Exception lastException) => (_retries ??= database.NewRetries()).Next(lastException);
+    protected override TimeSpan? GetNextDelay(Exception lastException)
+{
+if (!MigrationRetries.Covers(lastException))
+return (_retries.Failover ??= database.NewRetries()).Next(lastException);
+// The leader has responded, so a later failover gets its full time.
+_retries = (null, _retries.Migration ?? new(database.Log));
+return _retries.Migration.Next(lastException);
+}
 
     protected override bool ShouldRetryOn(Exception? exception) =>
-        exception is not (null or RetryLimitExceededException) && Failures.MayPass(exception);
+        exception is not (null or RetryLimitExceededException) && (Failures.MayPass(exception) || MigrationRetries.Covers(exception));
 }

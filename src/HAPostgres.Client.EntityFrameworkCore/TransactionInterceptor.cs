@@ -112,7 +112,7 @@ internal sealed class TransactionInterceptor : DbTransactionInterceptor
             if (!await NeedsTokenAsync(started, connection, async, cancel).ConfigureAwait(false))
                 return result;
             await (
-                started.IsMigration ? CommitMigrationAsync(session, connection, async) : session.CommitAsync(connection, async)
+                started.Migration is not null ? CommitMigrationAsync(session, connection, async) : session.CommitAsync(connection, async)
             ).ConfigureAwait(false);
         }
         catch (PostgresException e) when (e.SqlState == PostgresErrorCodes.InFailedSqlTransaction)
@@ -141,6 +141,7 @@ internal sealed class TransactionInterceptor : DbTransactionInterceptor
         using (Attempt.BeginIsolated())
             await session.Database.CommitAsync(connection, session.Connection.CommandTimeout, async).ConfigureAwait(false);
         session.HasChangedTypes |= session.Transaction!.ChangesTypes;
+session.Transaction.Migration!.Committed();
         // The types are reloaded when EF Core closes the connection, which it does only if the connection is open.
         if (connection.State != ConnectionState.Open)
             await session.ReloadChangedTypesAsync(async).ConfigureAwait(false);

@@ -184,8 +184,7 @@ public sealed class HAPostgresDataSource : IAsyncDisposable, IDisposable
 
     internal Retries NewRetries() => new(_endpoints.MaxWait, _log);
 
-    /// <inheritdoc cref="Log.Advise"/>
-    internal void Advise(Exception error) => _log.Advise(error);
+    internal Log Log => _log;
 
     /// <inheritdoc cref="Outcomes.PrepareAsync"/>
     internal Task PrepareAsync(NpgsqlConnection connection, bool async, CancellationToken cancel) =>

@@ -135,7 +135,7 @@ public class BorderTests
             {
                 "HAPG3088",
                 Parameters("\"session_preload_libraries\": \"auto_explain\""),
-                Parameters("\"session_preload_libraries\": \"pg_stat_statements\"")
+                Parameters("\"session_preload_libraries\": \"pg_stat_statements\", \"shared_preload_libraries\": \"\"")
             },
             { "HAPG8010", Parameters("\"ssl_ciphers\": \"HIGH:!aNULL:!MD5:+3DES\""), Parameters("\"ssl_ciphers\": \"HIGH:RC4-SHA\"") },
             { "HAPG8010", Parameters("\"ssl_ciphers\": \"EECDH+AESGCM\""), Parameters("\"ssl_ciphers\": \"aNULL+HIGH\"") },

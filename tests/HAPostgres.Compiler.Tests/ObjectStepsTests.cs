@@ -158,7 +158,7 @@ public class ObjectStepsTests
                 .Select(static s => s.Key.Name)
                 .Distinct(),
         ];
-        Assert.Equal(["template1", "model", "last", "copy"], steps);
+        Assert.Equal(["template1", "model", "last", "copy", "hapostgres"], steps);
     }
 
     [Fact]

@@ -51,7 +51,7 @@ internal sealed class ObjectsServer : IAsyncDisposable
     private Task<AgentResult<DeclaredObjects.Item[]>> RunObjects(ClusterTopology topology, string sql)
     {
         string[] roles = [.. topology.Postgres.Roles.Select(static r => r.Name)];
-        string[] databases = [.. topology.Postgres.Databases.Select(static d => d.Name)];
+        string[] databases = [.. topology.Postgres.Databases.Select(static d => d.Name), topology.Postgres.MonitorUser];
         var passwords = topology.Postgres.Roles.Select(static r => r.PasswordTarget).ToDictionary(SqlText.PasswordVariable);
         return sql.Length == 0
             ? Run(new DeclaredObjects.ReadObjects(roles, databases, Standby: false))

@@ -143,7 +143,8 @@ public class CertificateRotationTests
                 "--yes"
             );
             Assert.Equal(
-                "docker service update --secret-rm orders_ca.crt_v1 --secret-add source=orders_ca.crt_v1.2,target=ca.crt shop_api",
+                "docker service update --secret-rm orders_ca.crt_v1 "
++ "--secret-add source=orders_ca.crt_v1.2,target=ca.crt,uid=999,gid=999,mode=0400 shop_api",
                 refused.Remedy
             );
             Assert.Equal(before, cluster.Picture());

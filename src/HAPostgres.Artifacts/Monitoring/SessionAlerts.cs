@@ -6,6 +6,8 @@ namespace HAPostgres.Artifacts.Monitoring;
 /// <summary>What sessions do to each other and to their server.</summary>
 internal static class SessionAlerts
 {
+private const string Find = "Find the session with `hapg status --queries` or, on a replica, in pg_stat_activity.";
+
     public static IEnumerable<Alert> Of(PostgresTopology postgres)
     {
         yield return new(
@@ -15,7 +17,7 @@ internal static class SessionAlerts
             "max by (cluster, instance, datname, usename) (pg_stat_activity_max_tx_duration{$,backend_type=\"client backend\"}) > 3600",
             $"A transaction by {{{{ $labels.usename }}}} in {{{{ $labels.datname }}}} on {Instance} has been open for over an hour",
             "Vacuum cannot remove rows that were deleted after the transaction started.",
-            "Find the session in pg_stat_activity with `hapg psql`. To terminate it, call pg_terminate_backend as the superuser."
+            $"{Find} To terminate it, call pg_terminate_backend as the superuser."
         );
         yield return new(
             "TransactionIdle",
@@ -24,7 +26,7 @@ internal static class SessionAlerts
             "max by (cluster, instance, datname, usename) (pg_stat_activity_max_tx_duration{$,state=~\"idle in transaction.*\"}) > 600",
             $"A session of {{{{ $labels.usename }}}} in {{{{ $labels.datname }}}} on {Instance} is idle in transaction",
             "The session holds its locks and occupies a pool connection.",
-            "Fix the application so that it commits or rolls back, or set idle_in_transaction_session_timeout."
+            $"{Find} Fix the application so that it commits or rolls back, or set idle_in_transaction_session_timeout."
         );
         yield return new(
             "SessionsWaitForLocks",
@@ -33,7 +35,7 @@ internal static class SessionAlerts
             "sum by (cluster, instance) (pg_stat_activity_count{$,wait_event_type=\"Lock\"}) > 5",
             $"{{{{ $value }}}} sessions on {Instance} are waiting for locks",
             "Another session is blocking them.",
-            "Call pg_blocking_pids in `hapg psql` to identify the blocking session."
+            $"{Find} Terminate the first session of the chain, or wait for its transaction to end."
         );
         yield return new(
             "Deadlocks",

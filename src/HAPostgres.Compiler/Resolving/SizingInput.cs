@@ -46,7 +46,10 @@ internal sealed record SizingInput
     /// <summary>Whether the cluster follows another one.</summary>
     public required bool IsStandby { get; init; }
 
-    public static SizingInput Of(ClusterTopology topology) =>
+    /// <summary>Whether the image is known to contain pg_stat_statements. A custom image may not.</summary>
+public required bool HasStatementStatistics { get; init; }
+
+public static SizingInput Of(ClusterTopology topology) =>
         new()
         {
             Version = topology.Postgres.Version,
@@ -64,6 +67,7 @@ internal sealed record SizingInput
             LogsLogins = topology.Logging.Logins,
             ArchiveTimeout = topology.Backup is null ? null : topology.Objectives.RecoveryPoint,
             IsStandby = topology.StandbyOf is not null,
+HasStatementStatistics = Parameters.StatementStatistics.IsLoaded(topology.Postgres),
         };
 }
 

@@ -44,7 +44,10 @@ internal sealed record CommandDefinition(
     /// <summary>In the place of <see cref="Guard"/> where these arguments change nothing of the cluster; else null.</summary>
     public Func<ParseResult, CommandGuard?> LesserGuard { get; init; } = static _ => null;
 
-    /// <summary>Reports a swarm that cannot be used and has a known repair, before the command fails with that error.</summary>
+    /// <summary>Whether another program reads standard output, so that warnings must go to standard error.</summary>
+public Func<ParseResult, bool> PrintsDocument { get; init; } = static _ => false;
+
+/// <summary>Reports a swarm that cannot be used and has a known repair, before the command fails with that error.</summary>
     public Action<RunOptions, Reporter, DeployException>? ReportUnreachable { get; init; }
 
     /// <summary>What has to hold before these arguments may change anything.</summary>
@@ -96,7 +99,7 @@ internal sealed record CommandDefinition(
     private Task<int> RunAsync(OpenSession open, ParseResult parsed, CancellationToken cancel)
     {
         RunOptions run = GlobalOptions.Read(parsed);
-        Reporter report = new(run.Json) { Verbose = run.Verbose };
+        Reporter report = !run.Json && PrintsDocument(parsed) ? new(json: false, Console.Error, Console.Error, Console.IsErrorRedirected) { Verbose = run.Verbose } : new(run.Json) { Verbose = run.Verbose };
         return FailureReport.GuardAsync(
             Name,
             report,

@@ -117,7 +117,7 @@ internal static class CertsCommand
         ];
         foreach (string holder in holders)
             context.Report.Line("copy", $"{trusted.Path} to {holder}");
-        foreach ((_, string command) in rotation.Clients)
+        foreach ((_, _, string command) in rotation.Clients)
             context.Report.Line("run", command);
         return ("then", "run 'certs rotate-ca' again to reissue all certificates and stop trusting the old CA", json);
     }

@@ -28,7 +28,9 @@ internal static class StatusCommand
         HelpName = "port",
     };
 
-    static StatusCommand() =>
+    private static readonly Option<bool> s_queries = new("--queries") { Description = "Show the leader's most expensive statements, its blocked sessions and its oldest transaction instead." };
+
+static StatusCommand() =>
         s_port.Validators.Add(static result =>
         {
             if (result.Tokens is [var token] && int.TryParse(token.Value, out int port) && port is < 1 or > 65535)
@@ -39,11 +41,12 @@ internal static class StatusCommand
         new("status", "Show services, etcd, members, pools, connections, resources and recent failures.", RunAsync)
         {
             Guard = CommandGuard.Reads,
-            Options = [s_watch, s_serve, s_port],
+            Options = [s_watch, s_serve, s_port, s_queries],
             Examples =
             [
                 "status                               show the current status",
                 "status --watch                       refresh continuously",
+"status --queries                     find slow statements and blocking sessions",
                 $"status --serve                       serve a page at http://localhost:{DefaultPort}/",
                 "status --host tcp://manager:2376     query a remote swarm",
             ],
@@ -59,7 +62,9 @@ internal static class StatusCommand
             (watch || serve) && context.Options.Json,
             $"{(watch ? "--watch" : "--serve")} cannot be combined with --json."
         );
-        return serve ? ServeCommand.RunAsync(context, port ?? DefaultPort, cancel)
+        bool queries = parsed.GetValue(s_queries);
+Usage.RejectConflict(queries && (watch || serve), "--queries cannot be combined with --watch or --serve.");
+return queries ? QueriesOutput.RunAsync(context, cancel) : serve ? ServeCommand.RunAsync(context, port ?? DefaultPort, cancel)
             : watch ? WatchAsync(context, s_pause, cancel)
             : RunAsync(context, cancel);
     }

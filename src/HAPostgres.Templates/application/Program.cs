@@ -8,10 +8,10 @@ builder.Services.AddDbContextFactory<OrderContext>((services, options) => option
 WebApplication app = builder.Build();
 
 IDbContextFactory<OrderContext> contexts = app.Services.GetRequiredService<IDbContextFactory<OrderContext>>();
-await contexts.RunAsync(
-    (context, cancel) =>
-        context.Database.ExecuteSqlRawAsync("CREATE TABLE IF NOT EXISTS orders (id bigserial PRIMARY KEY, item text NOT NULL)", cancel)
-);
+
+// The lock makes replicas that start together take turns.
+const string Schema = "SELECT pg_advisory_xact_lock(1); CREATE TABLE IF NOT EXISTS orders (id bigserial PRIMARY KEY, item text NOT NULL)";
+await contexts.RunAsync((context, cancel) => context.Database.ExecuteSqlRawAsync(Schema, cancel));
 
 app.MapHealthChecks("/health");
 

@@ -1,3 +1,4 @@
+using HAPostgres.Runtime.Swarm;
 using System.Text.Json.Nodes;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Hosts;
@@ -17,6 +18,8 @@ internal sealed record DoctorFacts
     public long? TaskHistory { get; init; }
 
     public IReadOnlyList<string> SecretNames { get; init; } = [];
+
+public IReadOnlyList<OutdatedMount> OutdatedMounts { get; init; } = [];
 
     /// <summary>One-shot services that no living program waits for.</summary>
     public IReadOnlyList<string> Leftovers { get; init; } = [];

@@ -15,7 +15,7 @@ internal sealed class CaRotation(CommandContext context) : RotationWorkflow(cont
     private SecretFile Ca => Topology.Secrets.Single(static s => s.Key == ClusterCertificate.Authority);
 
     /// <summary>Other services that mount an outdated CA certificate, each with the command that updates it.</summary>
-    public IReadOnlyList<(string Service, string Command)> Clients { get; private set; } = [];
+    public IReadOnlyList<OutdatedMount> Clients { get; private set; } = [];
 
     /// <returns>The pairs that are deployed with a certificate that the newest CA did not sign.</returns>
     public static IReadOnlyList<SecretFile> SignedByOldCa(
@@ -54,7 +54,7 @@ internal sealed class CaRotation(CommandContext context) : RotationWorkflow(cont
 
     protected override async Task ReportAsync(CancellationToken cancel)
     {
-        Clients = await ClientsAsync(Context, Ca, cancel);
+        Clients = await OutdatedMount.FindAsync(Context.Swarm, Topology.Name, [Ca], cancel);
         if (!new Certificates(Context.Secrets.TlsDirectory, Topology).CanSign())
             Context.Report.Warn(
                 "CA",
@@ -85,36 +85,11 @@ internal sealed class CaRotation(CommandContext context) : RotationWorkflow(cont
     /// <exception cref="DeployException">Services of others have the Swarm secret with the earlier authority alone.</exception>
     private static async Task RefuseClientsAsync(CommandContext context, SecretFile authority, CancellationToken cancel)
     {
-        if (await ClientsAsync(context, authority, cancel) is { Count: > 0 } clients)
+        if (await OutdatedMount.FindAsync(context.Swarm, context.Topology.Name, [authority], cancel) is { Count: > 0 } clients)
             throw DeployException.PreconditionMissing(
                 "These services mount only the old CA certificate and would be unable to connect: "
                     + $"{string.Join(", ", clients.Select(static c => c.Service))}. Nothing was changed.",
                 string.Join(Environment.NewLine, clients.Select(static c => c.Command))
             );
-    }
-
-    private static async Task<IReadOnlyList<(string Service, string Command)>> ClientsAsync(
-        CommandContext context,
-        SecretFile authority,
-        CancellationToken cancel
-    )
-    {
-        SwarmSecrets there = await SwarmSecrets.ReadAsync(context.Swarm, cancel);
-        string now = there.Find(authority.Name)!.Spec!.Name!;
-        Dictionary<string, string> earlier = there.Earlier(authority.Name).ToDictionary(static s => s.ID!, static s => s.Spec!.Name!);
-        return
-        [
-            .. (await context.Swarm.AllServicesAsync(cancel)).SelectMany(s =>
-                (s.Spec?.TaskTemplate?.ContainerSpec?.Secrets ?? [])
-                    .Where(m => earlier.ContainsKey(m.SecretID!))
-                    .Select(m =>
-                        (
-                            s.Spec!.Name!,
-                            $"docker service update --secret-rm {earlier[m.SecretID!]} --secret-add source={now},target={m.File?.Name} "
-                                + $"{s.Spec.Name}"
-                        )
-                    )
-            ),
-        ];
     }
 }

@@ -20,7 +20,10 @@ internal static class PasswordChoice
     /// <summary>Whether it is a role's of the manifest, so that nothing of the cluster restarts for it.</summary>
     public static bool IsApplications(SecretFile secret) => secret.Target.StartsWith("role_", StringComparison.Ordinal);
 
-    private static SecretFile Find(ClusterTopology topology, List<SecretFile> all, string name)
+    /// <summary>The CA certificate and the passwords of the manifest's roles.</summary>
+public static IEnumerable<SecretFile> ForApplications(ClusterTopology topology) => topology.Secrets.Where(static s => s.Key == Cluster.ClusterCertificate.Authority || IsApplications(s));
+
+private static SecretFile Find(ClusterTopology topology, List<SecretFile> all, string name)
     {
         string? target = topology.Postgres.Roles.FirstOrDefault(r => r.Name == name)?.PasswordTarget;
         if (all.Find(s => s.Key == name || s.Target == target) is { } found)

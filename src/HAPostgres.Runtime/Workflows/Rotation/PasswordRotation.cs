@@ -1,3 +1,4 @@
+using HAPostgres.Runtime.Swarm;
 using HAPostgres.Runtime.Cluster;
 
 namespace HAPostgres.Runtime.Workflows.Rotation;
@@ -26,7 +27,7 @@ internal sealed class PasswordRotation(CommandContext context, IReadOnlyCollecti
         return [chosen];
     }
 
-    protected override Task ReportAsync(CancellationToken cancel)
+    protected override async Task ReportAsync(CancellationToken cancel)
     {
         if (_followers.Count > 0)
             Context.Report.Warn(
@@ -34,7 +35,9 @@ internal sealed class PasswordRotation(CommandContext context, IReadOnlyCollecti
                 $"another cluster ({string.Join(", ", _followers)}) is replicating with the old passwords; run 'secrets rotate' for "
                     + "that cluster before its next restart"
             );
-        return Task.CompletedTask;
+        IEnumerable<SecretFile> changed = Topology.Secrets.Where(s => Changed.Contains(s.Key));
+foreach (OutdatedMount mount in await OutdatedMount.FindAsync(Context.Swarm, Topology.Name, changed, cancel))
+Context.Report.Warn(mount.Service, $"still mounts the old password. {mount.Remedy}");
     }
 
     /// <param name="forward">Whether <paramref name="started"/> is a rotation, which is finished first and then rolled back.</param>

@@ -1,0 +1,36 @@
+using System.Text.RegularExpressions;
+
+namespace HAPostgres.Runtime.Status.Queries;
+
+/// <summary>Makes text that an application has chosen safe to print.</summary>
+internal static partial class QueryText
+{
+    /// <summary>Removes string constants and comments, which can contain passwords.</summary>
+    public static string Redact(string sql)
+    {
+        string text = Tokens().Replace(sql, static token => token.Value[0] switch
+        {
+            '\'' or '$' => "'...'",
+            '-' or '/' => " ",
+            _ => token.Value,
+        });
+        return string.Join(' ', text.Split([' ', '\t', '\r', '\n'], StringSplitOptions.RemoveEmptyEntries));
+    }
+
+    public static string Escape(string text) => Controls().Replace(text, static c => $"\\u{(int)c.Value[0]:x4}");
+
+    // The rest of the statement is dropped after a token whose end is uncertain: it is truncated, dollar-quoted or nested, or has a backslash.
+    [GeneratedRegex(
+        """
+        [a-zA-Z_\x80-\uffff][a-zA-Z_0-9$\x80-\uffff]* | "[^"]*"
+        | ('[^'\\]*')+ | '.* | \$(?![0-9]).*
+        | --[^\r\n]* | /\*((?!/\*).)*?\*/ | /\*.*
+        """,
+        RegexOptions.Singleline | RegexOptions.IgnorePatternWhitespace | RegexOptions.ExplicitCapture,
+        matchTimeoutMilliseconds: 5000
+    )]
+    private static partial Regex Tokens();
+
+    [GeneratedRegex(@"[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]", RegexOptions.None, matchTimeoutMilliseconds: 5000)]
+    private static partial Regex Controls();
+}

@@ -1,0 +1,99 @@
+using System.Globalization;
+using Xunit;
+
+namespace HAPostgres.Cluster;
+
+/// <summary>Migrates four databases concurrently: with the client and with plain EF Core, in session and in transaction pooling.</summary>
+public sealed class ApplicationMigrationTests
+{
+    private const string Manifest = """
+        {
+          "name": "orders",
+          "hosts": ["node1", "node2", "node3"],
+          "postgres": {
+            "roles": ["shop", "client_session", "plain_session",
+              { "name": "client_transaction", "poolMode": "transaction" }, { "name": "plain_transaction", "poolMode": "transaction" }],
+            "databases": ["shop", "client_session", "plain_session", "client_transaction", "plain_transaction"]
+          },
+          "patroni": { "resources": { "limits": { "cpus": 2, "memory": "2GB" }, "reservations": { "cpus": 0.05, "memory": "64MB" } } }
+        }
+        """;
+
+    private const string Build = """
+        rm OrderContext.cs
+        cp "$ROOT/tests/lab/application/Migrator.cs.in" Program.cs
+        for package in Microsoft.{AspNetCore.Identity.EntityFrameworkCore,EntityFrameworkCore.Design}@10.0.15 OpenIddict.EntityFrameworkCore@7.9.0; do
+          dotnet add package "${package%@*}" --version "${package#*@}" --no-restore
+        done
+        dotnet tool install dotnet-ef --version 10.0.15 --tool-path ../tools
+        dotnet build
+        DOTNET_ROOT=$(dirname "$(readlink -f "$(command -v dotnet)")") ../tools/dotnet-ef migrations add Initial --no-build
+        dotnet build --no-restore
+        """;
+
+    /// <summary>Prints the migration's result and the longest transaction in microseconds. The reader's 60 s start with the wait.</summary>
+    private const string Contention = """
+        hold 600
+        pgbench --no-vacuum --time 90 --rate 2 --log --log-prefix $PGUSER.bench >/dev/null &
+        bench=$!
+        migrate Blocked >$PGUSER.log 2>&1 &
+        migration=$!
+        await "wait_event_type = 'Lock'"
+        sleep 60
+        psql -c "SELECT pg_cancel_backend(pid) FROM pg_stat_activity WHERE wait_event = 'PgSleep'" >/dev/null
+        wait $bench
+        wait $migration && result=completed || result=failed
+        awk -v result=$result '$3 > longest { longest = $3 } END { print result, longest }' $PGUSER.bench.*
+        """;
+
+    private static readonly string[] s_modes = ["session", "transaction"];
+
+    [LongFact]
+    public async Task Migrations_survive_readers_slow_statements_other_instances_and_a_failover()
+    {
+        ClusterTests.SkipUnlessWanted();
+        await using ApplicationSwarm shop = new(await ManifestSwarm.Boot(3), Manifest);
+        await shop.Up(Build);
+
+        const string Dump = @"pg_dump -U postgres --schema-only --no-owner -N hapostgres $PGUSER | grep -v 'restrict '";
+        string member = await shop.Swarm.Lab.Container("node1", "orders_patroni-node1");
+        string[] schemas = await InAll($"""
+            pgbench --initialize --quiet 2>/dev/null
+            export -f migrate
+            seq "$([[ $PGUSER == plain* ]] && echo 1 || echo 3)" | xargs -P 3 -I N bash -c 'migrate Tellers' >$PGUSER.log
+            until docker exec {member} {Dump} | grep -A 6 'CREATE TABLE public.pgbench_tellers' | grep note >/dev/null; do ((SECONDS < 180)); done
+            docker exec {member} {Dump} | md5sum
+            """);
+        Assert.Single(schemas.Distinct());
+
+        string[][] blocked = [.. (await InAll(Contention)).Select(static line => line.Split(' '))];
+        Assert.Equal(["completed", "completed", "failed", "failed"], blocked.Select(static b => b[0]));
+        Measured.Note(
+            "longest pgbench transaction during a blocked migration (client, then plain; session, then transaction pooling): "
+                + string.Join(", ", blocked.Select(static b => $"{double.Parse(b[1], CultureInfo.InvariantCulture) / 1e6:0.00} s"))
+        );
+
+        string[] slow = await InAll("migrate Slow 2>&1 || echo failed");
+        Assert.All(slow[..2], static log => Assert.EndsWith("s: SELECT pg_sleep(45),", log, StringComparison.Ordinal));
+        Assert.All(slow[2..], static log => Assert.Matches("(?s)Timeout.*failed$", log));
+
+        string leader = await shop.Swarm.LeaderHost("node1", "node2", "node3");
+        Task migrations = Task.WhenAll(s_modes.Select(mode => As($"client_{mode}", "hold 600; migrate Failover >$PGUSER.failover")));
+        await shop.Bash("until [[ $(grep -ls 'did not get a lock' ./*.failover | wc -l) == 2 ]]; do ((SECONDS < 180)); sleep 0.1; done");
+        (await shop.Swarm.Lab.Docker(leader, "kill", await shop.Swarm.Lab.Container(leader, $"orders_patroni-{leader}"))).Succeeded();
+        await migrations;
+
+        Task<string[]> InAll(string script) => Task.WhenAll(from provider in (string[])["client", "plain"] from mode in s_modes select As($"{provider}_{mode}", script));
+
+        async Task<string> As(string role, string script) =>
+            (await shop.Bash($$"""
+                export PGHOST={{shop.Swarm.Lab.AddressOf("node1")}} PGPORT=6432 PGUSER={{role}} PGDATABASE={{role}}
+                export PGPASSWORD=$(sed -n "s/^ROLE_${PGUSER^^}_PASSWORD=//p" "$HAPOSTGRES_SECRETS/.env")
+                export CONNECTION="Host=$PGHOST:$PGPORT;Username=$PGUSER;Database=$PGUSER;Password=$PGPASSWORD;No Reset On Close=true"
+                migrate() { dotnet my-shop/bin/Debug/net10.0/my-shop.dll "${PGUSER%_*}" "$1" || return 1; }
+                await() { until [[ $(psql -Atc "SELECT 1 FROM pg_stat_activity WHERE $1") ]]; do ((SECONDS < 180)); sleep 0.5; done; }
+                hold() { psql -c "SELECT pg_sleep($1) FROM pgbench_branches" &>/dev/null & await "wait_event = 'PgSleep'"; }
+                {{script}}
+                """)).Trim();
+    }
+}
