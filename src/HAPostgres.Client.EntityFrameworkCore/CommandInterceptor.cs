@@ -54,12 +54,12 @@ internal sealed class CommandInterceptor : DbCommandInterceptor
         if (command.Connection is not NpgsqlConnection connection)
             return result;
         if (eventData.CommandSource == CommandSource.Migrations)
-{
-MigrationTransaction.ExtendTimeout(session, command);
-if (MigrationTransaction.Of(session, command, eventData) is { } migration)
-await migration.ExecutingAsync(command, async, cancel).ConfigureAwait(false);
-}
-else if (IsBulkWrite(eventData) && !session.HasTransaction)
+        {
+            MigrationTransaction.ExtendTimeout(session, command);
+            if (MigrationTransaction.Of(session, command, eventData) is { } migration)
+                await migration.ExecutingAsync(command, async, cancel).ConfigureAwait(false);
+        }
+        else if (IsBulkWrite(eventData) && !session.HasTransaction)
         {
             await session.Database.PrepareAsync(connection, async, cancel).ConfigureAwait(false);
             session.CommandTransaction = await connection.TryBeginAsync(async).ConfigureAwait(false);

@@ -10,8 +10,8 @@ namespace HAPostgres.Client;
 /// <summary>Ends the transaction that <see cref="CommandInterceptor"/> started, and records what a command may have committed.</summary>
 internal sealed partial class CommandResultInterceptor : DbCommandInterceptor
 {
-/// <summary>The provider checks for the database with this non-query, and attributes it to migrations.</summary>
-public const string Probe = "SELECT 1";
+    /// <summary>The provider checks for the database with this non-query, and attributes it to migrations.</summary>
+    public const string Probe = "SELECT 1";
 
     public override int NonQueryExecuted(DbCommand command, CommandExecutedEventData eventData, int result) =>
         ExecutedAsync(command, eventData, result, async: false).GetAwaiter().GetResult();
@@ -60,8 +60,8 @@ public const string Probe = "SELECT 1";
         if (session.HasTransaction)
         {
             NoteInTransaction(session, command, eventData);
-if (MigrationTransaction.Of(session, command, eventData) is { } migration)
-await migration.ExecutedAsync(command, eventData.Duration, async).ConfigureAwait(false);
+            if (MigrationTransaction.Of(session, command, eventData) is { } migration)
+                await migration.ExecutedAsync(command, eventData.Duration, async).ConfigureAwait(false);
         }
         else if (session.CommandTransaction is null)
         {
@@ -105,7 +105,7 @@ await migration.ExecutedAsync(command, eventData.Duration, async).ConfigureAwait
                 NoteAutocommit(command, eventData);
         }
         MigrationTransaction.Of(session, command, eventData)?.Failed(error);
-if (MissingMapping.Explain(error) is { } explained)
+        if (MissingMapping.Explain(error) is { } explained)
             throw explained;
     }
 
@@ -128,7 +128,7 @@ if (MissingMapping.Explain(error) is { } explained)
                 isMigration || eventData.CommandSource == CommandSource.SaveChanges || CommandInterceptor.IsBulkWrite(eventData);
         if (eventData.CommandSource == CommandSource.SaveChanges)
             transaction.SavedStatements += command.CommandText.AsSpan().Count(';');
-        
+
         transaction.ChangesTypes |= isMigration && TypeChange().IsMatch(command.CommandText);
     }
 
@@ -151,7 +151,6 @@ if (MissingMapping.Explain(error) is { } explained)
             Attempt.NoteCommit();
     }
 
-    
     public static bool IsMigration(DbCommand command, CommandEventData eventData) =>
         eventData is { CommandSource: CommandSource.Migrations, ExecuteMethod: DbCommandMethod.ExecuteNonQuery }
         && command.CommandText != Probe;

@@ -71,9 +71,9 @@ internal sealed class ContextSession
     public bool HasChangedTypes { get; set; }
 
     /// <summary>The number of rows in the history table when the running migration last held its lock.</summary>
-public object? AppliedMigrations { get; set; }
+    public object? AppliedMigrations { get; set; }
 
-/// <summary>The last failure that has not been inspected.</summary>
+    /// <summary>The last failure that has not been inspected.</summary>
     public Exception? Failure { get; set; }
 
     /// <summary>Whether the context connects with the settings of its data source, and not with settings from the application.</summary>

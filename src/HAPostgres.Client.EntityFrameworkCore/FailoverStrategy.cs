@@ -55,13 +55,13 @@ internal sealed class FailoverStrategy(ExecutionStrategyDependencies dependencie
 
     /// <summary>The limit is a time, not a number of attempts.</summary>
     protected override TimeSpan? GetNextDelay(Exception lastException)
-{
-if (!MigrationRetries.Covers(lastException))
-return (_retries.Failover ??= database.NewRetries()).Next(lastException);
-// The leader has responded, so a later failover gets its full time.
-_retries = (null, _retries.Migration ?? new(database.Log));
-return _retries.Migration.Next(lastException);
-}
+    {
+        if (!MigrationRetries.Covers(lastException))
+            return (_retries.Failover ??= database.NewRetries()).Next(lastException);
+        // The leader has responded, so a later failover gets its full time.
+        _retries = (null, _retries.Migration ?? new(database.Log));
+        return _retries.Migration.Next(lastException);
+    }
 
     protected override bool ShouldRetryOn(Exception? exception) =>
         exception is not (null or RetryLimitExceededException) && (Failures.MayPass(exception) || MigrationRetries.Covers(exception));

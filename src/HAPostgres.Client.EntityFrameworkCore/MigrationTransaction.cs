@@ -39,7 +39,12 @@ internal sealed class MigrationTransaction(ContextSession session)
     {
         if (
             session.Connection.CommandTimeout is null
-            && command is { CommandTimeout: DefaultCommandSeconds, CommandText: not CommandResultInterceptor.Probe, Connection: NpgsqlConnection connection }
+            && command
+                is {
+                    CommandTimeout: DefaultCommandSeconds,
+                    CommandText: not CommandResultInterceptor.Probe,
+                    Connection: NpgsqlConnection connection
+                }
             && !new NpgsqlConnectionStringBuilder(connection.ConnectionString).ShouldSerialize("Command Timeout")
         )
             command.CommandTimeout = CommandSeconds;
@@ -48,8 +53,13 @@ internal sealed class MigrationTransaction(ContextSession session)
     public async Task ExecutingAsync(DbCommand command, bool async, CancellationToken cancel)
     {
         // The wait for another instance has no limit. SET TRANSACTION must precede the first query.
-        if (_hasSetTimeout is null && LockedHistory(command) is null && !command.CommandText.TrimStart().StartsWith("SET ", StringComparison.OrdinalIgnoreCase))
-            _hasSetTimeout = await ((NpgsqlConnection)command.Connection!).ScalarAsync(LimitLockWaits, async, cancel).ConfigureAwait(false) is not null;
+        if (
+            _hasSetTimeout is null
+            && LockedHistory(command) is null
+            && !command.CommandText.TrimStart().StartsWith("SET ", StringComparison.OrdinalIgnoreCase)
+        )
+            _hasSetTimeout =
+                await ((NpgsqlConnection)command.Connection!).ScalarAsync(LimitLockWaits, async, cancel).ConfigureAwait(false) is not null;
     }
 
     public async Task ExecutedAsync(DbCommand command, TimeSpan duration, bool async)
@@ -62,7 +72,9 @@ internal sealed class MigrationTransaction(ContextSession session)
 
         // EF Core releases its lock at each commit, and does not read the history again when it takes the lock for the next migration.
         object? known = session.AppliedMigrations;
-        session.AppliedMigrations = await ((NpgsqlConnection)command.Connection!).ScalarAsync($"SELECT count(*) FROM {_history}", async, CancellationToken.None).ConfigureAwait(false);
+        session.AppliedMigrations = await ((NpgsqlConnection)command.Connection!)
+            .ScalarAsync($"SELECT count(*) FROM {_history}", async, CancellationToken.None)
+            .ConfigureAwait(false);
         if (locks && known?.Equals(session.AppliedMigrations) == false && Operation.Current?.Kind == OperationKind.Migration)
             throw MigrationRetries.Overtaken();
     }
@@ -89,9 +101,12 @@ internal sealed class MigrationTransaction(ContextSession session)
 
     private string? LockedHistory(DbCommand command)
     {
-        const string Prefix = "LOCK TABLE ", Suffix = " IN ACCESS EXCLUSIVE MODE";
+        const string Prefix = "LOCK TABLE ",
+            Suffix = " IN ACCESS EXCLUSIVE MODE";
         string text = command.CommandText;
-        return text.StartsWith(Prefix, StringComparison.Ordinal) && text.EndsWith(Suffix, StringComparison.Ordinal)
+        return
+            text.StartsWith(Prefix, StringComparison.Ordinal)
+            && text.EndsWith(Suffix, StringComparison.Ordinal)
             && text[Prefix.Length..^Suffix.Length] is var table
             && session.Context.GetService<IHistoryRepository>().GetDeleteScript("id").Contains(table, StringComparison.Ordinal)
             ? table

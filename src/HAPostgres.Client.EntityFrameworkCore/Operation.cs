@@ -107,8 +107,8 @@ internal sealed class Operation
             await CheckSessionAsync(async).ConfigureAwait(false);
         _guard.PrepareAttempt();
         s_current.Value = this;
-if (_kind == OperationKind.Migration && _outer?._kind != _kind)
-_session.AppliedMigrations = null;
+        if (_kind == OperationKind.Migration && _outer?._kind != _kind)
+            _session.AppliedMigrations = null;
         DbConnection connection = _session.Connection.DbConnection;
         using var attempt = Attempt.Begin();
         _hasBroken = false;

@@ -141,7 +141,7 @@ internal sealed class TransactionInterceptor : DbTransactionInterceptor
         using (Attempt.BeginIsolated())
             await session.Database.CommitAsync(connection, session.Connection.CommandTimeout, async).ConfigureAwait(false);
         session.HasChangedTypes |= session.Transaction!.ChangesTypes;
-session.Transaction.Migration!.Committed();
+        session.Transaction.Migration!.Committed();
         // The types are reloaded when EF Core closes the connection, which it does only if the connection is open.
         if (connection.State != ConnectionState.Open)
             await session.ReloadChangedTypesAsync(async).ConfigureAwait(false);

@@ -36,11 +36,17 @@ internal sealed partial class Log(ILogger logger, string cluster)
 
     public void BlockedMigration(TimeSpan delay) => BlockedMigration(logger, cluster, delay.TotalSeconds);
 
-/// <summary>The statement is cut at its first string constant, which could be a password.</summary>
-public void SlowMigration(TimeSpan total, TimeSpan slowest, string statement) =>
-SlowMigration(logger, cluster, total.TotalSeconds, slowest.TotalSeconds, string.Concat(statement.TakeWhile(static c => c is not ('\'' or '$')).Take(200)).ReplaceLineEndings(" ").Trim());
+    /// <summary>The statement is cut at its first string constant, which could be a password.</summary>
+    public void SlowMigration(TimeSpan total, TimeSpan slowest, string statement) =>
+        SlowMigration(
+            logger,
+            cluster,
+            total.TotalSeconds,
+            slowest.TotalSeconds,
+            string.Concat(statement.TakeWhile(static c => c is not ('\'' or '$')).Take(200)).ReplaceLineEndings(" ").Trim()
+        );
 
-public void TypesNotReloaded() => TypesNotReloaded(logger, cluster);
+    public void TypesNotReloaded() => TypesNotReloaded(logger, cluster);
 
     public void Kept(Exception error) => Kept(logger, cluster, Reason(error));
 
@@ -92,9 +98,17 @@ public void TypesNotReloaded() => TypesNotReloaded(logger, cluster);
     [LoggerMessage(7, LogLevel.Warning, "Cluster {Cluster}: " + CannotReloadTypes)]
     private static partial void TypesNotReloaded(ILogger logger, string cluster);
 
-[LoggerMessage(8, LogLevel.Warning, "Cluster {Cluster}: a migration did not get a lock, and is retried in {Seconds} s. 'hapg status --queries' shows the blocker.")]
-private static partial void BlockedMigration(ILogger logger, string cluster, double seconds);
+    [LoggerMessage(
+        8,
+        LogLevel.Warning,
+        "Cluster {Cluster}: a migration did not get a lock, and is retried in {Seconds} s. 'hapg status --queries' shows the blocker."
+    )]
+    private static partial void BlockedMigration(ILogger logger, string cluster, double seconds);
 
-[LoggerMessage(9, LogLevel.Warning, "Cluster {Cluster}: a migration transaction took {Seconds:0.0} s. Its slowest statement took {Slowest:0.0} s: {Statement}")]
-private static partial void SlowMigration(ILogger logger, string cluster, double seconds, double slowest, string statement);
+    [LoggerMessage(
+        9,
+        LogLevel.Warning,
+        "Cluster {Cluster}: a migration transaction took {Seconds:0.0} s. Its slowest statement took {Slowest:0.0} s: {Statement}"
+    )]
+    private static partial void SlowMigration(ILogger logger, string cluster, double seconds, double slowest, string statement);
 }

@@ -59,6 +59,8 @@ public class ManifestBinderTests
     [InlineData("HAPG0006", "\"postgres\": { \"superuser\": \"Post gres\" }")]
     [InlineData("HAPG0006", "\"images\": { \"tag\": \"\" }")]
     [InlineData("HAPG0006", "\"images\": { \"registry\": \"registry:5000/\" }")]
+    [InlineData("HAPG0006", "\"images\": { \"registry\": \"registry.example/Acme\" }")]
+    [InlineData("HAPG0006", "\"images\": { \"registry\": \"registry.example/db:1.0\" }")]
     [InlineData("HAPG0006", "\"images\": { \"registry\": \"https://registry.example\" }")]
     [InlineData("HAPG0006", "\"patroni\": { \"image\": \"https://registry.example/patroni:1\" }")]
     [InlineData("HAPG0006", "\"etcd\": { \"image\": \"an image:1\" }")]

@@ -57,13 +57,15 @@ public sealed class ApplicationMigrationTests
 
         const string Dump = @"pg_dump -U postgres --schema-only --no-owner -N hapostgres $PGUSER | grep -v 'restrict '";
         string member = await shop.Swarm.Lab.Container("node1", "orders_patroni-node1");
-        string[] schemas = await InAll($"""
+        string[] schemas = await InAll(
+            $"""
             pgbench --initialize --quiet 2>/dev/null
             export -f migrate
             seq "$([[ $PGUSER == plain* ]] && echo 1 || echo 3)" | xargs -P 3 -I N bash -c 'migrate Tellers' >$PGUSER.log
             until docker exec {member} {Dump} | grep -A 6 'CREATE TABLE public.pgbench_tellers' | grep note >/dev/null; do ((SECONDS < 180)); done
             docker exec {member} {Dump} | md5sum
-            """);
+            """
+        );
         Assert.Single(schemas.Distinct());
 
         string[][] blocked = [.. (await InAll(Contention)).Select(static line => line.Split(' '))];
@@ -83,17 +85,22 @@ public sealed class ApplicationMigrationTests
         (await shop.Swarm.Lab.Docker(leader, "kill", await shop.Swarm.Lab.Container(leader, $"orders_patroni-{leader}"))).Succeeded();
         await migrations;
 
-        Task<string[]> InAll(string script) => Task.WhenAll(from provider in (string[])["client", "plain"] from mode in s_modes select As($"{provider}_{mode}", script));
+        Task<string[]> InAll(string script) =>
+            Task.WhenAll(from provider in (string[])["client", "plain"] from mode in s_modes select As($"{provider}_{mode}", script));
 
         async Task<string> As(string role, string script) =>
-            (await shop.Bash($$"""
-                export PGHOST={{shop.Swarm.Lab.AddressOf("node1")}} PGPORT=6432 PGUSER={{role}} PGDATABASE={{role}}
-                export PGPASSWORD=$(sed -n "s/^ROLE_${PGUSER^^}_PASSWORD=//p" "$HAPOSTGRES_SECRETS/.env")
-                export CONNECTION="Host=$PGHOST:$PGPORT;Username=$PGUSER;Database=$PGUSER;Password=$PGPASSWORD;No Reset On Close=true"
-                migrate() { dotnet my-shop/bin/Debug/net10.0/my-shop.dll "${PGUSER%_*}" "$1" || return 1; }
-                await() { until [[ $(psql -Atc "SELECT 1 FROM pg_stat_activity WHERE $1") ]]; do ((SECONDS < 180)); sleep 0.5; done; }
-                hold() { psql -c "SELECT pg_sleep($1) FROM pgbench_branches" &>/dev/null & await "wait_event = 'PgSleep'"; }
-                {{script}}
-                """)).Trim();
+            (
+                await shop.Bash(
+                    $$"""
+                    export PGHOST={{shop.Swarm.Lab.AddressOf("node1")}} PGPORT=6432 PGUSER={{role}} PGDATABASE={{role}}
+                    export PGPASSWORD=$(sed -n "s/^ROLE_${PGUSER^^}_PASSWORD=//p" "$HAPOSTGRES_SECRETS/.env")
+                    export CONNECTION="Host=$PGHOST:$PGPORT;Username=$PGUSER;Database=$PGUSER;Password=$PGPASSWORD;No Reset On Close=true"
+                    migrate() { dotnet my-shop/bin/Debug/net10.0/my-shop.dll "${PGUSER%_*}" "$1" || return 1; }
+                    await() { until [[ $(psql -Atc "SELECT 1 FROM pg_stat_activity WHERE $1") ]]; do ((SECONDS < 180)); sleep 0.5; done; }
+                    hold() { psql -c "SELECT pg_sleep($1) FROM pgbench_branches" &>/dev/null & await "wait_event = 'PgSleep'"; }
+                    {{script}}
+                    """
+                )
+            ).Trim();
     }
 }

@@ -32,14 +32,21 @@ internal sealed class ApplicationSwarm(ManifestSwarm swarm, string manifest) : I
             {build}
             """
         );
-        await Task.WhenAll(building, swarm.Run(manifest, "up", "--yes").ContinueWith(static t => t.Result.Succeeded(), TaskScheduler.Default));
+        await Task.WhenAll(
+            building,
+            swarm.Run(manifest, "up", "--yes").ContinueWith(static t => t.Result.Succeeded(), TaskScheduler.Default)
+        );
     }
 
     public async Task<string> Bash(string script) => (await Run(script)).Succeeded().Output;
 
     public async Task<ShellResult> Run(string script)
     {
-        Dictionary<string, string> environment = new(ExampleSwarm.Environment(swarm.Lab.EngineOf("node1"))) { ["WORK"] = Work, ["ROOT"] = Repository.Root };
+        Dictionary<string, string> environment = new(ExampleSwarm.Environment(swarm.Lab.EngineOf("node1")))
+        {
+            ["WORK"] = Work,
+            ["ROOT"] = Repository.Root,
+        };
         ShellResult result = await Shell.Run("bash", ["-c", Functions + script], TimeSpan.FromMinutes(15), environment);
         TestContext.Current.TestOutputHelper?.WriteLine(result.Output);
         return result;

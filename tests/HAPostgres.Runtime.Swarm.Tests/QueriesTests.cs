@@ -18,13 +18,26 @@ public sealed class QueriesTests(DeployedCluster cluster)
         await Hapg("psql", "--user", "postgres", "--database", "hapostgres", "--", "-c", "SELECT pg_stat_statements_reset()");
         await Bench("--no-vacuum", "--transactions=200");
 
-        NpgsqlConnectionStringBuilder settings = new(cluster.ConnectionString(5000, "node1")) { Username = "odoo", Database = "odoo", Password = password, CommandTimeout = 0 };
+        NpgsqlConnectionStringBuilder settings = new(cluster.ConnectionString(5000, "node1"))
+        {
+            Username = "odoo",
+            Database = "odoo",
+            Password = password,
+            CommandTimeout = 0,
+        };
         await using var source = NpgsqlDataSource.Create(settings);
-        await using NpgsqlConnection first = await source.OpenConnectionAsync(Cancel), second = await source.OpenConnectionAsync(Cancel), third = await source.OpenConnectionAsync(Cancel);
+        await using NpgsqlConnection first = await source.OpenConnectionAsync(Cancel),
+            second = await source.OpenConnectionAsync(Cancel),
+            third = await source.OpenConnectionAsync(Cancel);
         await Run(first, $"BEGIN; TABLE bench.pgbench_branches; ALTER ROLE odoo PASSWORD '{password}'");
-        Task[] blocked = [await Blocked(second, "ALTER TABLE bench.pgbench_branches ADD note text"), await Blocked(third, "TABLE bench.pgbench_branches")];
+        Task[] blocked =
+        [
+            await Blocked(second, "ALTER TABLE bench.pgbench_branches ADD note text"),
+            await Blocked(third, "TABLE bench.pgbench_branches"),
+        ];
 
-        string text = await Hapg("status", "--queries"), json = await Hapg("status", "--queries", "--json");
+        string text = await Hapg("status", "--queries"),
+            json = await Hapg("status", "--queries", "--json");
         int[] chain = [first.ProcessID, second.ProcessID, third.ProcessID];
         await Hapg("psql", "--user", "postgres", "--", "-c", $"SELECT pg_terminate_backend({chain[0]})");
         await Task.WhenAll(blocked);
@@ -33,13 +46,29 @@ public sealed class QueriesTests(DeployedCluster cluster)
         TestContext.Current.TestOutputHelper!.WriteLine(text);
         JsonElement report = JsonElement.Parse(json);
         Assert.Equal(5, report.GetProperty("statements").EnumerateArray().Count(static s => s.GetProperty("calls").GetInt32() == 200));
-        Assert.Equal(chain.Index(), report.GetProperty("blocking").EnumerateArray().Select(static s => (s.GetProperty("depth").GetInt32(), s.GetProperty("pid").GetInt32())));
+        Assert.Equal(
+            chain.Index(),
+            report
+                .GetProperty("blocking")
+                .EnumerateArray()
+                .Select(static s => (s.GetProperty("depth").GetInt32(), s.GetProperty("pid").GetInt32()))
+        );
         Assert.Equal(chain[0], report.GetProperty("oldestTransaction").GetProperty("pid").GetInt32());
         Assert.Contains("PASSWORD '...'", text, StringComparison.Ordinal);
         Assert.DoesNotContain(password, text + json, StringComparison.Ordinal);
 
         async Task Bench(params string[] arguments) =>
-            (await Shell.Run("pgbench", [.. arguments, $"host={cluster.Swarm.Lab.AddressOf("node1")} port=5000 user=odoo dbname=odoo options=-csearch_path=bench"], TimeSpan.FromMinutes(5), new Dictionary<string, string> { ["PGPASSWORD"] = password })).Succeeded();
+            (
+                await Shell.Run(
+                    "pgbench",
+                    [
+                        .. arguments,
+                        $"host={cluster.Swarm.Lab.AddressOf("node1")} port=5000 user=odoo dbname=odoo options=-csearch_path=bench",
+                    ],
+                    TimeSpan.FromMinutes(5),
+                    new Dictionary<string, string> { ["PGPASSWORD"] = password }
+                )
+            ).Succeeded();
 
         async Task<Task> Blocked(NpgsqlConnection session, string sql)
         {

@@ -27,7 +27,10 @@ public class ApplicationStackTests
                     {
                         Name = name,
                         Mode = new() { Replicated = new() { Replicas = 0 } },
-                        TaskTemplate = new() { ContainerSpec = new() { Image = "shop", Secrets = [InternalJob.Reference("password", id, Password)] } },
+                        TaskTemplate = new()
+                        {
+                            ContainerSpec = new() { Image = "shop", Secrets = [InternalJob.Reference("password", id, Password)] },
+                        },
                     },
                     CancellationToken.None
                 );

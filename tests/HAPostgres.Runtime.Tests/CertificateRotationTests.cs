@@ -144,7 +144,7 @@ public class CertificateRotationTests
             );
             Assert.Equal(
                 "docker service update --secret-rm orders_ca.crt_v1 "
-+ "--secret-add source=orders_ca.crt_v1.2,target=ca.crt,uid=999,gid=999,mode=0400 shop_api",
+                    + "--secret-add source=orders_ca.crt_v1.2,target=ca.crt,uid=999,gid=999,mode=0400 shop_api",
                 refused.Remedy
             );
             Assert.Equal(before, cluster.Picture());

@@ -21,7 +21,9 @@ public class QueryReportTests
     public void Each_session_of_a_queue_or_a_deadlock_is_listed_once() =>
         Assert.Equal(
             [(1, 0), (2, 1), (4, 2), (3, 1), (6, 0), (7, 1), (8, 0)],
-            QueryReport.Chains([Of(4, 2, 3), Of(2, 1), Of(3, 1, 2), Of(1), Of(5), Of(6, 7), Of(7, 6), Of(8, 99)]).Select(static s => (s.Pid, s.Depth))
+            QueryReport
+                .Chains([Of(4, 2, 3), Of(2, 1), Of(3, 1, 2), Of(1), Of(5), Of(6, 7), Of(7, 6), Of(8, 99)])
+                .Select(static s => (s.Pid, s.Depth))
         );
 
     [Fact]
@@ -32,7 +34,10 @@ public class QueryReportTests
 
         QueriesOutput.Show(new Reporter(json: false, output, output, redirected: true), new(null, [], session, ["statements: timeout"]));
 
-        Assert.All(["unknown", @"[red]@a\u000ab ({0})", @"\u001b[2J\u202e"], text => Assert.Contains(text, $"{output}", StringComparison.Ordinal));
+        Assert.All(
+            ["unknown", @"[red]@a\u000ab ({0})", @"\u001b[2J\u202e"],
+            text => Assert.Contains(text, $"{output}", StringComparison.Ordinal)
+        );
     }
 
     private static Session Of(int pid, params int[] blockers) => new(pid, "shop", "shop", "", "active", 1, blockers, "");

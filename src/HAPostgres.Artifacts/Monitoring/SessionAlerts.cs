@@ -6,7 +6,7 @@ namespace HAPostgres.Artifacts.Monitoring;
 /// <summary>What sessions do to each other and to their server.</summary>
 internal static class SessionAlerts
 {
-private const string Find = "Find the session with `hapg status --queries` or, on a replica, in pg_stat_activity.";
+    private const string Find = "Find the session with `hapg status --queries` or, on a replica, in pg_stat_activity.";
 
     public static IEnumerable<Alert> Of(PostgresTopology postgres)
     {

@@ -90,9 +90,11 @@ internal static class NamePatterns
 
     public const string ImageText = "an image reference, such as \"registry:5000/team/image:1.0\"";
 
-    public const string Registry = "(?!.*//)[a-zA-Z0-9]([a-zA-Z0-9._:/-]{0,510}[a-zA-Z0-9])?";
+    public const string Registry = "(?!.*//)(?![^/]*/.*[A-Z:])[a-zA-Z0-9]([a-zA-Z0-9._:/-]{0,510}[a-zA-Z0-9])?";
 
-    public const string RegistryText = "a registry name without \"https://\" or a trailing slash, such as \"registry:5000/databases\"";
+    public const string RegistryText =
+        "a registry name with an optional lowercase path, without \"https://\", a tag or a trailing slash, "
+        + "such as \"registry:5000/databases\"";
 
     public const string Tag = "[a-zA-Z0-9_][a-zA-Z0-9._-]{0,119}";
 

@@ -19,7 +19,7 @@ internal static class DeclaredItems
             .Concat(OfDatabases([.. postgres.Databases.Where(d => !IsCopy(d))], postgres))
             // What they copy has to be complete.
             .Concat(postgres.Databases.Where(IsCopy).SelectMany(d => OfDatabases([d], postgres)))
-.Concat(OfMonitor(postgres));
+            .Concat(OfMonitor(postgres));
 
         bool IsCopy(DatabaseTopology database) => postgres.Databases.Any(d => d.Name == database.Template);
     }
@@ -31,13 +31,21 @@ internal static class DeclaredItems
             .Concat(databases.SelectMany(d => InDatabase(d, postgres)));
 
     private static IEnumerable<DeclaredItem> OfMonitor(PostgresTopology postgres)
-{
-const string Extension = StatementStatistics.Name;
-if (StatementStatistics.IsLoaded(postgres))
-yield return new(new(ItemKey.Database, postgres.MonitorUser, $"extension {Extension}"), "", $"CREATE EXTENSION IF NOT EXISTS {Extension};") { Database = postgres.MonitorUser, Extension = new(Extension, null, null) };
-}
+    {
+        const string Extension = StatementStatistics.Name;
+        if (StatementStatistics.IsLoaded(postgres))
+            yield return new(
+                new(ItemKey.Database, postgres.MonitorUser, $"extension {Extension}"),
+                "",
+                $"CREATE EXTENSION IF NOT EXISTS {Extension};"
+            )
+            {
+                Database = postgres.MonitorUser,
+                Extension = new(Extension, null, null),
+            };
+    }
 
-private static IEnumerable<DeclaredItem> OfRole(RoleTopology role, int limit)
+    private static IEnumerable<DeclaredItem> OfRole(RoleTopology role, int limit)
     {
         var key = new ItemKey(ItemKey.Role, role.Name, "");
         string name = Name(role.Name),

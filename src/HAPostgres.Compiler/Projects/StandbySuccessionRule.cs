@@ -11,7 +11,7 @@ internal sealed class StandbySuccessionRule : StandbyRule
     protected override IEnumerable<Difference> Differences(ClusterTopology standby, StandbyTopology followed, ClusterTopology other)
     {
         bool needsStatistics = other.Postgres.Databases.Any(static d => d.Extensions.Contains(StatementStatistics.Name));
-string[] libraries = [.. Libraries(other).Except(Libraries(standby)).Where(l => needsStatistics || l != StatementStatistics.Name)];
+        string[] libraries = [.. Libraries(other).Except(Libraries(standby)).Where(l => needsStatistics || l != StatementStatistics.Name)];
         if (libraries.Length > 0)
             yield return new(
                 $"{other.Name} preloads {string.Join(", ", libraries)}, but {standby.Name} does not. Extensions that require "

@@ -154,19 +154,21 @@ internal static class ParameterDefaults
         IReadOnlyList<string> libraries = PreloadOrder.Of([
             .. ImageExtensions.LibrariesOf(input.Extensions),
             .. LogLibraries(input.SlowQueries, input.Audit),
-.. input.HasStatementStatistics && stated("compute_query_id")?.ToLowerInvariant() is not ("off" or "false" or "no" or "0") ? [StatementStatistics.Name] : Array.Empty<string>(),
+            .. input.HasStatementStatistics && stated("compute_query_id")?.ToLowerInvariant() is not ("off" or "false" or "no" or "0")
+                ? [StatementStatistics.Name]
+                : Array.Empty<string>(),
         ]);
         if (libraries.Count > 0)
             yield return new(
                 "shared_preload_libraries",
                 string.Join(", ", libraries),
                 "pg_stat_statements with the default image, and the libraries required by extensions, "
-+ "postgres.slowQueries and postgres.audit",
+                    + "postgres.slowQueries and postgres.audit",
                 "the extensions' manuals"
             );
         if (StatementStatistics.IsIn(stated("shared_preload_libraries") ?? string.Join(",", libraries), input.Version))
-yield return new("pg_stat_statements.track_utility", "off", "fixed: a utility statement can contain a password", Own);
-if (input.SlowQueries is Duration slow)
+            yield return new("pg_stat_statements.track_utility", "off", "fixed: a utility statement can contain a password", Own);
+        if (input.SlowQueries is Duration slow)
         {
             yield return new("auto_explain.log_min_duration", slow.ToString(), "postgres.slowQueries", Own);
             // What has no plan: a commit that waits for a replica, a change of a table.

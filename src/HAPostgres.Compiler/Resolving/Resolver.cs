@@ -53,7 +53,7 @@ internal static class Resolver
                     LogsLogins = manifest.Logging.Logins,
                     ArchiveTimeout = backup is null ? null : manifest.Objectives.RecoveryPoint,
                     IsStandby = standby is not null,
-HasStatementStatistics = manifest.Patroni.Image is null,
+                    HasStatementStatistics = manifest.Patroni.Image is null,
                 }
             ),
             SlowQueries = manifest.Postgres.SlowQueries,

@@ -47,9 +47,9 @@ internal sealed record SizingInput
     public required bool IsStandby { get; init; }
 
     /// <summary>Whether the image is known to contain pg_stat_statements. A custom image may not.</summary>
-public required bool HasStatementStatistics { get; init; }
+    public required bool HasStatementStatistics { get; init; }
 
-public static SizingInput Of(ClusterTopology topology) =>
+    public static SizingInput Of(ClusterTopology topology) =>
         new()
         {
             Version = topology.Postgres.Version,
@@ -67,7 +67,7 @@ public static SizingInput Of(ClusterTopology topology) =>
             LogsLogins = topology.Logging.Logins,
             ArchiveTimeout = topology.Backup is null ? null : topology.Objectives.RecoveryPoint,
             IsStandby = topology.StandbyOf is not null,
-HasStatementStatistics = Parameters.StatementStatistics.IsLoaded(topology.Postgres),
+            HasStatementStatistics = Parameters.StatementStatistics.IsLoaded(topology.Postgres),
         };
 }
 

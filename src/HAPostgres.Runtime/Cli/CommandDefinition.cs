@@ -45,9 +45,9 @@ internal sealed record CommandDefinition(
     public Func<ParseResult, CommandGuard?> LesserGuard { get; init; } = static _ => null;
 
     /// <summary>Whether another program reads standard output, so that warnings must go to standard error.</summary>
-public Func<ParseResult, bool> PrintsDocument { get; init; } = static _ => false;
+    public Func<ParseResult, bool> PrintsDocument { get; init; } = static _ => false;
 
-/// <summary>Reports a swarm that cannot be used and has a known repair, before the command fails with that error.</summary>
+    /// <summary>Reports a swarm that cannot be used and has a known repair, before the command fails with that error.</summary>
     public Action<RunOptions, Reporter, DeployException>? ReportUnreachable { get; init; }
 
     /// <summary>What has to hold before these arguments may change anything.</summary>
@@ -99,7 +99,10 @@ public Func<ParseResult, bool> PrintsDocument { get; init; } = static _ => false
     private Task<int> RunAsync(OpenSession open, ParseResult parsed, CancellationToken cancel)
     {
         RunOptions run = GlobalOptions.Read(parsed);
-        Reporter report = !run.Json && PrintsDocument(parsed) ? new(json: false, Console.Error, Console.Error, Console.IsErrorRedirected) { Verbose = run.Verbose } : new(run.Json) { Verbose = run.Verbose };
+        Reporter report =
+            !run.Json && PrintsDocument(parsed)
+                ? new(json: false, Console.Error, Console.Error, Console.IsErrorRedirected) { Verbose = run.Verbose }
+                : new(run.Json) { Verbose = run.Verbose };
         return FailureReport.GuardAsync(
             Name,
             report,

@@ -37,7 +37,9 @@ internal static class QueriesOutput
 
     private static string[] Lines(Statement s) =>
         [
-            FormattableString.Invariant($"{s.TotalMilliseconds:0} ms, calls {s.Calls}, mean {s.MeanMilliseconds:0.00} ms, rows {s.Rows}, {s.Role}@{s.Database}"),
+            FormattableString.Invariant(
+                $"{s.TotalMilliseconds:0} ms, calls {s.Calls}, mean {s.MeanMilliseconds:0.00} ms, rows {s.Rows}, {s.Role}@{s.Database}"
+            ),
             $"  {s.Query}",
         ];
 
@@ -45,7 +47,9 @@ internal static class QueriesOutput
     {
         string indent = new(' ', 4 * Math.Min(s.Depth, 8)),
             application = string.IsNullOrEmpty(s.Application) ? "" : $" ({s.Application})",
-            state = s.BlockedBy is [] ? s.State ?? "" : $"waits for {string.Join(", ", s.BlockedBy.Take(3))}{(s.BlockedBy.Length > 3 ? " and others" : "")}",
+            state = s.BlockedBy is []
+                ? s.State ?? ""
+                : $"waits for {string.Join(", ", s.BlockedBy.Take(3))}{(s.BlockedBy.Length > 3 ? " and others" : "")}",
             age = s.TransactionSeconds is { } seconds ? $", transaction age {seconds:0} s" : "";
         return [$"{indent}pid {s.Pid}, {s.Role}@{s.Database}{application}, {state}{age}", $"{indent}  {s.Query}"];
     }

@@ -10,12 +10,13 @@ internal static class SecretsCommand
 {
     private const string Fetch = "fetch";
 
-private const string Stack = "stack";
+    private const string Stack = "stack";
 
     private static readonly Argument<string> s_action = new("action")
     {
-        Description = $"rotate: change passwords. {Fetch}: copy Swarm secrets into the local secrets directory. "
-+ $"{Stack}: print the network and the secret names for an application's stack file.",
+        Description =
+            $"rotate: change passwords. {Fetch}: copy Swarm secrets into the local secrets directory. "
+            + $"{Stack}: print the network and the secret names for an application's stack file.",
     };
     private static readonly Argument<string[]> s_names = new("name")
     {
@@ -41,8 +42,11 @@ private const string Stack = "stack";
                 (parsed.GetValue(s_action), parsed.GetValue(s_rollback), parsed.GetValue(s_names) ?? []) switch
                 {
                     (Stack, false, []) => ApplicationStack.RunAsync(context, cancel),
-(Stack, _, _) => throw DeployException.BadUsage($"'secrets {Stack}' lists the current secrets of all roles.", "Omit the names and --rollback."),
-(Fetch, true, _) => throw DeployException.BadUsage(
+                    (Stack, _, _) => throw DeployException.BadUsage(
+                        $"'secrets {Stack}' lists the current secrets of all roles.",
+                        "Omit the names and --rollback."
+                    ),
+                    (Fetch, true, _) => throw DeployException.BadUsage(
                         $"--rollback cannot be used with 'secrets {Fetch}'.",
                         "Omit --rollback."
                     ),
@@ -63,15 +67,20 @@ private const string Stack = "stack";
             Options = [s_rollback, GuardOptions.DryRun],
             // Under the lock no other command changes what is fetched, and 'history' shows who has fetched it.
             LesserGuard = static parsed =>
-                parsed.GetValue(s_action) switch { Fetch => CommandGuard.Reads with { Locks = true, WorksStopped = true }, Stack => CommandGuard.Reads, _ => null },
-PrintsDocument = static parsed => parsed.GetValue(s_action) == Stack,
+                parsed.GetValue(s_action) switch
+                {
+                    Fetch => CommandGuard.Reads with { Locks = true, WorksStopped = true },
+                    Stack => CommandGuard.Reads,
+                    _ => null,
+                },
+            PrintsDocument = static parsed => parsed.GetValue(s_action) == Stack,
             Examples =
             [
                 "secrets rotate                       rotate all internal passwords",
                 "secrets rotate shop                  rotate the password of an application role",
                 "ROLE_SHOP_PASSWORD_NEXT_FILE=/dev/stdin hapg secrets rotate shop --yes <new.txt",
                 "secrets fetch                        set up another operator's machine",
-"secrets stack | docker stack deploy -c stack.yml -c - shop",
+                "secrets stack | docker stack deploy -c stack.yml -c - shop",
             ],
         };
 

@@ -28,9 +28,12 @@ internal static class StatusCommand
         HelpName = "port",
     };
 
-    private static readonly Option<bool> s_queries = new("--queries") { Description = "Show the leader's most expensive statements, its blocked sessions and its oldest transaction instead." };
+    private static readonly Option<bool> s_queries = new("--queries")
+    {
+        Description = "Show the leader's most expensive statements, its blocked sessions and its oldest transaction instead.",
+    };
 
-static StatusCommand() =>
+    static StatusCommand() =>
         s_port.Validators.Add(static result =>
         {
             if (result.Tokens is [var token] && int.TryParse(token.Value, out int port) && port is < 1 or > 65535)
@@ -46,7 +49,7 @@ static StatusCommand() =>
             [
                 "status                               show the current status",
                 "status --watch                       refresh continuously",
-"status --queries                     find slow statements and blocking sessions",
+                "status --queries                     find slow statements and blocking sessions",
                 $"status --serve                       serve a page at http://localhost:{DefaultPort}/",
                 "status --host tcp://manager:2376     query a remote swarm",
             ],
@@ -63,8 +66,9 @@ static StatusCommand() =>
             $"{(watch ? "--watch" : "--serve")} cannot be combined with --json."
         );
         bool queries = parsed.GetValue(s_queries);
-Usage.RejectConflict(queries && (watch || serve), "--queries cannot be combined with --watch or --serve.");
-return queries ? QueriesOutput.RunAsync(context, cancel) : serve ? ServeCommand.RunAsync(context, port ?? DefaultPort, cancel)
+        Usage.RejectConflict(queries && (watch || serve), "--queries cannot be combined with --watch or --serve.");
+        return queries ? QueriesOutput.RunAsync(context, cancel)
+            : serve ? ServeCommand.RunAsync(context, port ?? DefaultPort, cancel)
             : watch ? WatchAsync(context, s_pause, cancel)
             : RunAsync(context, cancel);
     }

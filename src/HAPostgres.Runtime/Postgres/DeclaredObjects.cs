@@ -62,7 +62,8 @@ internal sealed record DeclaredObjects(IReadOnlyDictionary<ItemKey, string> Foun
 
     private static string[] Roles(CommandContext context) => [.. context.Topology.Postgres.Roles.Select(static r => r.Name)];
 
-    private static string[] Databases(CommandContext context) => [.. context.Topology.Postgres.Databases.Select(static d => d.Name), context.Topology.Postgres.MonitorUser];
+    private static string[] Databases(CommandContext context) =>
+        [.. context.Topology.Postgres.Databases.Select(static d => d.Name), context.Topology.Postgres.MonitorUser];
 
     /// <summary>Names and rows that a database's owner chooses can repeat a key.</summary>
     internal static Dictionary<ItemKey, string> ByKey(Item[] items) =>

@@ -10,11 +10,19 @@ internal sealed record OutdatedMount(string Service, string Secret, string Comma
 
     public string Remedy => $"Deploy its stack again with the output of 'secrets stack', or run: {Command}";
 
-/// <summary>Ignores the cluster's own services and jobs, which <c>deploy</c> updates.</summary>
-    public static async Task<IReadOnlyList<OutdatedMount>> FindAsync(SwarmClient swarm, string cluster, IEnumerable<SecretFile> secrets, CancellationToken cancel)
+    /// <summary>Ignores the cluster's own services and jobs, which <c>deploy</c> updates.</summary>
+    public static async Task<IReadOnlyList<OutdatedMount>> FindAsync(
+        SwarmClient swarm,
+        string cluster,
+        IEnumerable<SecretFile> secrets,
+        CancellationToken cancel
+    )
     {
         SwarmSecrets all = await SwarmSecrets.ReadAsync(swarm, cancel);
-        var replaced = secrets.SelectMany(s => all.Earlier(s.Name), (s, old) => (old.ID, Current: all.Find(s.Name)?.Spec?.Name)).Where(static r => r.Current is not null).ToList();
+        var replaced = secrets
+            .SelectMany(s => all.Earlier(s.Name), (s, old) => (old.ID, Current: all.Find(s.Name)?.Spec?.Name))
+            .Where(static r => r.Current is not null)
+            .ToList();
         return
         [
             .. from service in replaced.Count == 0 ? [] : await swarm.AllServicesAsync(cancel)
@@ -34,6 +42,8 @@ internal sealed record OutdatedMount(string Service, string Secret, string Comma
         string text = $"source={secret},target={mount.File?.Name}";
         if (mount.File is { } file and not { UID: "0", GID: "0", Mode: DefaultMode })
             text += $",uid={file.UID},gid={file.GID},mode=0{Convert.ToString(file.Mode, 8)}";
-        return text.All(static c => char.IsAsciiLetterOrDigit(c) || "=,._/-".Contains(c, StringComparison.Ordinal)) ? text : Ssh.SshLogin.Quote(text);
+        return text.All(static c => char.IsAsciiLetterOrDigit(c) || "=,._/-".Contains(c, StringComparison.Ordinal))
+            ? text
+            : Ssh.SshLogin.Quote(text);
     }
 }

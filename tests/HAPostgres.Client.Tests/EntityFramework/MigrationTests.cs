@@ -28,7 +28,10 @@ public sealed class MigrationTests(Servers servers) : StoreTests(servers)
         using HAPostgresDataSource database = Connect(settings);
         using Schema schema = new(
             Options(database, npgsql => npgsql.CommandTimeout(timeout))
-                .LogTo(static (id, _) => id == RelationalEventId.CommandExecuted, e => timeouts.Add(((CommandEventData)e).Command.CommandTimeout))
+                .LogTo(
+                    static (id, _) => id == RelationalEventId.CommandExecuted,
+                    e => timeouts.Add(((CommandEventData)e).Command.CommandTimeout)
+                )
                 .Options
         );
 
@@ -59,9 +62,15 @@ public sealed class MigrationTests(Servers servers) : StoreTests(servers)
     [Fact]
     public async Task Without_retries_a_blocked_migration_can_be_run_again()
     {
-        await using Schema schema = new(Options(Database, IsVersion8 ? null : static n => n.ExecutionStrategy(static d => new NonRetryingExecutionStrategy(d))).Options);
+        await using Schema schema = new(
+            Options(Database, IsVersion8 ? null : static n => n.ExecutionStrategy(static d => new NonRetryingExecutionStrategy(d))).Options
+        );
         await using (await HoldAsync())
-            Assert.Contains("Run the migration again", Assert.Throws<InvalidOperationException>(schema.Database.Migrate).Message, StringComparison.Ordinal);
+            Assert.Contains(
+                "Run the migration again",
+                Assert.Throws<InvalidOperationException>(schema.Database.Migrate).Message,
+                StringComparison.Ordinal
+            );
 
         schema.Database.Migrate();
 
@@ -74,7 +83,9 @@ public sealed class MigrationTests(Servers servers) : StoreTests(servers)
         await using NpgsqlConnection reader = await HoldAsync();
         await using Store store = NewStore();
 
-        var error = await Assert.ThrowsAsync<PostgresException>(() => store.RunAsync(c => store.Database.ExecuteSqlRawAsync("LOCK orders NOWAIT", c), Cancel));
+        var error = await Assert.ThrowsAsync<PostgresException>(() =>
+            store.RunAsync(c => store.Database.ExecuteSqlRawAsync("LOCK orders NOWAIT", c), Cancel)
+        );
 
         Assert.Equal(PostgresErrorCodes.LockNotAvailable, error.SqlState);
     }
@@ -101,7 +112,9 @@ public sealed class MigrationTests(Servers servers) : StoreTests(servers)
     private static Task MigrateAsync(HAPostgresDataSource database, string target = Transactional, Barrier? beforeLock = null) =>
         Task.Run(async () =>
         {
-            await using Schema schema = new(Options(database).LogTo(static (id, _) => id == RelationalEventId.CommandExecuting, Wait).Options);
+            await using Schema schema = new(
+                Options(database).LogTo(static (id, _) => id == RelationalEventId.CommandExecuting, Wait).Options
+            );
             await schema.GetService<IMigrator>().MigrateAsync(target, Cancel);
 
             void Wait(EventData e)

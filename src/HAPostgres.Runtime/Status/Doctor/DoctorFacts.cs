@@ -1,7 +1,7 @@
-using HAPostgres.Runtime.Swarm;
 using System.Text.Json.Nodes;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Hosts;
+using HAPostgres.Runtime.Swarm;
 using HAPostgres.Runtime.Workflows.Repair;
 
 namespace HAPostgres.Runtime.Status.Doctor;
@@ -19,7 +19,7 @@ internal sealed record DoctorFacts
 
     public IReadOnlyList<string> SecretNames { get; init; } = [];
 
-public IReadOnlyList<OutdatedMount> OutdatedMounts { get; init; } = [];
+    public IReadOnlyList<OutdatedMount> OutdatedMounts { get; init; } = [];
 
     /// <summary>One-shot services that no living program waits for.</summary>
     public IReadOnlyList<string> Leftovers { get; init; } = [];

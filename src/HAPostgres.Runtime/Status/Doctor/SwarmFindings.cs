@@ -189,8 +189,8 @@ internal sealed class SwarmFindings(ClusterTopology topology, ClusterState clust
                 "If no service needs it, run 'docker secret rm <secret>'."
             );
         foreach (OutdatedMount mount in facts.OutdatedMounts)
-yield return Finding.Warning(mount.Service, $"the service mounts {mount.Secret}, which a rotation has replaced", mount.Remedy);
-foreach ((string path, string mode) in facts.ExposedSecrets)
+            yield return Finding.Warning(mount.Service, $"the service mounts {mount.Secret}, which a rotation has replaced", mount.Remedy);
+        foreach ((string path, string mode) in facts.ExposedSecrets)
             yield return Finding.Problem(
                 path,
                 $"accessible to other users of this machine ({mode})",

@@ -39,7 +39,11 @@ internal sealed record QueryReport(Statement[]? Statements, IReadOnlyList<Sessio
         {
             try
             {
-                await using NpgsqlConnection connection = await database.OpenAsync(host.Address, context.Topology.HAProxy.PrimaryPort, cancel);
+                await using NpgsqlConnection connection = await database.OpenAsync(
+                    host.Address,
+                    context.Topology.HAProxy.PrimaryPort,
+                    cancel
+                );
                 return await ReadAsync(connection, context.Topology.Postgres, cancel);
             }
             catch (Exception e) when (Database.IsFailure(e, cancel))
@@ -56,11 +60,18 @@ internal sealed record QueryReport(Statement[]? Statements, IReadOnlyList<Sessio
     /// <summary>Puts each session once under the blocker that is nearest to the start of its chain.</summary>
     public static List<Session> Chains(IReadOnlyList<Session> sessions)
     {
-        ILookup<int, Session> waiting = sessions.SelectMany(static s => s.BlockedBy, static (s, pid) => (s, pid)).ToLookup(static p => p.pid, static p => p.s);
+        ILookup<int, Session> waiting = sessions
+            .SelectMany(static s => s.BlockedBy, static (s, pid) => (s, pid))
+            .ToLookup(static p => p.pid, static p => p.s);
         HashSet<Session> placed = [];
         List<Session> chains = [];
         // A waiting session starts a chain only in a deadlock, or if its blocker has just ended.
-        foreach (Session first in sessions.Where(s => s.BlockedBy.Length > 0 || waiting.Contains(s.Pid)).OrderBy(static s => s.BlockedBy.Length).Where(placed.Add))
+        foreach (
+            Session first in sessions
+                .Where(s => s.BlockedBy.Length > 0 || waiting.Contains(s.Pid))
+                .OrderBy(static s => s.BlockedBy.Length)
+                .Where(placed.Add)
+        )
             Add(first, 0);
         return chains;
 
@@ -76,14 +87,20 @@ internal sealed record QueryReport(Statement[]? Statements, IReadOnlyList<Sessio
     {
         Session[] sessions = [.. (await RowsAsync<Session>(SessionQuery)).OrderByDescending(static s => s.TransactionSeconds)];
         // Autovacuum has no role, and does not keep other sessions from removing rows.
-        QueryReport report = new(null, Chains(sessions), Array.Find(sessions, static s => s is { TransactionSeconds: not null, Role: not null }), []);
+        QueryReport report = new(
+            null,
+            Chains(sessions),
+            Array.Find(sessions, static s => s is { TransactionSeconds: not null, Role: not null }),
+            []
+        );
         try
         {
             return report with { Statements = await RowsAsync<Statement>(StatementQuery) };
         }
         catch (PostgresException e)
         {
-            string remedy = e.SqlState is not (PostgresErrorCodes.UndefinedTable or PostgresErrorCodes.ObjectNotInPrerequisiteState) ? ""
+            string remedy =
+                e.SqlState is not (PostgresErrorCodes.UndefinedTable or PostgresErrorCodes.ObjectNotInPrerequisiteState) ? ""
                 : Parameters.StatementStatistics.IsLoaded(postgres) ? " Run 'deploy'."
                 : " Add pg_stat_statements to shared_preload_libraries in postgres.parameters, and run 'deploy'.";
             return report with { Gaps = [$"statements: {e.MessageText}.{remedy}"] };
@@ -97,13 +114,30 @@ internal sealed record QueryReport(Statement[]? Statements, IReadOnlyList<Sessio
     }
 }
 
-internal sealed record Statement(string Database, string Role, long Calls, long Rows, double TotalMilliseconds, double MeanMilliseconds, string Query)
+internal sealed record Statement(
+    string Database,
+    string Role,
+    long Calls,
+    long Rows,
+    double TotalMilliseconds,
+    double MeanMilliseconds,
+    string Query
+)
 {
     public string Query { get; } = QueryText.Redact(Query);
 }
 
 /// <param name="Query">The running statement or, if the session is idle, its last one.</param>
-internal sealed record Session(int Pid, string? Database, string? Role, string? Application, string? State, double? TransactionSeconds, int[] BlockedBy, string Query)
+internal sealed record Session(
+    int Pid,
+    string? Database,
+    string? Role,
+    string? Application,
+    string? State,
+    double? TransactionSeconds,
+    int[] BlockedBy,
+    string Query
+)
 {
     public string Query { get; } = QueryText.Redact(Query);
 

@@ -8,12 +8,17 @@ internal static partial class QueryText
     /// <summary>Removes string constants and comments, which can contain passwords.</summary>
     public static string Redact(string sql)
     {
-        string text = Tokens().Replace(sql, static token => token.Value[0] switch
-        {
-            '\'' or '$' => "'...'",
-            '-' or '/' => " ",
-            _ => token.Value,
-        });
+        string text = Tokens()
+            .Replace(
+                sql,
+                static token =>
+                    token.Value[0] switch
+                    {
+                        '\'' or '$' => "'...'",
+                        '-' or '/' => " ",
+                        _ => token.Value,
+                    }
+            );
         return string.Join(' ', text.Split([' ', '\t', '\r', '\n'], StringSplitOptions.RemoveEmptyEntries));
     }
 
@@ -22,10 +27,10 @@ internal static partial class QueryText
     // The rest of the statement is dropped after a token whose end is uncertain: it is truncated, dollar-quoted or nested, or has a backslash.
     [GeneratedRegex(
         """
-        [a-zA-Z_\x80-\uffff][a-zA-Z_0-9$\x80-\uffff]* | "[^"]*"
-        | ('[^'\\]*')+ | '.* | \$(?![0-9]).*
-        | --[^\r\n]* | /\*((?!/\*).)*?\*/ | /\*.*
-        """,
+            [a-zA-Z_\x80-\uffff][a-zA-Z_0-9$\x80-\uffff]* | "[^"]*"
+            | ('[^'\\]*')+ | '.* | \$(?![0-9]).*
+            | --[^\r\n]* | /\*((?!/\*).)*?\*/ | /\*.*
+            """,
         RegexOptions.Singleline | RegexOptions.IgnorePatternWhitespace | RegexOptions.ExplicitCapture,
         matchTimeoutMilliseconds: 5000
     )]

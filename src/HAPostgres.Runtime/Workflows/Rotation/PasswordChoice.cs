@@ -21,9 +21,10 @@ internal static class PasswordChoice
     public static bool IsApplications(SecretFile secret) => secret.Target.StartsWith("role_", StringComparison.Ordinal);
 
     /// <summary>The CA certificate and the passwords of the manifest's roles.</summary>
-public static IEnumerable<SecretFile> ForApplications(ClusterTopology topology) => topology.Secrets.Where(static s => s.Key == Cluster.ClusterCertificate.Authority || IsApplications(s));
+    public static IEnumerable<SecretFile> ForApplications(ClusterTopology topology) =>
+        topology.Secrets.Where(static s => s.Key == Cluster.ClusterCertificate.Authority || IsApplications(s));
 
-private static SecretFile Find(ClusterTopology topology, List<SecretFile> all, string name)
+    private static SecretFile Find(ClusterTopology topology, List<SecretFile> all, string name)
     {
         string? target = topology.Postgres.Roles.FirstOrDefault(r => r.Name == name)?.PasswordTarget;
         if (all.Find(s => s.Key == name || s.Target == target) is { } found)

@@ -1,5 +1,5 @@
-using HAPostgres.Runtime.Swarm;
 using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Swarm;
 
 namespace HAPostgres.Runtime.Workflows.Rotation;
 
@@ -36,8 +36,8 @@ internal sealed class PasswordRotation(CommandContext context, IReadOnlyCollecti
                     + "that cluster before its next restart"
             );
         IEnumerable<SecretFile> changed = Topology.Secrets.Where(s => Changed.Contains(s.Key));
-foreach (OutdatedMount mount in await OutdatedMount.FindAsync(Context.Swarm, Topology.Name, changed, cancel))
-Context.Report.Warn(mount.Service, $"still mounts the old password. {mount.Remedy}");
+        foreach (OutdatedMount mount in await OutdatedMount.FindAsync(Context.Swarm, Topology.Name, changed, cancel))
+            Context.Report.Warn(mount.Service, $"still mounts the old password. {mount.Remedy}");
     }
 
     /// <param name="forward">Whether <paramref name="started"/> is a rotation, which is finished first and then rolled back.</param>
