@@ -56,7 +56,8 @@ engine=$(build/engine.sh up)
 eval "$engine"
 build/images.sh 17 >&2
 if [[ $1 == statements ]]; then
-  docker run --rm --network none --entrypoint bash "hapostgres/patroni:$(build/version.sh)-pg17" -c "$(<tools/HAPostgres.Load/statements.sh)"
+  docker run --rm --network none --entrypoint bash "hapostgres/patroni:$(build/version.sh)-pg17" \
+    -c "$(<tools/HAPostgres.Load/statements.sh)"
   exit
 fi
 [[ $* != *upgrade* ]] || build/images.sh 18 >&2

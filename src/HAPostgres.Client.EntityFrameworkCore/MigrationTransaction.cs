@@ -25,7 +25,7 @@ internal sealed class MigrationTransaction(ContextSession session)
     private TimeSpan _duration;
     private (TimeSpan Duration, string Text) _slowest;
 
-    /// <returns>Null for other commands, and outside a transaction, where a canceled concurrent index build leaves an invalid index.</returns>
+    /// <returns>Null for other commands, and outside a transaction, where a canceled index build leaves an invalid index.</returns>
     public static MigrationTransaction? Of(ContextSession session, DbCommand command, CommandEventData eventData) =>
         CommandResultInterceptor.IsMigration(command, eventData)
         && command.Connection is NpgsqlConnection

@@ -22,7 +22,8 @@ public sealed class ApplicationMigrationTests
     private const string Build = """
         rm OrderContext.cs
         cp "$ROOT/tests/lab/application/Migrator.cs.in" Program.cs
-        for package in Microsoft.{AspNetCore.Identity.EntityFrameworkCore,EntityFrameworkCore.Design}@10.0.15 OpenIddict.EntityFrameworkCore@7.9.0; do
+        for package in Microsoft.{AspNetCore.Identity.EntityFrameworkCore,EntityFrameworkCore.Design}@10.0.15 \
+          OpenIddict.EntityFrameworkCore@7.9.0; do
           dotnet add package "${package%@*}" --version "${package#*@}" --no-restore
         done
         dotnet tool install dotnet-ef --version 10.0.15 --tool-path ../tools
@@ -62,7 +63,7 @@ public sealed class ApplicationMigrationTests
             pgbench --initialize --quiet 2>/dev/null
             export -f migrate
             seq "$([[ $PGUSER == plain* ]] && echo 1 || echo 3)" | xargs -P 3 -I N bash -c 'migrate Tellers' >$PGUSER.log
-            until docker exec {member} {Dump} | grep -A 6 'CREATE TABLE public.pgbench_tellers' | grep note >/dev/null; do ((SECONDS < 180)); done
+            until docker exec {member} {Dump} | grep -A 6 'TABLE.*tellers (' | grep note >/dev/null; do ((SECONDS < 180)); done
             docker exec {member} {Dump} | md5sum
             """
         );

@@ -28,8 +28,9 @@ public sealed class ApplicationServiceTests
 
     /// <summary>Waits until three healthy containers have the current secrets, and places an order in each replica.</summary>
     private const string LogIn = """
-        wanted=$(sed -n 's/^ROLE_SHOP_PASSWORD=//p' "$HAPOSTGRES_SECRETS/.env" | tr -d '\n' | cat - "$HAPOSTGRES_SECRETS/tls/ca.crt" | md5sum)
-        mounted() { docker ps -qf name=shop_ "$@" | xargs -I ID docker exec ID sh -c 'cat /run/secrets/role_* /run/secrets/ca.crt | md5sum'; }
+        cd "$HAPOSTGRES_SECRETS"
+        wanted=$(sed -n 's/^ROLE_SHOP_PASSWORD=//p' .env | tr -d '\n' | cat - tls/ca.crt | md5sum)
+        mounted() { docker ps -qf name=shop_ "$@" | xargs -I ID docker exec ID sh -c 'cd /run/secrets; cat role_* ca.crt | md5sum'; }
         until [[ $(mounted -f health=healthy | grep -cF "$wanted") == 3 && $(mounted | wc -l) == 3 ]]; do
           ((SECONDS < 180)) || { docker stack ps --no-trunc shop; docker ps -aqf name=shop_ | xargs -n 1 docker logs --tail 20; exit 1; }
           sleep 1

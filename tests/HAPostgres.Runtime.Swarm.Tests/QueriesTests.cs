@@ -25,7 +25,9 @@ public sealed class QueriesTests(DeployedCluster cluster)
             Password = password,
             CommandTimeout = 0,
         };
-        await using var source = NpgsqlDataSource.Create(settings);
+        await using NpgsqlDataSource source = new NpgsqlDataSourceBuilder($"{settings}")
+            .ConfigureTypeLoading(static t => t.EnableTypeLoading(false))
+            .Build();
         await using NpgsqlConnection first = await source.OpenConnectionAsync(Cancel),
             second = await source.OpenConnectionAsync(Cancel),
             third = await source.OpenConnectionAsync(Cancel);

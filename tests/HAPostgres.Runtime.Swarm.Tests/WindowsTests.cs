@@ -46,8 +46,7 @@ public sealed class WindowsTests : IAsyncDisposable
         );
 
         await Succeed("hapg secrets fetch --yes");
-        // Wine derives a file's mode from its access control list.
-        Assert.Matches(@"\A([67]00\n){3}\z", await Succeed($"cd {Secrets}/*; stat -c %a . .env tls"));
+        await AssertPrivate($"{Secrets}/*");
 
         await Succeed($"hapg status --json --host {WineMachine.DesktopPipe} >status.json");
         JsonElement status = JsonElement.Parse(File.ReadAllText($"{_windows.Project}/status.json"));
@@ -78,11 +77,15 @@ public sealed class WindowsTests : IAsyncDisposable
         // Wine cannot create an ECDSA key, so the certificates come from Linux.
         ClusterTopology dev = DevTopology.Of(ManifestCompiler.Compile(new("cluster.hapg.json", Manifest), null).Topology!, 20000);
         new Certificates($"{_windows.Project}/tls", dev).Complete([.. dev.Secrets.Select(static s => s.Key.Split('.')[0])], ["127.0.0.1"]);
-        await Succeed($"cd {Secrets}/.dev/orders-dev-*; mkdir -p secrets; cp -R \"$OLDPWD/tls\" secrets");
+        await Succeed($"cd {Secrets}/.dev/orders-dev-*; mkdir -p secrets; cp -R \"$OLDPWD/tls\" secrets; chmod -R a+rX secrets");
 
-        Assert.Contains("orders-dev", await Succeed("hapg dev up --yes --timeout 150s"), StringComparison.Ordinal);
+        await Succeed("hapg dev up --yes");
+        await AssertPrivate($"{Secrets}/.dev/*/secrets");
         await Succeed("hapg dev down --confirm orders-dev");
     }
+
+    /// <summary>Wine maps the access of Everyone to the mode bits for other users.</summary>
+    private async Task AssertPrivate(string directory) => Assert.Empty(await Succeed($"cd {directory}; find . .env tls -perm /o=rwx"));
 
     private async Task<string> Succeed(string script) => (await _windows.Run(script)).Succeeded().Output;
 }

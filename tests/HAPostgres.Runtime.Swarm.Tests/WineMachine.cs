@@ -41,7 +41,7 @@ internal sealed class WineMachine : IAsyncDisposable
     {
         await s_built.Value;
         const string Run = $$$"""
-            docker run --detach --init --name "$1" --network none --privileged --volume "$4:/network" \
+            docker run --detach --init --name "$1" --network none --cap-add SYS_ADMIN --volume "$4:/network" \
               --env XDG_RUNTIME_DIR=/tmp --workdir "$2" --volume "$2:$2" --volume "${3#unix://}:/engine.sock" \
               --volume "$PWD/{{{Programs}}}:/programs:ro" --env 'WINEPATH=Z:\programs\tools;Z:\programs\hapg' --env ENGINE_PORT=2375 \
               --env "NODE_ID=$(docker --host "$3" info --format '{{.Swarm.NodeID}}')" {{{Image}}} {{{OnNode}}} bash -c "$5"

@@ -24,7 +24,7 @@ internal static partial class QueryText
 
     public static string Escape(string text) => Controls().Replace(text, static c => $"\\u{(int)c.Value[0]:x4}");
 
-    // The rest of the statement is dropped after a token whose end is uncertain: it is truncated, dollar-quoted or nested, or has a backslash.
+    // A token that is truncated, dollar-quoted or nested, or that has a backslash, extends to the end of the statement.
     [GeneratedRegex(
         """
             [a-zA-Z_\x80-\uffff][a-zA-Z_0-9$\x80-\uffff]* | "[^"]*"
