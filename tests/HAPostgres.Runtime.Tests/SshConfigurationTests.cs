@@ -79,8 +79,9 @@ public sealed class SshConfigurationTests : IDisposable
         await using SshConnection second = await SshConnection.OpenAsync(host, [], Cancel, Cancel);
 
         Assert.Equal((master, persist) == ("auto", "60"), Directory.GetFiles(_server.PathOf(""), "master-*").Length > 0);
+        int both = _server.Connections;
         await first.DisposeAsync();
-        while (_server.Connections > 1)
+        while (_server.Connections >= both)
             await Task.Delay(20, Cancel);
 
         await second.WriteAsync("GET /_ping HTTP/1.1\r\n\r\n"u8.ToArray(), Cancel);
