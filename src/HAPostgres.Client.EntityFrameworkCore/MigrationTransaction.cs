@@ -56,7 +56,7 @@ internal sealed class MigrationTransaction(ContextSession session)
         if (
             _hasSetTimeout is null
             && LockedHistory(command) is null
-            && !command.CommandText.TrimStart().StartsWith("SET ", StringComparison.OrdinalIgnoreCase)
+            && !command.CommandText.TrimStart().StartsWith("SET TRANSACTION", StringComparison.OrdinalIgnoreCase)
         )
             _hasSetTimeout =
                 await ((NpgsqlConnection)command.Connection!).ScalarAsync(LimitLockWaits, async, cancel).ConfigureAwait(false) is not null;

@@ -23,6 +23,7 @@ public sealed class MissingMappingTests(Servers servers) : StoreTests(servers)
         );
     }
 
+#if EF10
     [Theory, InlineData(false), InlineData(true)]
     public void Advice_keeps_the_type_of_the_exception(bool hasDetailedErrors)
     {
@@ -36,4 +37,5 @@ public sealed class MissingMappingTests(Servers servers) : StoreTests(servers)
         Assert.IsType(hasDetailedErrors ? typeof(InvalidOperationException) : typeof(InvalidCastException), error);
         Assert.Contains("AddHAPostgres", error.Message, StringComparison.Ordinal);
     }
+#endif
 }
