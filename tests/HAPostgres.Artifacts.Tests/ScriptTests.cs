@@ -21,7 +21,7 @@ public sealed class ScriptTests : IDisposable
         """;
 
     private readonly string _root = Directory.CreateTempSubdirectory("hapostgres-").FullName;
-    private readonly Socket _engine = new(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
+    private readonly Socket _engine;
     private readonly Dictionary<string, string> _environment;
 
     public ScriptTests()
@@ -30,6 +30,7 @@ public sealed class ScriptTests : IDisposable
         ArtifactWriter.Write(Artifacts, Example.Artifacts);
         Directory.CreateDirectory(Path.Combine(_root, "bin"));
         File.WriteAllText(Path.Combine(_root, "bin/docker"), Docker);
+        _engine = new(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
         _engine.Bind(new UnixDomainSocketEndPoint(Path.Combine(_root, "docker.sock")));
         _environment = new()
         {

@@ -80,7 +80,7 @@ internal sealed class Project
                 new()
                 {
                     ["build_property.RootNamespace"] = rootNamespace,
-                    ["build_property.HAPostgresRulePages"] = "/packages/hapostgres.build/docs/rules/",
+                    ["build_property.HAPostgresRulePages"] = "C:/packages/hapostgres.build/docs/rules/",
                 }
             );
 

@@ -65,7 +65,7 @@ public class TopologyGeneratorTests
         Diagnostic diagnostic = Assert.Single(project.Diagnostics);
         FileLinePositionSpan span = diagnostic.Location.GetLineSpan();
         Assert.Equal(("HAPG0003", Path, 1, 17), (diagnostic.Id, span.Path, span.StartLinePosition.Line, span.StartLinePosition.Character));
-        Assert.Equal("file:///packages/hapostgres.build/docs/rules/HAPG0003.md", diagnostic.Descriptor.HelpLinkUri);
+        Assert.Equal("file:///C:/packages/hapostgres.build/docs/rules/HAPG0003.md", diagnostic.Descriptor.HelpLinkUri);
     }
 
     [Fact]
@@ -90,9 +90,9 @@ public class TopologyGeneratorTests
     {
         foreach (RuleDescriptor rule in Rules.RuleCatalogue.All)
         {
-            DiagnosticDescriptor descriptor = Pipeline.RoslynDiagnostics.Describe(rule, "/packages/hapostgres.build/docs/rules/");
+            DiagnosticDescriptor descriptor = Pipeline.RoslynDiagnostics.Describe(rule, "C:/packages/hapostgres.build/docs/rules/");
             Assert.Equal(rule.Severity == RuleSeverity.Error, descriptor.CustomTags.Contains(WellKnownDiagnosticTags.NotConfigurable));
-            Assert.Equal($"file:///packages/hapostgres.build/docs/rules/{rule.Id}.md", descriptor.HelpLinkUri);
+            Assert.Equal($"file:///C:/packages/hapostgres.build/docs/rules/{rule.Id}.md", descriptor.HelpLinkUri);
         }
     }
 
