@@ -13,8 +13,14 @@ public sealed class ApplicationMigrationTests
           "postgres": {
             "roles": ["shop", "client_session", "plain_session",
               { "name": "client_transaction", "poolMode": "transaction" }, { "name": "plain_transaction", "poolMode": "transaction" }],
-            "databases": ["shop", "client_session", "plain_session", "client_transaction", "plain_transaction"]
+            "databases": ["shop",
+              { "name": "client_session", "owner": "client_session" },
+              { "name": "plain_session", "owner": "plain_session" },
+              { "name": "client_transaction", "owner": "client_transaction" },
+              { "name": "plain_transaction", "owner": "plain_transaction" }]
           },
+          "pgbouncer": { "maxClientConnections": 500 },
+          "haproxy": { "maxConnections": 500 },
           "patroni": { "resources": { "limits": { "cpus": 2, "memory": "2GB" }, "reservations": { "cpus": 0.05, "memory": "64MB" } } }
         }
         """;

@@ -15,8 +15,8 @@ public sealed class ApplicationServiceTests
           "hosts": ["node1"],
           "postgres": { "roles": ["shop"], "databases": ["shop"] },
           "patroni": { "resources": { "limits": { "cpus": 2, "memory": "1GB" }, "reservations": { "cpus": 0.05, "memory": "64MB" } } },
-          "pgbouncer": { "poolMode": "transaction", "published": false },
-          "haproxy": { "published": false }
+          "pgbouncer": { "poolMode": "transaction", "published": false, "maxClientConnections": 500 },
+          "haproxy": { "published": false, "maxConnections": 500 }
         }
         """;
 

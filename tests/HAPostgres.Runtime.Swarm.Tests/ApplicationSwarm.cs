@@ -26,8 +26,8 @@ internal sealed class ApplicationSwarm(ManifestSwarm swarm, string manifest) : I
             $"""
             dotnet pack "$ROOT" --no-build -c Debug -p:PackageVersion=99.0.0 -o feed
             dotnet "$ROOT/src/HAPostgres.Cli/bin/Debug/net10.0/hapg.dll" build --manifest deploy/cluster.hapg.json
-            dotnet new install feed/HAPostgres.Templates.99.0.0.nupkg --debug:custom-hive hive
-            dotnet new hapg-app --output my-shop --debug:custom-hive hive
+            dotnet new install feed/HAPostgres.Templates.99.0.0.nupkg --debug:custom-hive "$WORK/hive"
+            dotnet new hapg-app --output my-shop --debug:custom-hive "$WORK/hive"
             cd my-shop
             {build}
             """
