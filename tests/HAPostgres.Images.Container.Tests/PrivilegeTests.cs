@@ -41,7 +41,7 @@ public class PrivilegeTests
         await server.Query("ALTER DATABASE shop RESET local_preload_libraries");
 
         Assert.Equal(
-            ["shop citext", "shop hstore", "shop pg_buffercache"],
+            ["hapostgres pg_stat_statements", "shop citext", "shop hstore", "shop pg_buffercache"],
             uses.Where(static u => u is { Kind: "extension", Name: not "plpgsql" }).Select(static u => $"{u.Database} {u.Name}").Order()
         );
         Assert.Equal("table public.orders", (await server.Run(new DamagedRelations.Request(new() { [file] = "shop" }))).Value[file]);
