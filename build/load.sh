@@ -63,7 +63,8 @@ fi
 [[ $* != *upgrade* ]] || build/images.sh 18 >&2
 if [[ $commands ]]; then
   program=$PWD/tools/HAPostgres.Load/bin/hapg
-  dotnet publish src/HAPostgres.Cli --use-current-runtime --self-contained false --output "$program" >&2
+  dotnet publish src/HAPostgres.Cli --use-current-runtime --self-contained false --output "$program" \
+    -p:NuGetLockFilePath=obj/load.lock.json >&2
   set -- commands "$program/hapg.dll" "$@"
 fi
 dotnet run --project tools/HAPostgres.Load -- "$@"
