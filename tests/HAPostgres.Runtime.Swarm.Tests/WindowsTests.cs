@@ -77,7 +77,10 @@ public sealed class WindowsTests : IAsyncDisposable
         // Wine cannot create an ECDSA key, so the certificates come from Linux.
         ClusterTopology dev = DevTopology.Of(ManifestCompiler.Compile(new("cluster.hapg.json", Manifest), null).Topology!, 20000);
         new Certificates($"{_windows.Project}/tls", dev).Complete([.. dev.Secrets.Select(static s => s.Key.Split('.')[0])], ["127.0.0.1"]);
-        await Succeed($"cd {Secrets}/.dev/orders-dev-*; mkdir -p secrets; cp -R \"$OLDPWD/tls\" secrets; chmod -R a+rX secrets");
+        // Wine adds the access rules of the parent directory even to a protected list.
+        await Succeed(
+            $"cd {Secrets}/.dev/orders-dev-*; chmod 700 .; mkdir -p secrets; cp -R \"$OLDPWD/tls\" secrets; chmod -R a+rX secrets"
+        );
 
         await Succeed("hapg dev up --yes");
         await AssertPrivate($"{Secrets}/.dev/*/secrets");
