@@ -79,7 +79,8 @@ public sealed class WindowsTests : IAsyncDisposable
         new Certificates($"{_windows.Project}/tls", dev).Complete([.. dev.Secrets.Select(static s => s.Key.Split('.')[0])], ["127.0.0.1"]);
         // Wine adds the access rules of the parent directory even to a protected list.
         await Succeed(
-            $"cd {Secrets}/.dev/orders-dev-*; chmod 700 .; mkdir -p secrets; cp -R \"$OLDPWD/tls\" secrets; chmod -R a+rX secrets"
+            $"cd {Secrets}/.dev/orders-dev-*; chmod 700 .; mkdir -p secrets; cp -R \"$OLDPWD/tls\" secrets; "
+                + "chmod a+rX secrets secrets/tls/*"
         );
 
         await Succeed("hapg dev up --yes");
