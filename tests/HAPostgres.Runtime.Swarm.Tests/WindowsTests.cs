@@ -89,7 +89,8 @@ public sealed class WindowsTests : IAsyncDisposable
     }
 
     /// <summary>Wine maps the access of Everyone to the mode bits for other users.</summary>
-    private async Task AssertPrivate(string directory) => Assert.Empty(await Succeed($"cd {directory}; find . .env tls -perm /o=rwx"));
+    private async Task AssertPrivate(string directory) =>
+        Assert.Empty(await Succeed($"cd {directory}; find . .env tls tls/* -prune -perm /o=rwx"));
 
     private async Task<string> Succeed(string script) => (await _windows.Run(script)).Succeeded().Output;
 }

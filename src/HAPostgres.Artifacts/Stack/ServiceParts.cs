@@ -33,7 +33,7 @@ internal static class ServiceParts
     {
         Monitor = TimeSpan.FromSeconds(30),
         Parallelism = 1,
-        // By default, Npgsql avoids a failed host for 10 s. With this delay, it uses the first of three poolers again before the last stops.
+        // By default, Npgsql avoids a failed host for 10 s. With this delay, it reuses the first of three poolers before the last stops.
         Delay = TimeSpan.FromSeconds(3),
         Order = "stop-first",
         FailureAction = "pause",
