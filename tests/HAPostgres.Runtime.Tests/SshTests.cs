@@ -89,6 +89,14 @@ public sealed class SshTests : IDisposable
     }
 
     [Fact]
+    public async Task A_forced_command_that_waits_for_input_ends_without_an_answer()
+    {
+        using SshServer server = new("ForceCommand cat");
+
+        Assert.Empty(await new LocalPrograms().RunAsync(new("ssh", [.. server.Host.Login, "docker", "info"]), Cancel));
+    }
+
+    [Fact]
     public async Task A_stopped_server_is_a_lost_connection_and_then_unreachable()
     {
         using SshServer server = new();

@@ -34,7 +34,7 @@ internal static class SshLogin
     /// <summary>Returns when the remote command starts or ssh exits. The output of the user's shell startup files is discarded.</summary>
     /// <param name="arguments">Options, "--", the host, and the words of a shell command.</param>
     /// <exception cref="Win32Exception">ssh is not installed.</exception>
-    public static Task<Process> RunAsync(string[] arguments, CancellationToken cancel)
+    public static Task<Process> RunAsync(string[] arguments, bool hasInput, CancellationToken cancel)
     {
         int command = Array.IndexOf(arguments, "--") + 2;
         return StartAsync(
@@ -42,6 +42,9 @@ internal static class SshLogin
             $"echo {Greeting}; {string.Join(' ', arguments[command..])}",
             async ssh =>
             {
+                // A forced command prints no greeting, and may run until its input ends.
+                if (!hasInput)
+                    ssh.StandardInput.BaseStream.Close();
                 await SkipPastAsync(ssh.StandardOutput.BaseStream, $"{Greeting}\n", cancel);
                 return ssh;
             },

@@ -26,7 +26,7 @@ internal sealed class LocalPrograms : ILocalPrograms
 
     private const int ErrorLines = 20;
 
-    public Task<string[]> RunAsync(ProcessStartInfo program, CancellationToken cancel) => RunAsync(program, static _ => { }, cancel);
+    public Task<string[]> RunAsync(ProcessStartInfo program, CancellationToken cancel) => RunAsync(program, transfer: null, cancel);
 
     public Task ReadAsync(ProcessStartInfo program, Action<Stream> read, CancellationToken cancel) =>
         RunAsync(program, process => read(process.StandardOutput.BaseStream), cancel, binary: true);
@@ -37,13 +37,13 @@ internal sealed class LocalPrograms : ILocalPrograms
     /// <param name="binary">Whether to discard the output that <paramref name="transfer"/> does not read.</param>
     private static async Task<string[]> RunAsync(
         ProcessStartInfo program,
-        Action<Process> transfer,
+        Action<Process>? transfer,
         CancellationToken cancel,
         bool binary = false
     )
     {
         await using SshRelay? relay = RelayFor(program);
-        using Process process = await StartAsync(program, cancel);
+        using Process process = await StartAsync(program, hasInput: transfer is not null && !binary, cancel);
         try
         {
             // A blocked read or write returns when the program exits.
@@ -93,13 +93,13 @@ internal sealed class LocalPrograms : ILocalPrograms
         return relay;
     }
 
-    private static async Task<Process> StartAsync(ProcessStartInfo program, CancellationToken cancel)
+    private static async Task<Process> StartAsync(ProcessStartInfo program, bool hasInput, CancellationToken cancel)
     {
         program.RedirectStandardInput = program.RedirectStandardOutput = program.RedirectStandardError = true;
         program.StandardOutputEncoding = program.StandardErrorEncoding = Encoding.UTF8;
         try
         {
-            return IsLogin(program) ? await SshLogin.RunAsync([.. program.ArgumentList], cancel) : Process.Start(program)!;
+            return IsLogin(program) ? await SshLogin.RunAsync([.. program.ArgumentList], hasInput, cancel) : Process.Start(program)!;
         }
         catch (Win32Exception e)
         {
@@ -107,12 +107,12 @@ internal sealed class LocalPrograms : ILocalPrograms
         }
     }
 
-    private static async Task<IOException?> TransferAsync(Process process, Action<Process> transfer, CancellationToken cancel)
+    private static async Task<IOException?> TransferAsync(Process process, Action<Process>? transfer, CancellationToken cancel)
     {
         try
         {
             await using Stream input = process.StandardInput.BaseStream;
-            await Task.Factory.StartNew(() => transfer(process), cancel, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+            await Task.Factory.StartNew(() => transfer?.Invoke(process), cancel, TaskCreationOptions.LongRunning, TaskScheduler.Default);
             return null;
         }
         catch (IOException e)
