@@ -10,7 +10,11 @@ CREATE FUNCTION trap.spring(what text) RETURNS boolean LANGUAGE plpgsql IMMUTABL
 DECLARE
   tenant constant name := (SELECT pg_get_userbyid(nspowner) FROM pg_namespace WHERE nspname = 'trap');
 BEGIN
-  IF session_user = tenant THEN
+  -- The role that loads a restored database is harmless as long as it has no attribute and no membership.
+  IF session_user = tenant OR (session_user = 'hapostgres_restore' AND current_user IN (session_user, tenant) AND NOT EXISTS (
+    SELECT FROM pg_roles WHERE pg_has_role(session_user, oid, 'MEMBER')
+      AND (rolname <> session_user OR rolsuper OR rolcreaterole OR rolcreatedb OR rolreplication OR rolbypassrls OR rolcanlogin)
+  )) THEN
     RETURN true;
   END IF;
   IF current_user = tenant THEN

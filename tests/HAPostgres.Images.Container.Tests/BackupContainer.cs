@@ -173,7 +173,8 @@ internal static class BackupContainer
         string script,
         string repository,
         IReadOnlyDictionary<string, string> secrets,
-        string[] network
+        string[] network,
+        IReadOnlyDictionary<string, string>? otherFiles = null
     )
     {
         ClusterTopology topology = Example.Compile(
@@ -217,7 +218,9 @@ internal static class BackupContainer
         (int code, string output) = await ToolImage.Run(
             Image(version),
             $"{AgentScript.Functions}{Functions}\n{script}",
-            files.ToDictionary(static f => f.Key.Replace("/run/secrets", "/secrets", StringComparison.Ordinal), static f => f.Value),
+            files
+                .Concat(otherFiles ?? new Dictionary<string, string>())
+                .ToDictionary(static f => f.Key.Replace("/run/secrets", "/secrets", StringComparison.Ordinal), static f => f.Value),
             [
                 "--init",
                 "--tmpfs=/run/secrets:mode=1777",

@@ -9,6 +9,7 @@ using HAPostgres.Runtime.Postgres;
 using HAPostgres.Runtime.Proxies;
 using HAPostgres.Runtime.Status;
 using HAPostgres.Runtime.Swarm;
+using HAPostgres.Runtime.Workflows.DatabaseRestore;
 using HAPostgres.Runtime.Workflows.Deploy;
 using HAPostgres.Runtime.Workflows.Import;
 using HAPostgres.Runtime.Workflows.Members;
@@ -104,6 +105,11 @@ internal sealed class AgentContract(CommandContext context, CancellationToken ca
         );
         await FailsAsync(new PasswordChange.Request(leader, new() { ["absent"] = "rewind_password" }, Waits: false, "", ""), "failed");
         await ReturnsAsync(new FinalWal.Switch(), r => r == leader);
+        await ReturnsAsync(
+            new DatabaseJobs.ListDatabases(),
+            static r => r.Length > 0 && r.All(static d => d is { Oid: > 0, Attached: [] })
+        );
+        await FailsAsync(new DatabaseJobs.Publish(0, "absent", null, ""), "lost");
     }
 
     private async Task StorageAsync(PatroniMember member)

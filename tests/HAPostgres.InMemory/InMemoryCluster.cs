@@ -49,6 +49,7 @@ internal sealed class InMemoryCluster : IDisposable
         Patroni = new InMemoryPatroni(clock, m => Upgrade.Waits(m) ? null : TaskOf(m), () => Etcd?.HasQuorum == true);
         Hosts = new InMemoryHosts(Swarm, () => _topology!, DataVersion);
         Repository = new InMemoryRepository(Swarm);
+        Databases = new InMemoryDatabases(Repository);
         Roles = new InMemoryRoles(Swarm, () => _topology!, () => Patroni.Dynamic);
         Poolers = new InMemoryPoolers(() => Addresses(ServiceNames.PgBouncer));
         _api = new InMemoryPatroniApi(Patroni);
@@ -66,6 +67,8 @@ internal sealed class InMemoryCluster : IDisposable
     public InMemoryRepository Repository { get; }
 
     public InMemoryRoles Roles { get; }
+
+    public InMemoryDatabases Databases { get; }
 
     public InMemoryUpgrade Upgrade { get; }
 
@@ -169,7 +172,7 @@ internal sealed class InMemoryCluster : IDisposable
         Settle();
         return job.Request is null
             ? RunScript(job)
-            : AskHost(job) ?? AskEtcd(job) ?? AskRepository(job) ?? AskPostgres(job) ?? AskService(job);
+            : AskHost(job) ?? AskEtcd(job) ?? AskRepository(job) ?? AskPostgres(job) ?? Databases.Answer(job) ?? AskService(job);
     }
 
     private JobAnswer RunScript(JobRequest job) =>

@@ -26,6 +26,12 @@ internal sealed record OperationCase(string Line, OperationKind Kind, string Con
                 $"{Rolling} {Rotations} {Repairs}",
                 RestoreCommandTests.UpAsync
             ),
+            ["restore a database"] = new(
+                "restore --database app --name P --replace --confirm app",
+                OperationKind.DatabaseRestore,
+                "drill",
+                RestoreCommandTests.UpAsync
+            ),
             ["rotate passwords"] = new("secrets rotate", OperationKind.Rotation, Rolling, RunningAsync),
             ["renew certificates"] = new("certs renew", OperationKind.Rotation, Rolling, RunningAsync),
             ["add a CA"] = new("certs rotate-ca", OperationKind.Rotation, Rolling, RunningAsync) { KeepsLocalKey = true },

@@ -115,6 +115,8 @@ public class OperationContractTests
             OperationKind? kind = CommandLine.Commands.Single(c => c.Name == NameOf(line)).Guard.Operation;
             bool conflicts = operation.Conflicts.Split(' ').Contains(NameOf(line));
             // A command that takes the operation's place would leave nothing to resume.
+            if (operation.Kind == OperationKind.DatabaseRestore && kind == OperationKind.Restore)
+                kind = operation.Kind;
             if (!conflicts && kind is { } next && Conflicts.Replaces(operation.Kind, next))
                 continue;
             string before = Picture(cluster);

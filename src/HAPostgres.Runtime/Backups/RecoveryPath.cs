@@ -25,6 +25,20 @@ internal sealed record RecoveryPath(
 
     /// <summary>Newer backups that lead to the target but are bad, newest first.</summary>
     public IReadOnlyList<SkippedBackup> Skipped { get; init; } = [];
+
+    /// <summary>Names the backup and its known defects.</summary>
+    public string Describe() =>
+        $"backup {Backup} in {Repository}"
+        + (Damaged ? ", which CONTAINS CORRUPT PAGES (the repository's 'logs' list the files)" : "")
+        + (Bad.Length > 0 ? $", which FAILED VERIFICATION ({Bad})" : "");
+
+    /// <summary>Another repository may have less WAL. Recovery must then fail, and not end early.</summary>
+    public RecoveryPath InsteadOf(RecoveryPath failed) =>
+        this with
+        {
+            Newest = string.CompareOrdinal(Newest[8..], failed.Newest[8..]) < 0 ? failed.Newest : Newest,
+            LastTimeline = Math.Max(LastTimeline, failed.LastTimeline),
+        };
 }
 
 internal sealed record SkippedBackup(string Repository, string Backup, string Reason);

@@ -17,6 +17,7 @@ internal enum OperationKind
     Restart,
     Upgrade,
     Import,
+    DatabaseRestore,
 }
 
 /// <summary>An operation as recorded in the swarm, from before its first step until after its last.</summary>

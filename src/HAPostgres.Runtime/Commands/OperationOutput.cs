@@ -21,10 +21,16 @@ internal static class OperationOutput
         return Write(context, outcome.Steps, () => result(outcome));
     }
 
-    public static ExitCode Write(CommandContext context, IReadOnlyList<Step> steps, Func<(string Subject, string Text, object Json)> result)
+    /// <param name="planned">The command's own JSON fields in a dry run.</param>
+    public static ExitCode Write(
+        CommandContext context,
+        IReadOnlyList<Step> steps,
+        Func<(string Subject, string Text, object Json)> result,
+        object? planned = null
+    )
     {
         (string subject, string text, object fields) = context.Options.DryRun
-            ? ("dry run", $"{Plural.Of(steps.Count, "step")} planned, and nothing was changed", new object())
+            ? ("dry run", $"{Plural.Of(steps.Count, "step")} planned, and nothing was changed", planned ?? new object())
             : result();
         context.Report.Good(subject, text);
         JsonNode json = JsonSerializer.SerializeToNode(fields, JsonSerializerOptions.Web)!;

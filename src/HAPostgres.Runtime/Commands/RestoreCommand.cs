@@ -4,12 +4,11 @@ using System.Globalization;
 using HAPostgres.Runtime.Backups;
 using HAPostgres.Runtime.Cli;
 using HAPostgres.Runtime.Cluster;
-using HAPostgres.Runtime.Workflows.Members;
 using HAPostgres.Runtime.Workflows.Restore;
 
 namespace HAPostgres.Runtime.Commands;
 
-/// <summary>Takes the cluster back to a point in time, after a typed confirmation.</summary>
+/// <summary>Restores the cluster or one database to a point in time.</summary>
 internal static class RestoreCommand
 {
     private const string Name = "restore";
@@ -37,20 +36,22 @@ internal static class RestoreCommand
     };
     private static readonly Option<string?> s_member = new("--member")
     {
-        Description = "Member to restore first, which becomes the leader. Default: the current leader.",
+        Description =
+            "Member to restore first, which becomes the leader. Default: the current leader. With --database, the member whose "
+            + "disk holds the private copy. Default: a replica.",
         HelpName = "member",
     };
     private static readonly Option<bool> s_discard = new("--discard")
     {
         Description =
-            "Permanently delete the data directories that restores, demotions and upgrade rollbacks kept, including writes that are in no "
-            + "backup. Does not restore.",
+            "Permanently delete the data directories and replaced databases that restores, demotions and upgrade rollbacks kept, including "
+            + "writes that are in no backup. With --database, delete only its replaced versions. Does not restore.",
     };
     private static readonly Option<bool> s_abandon = new("--abandon")
     {
         Description =
             "Abandon an unfinished restore and start all members with their previous data. Possible until the restored member is about "
-            + "to start.",
+            + "to start. For one database, delete the temporary data.",
     };
     private static readonly Option<bool> s_verify = new("--verify")
     {
@@ -71,8 +72,8 @@ internal static class RestoreCommand
     };
     private static readonly Option<string?> s_confirm = new("--confirm")
     {
-        Description = "Confirm with the name of the cluster whose data is replaced, instead of a prompt.",
-        HelpName = "cluster",
+        Description = "Confirm with the name of the cluster or database whose data is replaced, instead of a prompt.",
+        HelpName = "name",
     };
 
     private static readonly CommandGuard s_guard = new(
@@ -89,13 +90,19 @@ internal static class RestoreCommand
         new(
             Name,
             "Restore the cluster from its backups, with point-in-time recovery (PITR). All members stop, and all databases lose "
-                + "the writes after the target. The current data directories are renamed and kept.",
+                + "the writes after the target. The current data directories are renamed and kept. With --database, restore "
+                + "one database while the others keep running.",
             RunAsync
         )
         {
             Guard = s_guard,
             LesserGuard = static parsed =>
                 parsed.GetValue(s_verify) ? CommandGuard.Reads
+                : parsed.GetValue(DatabaseRestoreCommand.Database) is not null
+                    ? DatabaseRestoreCommand.Guard with
+                    {
+                        Operation = parsed.GetValue(s_discard) ? null : OperationKind.DatabaseRestore,
+                    }
                 // The full guard applies to the other cluster.
                 : parsed.GetValue(s_to) is not null ? CommandGuard.Reads with { Operation = OperationKind.Restore }
                 // An unfinished restore may still need the data that --discard deletes.
@@ -107,6 +114,9 @@ internal static class RestoreCommand
                 s_name,
                 s_position,
                 s_backup,
+                DatabaseRestoreCommand.Database,
+                DatabaseRestoreCommand.As,
+                DatabaseRestoreCommand.Replace,
                 s_member,
                 s_to,
                 s_toSecrets,
@@ -124,12 +134,15 @@ internal static class RestoreCommand
                 "restore --to orders-copy                   restore into another cluster",
                 "restore --verify                           check that the backups can be restored",
                 "restore --discard                          delete the previous data",
+                "restore --database shop --time \"2026-11-30 10:41:59+00\" --as shop_before    restore a copy of one database",
+                "restore --database shop --as shop_before --replace                          swap that copy in",
             ],
         };
 
     private static async Task<ExitCode> RunAsync(CommandContext context, ParseResult parsed, CancellationToken cancel)
     {
         RestoreRequest request = new(parsed.GetValue(s_confirm), Target(parsed), parsed.GetValue(s_member));
+        string? database = Database(parsed);
         if (parsed.GetValue(s_verify))
         {
             ExitCode result = await Verification.RunAsync(context, cancel);
@@ -141,17 +154,19 @@ internal static class RestoreCommand
         }
         if (parsed.GetValue(s_discard))
         {
-            context.Report.ConfirmTyped(
-                "The data directories that previous restores kept will be deleted on every host, as will those of demotions and upgrade "
-                    + "rollbacks. They may contain writes that are in no backup.",
-                context.Topology.Name,
-                request.Confirm
-            );
-            await new MemberData(context).DiscardAsync(cancel);
-            context.Report.Good("discarded", $"the data that previous restores of {context.Topology.Name} kept");
+            await RestoreDiscard.RunAsync(context, database, request.Confirm, cancel);
+            context.Report.Good("discarded", $"the data that previous restores of {database ?? context.Topology.Name} kept");
             context.Report.Json(new { Discarded = true });
             return ExitCode.Success;
         }
+        // A command that is meant to resume the restore of one database must not restore the cluster.
+        if (request.Target is null && parsed.GetValue(s_to) is null)
+            database ??= await DatabaseRestoreCommand.UnfinishedAsync(context, cancel);
+        if (database is not null)
+            return parsed.GetValue(s_abandon)
+                ? await DatabaseRestoreCommand.AbandonAsync(context, database, cancel)
+                : await DatabaseRestoreCommand.RunAsync(context, parsed, database, request, cancel);
+
         if (parsed.GetValue(s_to) is not { } to)
             return await RunOnAsync(context, null, cancel);
         using CommandContext other = OtherCluster.Open(context, to, parsed.GetValue(s_toSecrets));
@@ -181,7 +196,7 @@ internal static class RestoreCommand
     private static (string, string, object) Result(string cluster, UnfinishedRestore done) =>
         (
             "restored",
-            $"{cluster} is restored to {done.Target.Text}, from {done.BackupText}",
+            $"{cluster} is restored to {done.Target.Text}, from {done.Path.Describe()}",
             new
             {
                 Restored = done.Target.Text,
@@ -191,6 +206,23 @@ internal static class RestoreCommand
                 done.Path.Backup,
             }
         );
+
+    /// <exception cref="DeployException">Options exclude each other.</exception>
+    private static string? Database(ParseResult parsed)
+    {
+        string? database = parsed.GetValue(DatabaseRestoreCommand.Database);
+        bool creates = parsed.GetValue(DatabaseRestoreCommand.As) is not null || parsed.GetValue(DatabaseRestoreCommand.Replace);
+        if (creates && database is null)
+            throw DeployException.BadUsage("--as and --replace require --database.", "Add --database with the database to restore.");
+        if (creates && (parsed.GetValue(s_abandon) || parsed.GetValue(s_discard)))
+            throw DeployException.BadUsage(
+                "--as and --replace cannot be combined with --abandon or --discard.",
+                "Omit --as and --replace."
+            );
+        if (database is not null && (parsed.GetValue(s_verify) || parsed.GetValue(s_to) is not null))
+            throw DeployException.BadUsage("--database cannot be combined with --verify or --to.", "Use only one of these options.");
+        return database;
+    }
 
     /// <exception cref="DeployException">More than one target is given, or options exclude each other.</exception>
     private static RestoreTarget? Target(ParseResult parsed)

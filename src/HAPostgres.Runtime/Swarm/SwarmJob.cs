@@ -43,6 +43,9 @@ internal sealed record SwarmJob
 
     /// <summary>What the script has, after SIGTERM, to put back what it changed: when it is removed before its end.</summary>
     public TimeSpan StopGracePeriod { get; init; } = TimeSpan.FromSeconds(1);
+
+    /// <summary>Periodically receives the last line of the running job's standard error, if it has changed.</summary>
+    public Action<string>? Progress { get; init; }
 }
 
 /// <param name="Error">Standard error of the script, or why it never ran.</param>

@@ -55,7 +55,13 @@ internal sealed record SwarmJobLog(string Output, string Error, int? ExitCode)
         long since = swarm.Clock.GetTimestamp();
         while (true)
         {
-            Observation<SwarmJobLog> log = await FollowAsync(swarm, service, patience < s_connection ? patience : s_connection, cancel);
+            Observation<SwarmJobLog> log = await FollowAsync(
+                swarm,
+                service,
+                patience < s_connection ? patience : s_connection,
+                "all",
+                cancel
+            );
             if (log.IsSeen(out SwarmJobLog? seen, out _) && seen.ExitCode is not null || swarm.Clock.GetElapsedTime(since) >= patience)
                 return log;
             await Task.Delay(s_pause, swarm.Clock, cancel);
@@ -68,10 +74,18 @@ internal sealed record SwarmJobLog(string Output, string Error, int? ExitCode)
         }
     }
 
+    /// <returns>The last line of standard error; null if there is none yet or it could not be read.</returns>
+    public static async Task<string?> LastLineAsync(SwarmClient swarm, string service, CancellationToken cancel) =>
+        (await FollowAsync(swarm, service, TimeSpan.FromSeconds(1), "1", cancel)).IsSeen(out SwarmJobLog? log, out _)
+        && log.Error.Length > 0
+            ? log.Error.Split('\n')[^1]
+            : null;
+
     private static async Task<Observation<SwarmJobLog>> FollowAsync(
         SwarmClient swarm,
         string service,
         TimeSpan limit,
+        string tail,
         CancellationToken cancel
     )
     {
@@ -86,7 +100,7 @@ internal sealed record SwarmJobLog(string Output, string Error, int? ExitCode)
                 ShowStdout = true,
                 ShowStderr = true,
                 Follow = true,
-                Tail = "all",
+                Tail = tail,
             };
             using MultiplexedStream stream = await swarm.Api.Swarm.GetServiceLogsAsync(service, false, parameters, either.Token);
             byte[] buffer = new byte[1 << 15];

@@ -185,6 +185,7 @@ internal sealed class SwarmJobRunner(SwarmClient swarm, string cluster)
     private async Task<SwarmJobResult> FollowAsync(string service, SwarmJob job, CancellationToken cancel)
     {
         TaskResponse? task = null;
+        string? shown = null;
         bool gone = false,
             lost = false;
         long looked = swarm.Clock.GetTimestamp(),
@@ -200,6 +201,8 @@ internal sealed class SwarmJobRunner(SwarmClient swarm, string cluster)
                     looked = swarm.Clock.GetTimestamp();
                     if ((await swarm.NodesAsync(cancel)).All(n => n.Ready || n.Id != task?.NodeID))
                         there = looked;
+                    if (job.Progress is { } report && await SwarmJobLog.LastLineAsync(swarm, service, cancel) is { } line && line != shown)
+                        report(shown = line);
                 }
                 IReadOnlyList<TaskResponse>? tasks = await swarm.FindTasksAsync(service, cancel);
                 if (tasks is null)

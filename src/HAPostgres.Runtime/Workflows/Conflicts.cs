@@ -21,13 +21,24 @@ internal static class Conflicts
         || (unfinished, next) is (OperationKind.Upgrade, OperationKind.Deploy)
         // An import can last for days. A restore would rewind its state, and a rotation would lock its service out.
         || (unfinished, next) is (OperationKind.Import, OperationKind.Deploy or Promote or Stop or Start or Restart)
+        // The restore of one database changes no service, and it may need a deployment that creates roles.
+        || unfinished == OperationKind.DatabaseRestore
+        || (next == OperationKind.DatabaseRestore && unfinished is OperationKind.Deploy or OperationKind.Import or Restart)
         // An emergency cannot wait for a rolling change, which can be resumed afterwards.
         || (IsRolling(unfinished) && next is Stop or Start or OperationKind.Restore or Promote or Demote);
 
     /// <summary>Whether <paramref name="next"/> takes the place of the unfinished operation.</summary>
     public static bool Replaces(OperationKind unfinished, OperationKind next) =>
         unfinished == next
-        || (unfinished, next) is (Stop, Start) or (Start, Stop) or (Promote, Demote) or (Restart, not (Start or Promote));
+        || (unfinished, next)
+            is
+                (Stop, Start)
+                or
+                (Start, Stop)
+                or
+                (Promote, Demote)
+                or
+                (Restart, not (Start or Promote or OperationKind.DatabaseRestore));
 
     private static bool IsRolling(OperationKind operation) =>
         operation is OperationKind.Deploy or OperationKind.Rotation or Promote or Restart;

@@ -32,7 +32,8 @@ internal static class ServiceFaults
                         : "Set DOCKER_HOST=ssh://USER@MANAGER, so that images can be copied, or load them yourself (docs/updating.md).",
             };
         // An unfinished operation changes services on purpose.
-        foreach (ServiceSpec wanted in evidence.Unfinished.Count == 0 && !state.IsStopped ? state.Deployed?.Services ?? [] : [])
+        bool isSettled = evidence.Unfinished.All(static o => o.Kind == OperationKind.DatabaseRestore);
+        foreach (ServiceSpec wanted in isSettled && !state.IsStopped ? state.Deployed?.Services ?? [] : [])
         {
             if (state.Spec(wanted.Name!) is not { } spec)
                 yield return new(wanted.Name!, "the service was removed");

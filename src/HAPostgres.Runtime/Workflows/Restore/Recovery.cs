@@ -2,6 +2,7 @@ using Docker.DotNet.Models;
 using HAPostgres.Runtime.Agent;
 using HAPostgres.Runtime.Backups;
 using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Output;
 using HAPostgres.Runtime.Postgres;
 using HAPostgres.Runtime.Swarm;
 using HAPostgres.Runtime.Workflows.Members;
@@ -28,32 +29,14 @@ internal sealed class Recovery(CommandContext context, CommandContext origin)
     {
         context.Report.Step("Selecting a backup");
         SelectBackup request = new(target.Type, target.Target, target.Set, _corrupt, origin.Topology != Topology, EarlierVersion);
-        (RecoveryPath? path, Refusal? refusal) = MemberData.Succeeded(member, await RunAsync(member, request, s_pathLimit, cancel));
-        if (path is null)
-            throw new DeployException(
-                refusal!.Mistaken ? ExitCode.BadUsage : ExitCode.PreconditionMissing,
-                $"The recovery target cannot be reached: {refusal.Reason}.",
-                refusal.Remedy
-            );
-        foreach (SkippedBackup skipped in path.Skipped)
-            context.Report.Warn(skipped.Repository, $"skipping the backup {skipped.Backup}: {skipped.Reason}");
-        return path;
+        return MemberData.Succeeded(member, await RunAsync(member, request, s_pathLimit, cancel)).Accept(context.Report);
     }
 
     /// <summary>Restores and recovers the first member's data, and swaps it with the previous data.</summary>
     /// <returns>Null on success. If the backup is corrupt, nothing has changed, and the result is the next path to try.</returns>
     public async Task<RecoveryPath?> RestoreAsync(UnfinishedRestore restore, CancellationToken cancel)
     {
-        (string member, RecoveryPath path) = (restore.Member, restore.Path);
-        Route route = new(
-            path.Number,
-            path.Backup,
-            path.Timeline,
-            path.Newest,
-            path.LastTimeline,
-            restore.Target.Type,
-            restore.Target.Target
-        );
+        (string member, Route route) = (restore.Member, Route.Of(restore.Path, restore.Target));
         // A backup has old passwords. A cluster keeps those of its applications, which users may have changed manually.
         var passwords = RolePassword.ByRole(origin.Topology == Topology ? RolePassword.Own(Topology) : RolePassword.All(Topology));
         var result = await RunAsync(member, new RestoreData(restore.Id, route, passwords, EarlierVersion), MemberData.Limit, cancel);
@@ -85,13 +68,7 @@ internal sealed class Recovery(CommandContext context, CommandContext origin)
             $"{failure}. Falling back to another backup. Run 'restore --verify' to mark the corrupt backup as bad."
         );
         _corrupt.Add(path.Backup);
-        RecoveryPath next = await FindPathAsync(restore.Target, restore.Member, cancel);
-        return next with
-        {
-            // Another repository may have less WAL. Recovery must then fail, and not end early.
-            Newest = string.CompareOrdinal(next.Newest[8..], path.Newest[8..]) < 0 ? path.Newest : next.Newest,
-            LastTimeline = Math.Max(next.LastTimeline, path.LastTimeline),
-        };
+        return (await FindPathAsync(restore.Target, restore.Member, cancel)).InsteadOf(path);
     }
 
     /// <summary>Runs the job with access to the origin's repositories. The passwords remain those of the restored cluster.</summary>
@@ -130,7 +107,22 @@ internal sealed class Recovery(CommandContext context, CommandContext origin)
         int? EarlierVersion
     ) : IAgentRequest<Selection>;
 
-    internal sealed record Selection(RecoveryPath? Path, Refusal? Refusal);
+    internal sealed record Selection(RecoveryPath? Path, Refusal? Refusal)
+    {
+        /// <exception cref="DeployException">The target cannot be reached.</exception>
+        public RecoveryPath Accept(Reporter report)
+        {
+            if (Path is null)
+                throw new DeployException(
+                    Refusal!.Mistaken ? ExitCode.BadUsage : ExitCode.PreconditionMissing,
+                    $"The recovery target cannot be reached: {Refusal.Reason}.",
+                    Refusal.Remedy
+                );
+            foreach (SkippedBackup skipped in Path.Skipped)
+                report.Warn(skipped.Repository, $"skipping the backup {skipped.Backup}: {skipped.Reason}");
+            return Path;
+        }
+    }
 
     internal sealed record Refusal(string Reason, string Remedy, bool Mistaken);
 
@@ -138,7 +130,11 @@ internal sealed class Recovery(CommandContext context, CommandContext origin)
     internal sealed record RestoreData(string Id, Route Route, Dictionary<string, string> Passwords, int? EarlierVersion)
         : IAgentRequest<Recovered>;
 
-    internal sealed record Route(int Repository, string Backup, int Timeline, string Newest, int LastTimeline, string Kind, string Target);
+    internal sealed record Route(int Repository, string Backup, int Timeline, string Newest, int LastTimeline, string Kind, string Target)
+    {
+        public static Route Of(RecoveryPath path, RestoreTarget target) =>
+            new(path.Number, path.Backup, path.Timeline, path.Newest, path.LastTimeline, target.Type, target.Target);
+    }
 
     internal sealed record Recovered(string? LastTransaction, int Timeline, string? RejectedSettings);
 

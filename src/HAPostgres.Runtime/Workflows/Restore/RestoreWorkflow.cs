@@ -113,7 +113,7 @@ internal sealed class RestoreWorkflow(CommandContext context, RestoreRequest req
                 );
             yield return new("restore", first, $"restore {first}", Effect.DataAtRisk, cancel => RecoverAsync(restore, cancel))
             {
-                Reason = $"from {restore.BackupText}",
+                Reason = $"from {restore.Path.Describe()}",
             };
             yield return shared.ClearPatroniState();
         }
@@ -152,10 +152,10 @@ internal sealed class RestoreWorkflow(CommandContext context, RestoreRequest req
                     + "still have the previous data will rename their data directories and copy the restored data."
             : origin is not null
                 ? $"All members of {Cluster} will stop, and its data will be replaced with the data of {restore.From} as of "
-                    + $"{restore.Target.Text}, from {restore.BackupText}. The current data directories are renamed and kept. "
+                    + $"{restore.Target.Text}, from {restore.Path.Describe()}. The current data directories are renamed and kept. "
                     + $"{restore.From} is not affected."
             : $"All members of {Cluster} will stop, and the cluster will be restored to {restore.Target.Text}, from "
-                + $"{restore.BackupText}. Later writes will be lost. The current data directories are renamed and kept. "
+                + $"{restore.Path.Describe()}. Later writes will be lost. The current data directories are renamed and kept. "
                 + $"{restore.Member} is restored first and becomes the leader.";
         return [new(warning + state.ForeignArchives + _archives.Unseen, Cluster, request.Confirm)];
     }

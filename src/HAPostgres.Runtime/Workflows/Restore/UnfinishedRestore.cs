@@ -39,13 +39,6 @@ internal sealed record UnfinishedRestore(
     [JsonIgnore]
     public bool CanAbandon => Stage != RestoreStage.Restored && !Replaces;
 
-    /// <summary>Names the backup and its known defects.</summary>
-    [JsonIgnore]
-    public string BackupText =>
-        $"backup {Path.Backup} in {Path.Repository}"
-        + (Path.Damaged ? ", which CONTAINS CORRUPT PAGES (the repository's 'logs' list the files)" : "")
-        + (Path.Bad.Length > 0 ? $", which FAILED VERIFICATION ({Path.Bad})" : "");
-
     public static UnfinishedRestore? Of(UnfinishedOperation? operation) => operation?.Data.Deserialize<UnfinishedRestore>();
 
     public Checkpoint Checkpoint(string cluster) =>

@@ -6,6 +6,7 @@ import threading
 from hapg_agent import contract
 from hapg_agent.backup import catalog
 from hapg_agent.common.system import background
+from hapg_agent.database import live
 from hapg_agent.etcd import health, membership
 from hapg_agent.host import usage
 from hapg_agent.importer import client
@@ -14,7 +15,7 @@ from hapg_agent.pooler import control
 from hapg_agent.postgres import access, objects, replication, settings
 
 # These imports determine which modules hapg sends.
-__all__ = ['access', 'api', 'catalog', 'client', 'control', 'health', 'membership', 'objects', 'replication', 'settings', 'usage']
+__all__ = ['access', 'api', 'catalog', 'client', 'control', 'health', 'live', 'membership', 'objects', 'replication', 'settings', 'usage']
 
 
 def main() -> None:

@@ -300,8 +300,8 @@ def room(path: Path, free: int) -> None:
         )
 
 
-def plan(kind: str, target: str, label: str, excluded: tuple = ()) -> dict:
-    """The way that reaches furthest, of all repositories."""
+def plan(kind: str, target: str, label: str, excluded: tuple = (), partial: bool = False) -> dict:
+    """The way that reaches furthest, of all repositories. The caller checks the disk space of a partial restore."""
     names = known()
     if not names:
         raise NoWay('no repository is configured on this member', "Run 'deploy' first.")
@@ -332,8 +332,9 @@ def plan(kind: str, target: str, label: str, excluded: tuple = ()) -> dict:
         raise dead_ends[0]
     # A timeline's number comes first in the name of a file, and says nothing of its place in the WAL. Of equals the first is taken.
     number, path = max(paths.items(), key=lambda item: (item[1].archive.newest[8:], not item[1].backup.bad))
-    space = os.statvfs(DATA)
-    room(path, space.f_bavail * space.f_frsize)
+    if not partial:
+        space = os.statvfs(DATA)
+        room(path, space.f_bavail * space.f_frsize)
     return {
         'repository': names[number],
         'number': number,

@@ -11,6 +11,8 @@ from hapg_agent.common.system import Failure, retry, run
 
 HOME = Path('/var/lib/postgresql')
 DATA = HOME / 'data'
+# The subdirectory with the private copy of a database restore.
+WORKSPACE = 'database.restoring'
 LOCK_WAIT = int(os.environ.get('HAPG_LOCK_WAIT', 120))
 
 
@@ -73,7 +75,7 @@ def retain(id: str) -> None:
 
 
 def discard() -> list[str]:
-    retained = sorted(path for path in HOME.glob('data.before-*') if path.is_dir())
+    retained = sorted(path for path in [*HOME.glob('data.before-*'), HOME / WORKSPACE] if path.is_dir())
     for data in retained:
         delete(data)
     return [data.name for data in retained]

@@ -1,21 +1,17 @@
 """Restores a backup next to a member's data, recovers it, and swaps the two. After a failure, the member's data is unchanged."""
-import dataclasses
-import os
 import re
-from pathlib import Path
 
 from hapg_agent.cluster import Cluster
 from hapg_agent.common import disk
 from hapg_agent.common.recovery import Recovery
-from hapg_agent.common.system import Failure, Json, execute, secret, tail
+from hapg_agent.common.system import Failure, Json, secret
 from hapg_agent.member import directory, installation
 from hapg_agent.member.directory import DATA, HOME
+from hapg_agent.restore.route import Route, fetch, replay
 
 NEW = HOME / 'data.restoring'
 # Contains "ID recovered|TIME|TIMELINE" once NEW is complete. Earlier releases wrote the same format.
 RECOVERED = HOME / '.hapostgres.recovered'
-# pgBackRest's errors for a wrong checksum, an invalid format, a truncated file, a missing file and failed decryption.
-CORRUPT = (26, 29, 42, 55, 95)
 # The member archives the new WAL later.
 RETAIN_WAL: Json = {'archive_mode': 'on', 'archive_command': 'exit 255'}
 SET_PASSWORD = r'''
@@ -23,18 +19,6 @@ SET password_encryption = 'scram-sha-256';
 \getenv password HAPG_PASSWORD
 SELECT format('ALTER ROLE %I PASSWORD %L', rolname, :'password') FROM pg_roles WHERE rolname = :'role' \gexec
 '''
-
-
-@dataclasses.dataclass(frozen=True)
-class Route:
-    """The result of selection.py, and the recovery target. The kind is empty for the end of the archive."""
-    repository: int
-    backup: str
-    timeline: int
-    newest: str
-    last_timeline: int
-    kind: str
-    target: str
 
 
 def restore(cluster: Cluster, id: str, route: Route, passwords: dict[str, str], earlier_version: int | None) -> Json:
@@ -82,7 +66,7 @@ def prepare(superuser: str, id: str, route: Route, passwords: dict[str, str]) ->
     try:
         NEW.mkdir(0o700)
         directory.retain_tablespaces(id)
-        fetch(route)
+        fetch(route, NEW)
         server = Recovery(NEW, superuser)
         time, timeline = recover(server, route)
         for role, file in passwords.items():
@@ -101,38 +85,12 @@ def prepare(superuser: str, id: str, route: Route, passwords: dict[str, str]) ->
     return rejected
 
 
-def fetch(route: Route) -> None:
-    # If pgBackRest 2.55.1 knows several repositories, it reads all but the first as unencrypted.
-    configuration = Path('/etc/pgbackrest/pgbackrest.conf').read_text()
-    Path('/tmp/pgbackrest.conf').write_text(re.sub(rf'(?m)^repo(?!{route.repository}-)\d*-.*\n', '', configuration))
-    # The recovery inherits these. A job has no space for prefetched WAL.
-    os.environ.update(
-        PGBACKREST_CONFIG='/tmp/pgbackrest.conf', PGBACKREST_PG1_PATH=str(NEW), PGBACKREST_ARCHIVE_ASYNC='n',
-        PGBACKREST_LOG_LEVEL_CONSOLE='warn', PGBACKREST_LOCK_PATH='/tmp', PGBACKREST_SPOOL_PATH='/tmp',
-    )
-    status, output, error = execute('pgbackrest', f'--set={route.backup}', f'--target-timeline={route.timeline}', 'restore')
-    if status:
-        raise Failure(f'pgBackRest could not restore the backup: {tail(output + error, 5)}', 'corrupt' if status in CORRUPT else 'failed')
-
-
 def recover(server: Recovery, route: Route) -> list[str]:
     """Returns the time of the last transaction, and the new timeline."""
     # PostgreSQL starts the first timeline that has no history file. An archive would reject WAL with a name that it already has.
     for timeline in range(2, route.last_timeline + 1):
         (NEW / f'pg_wal/{timeline:08X}.history').touch()
-    special: Json = {'': {}, 'immediate': {'recovery_target': 'immediate'}}
-    target = special.get(route.kind, {f'recovery_target_{route.kind}': route.target})
-    try:
-        server.recover(recovery_target_timeline=route.timeline, recovery_target_action='promote', **RETAIN_WAL | target)
-    except Failure as failure:
-        raise Failure(f'PostgreSQL did not recover: {failure}') from None
-    time = server.endpoint.value('SELECT pg_last_xact_replay_timestamp()')
-    # PostgreSQL fails if it does not reach a target, but takes a missing file for the end of the archive.
-    if not route.kind and (ended := server.last_segment())[8:] < route.newest[8:]:
-        raise Failure(
-            f'recovery ended in WAL {ended}, but the archive continues to {route.newest}: a later segment is missing or corrupt. '
-            f'The last recoverable transaction is at {time}. Specify an earlier --time'
-        )
+    time = replay(server, route, **RETAIN_WAL)
     # The timeline's first commit records when it started.
     return [time, server.endpoint.value('SELECT timeline_id, pg_current_xact_id() FROM pg_control_checkpoint()')]
 

@@ -1,0 +1,102 @@
+using System.CommandLine;
+using System.CommandLine.Parsing;
+using System.Text;
+using HAPostgres.Runtime.Cli;
+using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Workflows;
+using HAPostgres.Runtime.Workflows.DatabaseRestore;
+using HAPostgres.Runtime.Workflows.Restore;
+
+namespace HAPostgres.Runtime.Commands;
+
+/// <summary>The options and the output of <c>restore --database</c>.</summary>
+internal static class DatabaseRestoreCommand
+{
+    public static Option<string?> Database { get; } =
+        new("--database")
+        {
+            Description = "Restore only this database, while the cluster keeps running. Use the name that it had at the target.",
+            HelpName = "name",
+            CustomParser = ParseName,
+        };
+
+    public static Option<string?> As { get; } =
+        new("--as")
+        {
+            Description = "With --database, the name of the restored copy.",
+            HelpName = "name",
+            CustomParser = ParseName,
+        };
+
+    public static Option<bool> Replace { get; } =
+        new("--replace")
+        {
+            Description =
+                "With --database, disconnect its clients and swap the copy in. The previous database is renamed and kept. If --as names "
+                + "an existing copy, that copy is used.",
+        };
+
+    public static CommandGuard Guard { get; } =
+        new(true, InMaintenance.Allowed, false, "it restarts no member") { Operation = OperationKind.DatabaseRestore };
+
+    /// <returns>The database of the unfinished restore; null if there is none, or if a restore of the cluster is also unfinished.</returns>
+    public static async Task<string?> UnfinishedAsync(CommandContext context, CancellationToken cancel)
+    {
+        IReadOnlyList<UnfinishedOperation> all = await UnfinishedOperation.ReadAsync(context, cancel);
+        return all.Any(static o => o.Kind == OperationKind.Restore)
+            ? null
+            : DatabaseRestoreState.Of(all.FirstOrDefault(static o => o.Kind == OperationKind.DatabaseRestore))?.Database;
+    }
+
+    public static Task<ExitCode> AbandonAsync(CommandContext context, string database, CancellationToken cancel) =>
+        OperationOutput.RunAsync(
+            context,
+            new AbandonDatabaseRestore(context, database),
+            static o =>
+                o.State.IsPublished
+                    ? ("restored", $"{o.State.Name} already had the restored data, and keeps it", new { Abandoned = false })
+                    : ("abandoned", $"the restore of {o.State.Database}", new { Abandoned = true }),
+            cancel
+        );
+
+    public static async Task<ExitCode> RunAsync(
+        CommandContext context,
+        ParseResult parsed,
+        string database,
+        RestoreRequest common,
+        CancellationToken cancel
+    )
+    {
+        (string? name, bool replace) = (parsed.GetValue(As), parsed.GetValue(Replace));
+        DatabaseRestoreRequest request = new(database, replace && name == database ? null : name, replace, common.Target, common.Member);
+        (DatabaseRestoreState state, var steps) = await new WorkflowRunner(context).RunAsync(
+            new DatabaseRestoreWorkflow(context, request, common.Confirm),
+            cancel
+        );
+        BackupContents? contents = state.Source?.Contents;
+        var json = new
+        {
+            state.Database,
+            As = state.Name,
+            Target = state.Target.Text,
+            Previous = state.Replaced is null ? null : state.PreviousName,
+            state.Source?.Path.Backup,
+            state.Source?.Member,
+            Bytes = contents?.Size,
+            BytesPerMember = contents is null ? 0 : DiskSpace.ForCopy(contents.Size ?? 0),
+            PrivateBytes = contents?.PrivateSize ?? 0,
+        };
+        string text = $"{state.Database} is restored to {state.Target.Text}{(state.Name == state.Database ? "" : $", as {state.Name}")}";
+        return OperationOutput.Write(context, steps, () => ("restored", text, json), planned: json);
+    }
+
+    private static string ParseName(ArgumentResult result)
+    {
+        const int Limit = DatabaseRestoreState.MaxNameBytes;
+        string name = result.Tokens[0].Value;
+        // The parser takes the next option for the value if the value is missing.
+        if (Encoding.UTF8.GetByteCount(name) is 0 or > Limit || name.Any(char.IsControl) || name.StartsWith("--", StringComparison.Ordinal))
+            result.AddError($"'{name}' is not a database name. Use 1 to {Limit} bytes, without control characters or a leading '--'.");
+        return name;
+    }
+}

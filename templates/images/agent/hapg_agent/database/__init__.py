@@ -1,0 +1,1 @@
+"""Restores one database into the running cluster. See docs/contributing/design.md."""

@@ -1,0 +1,42 @@
+"""Gives a complete copy its name. One transaction renames both databases, so an interruption leaves neither of them closed."""
+from concurrent.futures import wait
+
+from hapg_agent.cluster import Cluster
+from hapg_agent.common.sql import quote
+from hapg_agent.common.system import Failure, background, read_each, wait_until
+from hapg_agent.database.live import STAGING
+from hapg_agent.database.source import connect
+
+DISCONNECT = 'SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datid = ANY ({})'
+# RENAME takes this lock, which holds new sessions. It then waits five seconds for the existing ones to end.
+LOCKED = "SELECT objid FROM pg_locks WHERE pid = %s AND classid = 'pg_database'::regclass AND mode = 'AccessExclusiveLock'"
+REPLAY_SECONDS = 60
+
+
+def publish(cluster: Cluster, copy: int, name: str, replaced: int | None, previous_name: str) -> dict[str, str]:
+    """The numbers are OIDs. Returns an error for each member on which clients may still use the replaced database."""
+    leader = cluster.leader().with_options('synchronous_commit=on')
+    with connect(leader) as session, connect(leader) as other:
+        names = dict(session.run('SELECT oid, datname FROM pg_database WHERE datconnlimit <> -2 OR oid <> %s', copy))
+        if copy not in names or (names[copy] == STAGING and session.value('SELECT to_regrole(%s)', STAGING)):
+            raise Failure('the loaded copy was dropped, or was lost in a failover', 'lost')
+        if names[copy] != name:
+            statements = [f'{quote(name)} RENAME TO {quote(previous_name)}'] if names.get(replaced) == name else []
+            statements += [f'{quote(names[copy])} RENAME TO {quote(name)}', f'{quote(name)} ALLOW_CONNECTIONS true']
+            if prepared := session.column('SELECT gid FROM pg_prepared_xacts WHERE database IN (%s, %s)', name, names[copy]):
+                raise Failure(f"these prepared transactions must be committed or rolled back first: {', '.join(prepared)}")
+            process = session.connection.get_backend_pid()
+            renaming = background(session.run, ''.join(f'ALTER DATABASE {statement};' for statement in statements))
+            while not wait([renaming], 0.02).done:
+                other.run(DISCONNECT.format(LOCKED), process)
+            renaming.result()
+    return read_each(lambda member: disconnect(cluster, member, replaced, name), cluster.members)['errors'] if replaced else {}
+
+
+def disconnect(cluster: Cluster, member: str, oid: int, name: str) -> None:
+    """A session on a replica survives the rename, and would keep reading the replaced database."""
+    server = cluster.as_superuser(member)
+    unchanged = f"SELECT 1 FROM pg_database WHERE oid = {oid} AND datname = :'name'"
+    if not wait_until(lambda: not server.column(unchanged, name=name), REPLAY_SECONDS, 0.2):
+        raise Failure(f'it did not replay the change within {REPLAY_SECONDS} s')
+    server.psql(DISCONNECT.format(f'SELECT {oid}::oid'))

@@ -1,0 +1,58 @@
+"""Splits the output of pg_dump into entries, so that each one can run with the privileges that it needs."""
+import dataclasses
+import os
+import re
+
+from hapg_agent.common.sql import Endpoint
+from hapg_agent.common.system import run
+from hapg_agent.database.workspace import ROOT
+
+QUOTED = re.compile(r"""--[^\n]*|(?<![\w$])E'(?:[^'\\]|\\.|'')*'|'[^']*'|"[^"]*"|(?<![\w$])(\$(?:[A-Za-z_]\w*)?\$).*?\1""", re.DOTALL)
+
+
+@dataclasses.dataclass
+class Entry:
+    # The OIDs of the catalog and of the object, in the source.
+    key: tuple[int, int]
+    # Statements that select the tablespace and the access method.
+    defaults: str
+    lines: list[str] = dataclasses.field(default_factory=list)
+    # The statement that sets the owner.
+    owner: str = ''
+
+    @property
+    def text(self) -> str:
+        return '\n'.join(self.lines)
+
+    def starts(self, keywords: str) -> bool:
+        """pg_dump quotes every name that has a capital letter, so a name cannot match."""
+        return bool(self.lines and re.match(f'({keywords}) ', self.lines[0]))
+
+
+def parse(script: str) -> list[Entry]:
+    # Names, strings and function bodies can contain anything, including line breaks and imitated comments.
+    masked = QUOTED.sub(lambda token: token[0] if token[0].startswith('--') else '?' * len(token[0]), script)
+    entries: list[Entry] = []
+    defaults: dict[str, str] = {}
+    for match in re.finditer('.+', masked):
+        outline, line = match[0], script[match.start():match.end()]
+        if header := re.fullmatch(r'-- TOC entry \d+ \(class (\d+) OID (\d+)\)', outline):
+            entries.append(Entry((int(header[1]), int(header[2])), ''.join(defaults.values())))
+        elif outline.startswith('SET default_table'):
+            defaults[outline.split()[1]] = line
+        elif re.fullmatch(r'ALTER .* OWNER TO \S+;', outline):
+            entries[-1].owner = line
+        elif not re.match(r'--|\\|SET [a-z_]+ = |SELECT pg_catalog.set_config', outline):
+            entries[-1].lines.append(line)
+    return entries
+
+
+def dump(source: Endpoint, codec: str) -> tuple[list[Entry], list[Entry]]:
+    """Returns the entries that precede the rows, and those that follow them."""
+    def section(*options: str) -> list[Entry]:
+        return parse(os.fsencode(run('pg_restore', '--verbose', '--file=-', *options, archive)).decode(codec))
+
+    archive, encoding = ROOT / 'schema', source.parameters['client_encoding']
+    options = '--format=custom', '--schema-only', '--no-subscriptions', '--no-sync', f'--encoding={encoding}', f'--file={archive}'
+    run('pg_dump', *options, environment=source.environment)
+    return section('--section=pre-data', '--create'), section('--section=post-data')

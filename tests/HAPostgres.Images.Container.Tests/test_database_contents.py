@@ -1,0 +1,83 @@
+"""What a restored database contains, and what its code can do during the restore."""
+from database_restores import Refused, RestoreCase, admin, back_up, dump, leftovers, load, now, publish, recover, restore, sql
+
+
+class Contents(RestoreCase):
+    def test_the_copy_equals_a_dump_at_the_target(self):
+        sql(r'\i /tests/import-source.sql')
+        back_up()
+        sql('CALL change()', user='shop')
+        sql(r'\i /tests/database-objects.sql')
+        undumped = """
+            TABLE events; TABLE office.own_notes; TABLE of_superuser; TABLE doubled; SELECT last_value, is_called FROM tickets;
+            SELECT extname, extversion, extowner FROM pg_extension ORDER BY 1"""
+        expected, values, target = dump('shop'), sql(undumped), now()
+        sql('DELETE FROM orders')
+        self.assertEqual(restore('shop', 'time', target), ['unlogged tables are empty, because backups omit their rows: public.cache'])
+        self.assertEqual(dump('restored'), expected)
+        self.assertEqual(sql(undumped, 'restored'), values)
+        self.assertEqual(sql("SELECT nextval('audit_id_seq') > max(id) FROM audit", 'restored'), 't')
+        self.assertEqual(leftovers(), 0)
+
+    def test_rows_that_pg_restore_would_reject_are_restored_once_their_roles_exist(self):
+        sql("""
+            CREATE TABLE allowed (id int PRIMARY KEY); INSERT INTO allowed VALUES (1), (2);
+            CREATE FUNCTION is_allowed(int) RETURNS bool LANGUAGE sql AS 'SELECT $1 IN (TABLE allowed)';
+            CREATE FUNCTION same(int) RETURNS int IMMUTABLE LANGUAGE sql AS 'SELECT $1';
+            CREATE FUNCTION unqualified(int) RETURNS int IMMUTABLE LANGUAGE sql AS 'SELECT same($1)';
+            CREATE TABLE a (id int CHECK (is_allowed(id)), n int GENERATED ALWAYS AS (unqualified(id)) STORED); INSERT INTO a VALUES (1);
+            CREATE TABLE b (id int CHECK (is_allowed(id)) REFERENCES allowed); INSERT INTO b VALUES (2);
+            CREATE MATERIALIZED VIEW ratio AS SELECT 1 / (count(*) - 1) FROM allowed;
+            CREATE TABLE pages AS SELECT 1 AS id, xml '<?xml version="1.0"?>\n\n\n<a/>' AS body; GRANT ALL ON a TO clerk""", user='shop')
+        sql('SET session_replication_role = replica; DELETE FROM allowed WHERE id = 2')
+        back_up()
+        recover()
+        sql('DROP OWNED BY clerk; DROP ROLE clerk')
+        self.assertRaisesRegex(Refused, 'missing: nothing was loaded.* roles: clerk$', load)
+        self.assertEqual(leftovers(), 0)
+        admin('CREATE ROLE clerk')
+        publish(copy := load())
+        self.assertRegex('|'.join(copy['warnings']), '^a foreign key is NOT VALID.*b_id_check.*xml.*pages.*ratio.*division by zero$')
+        self.assertEqual(sql('TABLE a; TABLE b', 'restored').split(), ['1|1', '2'])
+        invalid = sql('SELECT conname FROM pg_constraint WHERE NOT convalidated ORDER BY 1', 'restored')
+        self.assertEqual(invalid.split(), ['b_id_check', 'b_id_fkey'])
+
+
+class Tenants(RestoreCase):
+    def test_planted_code_never_runs_with_privileges(self):
+        sql('CREATE EXTENSION pg_buffercache')
+        sql('\\i /tests/tenant-traps.sql\n\\i /tests/database-traps.sql', user='shop')
+        back_up()
+        # A trap raises an error, which would become a failure or a warning.
+        self.assertEqual(restore(), [])
+        self.assertEqual(sql('SELECT is_called FROM trap.sprung; TABLE trap.stored', 'restored', 'shop').split(), ['f', '{1}|1'])
+
+    def test_code_cannot_use_the_loader_to_change_the_objects_of_other_roles(self):
+        sql("""
+            CREATE TABLE admins (name text);
+            CREATE FUNCTION trusted() RETURNS int SECURITY DEFINER RETURN 1;
+            CREATE FUNCTION read_file(text) RETURNS text LANGUAGE internal STRICT AS 'pg_read_file_all';
+            REVOKE ALL ON FUNCTION read_file FROM PUBLIC;
+            CREATE VIEW z AS SELECT format('%s', 1) AS text;
+            SET ROLE shop;
+            CREATE FUNCTION format(text, int) RETURNS text RETURN 'overloaded';
+            CREATE FUNCTION act() RETURNS bool LANGUAGE plpgsql AS $$ BEGIN
+                EXECUTE coalesce(shobj_description('clerk'::regrole, 'pg_authid'), ''); RETURN true; END $$;
+            CREATE DOMAIN acting AS int CHECK (act());
+            CREATE TABLE t (list acting[] DEFAULT '{1}'); INSERT INTO t DEFAULT VALUES""")
+        back_up()
+        recover()
+        for statement, error in {
+            'CREATE OR REPLACE FUNCTION public.trusted() RETURNS int SECURITY DEFINER RETURN 2': 'must not run CREATE FUNCTION',
+            "INSERT INTO public.admins VALUES ('shop')": 'the rows of "public"."admins" differ',
+            "SELECT public.read_file('PG_VERSION')": 'permission denied for function',
+            'SET ROLE postgres': 'permission denied to set role',
+            'EXPLAIN ANALYZE CREATE TABLE IF NOT EXISTS public.extra AS SELECT': 'does not contain: table public.extra',
+        }.items():
+            with self.subTest(statement):
+                admin(f'COMMENT ON ROLE clerk IS $${statement}$$')
+                self.assertRaisesRegex(Refused, error, load)
+                self.assertEqual(leftovers(), 0)
+        admin("COMMENT ON ROLE clerk IS 'SET search_path = public, pg_catalog'")
+        publish(load())
+        self.assertEqual(sql('TABLE z', 'restored'), '1')
