@@ -174,7 +174,8 @@ internal static class BackupContainer
         string repository,
         IReadOnlyDictionary<string, string> secrets,
         string[] network,
-        IReadOnlyDictionary<string, string>? otherFiles = null
+        IReadOnlyDictionary<string, string>? otherFiles = null,
+        string? image = null
     )
     {
         ClusterTopology topology = Example.Compile(
@@ -216,7 +217,7 @@ internal static class BackupContainer
             .Replace("/run/secrets", "/tmp/secrets", StringComparison.Ordinal);
         files[AgentScript.Path] = AgentScript.Text(topology);
         (int code, string output) = await ToolImage.Run(
-            Image(version),
+            image ?? Image(version),
             $"{AgentScript.Functions}{Functions}\n{script}",
             files
                 .Concat(otherFiles ?? new Dictionary<string, string>())

@@ -8,7 +8,16 @@ public class DatabaseRestoreTests
     [LongData("test_database_recovery", 17)]
     [LongData("test_database_contents test_database_recovery", 15)]
     [LongData("test_database_contents test_database_recovery", 18)]
-    public Task The_jobs_pass_their_tests_with_a_real_server_and_repository(string groups, int version)
+    public Task The_jobs_pass_their_tests_with_a_real_server_and_repository(string groups, int version) => RunAsync(groups, version);
+
+    [LongFact]
+    public async Task Extensions_with_data_and_schedulers_are_restored()
+    {
+        ClusterTopology topology = ExtensionImageTests.Compile(17, ["postgis", "pg_cron", "pg_partman", "vector"]);
+        await ExtensionImageTests.WithImageOf(topology, () => RunAsync("test_database_extensions", 17, topology.Patroni.Image));
+    }
+
+    private static Task<string> RunAsync(string groups, int version, string? image = null)
     {
         string folder = Path.Combine(Example.Root, "tests/HAPostgres.Images.Container.Tests");
         string[] files =
@@ -29,7 +38,8 @@ public class DatabaseRestoreTests
             """{ "host": "b" }""",
             new Dictionary<string, string>(),
             [.. BackupContainer.Apart, "--tmpfs=/mnt:uid=999,gid=999"],
-            files.ToDictionary(static f => $"/tests/{Path.GetFileName(f)}", File.ReadAllText)
+            files.ToDictionary(static f => $"/tests/{Path.GetFileName(f)}", File.ReadAllText),
+            image
         );
     }
 }

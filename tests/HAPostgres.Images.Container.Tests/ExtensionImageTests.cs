@@ -74,7 +74,23 @@ public class ExtensionImageTests
     }
 
     /// <summary>Builds the image of the cluster's own members, and runs a script in it.</summary>
-    private static async Task<string> InImageOf(ClusterTopology topology, string script, params (string Path, string Text)[] files)
+    private static Task<string> InImageOf(ClusterTopology topology, string script, params (string Path, string Text)[] files) =>
+        WithImageOf(
+            topology,
+            async () =>
+            {
+                (int code, string output) = await ToolImage.Run(
+                    topology.Patroni.Image,
+                    script,
+                    files.ToDictionary(static f => f.Path, static f => f.Text),
+                    ["--tmpfs", "/tmp:exec,mode=1777,size=1g"]
+                );
+                Assert.True(code == 0, output);
+                return output;
+            }
+        );
+
+    internal static async Task<string> WithImageOf(ClusterTopology topology, Func<Task<string>> use)
     {
         DirectoryInfo folder = Directory.CreateTempSubdirectory("hapostgres-");
         try
@@ -86,14 +102,7 @@ public class ExtensionImageTests
             );
             Assert.True(built == 0, said);
             Assert.StartsWith(topology.Patroni.Image + " ", said, StringComparison.Ordinal);
-            (int code, string output) = await ToolImage.Run(
-                topology.Patroni.Image,
-                script,
-                files.ToDictionary(static f => f.Path, static f => f.Text),
-                ["--tmpfs", "/tmp:exec,mode=1777,size=1g"]
-            );
-            Assert.True(code == 0, output);
-            return output;
+            return await use();
         }
         finally
         {
@@ -102,7 +111,7 @@ public class ExtensionImageTests
         }
     }
 
-    private static ClusterTopology Compile(int version, string[] extensions)
+    internal static ClusterTopology Compile(int version, string[] extensions)
     {
         string names = string.Join(", ", extensions.Select(static e => $"\"{e}\""));
         CompilationResult result = ManifestCompiler.Compile(

@@ -91,6 +91,8 @@ class Recoveries(RestoreCase):
         # A real job does not see the member's tablespaces at their paths.
         os.rmdir('/tmp/first')
         recover('shop', 'time', target)
+        # The next job has another container.
+        os.unlink('/tmp/first')
         self.assertRaisesRegex(Refused, 'missing: .*tablespaces: extra', load)
         admin("CREATE TABLESPACE extra LOCATION '/tmp/second'")
         publish(load())

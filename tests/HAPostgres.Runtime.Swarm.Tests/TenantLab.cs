@@ -14,7 +14,9 @@ internal sealed class TenantLab(ManifestSwarm swarm, string repository)
             {
               "name": "orders",
               "hosts": ["node1", "node2", "node3"],
-              "postgres": { "parameters": { "shared_buffers": "128MB", "min_wal_size": "128MB", "max_wal_size": "1GB", "max_connections": 300 } },
+              "postgres": {
+                "parameters": { "shared_buffers": "128MB", "min_wal_size": "128MB", "max_wal_size": "1GB", "max_connections": 300 }
+              },
               "patroni": { "resources": { "limits": { "cpus": 2, "memory": "4GB" }, "reservations": { "cpus": 0.05, "memory": "64MB" } } },
               "etcd": { "resources": { "reservations": { "cpus": 0.05, "memory": "32MB" } } },
               "pgbouncer": { "maxClientConnections": 500, "defaultPoolSize": 5, "minPoolSize": 0, "reservePoolSize": 0 },

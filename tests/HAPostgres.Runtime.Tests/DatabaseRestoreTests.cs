@@ -74,7 +74,12 @@ public class DatabaseRestoreTests
         Run(async cluster =>
         {
             await OperationContractTests.KillAsync(cluster, Replace, step);
+            Assert.Equal(
+                "database-restore",
+                (await RunAsync(cluster, "status")).Json.GetProperty("unfinished")[0].GetProperty("operation").GetString()
+            );
             await Refused(cluster, Copy, "is unfinished");
+            await Refused(cluster, "restore --confirm orders", "is unfinished");
             await Refused(cluster, $"{Restore} --name Q", "is unfinished");
             Assert.Contains(
                 expected == "app=1" ? "abandoned:" : "restored:",
@@ -128,8 +133,9 @@ public class DatabaseRestoreTests
         });
 
     [Fact]
-    public void Names_fit_into_an_identifier()
+    public void Names_and_positions_must_fit_their_types()
     {
+        Assert.NotEmpty(CommandRun.Parse($"{Restore} --lsn zz").Errors);
         Assert.NotEmpty(CommandRun.Parse($"{Restore} --as {new string('ü', 32)}").Errors);
         Assert.NotEmpty(CommandRun.Parse($"{Restore} --as --replace").Errors);
         DatabaseRestoreState state = new(

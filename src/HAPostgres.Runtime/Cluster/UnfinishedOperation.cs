@@ -40,6 +40,10 @@ internal sealed record UnfinishedOperation(
     /// <summary>Whether an operation that stopped the members has started them again.</summary>
     public bool Serves { get; init; }
 
+    /// <summary>The kind in JSON output and metrics, such as "database-restore".</summary>
+    [JsonIgnore]
+    public string Word => JsonNamingPolicy.KebabCaseLower.ConvertName($"{Kind}");
+
     public static StoredList<UnfinishedOperation> Journal(CommandContext context) => new(context, "journal");
 
     public static Task<Observation<IReadOnlyList<UnfinishedOperation>>> LookAsync(CommandContext context, CancellationToken cancel) =>

@@ -40,12 +40,14 @@ internal static class DatabaseRestoreCommand
         new(true, InMaintenance.Allowed, false, "it restarts no member") { Operation = OperationKind.DatabaseRestore };
 
     /// <returns>The database of the unfinished restore; null if there is none, or if a restore of the cluster is also unfinished.</returns>
-    public static async Task<string?> UnfinishedAsync(CommandContext context, CancellationToken cancel)
+    public static async Task<string?> UnfinishedAsync(CommandContext context, string? confirm, CancellationToken cancel)
     {
         IReadOnlyList<UnfinishedOperation> all = await UnfinishedOperation.ReadAsync(context, cancel);
-        return all.Any(static o => o.Kind == OperationKind.Restore)
-            ? null
-            : DatabaseRestoreState.Of(all.FirstOrDefault(static o => o.Kind == OperationKind.DatabaseRestore))?.Database;
+        UnfinishedOperation? unfinished = all.FirstOrDefault(static o => o.Kind == OperationKind.DatabaseRestore);
+        if (all.Any(static o => o.Kind == OperationKind.Restore) || DatabaseRestoreState.Of(unfinished) is not { } state)
+            return null;
+        // With another name, the command may be meant for the whole cluster.
+        return confirm is null || confirm == state.Database ? state.Database : throw unfinished!.Rejection("restore");
     }
 
     public static Task<ExitCode> AbandonAsync(CommandContext context, string database, CancellationToken cancel) =>

@@ -28,6 +28,7 @@ internal static class RestoreCommand
     {
         Description = "Restore to this WAL position (LSN).",
         HelpName = "position",
+        CustomParser = ParsePosition,
     };
     private static readonly Option<string?> s_backup = new("--backup")
     {
@@ -161,7 +162,7 @@ internal static class RestoreCommand
         }
         // A command that is meant to resume the restore of one database must not restore the cluster.
         if (request.Target is null && parsed.GetValue(s_to) is null)
-            database ??= await DatabaseRestoreCommand.UnfinishedAsync(context, cancel);
+            database ??= await DatabaseRestoreCommand.UnfinishedAsync(context, parsed.GetValue(s_abandon) ? null : request.Confirm, cancel);
         if (database is not null)
             return parsed.GetValue(s_abandon)
                 ? await DatabaseRestoreCommand.AbandonAsync(context, database, cancel)
@@ -259,6 +260,14 @@ internal static class RestoreCommand
                 "Specify one target, or none to restore to the end of the archive."
             ),
         };
+    }
+
+    private static string ParsePosition(ArgumentResult result)
+    {
+        string text = result.Tokens[0].Value;
+        if (text.Split('/') is not [_, _] parts || !parts.All(static p => p.Length is > 0 and <= 8 && p.All(char.IsAsciiHexDigit)))
+            result.AddError($"'{text}' is not a WAL position. Use the format 0/3000028.");
+        return text;
     }
 
     // An offset is asked for: the operator's time zone need not be the cluster's.

@@ -49,7 +49,7 @@ internal static class DeploymentMetrics
         Gauge(
             "operation_start_time_seconds",
             "Start time of an unfinished operation.",
-            [.. operations.Select(static o => ($"{{operation=\"{o.Kind.ToString().ToLowerInvariant()}\"}}", o.Started.ToUnixTimeSeconds()))]
+            [.. operations.Select(static o => ($"{{operation=\"{o.Word}\"}}", o.Started.ToUnixTimeSeconds()))]
         );
         // Without series of the deployment an alert says that nothing is known; a lack of these alone would look like no updates.
         var images = (await SecurityUpdates.KnownAsync(context, cancel)).Need(

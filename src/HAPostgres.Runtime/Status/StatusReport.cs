@@ -208,7 +208,7 @@ public sealed record MemberStatus(string Name, string Host, string Role, string 
 public sealed record OperationStatus(string Operation, DateTimeOffset Started, string Description, string Remedy)
 {
     internal static OperationStatus Of(UnfinishedOperation operation) =>
-        new($"{operation.Kind}".ToLowerInvariant(), operation.Started, $"{operation}", operation.Remedy);
+        new(operation.Word, operation.Started, $"{operation}", operation.Remedy);
 }
 
 /// <param name="Follows">The other cluster's name.</param>

@@ -38,11 +38,7 @@ internal sealed class DatabaseRestoreChecks(CommandContext context, DatabaseRest
 
         string member = state.Source?.Member ?? Member(view);
         await Space.ReadAsync(view, cancel);
-        // The recorded backup may have expired.
-        state = state with
-        {
-            Source = await SelectAsync(state, member, [], cancel),
-        };
+        state = state with { Source = state.Source ?? await SelectAsync(state, member, [], cancel) };
         (long? size, long privateSize) = (state.Source.Contents.Size, state.Source.Contents.PrivateSize);
         context.Report.Line("backup", state.Source.Path.Describe());
         if (size is null)
@@ -54,7 +50,8 @@ internal sealed class DatabaseRestoreChecks(CommandContext context, DatabaseRest
             context.Report.Line("size", $"{state.Database} has about {DiskSpace.Text(size.Value)}");
         context.Report.Line(
             "space",
-            $"{DiskSpace.Text(DiskSpace.ForCopy(size ?? 0))} on each member, and {DiskSpace.Text(privateSize)} more on {member} for the private copy"
+            $"{DiskSpace.Text(DiskSpace.ForCopy(size ?? 0))} on each member, and {DiskSpace.Text(privateSize)} more on {member} "
+                + "for the private copy"
         );
         // An earlier attempt may already occupy this space.
         if (unfinished is null)
@@ -91,17 +88,14 @@ internal sealed class DatabaseRestoreChecks(CommandContext context, DatabaseRest
         [
             .. (await KeptDatabase.Records(context).ReadAsync(cancel)).Where(k => k.Of == request.Database && k.IsAmong(Live)),
         ];
+        string names = string.Join(", ", copies.Select(static k => k.Name));
         KeptDatabase copy =
             copies.FirstOrDefault(k => k.Name == request.As && (request.Target ?? k.Target) == k.Target)
             ?? throw DeployException.BadUsage(
                 $"{request.As} is not a copy of {request.Database}{(request.Target is null ? "" : $" as of {request.Target.Text}")} that "
                     + $"'restore' created. {Unchanged}",
                 "To restore from the backups, omit --as."
-                    + (
-                        copies is []
-                            ? ""
-                            : $" To swap in a copy, omit the target and name one of these: {string.Join(", ", copies.Select(static k => k.Name))}."
-                    )
+                    + (copies is [] ? "" : $" To swap in a copy, omit the target and name one of these: {names}.")
             );
         return state with { Copy = copy.Oid, Target = copy.Target ?? RestoreTarget.Latest with { Text = $"the contents of {copy.Name}" } };
     }

@@ -129,8 +129,8 @@ internal sealed class DatabaseRestoreWorkflow(CommandContext context, DatabaseRe
             result.Code switch
             {
                 "missing" => $"Create them with 'deploy' or 'psql', and then run '{state.Command}'.",
-                "login" =>
-                    $"Put \"hostssl {Staging} {Staging} samenet scram-sha-256\" first in postgres.hba, deploy, and then run '{state.Command}'.",
+                "login" => $"Put \"hostssl {Staging} {Staging} samenet scram-sha-256\" first in postgres.hba, deploy, and then "
+                    + $"run '{state.Command}'.",
                 "space" => $"Free some space, and then run '{state.Command}'.",
                 _ => $"Run '{state.Command}' to try again. If the error remains, use 'restore --to' with a second cluster.",
             }

@@ -7,7 +7,7 @@ namespace HAPostgres.Runtime.Workflows.DatabaseRestore;
 internal sealed class DiskSpace(CommandContext context)
 {
     public const string Remedy =
-        "Free some space ('restore --discard' deletes what earlier restores kept), or use --member to put the private copy on another host.";
+        "Free some space ('restore --discard' deletes what earlier restores kept), or use --member to put the private copy elsewhere.";
 
     private readonly Dictionary<string, long> _free = [];
 

@@ -83,7 +83,7 @@ internal sealed class AccessFaults(CommandContext context, Evidence evidence)
             BarrierKind.Missing when database is not null => new(where, "the database does not exist")
             {
                 Command = null,
-                Note = "Recover it from a backup (docs/restore.md). A deployment would create an empty database.",
+                Note = "Recover it from a backup (docs/restore-database.md). A deployment would create an empty database.",
             },
             BarrierKind.Missing => new(where, "the role does not exist") { Command = role is null ? null : Fault.Deploy },
             BarrierKind.Disabled when role is not null => new(where, "logins are disabled"),

@@ -49,7 +49,7 @@ internal static class RestoreDiscard
         if (replaced.Count > 0 || staging)
             (await jobs.OnLeaderAsync(new DatabaseJobs.Drop(replaced, staging), cancel)).Need(
                 "A database could not be dropped",
-                "If it has subscriptions, active replication slots or prepared transactions, remove them with 'psql'. Then repeat the command."
+                "If it has subscriptions, active replication slots or prepared transactions, remove them and repeat the command."
             );
         foreach (string name in replaced.Keys)
             context.Report.Good(name, "dropped");

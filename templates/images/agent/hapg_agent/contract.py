@@ -56,7 +56,7 @@ def respond(request: Json) -> Json:
     except Failure as failure:
         return {'version': VERSION, 'error': {'code': failure.code, 'message': str(failure)}}
     except Exception as error:
-        # Only upgrades and imports require psycopg2, so its errors are recognized without importing it.
+        # Only some jobs require psycopg2, so its errors are recognized without importing it.
         if not isinstance(error, OSError) and not hasattr(error, 'pgcode'):
             raise
         return {'version': VERSION, 'error': {'code': 'failed', 'message': describe(error)}}

@@ -60,4 +60,4 @@ def compare(source: Session, copy: Session, warnings: list[str]) -> None:
         if actual.get(name) != (owner, privileges):
             different.append(name)
     if different:
-        warnings.append(f'pg_dump did not reproduce these objects of extensions, or the privileges on them: {listed(different)}')
+        warnings.append(f'these objects are missing from their extension, or have another owner or other privileges: {listed(different)}')

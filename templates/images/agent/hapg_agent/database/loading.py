@@ -6,7 +6,8 @@ from hapg_agent.cluster import Cluster
 from hapg_agent.common.sql import Endpoint
 from hapg_agent.common.system import Failure, Json
 from hapg_agent.database import inventory, live, remainder, script, workspace
-from hapg_agent.database.rows import Pace, Rows
+from hapg_agent.database.pace import Pace
+from hapg_agent.database.rows import Rows
 from hapg_agent.database.schema import Schema
 from hapg_agent.database.source import connect, inside
 from hapg_agent.database.staging import Staging
@@ -73,11 +74,11 @@ def copy(recovered: Endpoint, leader: Endpoint, outside: Session, pace: Pace, se
             schema.analyze()
         with activity(lambda: 'comparing the copy with the recovered database'):
             schema.transfer()
+            remainder.copy_sequences(source, staging.admin)
+            inventory.compare(source, staging.admin, warnings)
             tables, count = rows.compare(warnings)
         with activity(lambda: 'refreshing materialized views'):
-            remainder.copy_sequences(source, staging.admin)
             views.refresh_as_owners()
-        inventory.compare(source, staging.admin, warnings)
     schema.create_event_triggers()
     if len(warnings) > MAX_WARNINGS:
         warnings[MAX_WARNINGS:] = [f'{len(warnings) - MAX_WARNINGS} more warnings are not shown']

@@ -1,4 +1,5 @@
 """Gives a complete copy its name. One transaction renames both databases, so an interruption leaves neither of them closed."""
+import functools
 from concurrent.futures import wait
 
 from hapg_agent.cluster import Cluster
@@ -30,10 +31,10 @@ def publish(cluster: Cluster, copy: int, name: str, replaced: int | None, previo
             while not wait([renaming], 0.02).done:
                 other.run(DISCONNECT.format(LOCKED), process)
             renaming.result()
-    return read_each(lambda member: disconnect(cluster, member, replaced, name), cluster.members)['errors'] if replaced else {}
+    return read_each(functools.partial(disconnect, cluster, replaced, name), cluster.members)['errors'] if replaced else {}
 
 
-def disconnect(cluster: Cluster, member: str, oid: int, name: str) -> None:
+def disconnect(cluster: Cluster, oid: int, name: str, member: str) -> None:
     """A session on a replica survives the rename, and would keep reading the replaced database."""
     server = cluster.as_superuser(member)
     unchanged = f"SELECT 1 FROM pg_database WHERE oid = {oid} AND datname = :'name'"

@@ -14,6 +14,7 @@ from hapg_agent.common.sql import position
 from hapg_agent.common.system import Failure, Json, execute, run
 from hapg_agent.database import source, workspace
 from hapg_agent.database.workspace import DATA, RECORD, ROOT
+from hapg_agent.member.directory import tablespaces
 from hapg_agent.restore import final_wal
 from hapg_agent.restore.route import Route, fetch, replay
 
@@ -48,6 +49,9 @@ def recover(cluster: Cluster, id: str, database: str, route: Route, included: li
         # After a clean shutdown, this aborts them. Those of the omitted databases could not be rolled back with SQL.
         for file in (DATA / 'pg_twophase').iterdir():
             file.unlink()
+        # The links that replay_wal creates exist only in this container.
+        for link in tablespaces(DATA):
+            run('ln', '--symbolic', '--force', '--no-dereference', link.resolve(), link)
         with workspace.server(cluster.superuser).running() as endpoint:
             size, validations = source.prepare(endpoint, database, warnings)
     except Exception:

@@ -1,6 +1,7 @@
 """Copies sequences and large objects, which have no code."""
 from hapg_agent.common.system import Failure
 from hapg_agent.database import rows
+from hapg_agent.database.pace import Pace
 from hapg_agent.importer.catalog import RELATIONS
 from hapg_agent.postgres.session import Session
 
@@ -38,7 +39,7 @@ def copy_sequences(source: Session, copy: Session) -> None:
         copy.run('SELECT setval(%s, %s, %s)', name, *source.run(f'SELECT last_value, is_called FROM {name}')[0])
 
 
-def copy_large_objects(source: Session, copy: Session, pace: rows.Pace) -> None:
+def copy_large_objects(source: Session, copy: Session, pace: Pace) -> None:
     with source.savepoint():
         source.run(f'DECLARE definitions NO SCROLL CURSOR FOR {DEFINITIONS}')
         # Each object takes a lock until the commit.

@@ -1,13 +1,11 @@
 """Copies and compares rows. Both use only COPY, and a checksum that does not depend on the order of the rows."""
 import collections
 import os
-import threading
-from collections.abc import Callable
 from typing import BinaryIO
 
 from hapg_agent.common.sql import Endpoint
-from hapg_agent.common.system import Failure, background, describe, in_parallel, wait_until
-from hapg_agent.database import workspace
+from hapg_agent.common.system import Failure, background, describe, in_parallel
+from hapg_agent.database.pace import Pace
 from hapg_agent.database.source import connect
 from hapg_agent.database.staging import Staging
 from hapg_agent.importer import catalog
@@ -16,14 +14,6 @@ from hapg_agent.importer.catalog import Table
 from hapg_agent.postgres.session import Error, Session
 
 BLOCK = 256 << 10
-BURST = 4 << 20
-# Other clients' commits wait for the fastest synchronous standby. WAL is discarded if a replica or the archiver falls too far behind.
-IS_BEHIND = f"""
-    SELECT min(lag) FILTER (WHERE sync_state IN ('sync', 'quorum')) > {BURST} OR max(lag) > 64 * {BURST} OR (
-        SELECT count(*) > 32 FROM pg_ls_archive_statusdir(), pg_stat_archiver
-        WHERE name ~ 'ready$' AND last_archived_time > now() - interval '30 s')
-    FROM pg_stat_replication JOIN pg_stat_activity a USING (pid), pg_wal_lsn_diff(pg_current_wal_insert_lsn(), flush_lsn) lag
-    WHERE a.datid IS NULL"""
 # The text of these types, and of types that contain them, can change each time that it is parsed.
 STABLE_COLUMNS = """
     WITH RECURSIVE unstable (id) AS (
@@ -32,22 +22,6 @@ STABLE_COLUMNS = """
         WHERE id IN (typelem, typbasetype) OR EXISTS (SELECT FROM pg_attribute WHERE attrelid = typrelid AND atttypid = id))
     SELECT quote_ident(attname) FROM pg_attribute
     WHERE attrelid = %s AND attnum > 0 AND NOT attisdropped AND attgenerated = '' AND atttypid NOT IN (TABLE unstable)"""
-
-
-class Pace:
-    """Slows the load down if the cluster does not keep up with it."""
-
-    def __init__(self, leader: Session, reserve: int) -> None:
-        self._leader, self._reserve, self._lock = leader, reserve, threading.Lock()
-        self.copied = 0
-
-    def __call__(self, size: int) -> None:
-        with self._lock:
-            self.copied += size
-            if self.copied % BURST < size:
-                workspace.check_space(self._reserve)
-                # A stuck replica must not prevent the restore.
-                wait_until(lambda: not self._leader.value(IS_BEHIND), 2, 0.02)
 
 
 class Checksum:
@@ -62,7 +36,7 @@ class Checksum:
 
 
 class Stream(Checksum):
-    def __init__(self, file: BinaryIO, pace: Callable[[int], None]) -> None:
+    def __init__(self, file: BinaryIO, pace: Pace) -> None:
         super().__init__()
         self._file, self._pace = file, pace
         # psycopg2 replaces an exception of read() with its own.
@@ -157,7 +131,8 @@ class Rows:
         if table.oid in self._of_extensions:
             statement = f'DELETE FROM ONLY {table.name}; {statement}'
         elif not source.value('SELECT pg_relation_size(%s::oid)', table.oid):
-            return 0, 0
+            # A missing file also has the size 0, but cannot be read.
+            return checksum(source, table.name)
         elif not table.root:
             statement = f'TRUNCATE ONLY {table.name}; {statement} (FREEZE)'
         try:

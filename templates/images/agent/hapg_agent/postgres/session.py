@@ -1,4 +1,4 @@
-"""Sessions that stay open, for upgrades and imports. The other jobs use psql, because a custom image may lack psycopg2."""
+"""Sessions for upgrades, imports and database restores. The other jobs use psql, because a custom image may lack psycopg2."""
 import contextlib
 import json
 import os
