@@ -17,6 +17,14 @@ internal sealed class BucketServer(string address, Dictionary<string, string> en
         Dictionary<string, string> engine = new() { ["DOCKER_HOST"] = host };
         string[] run = ["run", "--detach", "--network", "host", "--env", $"ADDRESS={address}", Image, $"IP:{address}"];
         string container = (await Shell.Run("docker", run, s_bound, engine)).Succeeded().Output.Trim();
+        (
+            await Shell.Run(
+                "docker",
+                ["exec", container, "sh", "-c", "until test -s /tmp/keys/ca.crt; do sleep 0.1; done"],
+                s_bound,
+                engine
+            )
+        ).Succeeded();
         return new BucketServer(address, engine, container);
     }
 

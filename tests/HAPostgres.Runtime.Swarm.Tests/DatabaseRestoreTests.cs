@@ -21,6 +21,9 @@ public class DatabaseRestoreTests
 
         await lab.UnderWrites("restore of a database from S3", () => lab.Run([.. restore, "--as", "shop_before"]));
         Assert.Equal(expected, await lab.Dump("shop_before"));
+        await lab.Shell("export PGUSER=shop PGPASSWORD=tenant; pg_dump --table=invoices shop_before | psql --set=ON_ERROR_STOP=1 shop");
+        Assert.Equal(expected, await lab.Dump("shop"));
+        await BackupTests.Execute(lab.Login("shop"), "DROP TABLE invoices");
 
         await using NpgsqlConnection reader = new(lab.Login("shop", port: 5001));
         await reader.OpenAsync(TestContext.Current.CancellationToken);
@@ -29,7 +32,7 @@ public class DatabaseRestoreTests
         await Assert.ThrowsAnyAsync<NpgsqlException>(() => reader.ReloadTypesAsync(TestContext.Current.CancellationToken));
         Assert.Equal("380000", await BackupTests.Ask(lab.Login("shop", port: 6432), "SELECT count(*) FROM invoices"));
 
-        await lab.Admin("DROP DATABASE shop (FORCE)");
+        await lab.Run("psql", "--user", "postgres", "--", "--command", "DROP DATABASE shop (FORCE)");
         await lab.UnderWrites("restore of a dropped database from S3", () => lab.Run([.. restore, "--as", "shop"]));
         Assert.Equal(expected, await lab.Dump("shop"));
 

@@ -60,8 +60,9 @@ internal sealed class TenantLab(ManifestSwarm swarm, string repository)
 
     public Task<string> Now() => Admin("SELECT clock_timestamp()");
 
-    public Task<string> Dump(string database) =>
-        OnLeader("bash", "-o", "pipefail", "-c", $"pg_dump {database} | grep -v 'restrict ' | sha256sum");
+    public Task<string> Dump(string database) => Shell($"pg_dump {database} | grep -v 'restrict ' | sort --buffer-size=300M | sha256sum");
+
+    public Task<string> Shell(string script) => OnLeader("bash", "-o", "pipefail", "-c", script);
 
     public string Login(string tenant, string? database = null, int port = 5000, string host = "node1") =>
         new NpgsqlConnectionStringBuilder(swarm.ConnectionString(port, host))

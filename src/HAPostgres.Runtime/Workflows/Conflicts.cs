@@ -30,15 +30,8 @@ internal static class Conflicts
     /// <summary>Whether <paramref name="next"/> takes the place of the unfinished operation.</summary>
     public static bool Replaces(OperationKind unfinished, OperationKind next) =>
         unfinished == next
-        || (unfinished, next)
-            is
-                (Stop, Start)
-                or
-                (Start, Stop)
-                or
-                (Promote, Demote)
-                or
-                (Restart, not (Start or Promote or OperationKind.DatabaseRestore));
+        || (unfinished, next) is (Stop, Start) or (Start, Stop) or (Promote, Demote)
+        || (unfinished == Restart && next is not (Start or Promote or OperationKind.DatabaseRestore));
 
     private static bool IsRolling(OperationKind operation) =>
         operation is OperationKind.Deploy or OperationKind.Rotation or Promote or Restart;
