@@ -26,7 +26,8 @@ def admin(script):
 
 
 def dump(database):
-    lines = run('pg_dump', '--create', database, errors='replace').replace(database, 'shop').splitlines()
+    # The partition of a row of "hashed" depends on the OID of an enum value.
+    lines = run('pg_dump', '--create', '--exclude-table-data=hashed_*', database, errors='replace').replace(database, 'shop').splitlines()
     # The WAL has a sequence's value up to 32 calls ahead.
     return sorted(line for line in lines if not line.startswith(('--', '\\restrict', '\\unrestrict', 'SELECT pg_catalog.setval')))
 

@@ -10,7 +10,7 @@ class Contents(RestoreCase):
         sql(r'\i /tests/database-objects.sql')
         undumped = """
             TABLE events; TABLE office.own_notes; TABLE of_superuser; TABLE doubled; SELECT last_value, is_called FROM tickets;
-            SELECT extname, extversion, extowner FROM pg_extension ORDER BY 1"""
+            TABLE hashed ORDER BY n; SELECT extname, extversion, extowner FROM pg_extension ORDER BY 1"""
         expected, values, target = dump('shop'), sql(undumped), now()
         sql('DELETE FROM orders')
         self.assertEqual(restore('shop', 'time', target), ['unlogged tables are empty, because backups omit their rows: public.cache'])
