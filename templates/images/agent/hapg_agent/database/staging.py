@@ -20,6 +20,8 @@ RESTORING = 'check_function_bodies=off', 'synchronous_commit=off', 'lock_timeout
 LOADER = (
     'row_security=off', 'xmloption=content', 'array_nulls=on', 'client_min_messages=error', 'jit=off',
     'max_parallel_maintenance_workers=0', 'max_parallel_workers_per_gather=0',
+    # Writing many cached pages at once would delay the commits of other clients.
+    'backend_flush_after=1MB',
 )
 # The loader temporarily owns the objects of all roles. A function that it calls must not redefine them.
 GUARD = f"""

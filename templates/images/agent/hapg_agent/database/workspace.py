@@ -19,7 +19,7 @@ ROOT = MOUNT / directory.WORKSPACE
 DATA = ROOT / 'data'
 RECORD = ROOT / 'recovered.json'
 # No library is preloaded, so no scheduler starts. A copy that was not flushed is discarded after a reboot.
-SETTINGS = {'fsync': 'off', 'archive_mode': 'off', 'max_worker_processes': '0', 'huge_pages': 'off'}
+SETTINGS = {'fsync': 'off', 'archive_mode': 'off', 'max_worker_processes': '0', 'huge_pages': 'off', 'wal_recycle': 'off'}
 
 
 def hold() -> None:
