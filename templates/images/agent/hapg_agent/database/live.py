@@ -33,7 +33,8 @@ def drop_loader(leader: Endpoint) -> None:
     for database in leader.column(f"""
         SELECT DISTINCT coalesce(datname, current_database()) FROM pg_shdepend LEFT JOIN pg_database d ON d.oid = dbid
         WHERE refclassid = 'pg_authid'::regclass AND refobjid = to_regrole('{STAGING}')"""):
-        leader.replace(dbname=database).psql(f'DROP OWNED BY {STAGING}')
+        # An event trigger could call the owner's functions.
+        leader.replace(dbname=database).with_options('session_replication_role=replica').psql(f'DROP OWNED BY {STAGING}')
     leader.psql(f'SET synchronous_commit = on; DROP ROLE IF EXISTS {STAGING}')
 
 
