@@ -1,12 +1,12 @@
 #!/usr/bin/env bash
 # Builds the product's own images on the engine that DOCKER_HOST names, from the sources of this repository.
 #
-#   build/images.sh [MAJOR...] [cli] [backup-servers] [azurite] [redmine] [hand-written] [postgres-16]
+#   build/images.sh [MAJOR...] [cli] [backup-servers] [azurite] [hand-written] [postgres-16]
 #
 # MAJOR is a version of PostgreSQL: 15, 17 (the default), 18. cli is the image of hapg. The others are none of the product. backup-servers is
 # an S3 server and an SSH server, with which the tests try repositories away from the swarm; hand-written needs 17 and has what
 # build/faults.sh --hand-written compares with; postgres-16 is a server alone, of conda-forge, since Debian has none (needs micromamba).
-# azurite is the Azure Blob Storage emulator, and must come after backup-servers. redmine is an application that the tests import.
+# azurite is the Azure Blob Storage emulator, and must come after backup-servers.
 #
 # Where no registry answers, the Debian base images are made with debootstrap (build/base-image.sh).
 set -euo pipefail
@@ -55,8 +55,6 @@ for what in "${@:-17}"; do
   elif [[ $what == azurite ]]; then
     npm ci --prefix "$here/../tests/lab/azurite" --ignore-scripts --no-audit --no-fund --loglevel=error
     docker build --quiet --tag hapostgres/test-azurite "$here/../tests/lab/azurite"
-  elif [[ $what == redmine ]]; then
-    docker build --quiet --network host --tag hapostgres/test-redmine "$here/../tests/lab/redmine"
   elif [[ $what == hand-written ]]; then
     for part in patroni etcd; do
       docker build --quiet --network host --build-arg "TAG=$latest" --target "$part" \

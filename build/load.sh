@@ -14,6 +14,11 @@
 #   build/load.sh rotation   how long secrets rotate and its steps take
 #   build/load.sh upgrade    the pause of a major upgrade, and its parts
 #   build/load.sh images     how long the images take to reach three hosts over SSH
+#   build/load.sh tenants    200 tenant databases that share the poolers
+#   build/load.sh tenant-restore  how long one database takes to restore while 49 others write; needs 25 GB of disk
+#   build/load.sh import     the copy, relay, cutover and rollback of an import of 1 GB
+#   build/load.sh large-upgrades  the pause of major upgrades with 1 GB, and with 5,000 tables
+#   build/load.sh browsers   the status page in ten browsers for 30 minutes, and while a host is lost
 #   build/load.sh lost-host  how long requests wait while one of three hosts drops all packets, on two servers without a lab
 #   build/load.sh units      what RunAsync of HAPostgres.Client costs beside a plain transaction, on two servers without a lab
 #   build/load.sh contexts   what queries and SaveChanges cost beside plain EF Core, on two servers without a lab
@@ -27,10 +32,11 @@ commands=
 [[ ! "$* " =~ ^((reads|rotation|upgrade|images) )+$ ]] || commands=yes
 case ${commands:-$#,${1-}} in
   1,hops | 1,ways | 1,commits | 1,archiving | 1,monitoring | 1,backups | 1,crowd | 1,logins | 1,statements | yes) ;;
+  1,tenants | 1,tenant-restore | 1,import | 1,large-upgrades | 1,browsers) ;;
   1,units | 1,contexts | 1,lost-host) exec dotnet run --configuration Release --project tools/HAPostgres.Load -- "$1" ;;
   *)
     echo "load.sh: specify hops, ways, commits, archiving, monitoring, backups, crowd, logins, reads, rotation, upgrade, images," \
-      "statements, lost-host, units or contexts" >&2
+      "statements, tenants, tenant-restore, import, large-upgrades, browsers, lost-host, units or contexts" >&2
     exit 1
     ;;
 esac
@@ -60,6 +66,13 @@ if [[ $1 == statements ]]; then
     -c "$(<tools/HAPostgres.Load/statements.sh)"
   exit
 fi
+if [[ $1 == browsers ]]; then
+  build/images.sh cli >&2
+  build/packages.sh --why "to open the status page" chromium
+  HAPOSTGRES_CLUSTER_TESTS=1 HAPOSTGRES_LONG_TESTS=1 dotnet test --project tests/HAPostgres.Browser.Tests --explicit only --output Detailed
+  exit
+fi
+[[ $1 != large-upgrades ]] || build/images.sh 15 >&2
 [[ $* != *upgrade* ]] || build/images.sh 18 >&2
 if [[ $commands ]]; then
   program=$PWD/tools/HAPostgres.Load/bin/hapg

@@ -3,6 +3,7 @@
 #
 #   build/test.sh                 the default tests, which include containers and a real three-host swarm
 #   build/test.sh units           only the fast tests that need no engine, no server and no build
+#   build/test.sh release [[--from] SCENARIO]  qualifies the checkout on one cluster, or runs some of the scenarios
 #   build/test.sh long [PART...]  those parts of build/test-parts.txt, or all parts, including their long tests
 #
 # Writes the duration of each test to TestResults/durations.tsv.
@@ -19,8 +20,10 @@ what=${1-everything}
 mapfile -t parts < <(awk '/^[a-z]/ && !seen[$1]++ { print $1 }' build/test-parts.txt)
 if [[ $# -gt 1 && $what == long && -z $(comm -23 <(printf '%s.\n' "${@:2}" | sort -u) <(printf '%s.\n' "${parts[@]}" | sort)) ]]; then
   parts=("${@:2}")
+elif [[ $what == release ]]; then
+  scenarios=("${@:2}")
 elif [[ $# -gt 1 || ! $what =~ ^(everything|long|units)$ ]]; then
-  echo "test.sh: unknown argument '$*'. Use no argument, units, long, or long with any of: ${parts[*]}" >&2
+  echo "test.sh: unknown argument '$*'. Use no argument, units, release, long, or long with any of: ${parts[*]}" >&2
   exit 1
 fi
 # Compilers and tests are over before profile-guided optimization has paid for itself.
@@ -28,9 +31,10 @@ export DOTNET_TieredPGO=0
 passed=0 failed=0 skipped=0 status=0
 log=$(mktemp)
 failures=$(mktemp)
+reasons=$(mktemp)
 images=$(mktemp)
 making=
-trap 'rm -f "$log" "$failures" "$images"; [[ -z $making ]] || kill "$making" 2>/dev/null || true' EXIT
+trap 'rm -f "$log" "$failures" "$reasons" "$images"; [[ -z $making ]] || kill "$making" 2>/dev/null || true' EXIT
 
 reports=$PWD/TestResults/reports
 rm -rf "$reports"
@@ -61,27 +65,59 @@ await_images() {
   return "$code"
 }
 
-run() { # DOTNET-TEST-ARGUMENTS...
+count() { # COMMAND...: runs tests, and adds their results to the totals
   local code=0 counts
-  # Exit code 8 is "this assembly has no test that passes the filter".
-  dotnet test --no-build --results-directory "$reports" --report-xunit-ctrf --ignore-exit-code 8 "$@" 2>&1 | tee "$log" || code=$?
+  "$@" 2>&1 | tee "$log" | build/test-output.sh "$reasons" || code=$?
   read -ra counts < <(awk -v code="$code" -v report="$failures" -f build/test-results.awk "$log")
   passed=$((passed + counts[0])) failed=$((failed + counts[1])) skipped=$((skipped + counts[2]))
 }
 
-classes_of() { # PROJECT [PART]: the class patterns of that part, or of all parts
-  awk -v project="$1" -v part="${2-}" '$2 == project && (part == "" || $1 == part) { for (i = 3; i <= NF; i++) print "*." $i }' build/test-parts.txt
+run() { # DOTNET-TEST-ARGUMENTS...
+  # Exit code 8 is "this assembly has no test that passes the filter".
+  count dotnet test --no-build --results-directory "$reports" --report-xunit-ctrf --ignore-exit-code 8 "$@"
+}
+
+run_scenarios() { # PART | [--from] SCENARIO
+  count dotnet tests/HAPostgres.Qualification/bin/Debug/net10.0/HAPostgres.Qualification.dll "$@"
+}
+
+finish() {
+  if [[ -s $reasons ]]; then
+    echo "== skipped"
+    sort "$reasons" | uniq --count | sort --numeric-sort --reverse
+  fi
+  if [[ -s $failures ]]; then
+    echo "== failed"
+    cat "$failures"
+  fi
+  ((failed == 0 && passed > 0)) || status=1
+  echo "$passed passed, $failed failed, $skipped skipped"
+  exit "$status"
+}
+
+start_engine() {
+  local engine
+  # The exit status of a substitution inside eval would be lost.
+  engine=$(build/engine.sh up)
+  eval "$engine"
+}
+
+classes_of() { # PROJECT: the class patterns of all its lines
+  awk -v project="$1" '$2 == project { for (i = 3; i <= NF; i++) print $i }' build/test-parts.txt
 }
 
 run_part() { # PART
-  local start=$SECONDS before=$failed projects project classes filter folder
+  local start=$SECONDS before=$failed lines line project classes filter folder
   phase "part $1"
-  mapfile -t projects < <(awk -v part="$1" '$1 == part && !seen[$2]++ { print $2 }' build/test-parts.txt)
-  for project in "${projects[@]}"; do
-    mapfile -t classes < <(classes_of "$project" "$1")
-    filter=--filter-class
-    if ((${#classes[@]} == 0)); then
-      mapfile -t classes < <(classes_of "$project")
+  mapfile -t lines < <(awk -v part="$1" '$1 == part { $1 = ""; print }' build/test-parts.txt)
+  for line in "${lines[@]}"; do
+    read -ra classes <<<"$line"
+    project=${classes[0]} classes=("${classes[@]:1}") filter=--filter-class
+    if [[ $project == Scenarios ]]; then
+      run_scenarios "$1"
+      continue
+    elif ((${#classes[@]} == 0)); then
+      mapfile -t classes < <(classes_of "${project%:*}")
       filter=--filter-not-class
     fi
     folder=tests/HAPostgres.${project%:*}.Tests
@@ -92,10 +128,24 @@ run_part() { # PART
     elif [[ $project == *:* ]]; then
       dotnet build "$folder" -p:Provider="${project#*:}"
     fi
-    HAPOSTGRES_CLUSTER_TESTS=1 run --project "$folder" ${classes[0]+"$filter"} "${classes[@]}"
+    HAPOSTGRES_CLUSTER_TESTS=1 run --project "$folder" ${classes[0]+"$filter"} "${classes[@]/#/*.}"
   done
   echo "== part $1: $((failed - before)) failed in $((SECONDS - start)) s"
 }
+
+if [[ $what == release ]]; then
+  ((EUID == 0)) || {
+    echo "test.sh: run this command as root, because the lab creates network namespaces and mounts" >&2
+    exit 1
+  }
+  build/packages.sh --why "to reach the lab over SSH, and to create its disks" openssh-client e2fsprogs
+  start_engine
+  # The program builds hapg and the images itself. The default run applies the analyzers.
+  dotnet build tests/HAPostgres.Qualification --verbosity quiet -p:RunAnalyzers=false
+  run_scenarios "${scenarios[@]-release}"
+  echo "The run took $((SECONDS / 60)) minutes."
+  finish
+fi
 
 build/packages.sh --why "the tests run the agent with it" python3
 
@@ -112,13 +162,11 @@ if [[ $what != units ]]; then
   build/packages.sh --why "the client's tests have two servers, and the tutorial uses psql and curl" postgresql curl
   build/packages.sh --why "to test ssh://" openssh-client openssh-server
   build/packages.sh --why "to test the alerts with promtool" prometheus
-  # A variable of its own: the exit status of a substitution inside eval is lost.
-  engine=$(build/engine.sh up)
-  eval "$engine"
+  start_engine
   versions=(17) servers=()
   if [[ $what == long ]]; then
-    export HAPOSTGRES_LONG_TESTS=1 HAPOSTGRES_CUTS=${HAPOSTGRES_CUTS-20}
-    versions=(15 17 18) servers=(backup-servers azurite redmine)
+    export HAPOSTGRES_LONG_TESTS=1
+    versions=(15 17 18) servers=(backup-servers azurite)
   fi
   # Beside the build: it waits for packages most of the time.
   build/images.sh "${versions[@]}" "${servers[@]}" >"$images" 2>&1 &
@@ -140,7 +188,6 @@ else
   build/check-python.sh
   await_images
 
-  rm -f TestResults/measured.txt
   if [[ $what == long ]]; then
     for part in "${parts[@]}"; do
       run_part "$part"
@@ -153,18 +200,7 @@ else
     phase "a real swarm"
     HAPOSTGRES_CLUSTER_TESTS=1 run --project tests/HAPostgres.Runtime.Swarm.Tests
   fi
-  if [[ -e TestResults/measured.txt ]]; then
-    echo "== measurements on this machine (informational)"
-    cat TestResults/measured.txt
-  fi
 fi
 
 print_durations
-if [[ -s $failures ]]; then
-  echo "== failed"
-  cat "$failures"
-fi
-((failed == 0 && status == 0)) || status=1
-((passed > 0)) || status=1
-echo "$passed passed, $failed failed, $skipped skipped"
-exit "$status"
+finish

@@ -16,7 +16,7 @@ permissions:
 jobs:
   test:
     runs-on: ubuntu-24.04
-    timeout-minutes: 90
+    timeout-minutes: ${{ inputs.part && 180 || 90 }}
     steps:
       - uses: actions/checkout@v5
         with:
@@ -31,6 +31,12 @@ jobs:
         run: sudo --preserve-env=DOTNET_ROOT env "PATH=$PATH" build/test.sh ${PART:+long "$PART"}
         env:
           PART: ${{ inputs.part }}
+      - name: Keep the results and the scenarios' logs
+        if: ${{ !cancelled() && inputs.part }}
+        uses: actions/upload-artifact@v4
+        with:
+          name: results-${{ inputs.part }}
+          path: TestResults
 
   laptop:
     if: ${{ !inputs.part }}

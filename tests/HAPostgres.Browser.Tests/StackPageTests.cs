@@ -7,7 +7,7 @@ using static Microsoft.Playwright.Assertions;
 
 namespace HAPostgres.Browser;
 
-/// <summary>The status page of the stack in ten browsers, on a real swarm.</summary>
+/// <summary>A benchmark of the stack's status page in ten browsers. <c>build/load.sh browsers</c> runs it.</summary>
 [Trait("Category", "Swarm")]
 [Collection(MonitoredSwarm.Name)]
 public sealed class StackPageTests(MonitoredSwarm swarm)
@@ -16,9 +16,11 @@ public sealed class StackPageTests(MonitoredSwarm swarm)
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
+    private static ITestOutputHelper Output => TestContext.Current.TestOutputHelper!;
+
     private LabCluster Cluster => new(swarm.Swarm.Lab, MonitoredSwarm.Topology);
 
-    [LongFact]
+    [Fact(Explicit = true)]
     public async Task Half_an_hour_of_writes_and_a_deployment_fire_no_alert_and_the_loss_of_a_host_is_shown()
     {
         await swarm.Ready();
@@ -32,13 +34,13 @@ public sealed class StackPageTests(MonitoredSwarm swarm)
 
             await Task.Delay(TimeSpan.FromMinutes(30), Cancel);
             int[] losses = await Task.WhenAll(visits.Select(static v => v.Page.EvaluateAsync<int>("window.losses")));
-            Measured.Note($"30 min, {writer.AcknowledgedIds.Count} rows: ten browsers lost their connection {losses.Sum()} times");
+            Output.WriteLine($"30 min, {writer.AcknowledgedIds.Count} rows: ten browsers lost their connection {losses.Sum()} times");
 
             swarm.Deployed = MonitoredSwarm.Manifest.Replace("\"memory\": \"1GB\"", "\"memory\": \"1100MB\"", StringComparison.Ordinal);
             await swarm.Run("deploy", "--yes");
             await Task.Delay(TimeSpan.FromSeconds(30), Cancel);
             string[] fired = [.. await swarm.FiredAsync()];
-            Measured.Note($"alerts of that time and of a deployment that restarts every member: [{string.Join(", ", fired)}]");
+            Output.WriteLine($"alerts of that time and of a deployment that restarts every member: [{string.Join(", ", fired)}]");
 
             await LoseLeadersHostAsync(visits);
 
@@ -69,7 +71,7 @@ public sealed class StackPageTests(MonitoredSwarm swarm)
         Task<double[]> noticed = SecondsAsync(visits.Where(v => v.Host == lost), "document.getElementById('lost').textContent");
         await LabCluster.Until(() => TakesClientsAsync(left[0]), "no other member takes clients");
         double serves = clock.Elapsed.TotalSeconds;
-        Measured.Note(
+        Output.WriteLine(
             $"the leader's host is cut off: the next one takes clients after {serves:0.0} s, and is shown after {Range(await shown)}; "
                 + $"pages of the lost host say so after {Range(await noticed)}"
         );
@@ -77,7 +79,7 @@ public sealed class StackPageTests(MonitoredSwarm swarm)
         await swarm.Swarm.Lab.Heal(lost);
         clock.Restart();
         double[] back = await SecondsAsync(visits.Where(v => v.Host == lost), $"!document.getElementById('lost').textContent && {leads}");
-        Measured.Note($"they show the leader {Range(back)} after their host is back");
+        Output.WriteLine($"they show the leader {Range(back)} after their host is back");
 
         Task<double[]> SecondsAsync(IEnumerable<(string Host, IPage Page)> pages, string condition) =>
             Task.WhenAll(

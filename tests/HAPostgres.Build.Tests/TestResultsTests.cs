@@ -36,4 +36,25 @@ public sealed class TestResultsTests
         awk.WaitForExit();
         Assert.Matches(report, folder.Read("report"));
     }
+
+    [Fact]
+    public void Skipped_tests_are_replaced_by_their_reasons()
+    {
+        using ThrowAwayFolder folder = new();
+        const string Failure = "failed C.Test (3ms)\n  Values differ\n";
+        using Process filter = Process.Start(
+            new ProcessStartInfo("bash", [Path.Combine(Repository.Root, "build", "test-output.sh"), folder.PathOf("reasons")])
+            {
+                RedirectStandardInput = true,
+                RedirectStandardOutput = true,
+            }
+        )!;
+
+        filter.StandardInput.Write($"skipped A.Test\n  is slow\n  from a.dll\nskipped B.Test\n  needs root\n  from a.dll\n{Failure}");
+        filter.StandardInput.Close();
+
+        Assert.Equal(Failure, filter.StandardOutput.ReadToEnd());
+        filter.WaitForExit();
+        Assert.Equal("is slow\nneeds root\n", folder.Read("reasons"));
+    }
 }

@@ -25,7 +25,7 @@ internal sealed class ArtifactsVariant : IDisposable
 
     public ClusterTopology Topology { get; }
 
-    /// <summary>If set, returns the command line of another release for the same arguments.</summary>
+    /// <summary>If set, returns the command line of another program for the same arguments.</summary>
     public Func<string[], string[]>? OtherProgram { get; set; }
 
     /// <summary>What runs the program against an engine.</summary>

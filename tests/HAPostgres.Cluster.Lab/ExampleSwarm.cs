@@ -56,22 +56,6 @@ internal sealed class ExampleSwarm
             (await Lab.Exec(repository.Host!, "rm", "-rf", repository.Directory!)).Succeeded();
     }
 
-    /// <summary>Swarm keeps a container that has ended for a while, and with it its volume.</summary>
-    public async Task RemoveVolume(string host, string volume, TimeSpan bound)
-    {
-        DateTime end = DateTime.UtcNow + bound;
-        while (true)
-        {
-            await Lab.Docker(host, "container", "prune", "--force");
-            ShellResult removal = await Lab.Docker(host, "volume", "rm", volume);
-            if (removal.ExitCode == 0)
-                return;
-            if (DateTime.UtcNow > end)
-                removal.Succeeded();
-            await Task.Delay(500);
-        }
-    }
-
     /// <summary>
     /// Once the manager has forgotten a service, its node takes the container away: nobody else can tell when that is done.
     /// </summary>
@@ -90,22 +74,6 @@ internal sealed class ExampleSwarm
         );
         if (!none)
             throw new TimeoutException($"on {host} after {bound}: {left}");
-    }
-
-    /// <summary>Waits until a task of the service ended with this code.</summary>
-    public async Task UntilTaskEnds(string service, int exitCode, TimeSpan bound)
-    {
-        DateTime end = DateTime.UtcNow + bound;
-        while (
-            !(await Lab.Docker("node1", "service", "ps", "--no-trunc", "--format", "{{.Error}}", service))
-                .Succeeded()
-                .Output.Contains($"({exitCode})", StringComparison.Ordinal)
-        )
-        {
-            if (DateTime.UtcNow > end)
-                throw new TimeoutException($"no task of {service} ended with {exitCode} within {bound}");
-            await Task.Delay(500);
-        }
     }
 
     /// <summary>Runs the program against the first host's engine.</summary>

@@ -68,13 +68,6 @@ public class LabCluster
         return Topology.Patroni.Members.Single(m => m.Name == leader.GetProperty("name").GetString()).Host;
     }
 
-    /// <summary>Whether a command that changes the cluster has its lock.</summary>
-    internal async Task<bool> Locked() =>
-        (await _lab.Docker("node1", "service", "ls", "--quiet", "--filter", $"name={Topology.Name}-deploy-lock"))
-            .Succeeded()
-            .Output.Trim()
-            .Length > 0;
-
     /// <param name="otherwise">What is wrong where it does not come true.</param>
     internal static async Task Until(Func<Task<bool>> condition, string otherwise)
     {

@@ -49,10 +49,21 @@ internal sealed class Ledger
             .GroupBy(static a => a.Failure!, StringComparer.Ordinal)
             .ToDictionary(static g => g.Key, static g => g.Count(), StringComparer.Ordinal);
 
-    /// <summary>Holds what the client knows against what the cluster has.</summary>
-    public LedgerCheck Check(IReadOnlySet<long> found)
+    /// <summary>Replaces the outcomes so far, for example after a restore has discarded rows on purpose.</summary>
+    public void Revise(Func<Attempt, Outcome> outcome)
     {
-        Attempt[] attempts = Attempts;
+        lock (_lock)
+        {
+            for (int i = 0; i < _attempts.Count; i++)
+                _attempts[i] = _attempts[i] with { Outcome = outcome(_attempts[i]) };
+        }
+    }
+
+    /// <summary>Compares the outcomes with the rows that the cluster has.</summary>
+    public LedgerCheck Check(IReadOnlySet<long> found) => Check(Attempts, found);
+
+    public static LedgerCheck Check(Attempt[] attempts, IReadOnlySet<long> found)
+    {
         HashSet<long> possible =
         [
             .. attempts.Where(static a => a.Outcome is Outcome.Acknowledged or Outcome.Unknown).Select(static a => a.Id),

@@ -82,7 +82,7 @@ internal sealed class MeasuringWriter : IAsyncDisposable
     public ValueTask DisposeAsync() => _client.DisposeAsync();
 
     /// <summary>The first eight digits of a WAL file's name are the timeline on which this server writes.</summary>
-    private static int Insert(NpgsqlConnection connection, string table, long id)
+    public static int Insert(NpgsqlConnection connection, string table, long id)
     {
         using var insert = new NpgsqlCommand(
             $"INSERT INTO {table} VALUES ($1) RETURNING pg_catalog.pg_walfile_name(pg_catalog.pg_current_wal_insert_lsn())",

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using HAPostgres.Runtime;
 using Npgsql;
 using Xunit;
@@ -177,7 +176,6 @@ public sealed class AlertTests(MonitoredSwarm swarm)
     private async Task Expect(string cause, string[] alerts, TimeSpan bound, string[]? earlier = null)
     {
         string[] told = [];
-        var clock = Stopwatch.StartNew();
         bool same = await Wait.UntilAsync(
             TimeProvider.System,
             bound,
@@ -194,7 +192,6 @@ public sealed class AlertTests(MonitoredSwarm swarm)
             },
             TestContext.Current.CancellationToken
         );
-        Measured.Note($"{cause}: {(told is [] ? "no alert" : string.Join(", ", told))} after {clock.Elapsed.TotalSeconds:0} s");
         if (!same)
             _wrong.Add(
                 $"{cause}: missing [{string.Join(", ", alerts.Except(Named(told)))}], "

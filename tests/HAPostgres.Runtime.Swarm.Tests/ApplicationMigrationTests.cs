@@ -77,7 +77,7 @@ public sealed class ApplicationMigrationTests
 
         string[][] blocked = [.. (await InAll(Contention)).Select(static line => line.Split(' '))];
         Assert.Equal(["completed", "completed", "failed", "failed"], blocked.Select(static b => b[0]));
-        Measured.Note(
+        TestContext.Current.TestOutputHelper!.WriteLine(
             "longest pgbench transaction during a blocked migration (client, then plain; session, then transaction pooling): "
                 + string.Join(", ", blocked.Select(static b => $"{double.Parse(b[1], CultureInfo.InvariantCulture) / 1e6:0.00} s"))
         );

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Text.Json;
 using Xunit;
 
@@ -23,17 +22,17 @@ public class BucketTests
         Assert.Contains("HAPOSTGRES_BACKUP_S3_KEY and HAPOSTGRES_BACKUP_S3_SECRET", refused.Output, StringComparison.Ordinal);
         await bucket.WriteCredentials(ExampleSwarm.Secrets);
         (await swarm.Run(both, "up", "--yes")).Succeeded();
-        await UntilBackedUp(swarm, both, "backup-node3");
-        await UntilBackedUp(swarm, both, "backup-s3");
+        await swarm.UntilBackedUp(both, "backup-node3");
+        await swarm.UntilBackedUp(both, "backup-s3");
         string leader = swarm.ConnectionString(5000, s_hosts);
-        await BackupTests.Execute(leader, "CREATE TABLE kept AS SELECT g FROM generate_series(1, 1000) g");
+        await Sql.Execute(leader, "CREATE TABLE kept AS SELECT g FROM generate_series(1, 1000) g");
         (await swarm.Run(both, "backup")).Succeeded();
         (await swarm.Run(both, "backup", "check")).Succeeded();
         (await swarm.Run(both, "restore", "--verify")).Succeeded();
         (await swarm.Run(both, "verify")).Succeeded();
 
         await MoveService(swarm, both, leader);
-        await BackupTests.Execute(leader, "INSERT INTO kept SELECT g FROM generate_series(1001, 2000) g");
+        await Sql.Execute(leader, "INSERT INTO kept SELECT g FROM generate_series(1001, 2000) g");
         (await swarm.Run(both, "backup", "check")).Succeeded();
 
         // All data is lost, and with it the repository on a host. What is deployed next takes a backup of the empty cluster there.
@@ -41,23 +40,21 @@ public class BucketTests
         (await swarm.Lab.Exec("node3", "rm", "-rf", "/var/lib/pgbackrest/orders")).Succeeded();
         (await swarm.Run(both, "setup", "--yes")).Succeeded();
         (await swarm.Run(both, "deploy", "--yes")).Succeeded();
-        await UntilBackedUp(swarm, both, "backup-node3");
+        await swarm.UntilBackedUp(both, "backup-node3");
         ShellResult mixed = await swarm.Run(both, "restore", "--confirm", "orders");
         Assert.True(mixed.ExitCode == (int)Runtime.ExitCode.PreconditionMissing, mixed.Output);
         Assert.Contains("different clusters", mixed.Output, StringComparison.Ordinal);
 
         (await swarm.Run(remaining, "deploy", "--yes")).Succeeded();
-        Stopwatch clock = Stopwatch.StartNew();
         (await swarm.Run(remaining, "restore", "--confirm", "orders")).Succeeded();
-        Measured.Note($"all data and a repository lost: restored from a bucket in {clock.Elapsed.TotalSeconds:0} s");
-        Assert.Equal("2000", await BackupTests.Ask(leader, "SELECT count(*) FROM kept"));
+        Assert.Equal("2000", await Sql.Scalar(leader, "SELECT count(*) FROM kept"));
         (await swarm.Run(remaining, "verify")).Succeeded();
 
         // The repository on the host begins anew.
         (await swarm.Lab.Exec("node3", "rm", "-rf", "/var/lib/pgbackrest/orders")).Succeeded();
         (await swarm.Run(both, "setup", "--yes")).Succeeded();
         (await swarm.Run(both, "deploy", "--yes")).Succeeded();
-        await UntilBackedUp(swarm, both, "backup-node3");
+        await swarm.UntilBackedUp(both, "backup-node3");
         (await swarm.Run(both, "verify")).Succeeded();
     }
 
@@ -75,7 +72,7 @@ public class BucketTests
         await DeployedCluster.Until(
             async () =>
             {
-                await BackupTests.Execute(leader, "CREATE TABLE IF NOT EXISTS moved (t timestamptz); INSERT INTO moved SELECT now()");
+                await Sql.Execute(leader, "CREATE TABLE IF NOT EXISTS moved (t timestamptz); INSERT INTO moved SELECT now()");
                 return string.CompareOrdinal(await LastInBucket(swarm, manifest), before) > 0;
             },
             "nothing arrives in the bucket any more"
@@ -114,12 +111,6 @@ public class BucketTests
         )
             .Succeeded()
             .Output.Trim();
-
-    private static Task UntilBackedUp(ManifestSwarm swarm, string manifest, string repository) =>
-        DeployedCluster.Until(
-            async () => (await BackupTests.Backups(swarm, manifest, repository)).Length > 0,
-            $"{repository} took no full backup by itself"
-        );
 
     private static string Manifest(string repositories) =>
         $$"""

@@ -3,7 +3,7 @@ using Xunit;
 
 namespace HAPostgres.Cluster;
 
-/// <summary>A cluster that grows, shrinks and loses a host for good, with an application writing through the pool all the time.</summary>
+/// <summary>Changes of membership that need a lab with five hosts.</summary>
 public class MembershipTests
 {
     private static readonly TimeSpan s_bound = TimeSpan.FromMinutes(3);
@@ -21,7 +21,7 @@ public class MembershipTests
         AssertOrder(grown, "_haproxy updated", "_patroni-node4 created");
         (await swarm.Run(Manifest(5), "verify")).Succeeded();
         Assert.Equal(5, Voters(await swarm.EtcdMembers("node5")));
-        await Note(writer, "3 to 5 members");
+        await writer.WaitForRows(20, s_bound);
 
         // Refused without --remove-members, and then nothing is changed.
         ShellResult refused = await swarm.Run(Manifest(3), "deploy", "--yes");
@@ -45,56 +45,13 @@ public class MembershipTests
         ShellResult shrunk = (await swarm.Run(Manifest(3), "deploy", "--yes", "--remove-members", "--verbose")).Succeeded();
         AssertOrder(shrunk, "removed: patroni-node5", "_haproxy updated");
         (await swarm.Run(Manifest(3), "verify")).Succeeded();
-        await Note(writer, "5 to 3 members");
+        await writer.WaitForRows(20, s_bound);
         Assert.Equal(3, Voters(await swarm.EtcdMembers("node1")));
         await AssertNoTraceOf(swarm, "node4", "node5");
 
         await writer.Stop();
         Assert.Empty(await writer.LostRows(swarm.ConnectionString(5000, "node1", "node2", "node3")));
         Assert.Contains("promote to a voting member", grown.Output, StringComparison.Ordinal);
-    }
-
-    [LongFact]
-    public async Task A_lost_host_is_replaced_by_another_node()
-    {
-        ClusterTests.SkipUnlessWanted();
-        await using ManifestSwarm swarm = await ManifestSwarm.Boot(4);
-        (await swarm.Run(Manifest(3), "up", "--yes")).Succeeded();
-        await using MeasuringWriter writer = await MeasuringWriter.Start(swarm.ConnectionString(6432, "node1", "node2"));
-
-        await swarm.Lab.KillEngine("node3");
-        await swarm.UntilNodeIsDown("node3");
-        (await swarm.Run(Manifest(3), "setup", "--yes", "--map", "node3=node4")).Succeeded();
-        ShellResult replaced = (await swarm.Run(Manifest(3), "deploy", "--yes", "--verbose")).Succeeded();
-        (await swarm.Run(Manifest(3), "verify")).Succeeded();
-        await Note(writer, "a lost host replaced");
-
-        await writer.Stop();
-        Assert.Contains("lost its data", replaced.Output, StringComparison.Ordinal);
-        Assert.Empty(await writer.LostRows(swarm.ConnectionString(5000, "node1", "node2", "node4")));
-        await AssertNoTraceOf(swarm, "node3");
-    }
-
-    [LongFact]
-    public async Task A_leaders_host_is_replaced_by_another_one_while_it_leads()
-    {
-        ClusterTests.SkipUnlessWanted();
-        await using ManifestSwarm swarm = await ManifestSwarm.Boot(4);
-        (await swarm.Run(Manifest(3), "up", "--yes")).Succeeded();
-        await using MeasuringWriter writer = await MeasuringWriter.Start(swarm.ConnectionString(6432, "node1", "node2", "node3"));
-        string leaving = await swarm.LeaderHost("node1", "node2", "node3");
-        string[] hosts = [.. ((string[])["node1", "node2", "node3", "node4"]).Where(h => h != leaving)];
-
-        (await swarm.Run(Manifest(hosts), "setup", "--yes")).Succeeded();
-        ShellResult replaced = (await swarm.Run(Manifest(hosts), "deploy", "--yes", "--remove-members", "--verbose")).Succeeded();
-        AssertOrder(replaced, $"switching over from patroni-{leaving}", "_haproxy updated");
-        (await swarm.Run(Manifest(hosts), "verify")).Succeeded();
-        await Note(writer, "the leader's host replaced");
-        Assert.Equal(3, Voters(await swarm.EtcdMembers("node4")));
-        await AssertNoTraceOf(swarm, leaving);
-
-        await writer.Stop();
-        Assert.Empty(await writer.LostRows(swarm.ConnectionString(5000, hosts)));
     }
 
     /// <summary>What docs/disaster-recovery.md says to type, in its order.</summary>
@@ -144,15 +101,6 @@ public class MembershipTests
         int at = result.Output.IndexOf(first, StringComparison.Ordinal);
         Assert.True(at >= 0, result.Output);
         Assert.True(result.Output.IndexOf(then, StringComparison.Ordinal) > at, result.Output);
-    }
-
-    private static async Task Note(MeasuringWriter writer, string what)
-    {
-        await writer.WaitForRows(20, s_bound);
-        Measured.Note(
-            $"{what}, writes through the pool: longest gap so far {writer.LongestGap.TotalSeconds:0.0} s, "
-                + $"{writer.AcknowledgedIds.Count} rows acknowledged"
-        );
     }
 
     private static int Voters(string members) =>

@@ -5,28 +5,17 @@ using Xunit;
 namespace HAPostgres.Cluster;
 
 /// <summary>What Prometheus gets of a cluster, asked as its rendered configuration says.</summary>
-[Collection(OnDeployedCluster.Name)]
-public sealed partial class MetricsTests(DeployedCluster cluster) : RolloutOnDeployedCluster(cluster)
+[Collection(MonitoredSwarm.Name)]
+public sealed partial class MetricsTests(MonitoredSwarm swarm)
 {
-    private static readonly (string, string) s_monitored = (
-        "\"objectives\": {",
-        "\"monitoring\": { \"enabled\": true }, \"objectives\": {"
-    );
-
     [LongFact]
     public async Task Prometheus_gets_every_metric_that_an_alert_or_a_panel_asks_for_and_no_alert_fires()
     {
-        using ArtifactsVariant monitored = ExampleSwarm.Variant(s_monitored);
-        await Cluster.Swarm.Lab.Load([monitored.Topology.Monitoring!.Image]);
-        string[] members = await TasksAsync();
+        await swarm.Ready();
+        await swarm.Run("restore", "--verify");
+        using ArtifactsVariant monitored = new(new ManifestFile("cluster.hapg.json", MonitoredSwarm.Manifest));
 
-        (await Cluster.Swarm.Run(monitored, "setup", "--yes")).Succeeded();
-        (await DeployAsync(monitored)).Succeeded();
-        await NoChangeAsync(monitored);
-        Assert.Equal(members, await TasksAsync());
-        (await Cluster.Swarm.Run(monitored, "restore", "--verify")).Succeeded();
-
-        await using PrometheusServer prometheus = new(Cluster.Swarm.Lab, monitored);
+        await using PrometheusServer prometheus = new(swarm.Swarm.Lab, monitored);
         // Proxy and host on three hosts, pooler, PostgreSQL, Patroni and etcd, and a repository.
         await LabCluster.Until(
             async () => (await prometheus.AskAsync("up == 1")).Count == 19 && (await prometheus.AskAsync("pg_up == 1")).Count == 3,
@@ -43,11 +32,11 @@ public sealed partial class MetricsTests(DeployedCluster cluster) : RolloutOnDep
             await LabCluster.Until(async () => (await prometheus.AskAsync(expression)).Count > 0, $"{expression} has no result");
         Assert.Empty(await prometheus.AskAsync("ALERTS{alertstate=\"firing\"}"));
 
-        await using PrometheusServer discovering = new(Cluster.Swarm.Lab, monitored, discovers: true);
+        await using PrometheusServer discovering = new(swarm.Swarm.Lab, monitored, discovers: true);
         await LabCluster.Until(async () => (await discovering.AskAsync("up == 1")).Count == 19, "not every target is discovered");
         Assert.Equal(await TargetsAsync(prometheus), await TargetsAsync(discovering));
 
-        ShellResult errors = await Cluster.Swarm.Run(monitored, "logs", "--since", "1h", "--level", "warning");
+        ShellResult errors = await swarm.Swarm.Run(MonitoredSwarm.Manifest, "logs", "--since", "1h", "--level", "warning");
         Assert.DoesNotContain(" INFO: ", errors.Succeeded().Output, StringComparison.Ordinal);
         Assert.DoesNotContain(" LOG:  ", errors.Output, StringComparison.Ordinal);
         Assert.DoesNotContain("\"level\":\"info\"", errors.Output, StringComparison.Ordinal);
@@ -56,13 +45,13 @@ public sealed partial class MetricsTests(DeployedCluster cluster) : RolloutOnDep
     private static async Task<IEnumerable<string>> TargetsAsync(PrometheusServer server) =>
         (await server.AskAsync("group without (job) (up)")).Select(static s => JsonNode.Parse(s)!["metric"]!.ToJsonString()).Order();
 
-    private IEnumerable<string> Expressions(string file) =>
+    private static IEnumerable<string> Expressions(string file) =>
         JsonNode.Parse(File.ReadAllText(file))!["panels"]!
             .AsArray()
             .SelectMany(static p => p!["targets"]!.AsArray())
             .Select(t =>
                 ((string)t!["expr"]!)
-                    .Replace("$cluster", Cluster.Topology.Name, StringComparison.Ordinal)
+                    .Replace("$cluster", MonitoredSwarm.Topology.Name, StringComparison.Ordinal)
                     .Replace("$__rate_interval", "1m", StringComparison.Ordinal)
             );
 

@@ -7,8 +7,6 @@ namespace HAPostgres.Cluster;
 [Collection(MonitoredSwarm.Name)]
 public sealed class MonitoringServicesTests(MonitoredSwarm swarm)
 {
-    private static readonly TimeSpan s_load = TimeSpan.FromMinutes(2);
-
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
     [LongFact]
@@ -81,33 +79,5 @@ public sealed class MonitoringServicesTests(MonitoredSwarm swarm)
 
         Assert.Equal(5, JsonNode.Parse(dashboards)!.AsArray().Count);
         Assert.Equal(19, JsonNode.Parse(await answer.Content.ReadAsStringAsync(Cancel))!["data"]!["result"]!.AsArray().Count);
-    }
-
-    [LongFact]
-    public async Task Writes_fire_no_alert_while_nobody_looks_at_the_page()
-    {
-        await swarm.Ready();
-        await using MeasuringWriter writer = await MeasuringWriter.Start(swarm.Swarm.ConnectionString(6432, MonitoredSwarm.Hosts));
-        string[] services = ["metrics", "prometheus", "status", "status-collector"];
-        (double Seconds, double Megabytes)[] before = await Task.WhenAll(services.Select(UseAsync));
-        await Task.Delay(s_load, Cancel);
-        foreach ((string service, (double seconds, _)) in services.Zip(before))
-        {
-            (double after, double megabytes) = await UseAsync(service);
-            Measured.Note($"{service} of one host: {(after - seconds) / s_load.TotalSeconds:0.0%} of a processor, {megabytes:0} MB");
-        }
-
-        Assert.Empty(await swarm.FiredAsync());
-    }
-
-    /// <summary>Of the container on the third host, with its health checks: processor time so far, and memory without files.</summary>
-    private async Task<(double Seconds, double Megabytes)> UseAsync(string service)
-    {
-        string container = await swarm.Swarm.Lab.Container("node3", $"orders_{service}");
-        string[] curl = ["curl", "-sS", "--unix-socket", "/run/docker.sock", $"http://docker/containers/{container}/stats?stream=false"];
-        JsonNode use = JsonNode.Parse((await swarm.Swarm.Lab.Exec("node3", curl)).Succeeded().Output)!;
-        // Control groups of version 2, or of version 1.
-        JsonNode memory = use["memory_stats"]!["stats"]!["anon"] ?? use["memory_stats"]!["stats"]!["total_rss"]!;
-        return ((double)use["cpu_stats"]!["cpu_usage"]!["total_usage"]! / 1e9, (double)memory / 1e6);
     }
 }

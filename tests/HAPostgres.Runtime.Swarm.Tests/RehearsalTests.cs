@@ -27,22 +27,22 @@ public sealed class RehearsalTests : IAsyncDisposable
         await bucket.WriteCredentials(production.Secrets);
         (await production.Run("setup", "--yes")).Succeeded();
         (await production.Run("deploy", "--yes")).Succeeded();
-        await BackupTests.Execute(production.Leader, "CREATE TABLE kept AS SELECT g FROM generate_series(1, 1000) g");
+        await Sql.Execute(production.Leader, "CREATE TABLE kept AS SELECT g FROM generate_series(1, 1000) g");
         (await production.Run("backup")).Succeeded();
         (await production.Run("backup", "check")).Succeeded();
 
         await Shell.Run("cp", ["-a", $"{production.Secrets}/.", rehearsal.Secrets], s_bound);
         ShellResult restored = await rehearsal.Run("up", "--yes", "--new-swarm", "--restore", "orders");
         Assert.Contains("another cluster is writing", restored.Output, StringComparison.Ordinal);
-        Assert.Equal("1000", await BackupTests.Ask(rehearsal.Leader, "SELECT count(*) FROM kept"));
-        await BackupTests.Execute(rehearsal.Leader, "INSERT INTO kept SELECT g FROM generate_series(1001, 2000) g");
+        Assert.Equal("1000", await Sql.Scalar(rehearsal.Leader, "SELECT count(*) FROM kept"));
+        await Sql.Execute(rehearsal.Leader, "INSERT INTO kept SELECT g FROM generate_series(1001, 2000) g");
         Assert.NotEqual(0, (await rehearsal.Run("backup")).ExitCode);
         Assert.Contains("archive belongs to a cluster in swarm", (await rehearsal.Run("doctor")).Output, StringComparison.Ordinal);
 
-        await BackupTests.Execute(production.Leader, "INSERT INTO kept SELECT g FROM generate_series(1, 10) g");
+        await Sql.Execute(production.Leader, "INSERT INTO kept SELECT g FROM generate_series(1, 10) g");
         (await production.Run("backup", "check")).Succeeded();
         (await production.Run("restore", "--confirm", "orders")).Succeeded();
-        Assert.Equal("1010", await BackupTests.Ask(production.Leader, "SELECT count(*) FROM kept"));
+        Assert.Equal("1010", await Sql.Scalar(production.Leader, "SELECT count(*) FROM kept"));
 
         (await production.Run("remove", "--yes")).Succeeded();
         (await rehearsal.Run("backup", "take-over", "--confirm", "orders")).Succeeded();

@@ -16,18 +16,18 @@ public class RestoredPrimaryTests
         await bucket.WriteCredentials(pair.SecretsOf("orders"));
         await bucket.WriteCredentials(pair.SecretsOf("orders-dr"), ServiceNames.Upstream);
         (await pair.Run("orders", "up", "--yes")).Succeeded();
-        await BackupTests.Execute(pair.Leader("orders"), "CREATE TABLE kept AS SELECT g FROM generate_series(1, 1000) g");
+        await Sql.Execute(pair.Leader("orders"), "CREATE TABLE kept AS SELECT g FROM generate_series(1, 1000) g");
         (await pair.Run("orders", "backup", "--full")).Succeeded();
         (await pair.Run("orders-dr", "up", "--yes")).Succeeded();
         (await pair.Run("orders", "restore-point", "half")).Succeeded();
-        await BackupTests.Execute(pair.Leader("orders"), "INSERT INTO kept SELECT g FROM generate_series(1001, 2000) g");
+        await Sql.Execute(pair.Leader("orders"), "INSERT INTO kept SELECT g FROM generate_series(1001, 2000) g");
         (await pair.Run("orders", "backup", "check")).Succeeded();
         await Rows("orders-dr", 2000);
         (await pair.Run("orders-dr", "verify")).Succeeded();
 
         // A mistake, which the standby cluster has replayed, too.
         (await pair.Run("orders", "restore", "--name", "half", "--confirm", "orders")).Succeeded();
-        await BackupTests.Execute(pair.Leader("orders"), "INSERT INTO kept SELECT g FROM generate_series(5001, 5500) g");
+        await Sql.Execute(pair.Leader("orders"), "INSERT INTO kept SELECT g FROM generate_series(5001, 5500) g");
         (await pair.Run("orders", "backup", "check")).Succeeded();
         foreach (string[] command in new[] { ["verify"], ["doctor"], ["promote", "--confirm", "orders"], new[] { "demote", "--yes" } })
         {
@@ -43,13 +43,13 @@ public class RestoredPrimaryTests
 
         (await pair.Run("orders", "remove", "--all-data", "--confirm", "DELETE ALL DATA")).Succeeded();
         (await pair.Run("orders-dr", "promote", "--confirm", "orders")).Succeeded();
-        Assert.Equal("1500", await BackupTests.Ask(pair.Leader("orders-dr"), "SELECT count(*) FROM kept"));
-        await BackupTests.Execute(pair.Leader("orders-dr"), "INSERT INTO kept VALUES (6000)");
+        Assert.Equal("1500", await Sql.Scalar(pair.Leader("orders-dr"), "SELECT count(*) FROM kept"));
+        await Sql.Execute(pair.Leader("orders-dr"), "INSERT INTO kept VALUES (6000)");
         (await pair.Run("orders-dr", "verify")).Succeeded();
 
         Task Rows(string cluster, int count) =>
             DeployedCluster.Until(
-                async () => await BackupTests.Ask(pair.Leader(cluster), "SELECT count(*) FROM kept") == $"{count}",
+                async () => await Sql.Scalar(pair.Leader(cluster), "SELECT count(*) FROM kept") == $"{count}",
                 $"{cluster} does not follow"
             );
     }

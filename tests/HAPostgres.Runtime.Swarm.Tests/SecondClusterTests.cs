@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using HAPostgres.Client;
 using Npgsql;
 using Xunit;
@@ -16,25 +15,23 @@ public class SecondClusterTests
         pair.Declare("orders", 0, "");
         pair.Declare("orders-copy", 10, "");
         (await pair.Run("orders", "up", "--yes")).Succeeded();
-        await BackupTests.Execute(pair.Leader("orders"), "CREATE TABLE kept AS SELECT g FROM generate_series(1, 1000) g");
+        await Sql.Execute(pair.Leader("orders"), "CREATE TABLE kept AS SELECT g FROM generate_series(1, 1000) g");
         (await pair.Run("orders", "backup", "--full")).Succeeded();
-        await BackupTests.Execute(pair.Leader("orders"), "INSERT INTO kept SELECT g FROM generate_series(1001, 1500) g");
+        await Sql.Execute(pair.Leader("orders"), "INSERT INTO kept SELECT g FROM generate_series(1001, 1500) g");
         Guid before = await CommitAsync(pair, "orders");
         (await pair.Run("orders", "restore-point", "half")).Succeeded();
         Guid after = await CommitAsync(pair, "orders");
-        await BackupTests.Execute(pair.Leader("orders"), "INSERT INTO kept SELECT g FROM generate_series(1501, 2000) g");
+        await Sql.Execute(pair.Leader("orders"), "INSERT INTO kept SELECT g FROM generate_series(1501, 2000) g");
         (await pair.Run("orders", "backup", "check")).Succeeded();
 
         string[] restore = ["restore", "--name", "half", "--to", pair.ArtifactsOf("orders-copy"), "--confirm", "orders-copy"];
         ShellResult early = await pair.Run("orders", restore);
         Assert.Contains("Run 'setup' and 'deploy' for orders-copy first", early.Output, StringComparison.Ordinal);
         (await pair.Run("orders-copy", "up", "--yes")).Succeeded();
-        Stopwatch clock = Stopwatch.StartNew();
         (await pair.Run("orders", restore)).Succeeded();
-        Measured.Note($"restored into another cluster in {clock.Elapsed.TotalSeconds:0} s");
 
-        Assert.Equal("1500", await BackupTests.Ask(pair.Leader("orders-copy"), "SELECT count(*) FROM kept"));
-        Assert.Equal("2000", await BackupTests.Ask(pair.Leader("orders"), "SELECT count(*) FROM kept"));
+        Assert.Equal("1500", await Sql.Scalar(pair.Leader("orders-copy"), "SELECT count(*) FROM kept"));
+        Assert.Equal("2000", await Sql.Scalar(pair.Leader("orders"), "SELECT count(*) FROM kept"));
         await AssertOutcomesAsync(pair, "orders-copy", committed: before, not: after);
         // Its own repository takes its WAL, which is of another database cluster than the one that was deployed.
         (await pair.Run("orders-copy", "verify")).Succeeded();
@@ -52,15 +49,17 @@ public class SecondClusterTests
         pair.Declare("orders", 0, "");
         pair.Declare("orders-dr", 10, Follows(pair, "orders", 5000));
         (await pair.Run("orders", "up", "--yes")).Succeeded();
-        await BackupTests.Execute(pair.Leader("orders"), "CREATE TABLE kept AS SELECT g FROM generate_series(1, 1000) g");
+        await Sql.Execute(pair.Leader("orders"), "CREATE TABLE kept AS SELECT g FROM generate_series(1, 1000) g");
         (await pair.Run("orders-dr", "up", "--yes")).Succeeded();
-        Assert.Equal("1000", await BackupTests.Ask(pair.Leader("orders-dr"), "SELECT count(*) FROM kept"));
+        Assert.Equal("1000", await Sql.Scalar(pair.Leader("orders-dr"), "SELECT count(*) FROM kept"));
         PostgresException refused = await Assert.ThrowsAsync<PostgresException>(() =>
-            BackupTests.Execute(pair.Leader("orders-dr"), "DROP TABLE kept")
+            Sql.Execute(pair.Leader("orders-dr"), "DROP TABLE kept")
         );
         Assert.Equal("25006", refused.SqlState);
         ShellResult tooEarly = await pair.Run("orders-dr", "promote", "--confirm", "orders");
         Assert.Contains("'demote' for orders first", tooEarly.Output, StringComparison.Ordinal);
+
+        await RotatePasswordsAsync(pair);
 
         // They change places under writes. Only now there is another cluster that orders can follow.
         pair.Declare("orders", 0, Follows(pair, "orders-dr", 5010));
@@ -75,9 +74,9 @@ public class SecondClusterTests
             Assert.Empty(await writer.LostRows(pair.Leader("orders-dr")));
         }
         await AssertOutcomesAsync(pair, "orders-dr", committed: token, not: Guid.NewGuid());
-        await BackupTests.Execute(pair.Leader("orders-dr"), "INSERT INTO kept SELECT g FROM generate_series(1001, 2000) g");
+        await Sql.Execute(pair.Leader("orders-dr"), "INSERT INTO kept SELECT g FROM generate_series(1001, 2000) g");
         await DeployedCluster.Until(
-            async () => await BackupTests.Ask(pair.Leader("orders"), "SELECT count(*) FROM kept") == "2000",
+            async () => await Sql.Scalar(pair.Leader("orders"), "SELECT count(*) FROM kept") == "2000",
             "orders does not follow"
         );
         // Its replica reports the new timeline later than the leader.
@@ -85,69 +84,16 @@ public class SecondClusterTests
         (await pair.Run("orders-dr", "verify")).Succeeded();
     }
 
-    [LongFact]
-    public async Task A_standby_cluster_takes_over_the_passwords_that_the_other_one_has_changed()
+    /// <summary>A standby member that restarts can log in at the primary cluster only with the new passwords.</summary>
+    private static async Task RotatePasswordsAsync(ClusterPair pair)
     {
-        ClusterTests.SkipUnlessWanted();
-        await using ClusterPair pair = await ClusterPair.Boot();
-        pair.Declare("orders", 0, "");
-        pair.Declare("orders-dr", 10, Follows(pair, "orders", 5000));
-        (await pair.Run("orders", "up", "--yes")).Succeeded();
-        await BackupTests.Execute(pair.Leader("orders"), "CREATE TABLE kept AS SELECT g FROM generate_series(1, 1000) g");
-        (await pair.Run("orders-dr", "up", "--yes")).Succeeded();
-
-        ShellResult changed = await pair.Run("orders", "secrets", "rotate", "--yes");
-        Assert.Contains("'secrets rotate' for that cluster", changed.Succeeded().Output, StringComparison.Ordinal);
-        // Whoever restarts before it has the new ones cannot log in at orders any more.
+        ShellResult primary = await pair.Run("orders", "secrets", "rotate", "--yes");
+        Assert.Contains("'secrets rotate' for that cluster", primary.Succeeded().Output, StringComparison.Ordinal);
         (await pair.Run("orders-dr", "secrets", "rotate", "--yes")).Succeeded();
-        Assert.Contains(
-            "already has the passwords of orders",
-            (await pair.Run("orders-dr", "secrets", "rotate", "--yes")).Succeeded().Output,
-            StringComparison.Ordinal
-        );
+        ShellResult again = await pair.Run("orders-dr", "secrets", "rotate", "--yes");
+        Assert.Contains("already has the passwords of orders", again.Succeeded().Output, StringComparison.Ordinal);
         (await pair.Run("orders-dr", "restart", "--yes")).Succeeded();
-        await BackupTests.Execute(pair.Leader("orders"), "INSERT INTO kept SELECT g FROM generate_series(1001, 2000) g");
-        await DeployedCluster.Until(
-            async () => await BackupTests.Ask(pair.Leader("orders-dr"), "SELECT count(*) FROM kept") == "2000",
-            "orders-dr does not follow"
-        );
-        (await pair.Run("orders-dr", "verify")).Succeeded();
-        Assert.Equal(0, (await pair.Run("orders-dr", "plan")).ExitCode);
-    }
-
-    [LongFact]
-    public async Task A_standby_cluster_follows_by_the_bucket_alone_and_takes_over_when_the_other_site_is_lost()
-    {
-        ClusterTests.SkipUnlessWanted();
-        await using ClusterPair pair = await ClusterPair.Boot();
-        await using BucketServer bucket = await BucketServer.Start(pair.Lab.ThisMachine);
-        pair.Declare("orders", 0, "", bucket.Repository);
-        pair.Declare("orders-dr", 10, $$""" "standbyOf": { "cluster": "orders", "repository": {{bucket.Repository}} } """);
-        await bucket.WriteCredentials(pair.SecretsOf("orders"));
-        (await pair.Run("orders", "up", "--yes")).Succeeded();
-        await BackupTests.Execute(pair.Leader("orders"), "CREATE TABLE kept AS SELECT g FROM generate_series(1, 1000) g");
-        (await pair.Run("orders", "backup", "--full")).Succeeded();
-
-        ShellResult without = await pair.Run("orders-dr", "up", "--yes");
-        Assert.Contains("HAPOSTGRES_UPSTREAM_KEY and HAPOSTGRES_UPSTREAM_SECRET", without.Output, StringComparison.Ordinal);
-        await bucket.WriteCredentials(pair.SecretsOf("orders-dr"), ServiceNames.Upstream);
-        (await pair.Run("orders-dr", "up", "--yes")).Succeeded();
-        Assert.Equal("1000", await BackupTests.Ask(pair.Leader("orders-dr"), "SELECT count(*) FROM kept"));
-        await BackupTests.Execute(pair.Leader("orders"), "INSERT INTO kept SELECT g FROM generate_series(1001, 2000) g");
-        (await pair.Run("orders", "backup", "check")).Succeeded();
-        await DeployedCluster.Until(
-            async () => await BackupTests.Ask(pair.Leader("orders-dr"), "SELECT count(*) FROM kept") == "2000",
-            "orders-dr does not follow"
-        );
-        (await pair.Run("orders-dr", "verify")).Succeeded();
-
-        await BackupTests.Execute(pair.Leader("orders"), "INSERT INTO kept SELECT g FROM generate_series(2001, 3000) g");
-        (await pair.Run("orders", "backup", "check")).Succeeded();
-        (await pair.Run("orders", "remove", "--all-data", "--confirm", "DELETE ALL DATA")).Succeeded();
-        (await pair.Run("orders-dr", "promote", "--confirm", "orders")).Succeeded();
-        Assert.Equal("3000", await BackupTests.Ask(pair.Leader("orders-dr"), "SELECT count(*) FROM kept"));
-        await BackupTests.Execute(pair.Leader("orders-dr"), "INSERT INTO kept VALUES (3001)");
-        (await pair.Run("orders-dr", "verify")).Succeeded();
+        (await pair.Run("orders-dr", "plan")).Succeeded();
     }
 
     /// <returns>The token of a unit of work that an application has committed.</returns>

@@ -109,6 +109,6 @@ public sealed class SecurityContainerTests(DeployedCluster cluster) : SecurityTe
                 .Where(static v => v.Length >= 16),
         ];
         Assert.NotEmpty(values);
-        await new SecretScan(Cluster).AssertNotAtEngines(values);
+        await new SecretScan(Lab, Topology).AssertNotAtEngines(values);
     }
 }

@@ -15,7 +15,6 @@ public sealed class SecurityFloodTests(DeployedCluster cluster) : SecurityTests(
     [InlineData(true)]
     public async Task Clients_of_one_address_that_never_log_in_keep_nobody_from_any_port(bool halfOpen)
     {
-        TimeSpan before = await LoginTimeAsync(Primary);
         await using LabAddresses addresses = await LabAddresses.Add(Lab, 1);
         await using Flood flood = Flood.Start(addresses.All, EveryPort(), count: 100, halfOpen);
         await flood.Established;
@@ -30,14 +29,8 @@ public sealed class SecurityFloodTests(DeployedCluster cluster) : SecurityTests(
                 Assert.Equal(HttpStatusCode.OK, await StatusAsync(host.Name, "/stats", Operator));
             }
         }
-        TimeSpan during = await LoginTimeAsync(Primary);
 
         Assert.Empty(EveryPort().Except(flood.Connections.Keys));
-        int connections = flood.Connections.Values.Sum();
-        Measured.Note(
-            $"login at 5000, quiet {before.TotalMilliseconds:0} ms, beside {connections} {(halfOpen ? "half-open" : "silent")} "
-                + $"connections of one address {during.TotalMilliseconds:0} ms (means of 10)"
-        );
     }
 
     [LongFact]
@@ -59,11 +52,6 @@ public sealed class SecurityFloodTests(DeployedCluster cluster) : SecurityTests(
             string container = await ContainerAsync(leader, $"patroni-{leader}");
             (await Lab.Docker(leader, "kill", "--signal", "KILL", container)).Succeeded();
             await writer.WaitForRows(20, Bound);
-            int connections = silent.Connections.Values.Sum() + halfOpen.Connections.Values.Sum();
-            Measured.Note(
-                $"leader's container killed beside {connections} connections of three addresses that never log in: "
-                    + $"longest gap of writes through the pool {writer.LongestGap.TotalSeconds:0.0} s"
-            );
         }
         await Cluster.WaitUntilHealthy(Bound);
         await writer.Stop();

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Net;
 using System.Net.Http.Headers;
 using System.Net.Security;
@@ -96,15 +95,6 @@ public abstract class SecurityTests(DeployedCluster cluster)
 
     protected static async Task RefusedAsync(Task login) =>
         Assert.IsAssignableFrom<NpgsqlException>(await Record.ExceptionAsync(() => login));
-
-    protected async Task<TimeSpan> LoginTimeAsync(int port)
-    {
-        const int logins = 10;
-        var clock = Stopwatch.StartNew();
-        for (int i = 0; i < logins; i++)
-            await LoginAsync("node1", port);
-        return clock.Elapsed / logins;
-    }
 
     // The pooler's console knows the simple protocol alone, which psql speaks and Npgsql does not.
     private protected Task<ShellResult> PsqlAsync(string host, int port, string role, string database, string statement) =>

@@ -17,6 +17,6 @@ public sealed class TestLabTests
     public void A_second_run_cannot_reserve_the_lab()
     {
         ClusterTests.SkipUnlessWanted();
-        Assert.Contains("HAPG_LAB", Assert.Throws<InvalidOperationException>(TestLab.Reserve).Message, StringComparison.Ordinal);
+        Assert.Contains("HAPG_LAB", Assert.Throws<InvalidOperationException>(TestLabs.Reserve).Message, StringComparison.Ordinal);
     }
 }

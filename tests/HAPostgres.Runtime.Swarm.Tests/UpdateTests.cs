@@ -3,7 +3,7 @@ using Xunit;
 namespace HAPostgres.Cluster;
 
 /// <summary>A clone from which an earlier release deployed the example is updated as docs/updating.md says.</summary>
-public abstract class UpdateTests(string release) : IAsyncDisposable
+public sealed class UpdateTests : IAsyncDisposable
 {
     private static readonly TimeSpan s_bound = TimeSpan.FromMinutes(20);
 
@@ -13,8 +13,11 @@ public abstract class UpdateTests(string release) : IAsyncDisposable
 
     private readonly DirectoryInfo _clone = Directory.CreateTempSubdirectory("hapostgres-clone-");
 
-    [LongFact]
-    public async Task A_cluster_of_an_earlier_release_is_updated_rolled_back_and_updated_again_under_writes()
+    [LongTheory]
+    [InlineData("711f517")]
+    [InlineData("699db6d")]
+    [InlineData("c8723b09")]
+    public async Task A_cluster_of_an_earlier_release_is_updated_under_writes(string release)
     {
         ClusterTests.SkipUnlessWanted();
         await SkipUnlessInHistory(release);
@@ -35,22 +38,15 @@ public abstract class UpdateTests(string release) : IAsyncDisposable
         ShellResult plan = await Deploy("plan");
         Assert.Contains(_swarm.Topology.Patroni.Image, plan.Output, StringComparison.Ordinal);
         Assert.DoesNotContain("could not be", plan.Output, StringComparison.Ordinal);
-        foreach (string[] step in new[] { ["deploy", "--yes"], ["deploy", "--rollback", "--yes"], new[] { "deploy", "--yes" } })
-        {
-            (await Deploy(step)).Succeeded();
-            await writer.WaitForRows(20, s_bound);
-        }
+        (await Deploy("deploy", "--yes")).Succeeded();
+        await writer.WaitForRows(20, s_bound);
         await writer.Stop();
 
-        Measured.Note(
-            $"{release} updated, rolled back and updated again, writes through the pool: longest gap {writer.LongestGap.TotalSeconds:0.0} "
-                + $"s, {writer.Failed} statements failed, {writer.AcknowledgedIds.Count} rows acknowledged"
-        );
         Assert.Empty(await writer.LostRows(cluster.ConnectionString(cluster.Topology.HAProxy.PrimaryPort)));
         (await Deploy("verify")).Succeeded();
     }
 
-    internal static async Task SkipUnlessInHistory(string commit) =>
+    private static async Task SkipUnlessInHistory(string commit) =>
         Assert.SkipUnless(
             (await Shell.Run("git", ["cat-file", "-e", commit], s_bound)).ExitCode == 0,
             $"this clone is without the commit {commit}: git fetch --unshallow"
@@ -61,7 +57,6 @@ public abstract class UpdateTests(string release) : IAsyncDisposable
         if (LongTests.Wanted)
             await _swarm.Lab.Down();
         _clone.Delete(recursive: true);
-        GC.SuppressFinalize(this);
     }
 
     private async Task LoadImagesNamedByContent()
@@ -122,12 +117,3 @@ public abstract class UpdateTests(string release) : IAsyncDisposable
             $"set -euo pipefail\n{text}\n"
         );
 }
-
-// Each release has a class, so that it can be a separate part of the long tests.
-public sealed class UpdateFrom711f517Tests() : UpdateTests("711f517");
-
-public sealed class UpdateFrom699db6dTests() : UpdateTests("699db6d");
-
-public sealed class UpdateFromC8723b09Tests() : UpdateTests("c8723b09");
-
-public sealed class UpdateFromAade93c3Tests() : UpdateTests("aade93c3");

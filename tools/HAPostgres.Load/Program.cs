@@ -7,13 +7,20 @@ if (args is ["commands", var program, .. var benchmarks])
     await Commands.RunAsync(program, benchmarks);
     return;
 }
-if (args is ["units" or "contexts" or "lost-host"])
+Task? withOwnServers = args switch
 {
-    await (
-        args is ["units"] ? Units.RunAsync()
-        : args is ["contexts"] ? Contexts.RunAsync()
-        : LostHost.RunAsync()
-    );
+    ["units"] => Units.RunAsync(),
+    ["contexts"] => Contexts.RunAsync(),
+    ["lost-host"] => LostHost.RunAsync(),
+    ["tenants"] => Tenants.RunAsync(),
+    ["tenant-restore"] => TenantRestore.RunAsync(),
+    ["import"] => ImportSize.RunAsync(),
+    ["large-upgrades"] => UpgradeSize.RunAsync(),
+    _ => null,
+};
+if (withOwnServers is not null)
+{
+    await withOwnServers;
     return;
 }
 (string Text, string Instead) transactions = ("\"poolMode\": \"session\"", "\"poolMode\": \"transaction\"");
@@ -27,9 +34,7 @@ if (args is ["units" or "contexts" or "lost-host"])
     ["backups"] => [("1 GB", []), ("10 GB", [])],
     // A crowd that shares some server connections needs a pool that gives them back after each transaction.
     ["crowd" or "logins"] => [("transaction pooling", [transactions])],
-    _ => throw new ArgumentException(
-        "hops, ways, commits, archiving, monitoring, backups, crowd, logins, commands, lost-host, units or contexts"
-    ),
+    _ => throw new ArgumentException("build/load.sh lists the benchmarks"),
 };
 
 ExampleSwarm swarm = new();

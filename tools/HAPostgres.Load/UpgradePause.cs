@@ -11,7 +11,7 @@ internal static class UpgradePause
         """;
 
     /// <summary>PostgreSQL 18.6 cannot read the column versions of 17.12 (docs/upgrading.md).</summary>
-    private const string Backdate = "UPDATE pg_attribute SET attoptions = NULL WHERE attrelid >= 16384 AND attoptions IS NOT NULL";
+    public const string Backdate = "UPDATE pg_attribute SET attoptions = NULL WHERE attrelid >= 16384 AND attoptions IS NOT NULL";
 
     private static readonly (string Part, string LastLine)[] s_parts =
     [

@@ -131,7 +131,6 @@ public sealed class DevLifecycleTests(Workstation machine)
 
         Assert.All(outputs, static o => Assert.Contains("Total: 1, Errors: 0, Failed: 0, Skipped: 0", o, StringComparison.Ordinal));
         Assert.Equal(before, await machine.Inventory());
-        Measured.Note(outputs[^1].Split('\n').First(static l => l.Contains("median", StringComparison.Ordinal)).Trim());
     }
 
     private async Task<string> Begin()

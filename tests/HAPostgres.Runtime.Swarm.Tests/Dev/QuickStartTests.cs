@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Xunit;
 
 namespace HAPostgres.Cluster.Dev;
@@ -68,15 +67,7 @@ public sealed class QuickStartTests(Workstation machine)
 
     private async Task<string> Up(string command)
     {
-        Stopwatch clock = Stopwatch.StartNew();
         string output = await machine.Succeed($"ROLE_SHOP_PASSWORD=production HAPOSTGRES_SECRETS=~/production {command}");
-        Measured.Note($"dev up: {clock.Elapsed.TotalSeconds:0.0} s");
-        Measured.Note(
-            "memory: "
-                + await machine.Succeed(
-                    "docker stats --no-stream --format '{{.MemUsage}}' | awk '{ sum += $1 } END { printf \"%d MiB\", sum }'"
-                )
-        );
 
         string password = (await machine.Succeed("cut -d: -f5 .config/hapostgres/.dev/*/pgpass")).Trim();
         Assert.Equal(32, password.Length);

@@ -1,0 +1,70 @@
+using System.Diagnostics;
+
+namespace HAPostgres.Qualification;
+
+/// <summary>Runs scenarios on one cluster. After a failure, the next scenario gets a new cluster.</summary>
+/// <param name="directory">Receives the results file, and a directory of the same name with a log for each scenario.</param>
+internal sealed class Runner(ITestBed bed, string directory, TextWriter output)
+{
+    public async Task<Results> Run(Part part, string commit)
+    {
+        Results results = new(commit, DateTimeOffset.UtcNow, part.Name, [.. part.Scenarios.Select(static s => new ScenarioResult(s.Name))]);
+        string logs = Directory.CreateDirectory(Path.Combine(directory, part.Name)).FullName;
+        var total = Stopwatch.StartNew();
+        // If the run is killed, the file must not show the results of an earlier run.
+        results.Save($"{logs}.json");
+        foreach ((int index, Scenario scenario) in part.Scenarios.Index())
+        {
+            string path = Path.Combine(logs, $"{scenario.Name}.log");
+            await using StreamWriter log = new(path) { AutoFlush = true };
+            bed.Log = TextWriter.Synchronized(log);
+            ScenarioResult result = results.Scenarios[index] = await Run(scenario, results);
+            results.Seconds = (int)total.Elapsed.TotalSeconds;
+            results.Save($"{logs}.json");
+            string verdict = result.Result == Verdict.Passed ? "passed" : "failed";
+            output.WriteLine($"{verdict} {scenario.Name} ({result.Seconds} s; {index + 1} of {part.Scenarios.Count})");
+            if (result.Error is not null)
+                output.WriteLine($"  {result.Error}\n  The log is in {path}");
+        }
+        return results;
+    }
+
+    private async Task<ScenarioResult> Run(Scenario scenario, Results results)
+    {
+        Stopwatch clock = new();
+        Exception? error = await Attempt(async () =>
+        {
+            if (bed.Deployed is null || (scenario.Needs is not null && scenario.Needs != bed.Deployed))
+            {
+                Origin origin = scenario.Needs ?? new();
+                output.WriteLine($"Deploying a new cluster with {origin.Commit ?? "the checkout"} and PostgreSQL {origin.Version}");
+                await bed.Discard();
+                results.Engine = await bed.Deploy(origin);
+            }
+            clock.Start();
+            await bed.Run(scenario);
+            await bed.Check();
+        });
+        int seconds = (int)clock.Elapsed.TotalSeconds;
+        if (error is null)
+            return new(scenario.Name, Verdict.Passed, seconds);
+        await Attempt(bed.Diagnose);
+        await bed.Discard();
+        return new(scenario.Name, Verdict.Failed, seconds, error.Message.Split('\n')[0]);
+    }
+
+    /// <returns>The exception, which is also logged.</returns>
+    private async Task<Exception?> Attempt(Func<Task> work)
+    {
+        try
+        {
+            await work();
+            return null;
+        }
+        catch (Exception error)
+        {
+            bed.Log.WriteLine($"FAILED: {error}");
+            return error;
+        }
+    }
+}

@@ -1,0 +1,81 @@
+using HAPostgres.Qualification.Scenarios;
+
+namespace HAPostgres.Qualification;
+
+/// <summary>All scenarios, in the order in which they run.</summary>
+internal static class ScenarioList
+{
+    public const string PreviousRelease = "a732716b";
+
+    public static Part Release { get; } =
+        new(
+            "release",
+            [
+                new UpdateFromPreviousRelease(),
+                new MajorUpgrade(),
+                new LeaderProcessKilled(),
+                new LeaderContainerKilled(),
+                new LeaderHostLost(),
+                new LeaderPartitioned(),
+                new EtcdLeaderYields(),
+                new ManualFailover(),
+                new MemberCommands(),
+                new ManualChanges(),
+                new KilledRollout(),
+                new PasswordRotation(),
+                new CaRotation(),
+                new StopAndStart(),
+                new ImagesPruned(),
+                new EtcdVolumesLost(),
+                new DataDirectoryDeleted(),
+                new DiskFull(),
+                new SwarmLocked(),
+                new BadAlterSystem(),
+                new ReadOnlyDatabase(),
+                new BadEditConfig(),
+                new MaintenanceAcrossReboot(),
+                new ReplicationPasswordChanged(),
+                new LoginsDisabled(),
+                new StackRemoved(),
+                new LabelRemoved(),
+                new SecretsLost(),
+                new CaExpired(),
+                new PointInTimeRestore(),
+                new DatabaseRestore(),
+                new Import(),
+                new ClockAhead(),
+                new MonitoringStillWorks(),
+                // Other scenarios expect the original addresses and node names, so these two are last.
+                new AddressChanged(),
+                new HostReplaced(),
+            ]
+        );
+
+    /// <summary>Further variants of the causes and operations in <see cref="Release"/>.</summary>
+    public static Part Variants { get; } =
+        new(
+            "variants",
+            [
+                new PowerLossDuringUpgrade(),
+                new FailedRollout(),
+                new EtcdOverlayCut(),
+                new TaskWithoutName(),
+                new ImagesPrunedEverywhere(),
+                new TwoEtcdVolumesLost(),
+                new AllDisksFull(),
+                new ReadOnlyLeader(),
+                new PendingAlterSystem(),
+                new SuperuserPasswordChanged(),
+                new ApplicationPasswordChanged(),
+                new CertificatesExpired(),
+                // The clocks stay in the future, so this one is last.
+                new FiveYearsLater(),
+            ]
+        );
+
+    /// <summary>Each scenario needs a new cluster of a release before the previous one.</summary>
+    public static Part Older { get; } =
+        new("older", [new UnfinishedRestoreAndImport(), new UnfinishedUpgrade(), new OneYearCertificatesExpired()]);
+
+    public static Part[] Parts { get; } = [Release, Variants, Older];
+}

@@ -1,0 +1,44 @@
+namespace HAPostgres.Qualification.Scenarios;
+
+/// <summary>Restores a database that is newer than the backup, with one interruption, and swaps the copy in.</summary>
+internal sealed class DatabaseRestore : Scenario
+{
+    private static readonly string[] s_restore = ["restore", "--database", "tenant", "--yes"];
+
+    public override async Task Run(LiveCluster cluster)
+    {
+        await cluster.Psql(
+            "postgres",
+            """
+            CREATE ROLE tenant LOGIN;
+            CREATE DATABASE tenant OWNER tenant;
+            \connect tenant
+            SET ROLE tenant;
+            CREATE TABLE invoices AS SELECT id, id % 1000 AS customer, repeat(md5(id::text), 6) AS body FROM generate_series(1, 20000) id;
+            ALTER TABLE invoices ADD PRIMARY KEY (id);
+            CREATE INDEX ON invoices (customer);
+            """
+        );
+        string expected = await Dump(cluster, "tenant");
+        string target = await cluster.Psql("tenant", "SELECT clock_timestamp()");
+        await cluster.Psql("tenant", "DELETE FROM invoices WHERE id > 100");
+
+        await cluster.WithoutClientErrors(async () =>
+        {
+            await cluster.KillAt("load and check", [.. s_restore, "--time", target, "--as", "tenant_before"]);
+            await cluster.Hapg(s_restore);
+            Assert.Equal(expected, await Dump(cluster, "tenant_before"));
+            Assert.Equal("100", await cluster.Psql("tenant", "SELECT count(*) FROM invoices"));
+
+            await cluster.Hapg([.. s_restore, "--as", "tenant_before", "--replace", "--confirm", "tenant"]);
+            await cluster.Hapg([.. s_restore, "--discard", "--confirm", "tenant"]);
+        });
+
+        Assert.Equal(expected, await Dump(cluster, "tenant"));
+        Assert.Equal("tenant", await cluster.Psql("postgres", "SELECT datname FROM pg_database WHERE datname ~ '^tenant|_restore'"));
+        await cluster.Bash("for host in $hosts; do on $host test ! -e /var/lib/patroni/$host/database.restoring; done");
+    }
+
+    private static Task<string> Dump(LiveCluster cluster, string database) =>
+        cluster.Bash($"member $leader pg_dump {database} | grep --invert-match 'restrict ' | sort | sha256sum");
+}

@@ -1,0 +1,20 @@
+namespace HAPostgres.Qualification.Scenarios;
+
+/// <summary>Follows "Replace a lost host" in docs/hosts.md.</summary>
+internal sealed class HostReplaced : Scenario
+{
+    public override async Task Run(LiveCluster cluster)
+    {
+        await cluster.Lab.KillEngine("node2");
+        await cluster.Bash("await 'docker node inspect --format {{.Status.State}} node2 | grep down'");
+        await cluster.Writer.WaitForRows(20);
+
+        await cluster.Hapg("setup", "--yes", "--map", "node2=node4");
+        await cluster.Hapg("deploy", "--yes");
+
+        Assert.DoesNotContain("orders.", await cluster.Bash("docker node inspect --format '{{json .Spec.Labels}}' node2"));
+        await cluster.Bash("docker node demote node2; await 'docker node rm node2'");
+        string member = await cluster.Lab.Container("node4", "orders_patroni-node2");
+        Assert.Equal("t", await cluster.Psql("node4", member, "app", $"SELECT count(*) > 0 FROM {ContinuousWriter.Table}"));
+    }
+}

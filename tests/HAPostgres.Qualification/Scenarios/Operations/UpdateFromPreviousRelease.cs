@@ -1,0 +1,26 @@
+namespace HAPostgres.Qualification.Scenarios;
+
+/// <summary>Updates, rolls back, and updates again. The edit gives the rollback a change even if the images are the same.</summary>
+internal sealed class UpdateFromPreviousRelease : Scenario
+{
+    public override Origin Needs => new(ScenarioList.PreviousRelease, 15);
+
+    public override async Task Run(LiveCluster cluster)
+    {
+        await cluster.UseRelease(null);
+        await cluster.Edit(static m => m["postgres"]!["parameters"]!["work_mem"] = "3MB");
+        ShellResult plan = await cluster.TryHapg("plan", "--json");
+        Assert.Equal(2, plan.ExitCode);
+        Assert.Empty(LiveCluster.Json(plan).GetProperty("notSeen").EnumerateArray());
+        await cluster.Hapg("deploy", "--yes");
+        await cluster.Writer.Check();
+
+        await cluster.Hapg("deploy", "--rollback", "--yes");
+        await cluster.UseRelease(Needs.Commit);
+        await cluster.Edit(static m => m["postgres"]!["parameters"]!.AsObject().Remove("work_mem"));
+        await cluster.Hapg("plan");
+
+        await cluster.UseRelease(null);
+        await cluster.Hapg("deploy", "--yes");
+    }
+}

@@ -1,0 +1,67 @@
+namespace HAPostgres.Qualification.Scenarios;
+
+internal sealed class ReplicationPasswordChanged() : Outage("The replication password was changed manually")
+{
+    public override async Task Run(LiveCluster cluster)
+    {
+        string role = cluster.Topology.Postgres.ReplicationUser;
+        await cluster.Psql("postgres", $"ALTER ROLE {role} PASSWORD 'other'; SELECT pg_terminate_backend(pid) FROM pg_stat_replication");
+        await Repair(cluster, $"role {role}: the password differs");
+    }
+}
+
+internal sealed class SuperuserPasswordChanged() : Outage("The superuser password was changed manually")
+{
+    public override async Task Run(LiveCluster cluster)
+    {
+        await cluster.Psql("postgres", "ALTER ROLE postgres PASSWORD 'other'");
+        await Repair(cluster, "role postgres: the password differs");
+        await cluster.Hapg("doctor");
+    }
+}
+
+internal sealed class ApplicationPasswordChanged() : Outage("An application's password was changed manually", "hapg secrets rotate …")
+{
+    public override async Task Run(LiveCluster cluster)
+    {
+        await cluster.Psql("postgres", "ALTER ROLE shop PASSWORD 'other'");
+        await Repair(cluster, "role shop: the password differs");
+        await Sql.Execute(cluster.Login("shop", cluster.Topology.HAProxy.PrimaryPort), "SELECT 1");
+    }
+}
+
+internal sealed class LoginsDisabled() : Outage("A role or database was closed to logins", "hapg psql …")
+{
+    public override async Task Run(LiveCluster cluster)
+    {
+        string[] changes =
+        [
+            "DATABASE shop ALLOW_CONNECTIONS false",
+            "DATABASE shop CONNECTION LIMIT 0",
+            "ROLE shop VALID UNTIL '2020-01-01'",
+            "ROLE shop NOLOGIN CONNECTION LIMIT 0",
+        ];
+        foreach (string change in changes)
+        {
+            await cluster.Psql("postgres", $"ALTER {change}");
+            await Repair(cluster, $"^{change.Split(' ')[0].ToLowerInvariant()} shop: ");
+            await Sql.Execute(cluster.Login("shop", cluster.Topology.HAProxy.PrimaryPort), "SELECT 1");
+        }
+    }
+}
+
+internal sealed class SecretsLost() : Outage("The secrets directory is lost", "hapg secrets fetch …")
+{
+    public override async Task Run(LiveCluster cluster)
+    {
+        string[] variables = [.. cluster.Topology.Secrets.Select(static s => s.Variable).OfType<string>()];
+        string[] before = [.. variables.Select(LabCluster.Variable)];
+        await cluster.Bash("mv $HAPOSTGRES_SECRETS $work/lost");
+
+        await Repair(cluster, "secrets are missing on this machine");
+
+        Assert.True(before.SequenceEqual(variables.Select(LabCluster.Variable)), "a fetched password differs");
+        // The swarm has no copy of ca.key, which later scenarios need.
+        await cluster.Bash("cmp {$work/lost,$HAPOSTGRES_SECRETS}/tls/ca.crt; cp $work/lost/tls/*.* $HAPOSTGRES_SECRETS/tls");
+    }
+}

@@ -1,0 +1,78 @@
+#!/usr/bin/env bash
+# The commands that a scenario's script can use. LiveCluster.Bash sets the variables, and "docker" reaches node1.
+# shellcheck disable=SC2154,SC2034
+set -euo pipefail
+
+hosts='node1 node2 node3'
+
+hapg() { dotnet "$program" "$@" --artifacts "$artifacts"; }
+
+on() { # HOST COMMAND...
+  tests/lab/lab.sh exec "$@"
+}
+
+container() { # HOST: prints the ID of its member's container
+  on "$1" docker ps --quiet --filter name=orders_patroni
+}
+
+member() { # HOST COMMAND...
+  on "$1" docker exec "$(container "$1")" entrypoint "${@:2}"
+}
+
+sql() { # HOST STATEMENT
+  member "$1" psql --set=ON_ERROR_STOP=1 --command "$2"
+}
+
+etcdctl() { # HOST ARGUMENT...
+  on "$1" docker exec "$(on "$1" docker ps --quiet --filter name=orders_etcd)" entrypoint etcdctl "${@:2}"
+}
+
+# The request must reach the current leader, so it lists all endpoints.
+move_etcd_leader() { # HOST
+  local members
+  members=$(etcdctl node1 member list)
+  docker exec --env "ETCDCTL_ENDPOINTS=$(cut -d , -f 5 <<<"$members" | tr -d ' ' | paste -s -d ,)" \
+    "$(docker ps --quiet --filter name=orders_etcd)" entrypoint etcdctl move-leader "$(grep ", etcd-$1," <<<"$members" | cut -d , -f 1)"
+}
+
+other() { # HOST: prints another host
+  tr 123 231 <<<"$1"
+}
+
+reboot() { # HOST...
+  local host
+  for host; do tests/lab/lab.sh kill-engine "$host"; done
+  tests/lab/lab.sh start-engine "$@"
+}
+
+clock() { # HOST OFFSET
+  on "$1" bash -s -- "$2" <tests/lab/clock.sh
+}
+
+# Bash ignores "set -e" for a command that is negated with "!".
+fails() { # COMMAND...
+  if "$@"; then
+    echo "should have failed: $*"
+    exit 1
+  fi
+}
+
+await() { # SCRIPT
+  local end=$((SECONDS + 240))
+  until eval "$1" &>/dev/null; do
+    if ((SECONDS > end)); then
+      echo "timed out: $1"
+      exit 1
+    fi
+    sleep 1
+  done
+}
+
+# Afterward, "--host ssh://deploy@ADDRESS" works, because $work is first in PATH.
+enable_ssh() {
+  [[ -e $work/key ]] || ssh-keygen -q -t ed25519 -N '' -f "$work/key"
+  tests/lab/lab.sh ssh "$work/key.pub" >"$work/known_hosts"
+  printf '%s\n' "IdentityFile $work/key" "UserKnownHostsFile $work/known_hosts" >"$work/config"
+  printf '%s\n' '#!/bin/sh' "exec /usr/bin/ssh -F '$work/config' \"\$@\"" >"$work/ssh"
+  chmod +x "$work/ssh"
+}
