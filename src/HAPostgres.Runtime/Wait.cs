@@ -49,8 +49,12 @@ internal static class Wait
         }
         finally
         {
-            await end.CancelAsync();
-            await ((Task)Task.WhenAll(all)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            end.Cancel();
+            await CompletionAsync(Task.WhenAll(all));
         }
     }
+
+    /// <summary>Waits for a task and ignores its outcome. Unlike SuppressThrowing alone, it stays on the simulator's thread.</summary>
+    public static async Task CompletionAsync(Task task) =>
+        await task.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
 }

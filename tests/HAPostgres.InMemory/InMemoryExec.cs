@@ -1,8 +1,6 @@
 using System.Text;
-using System.Threading.Channels;
 using Docker.DotNet;
 using Docker.DotNet.Models;
-using HAPostgres.Runtime.Ssh;
 
 namespace HAPostgres.InMemory;
 
@@ -28,27 +26,17 @@ internal sealed class InMemoryExec(Func<JobRequest, JobAnswer?> run)
         );
     }
 
-    private sealed class Reader(Func<string, JobAnswer?> answer) : DuplexStream(Null, Null)
+    private sealed class Reader(Func<string, JobAnswer?> answer) : FrameStream
     {
-        private readonly Channel<byte[]> _frames = Channel.CreateUnbounded<byte[]>(new() { AllowSynchronousContinuations = true });
-        private MemoryStream _frame = new();
-
         public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
         {
             string[] line = Encoding.UTF8.GetString(buffer.Span).Split(' ', 2);
             JobAnswer? response = answer(line[1]);
             if (response is { Output: "" })
-                _frames.Writer.TryComplete();
+                Complete();
             else if (response is not null)
-                _frames.Writer.TryWrite(InMemoryTasks.Frame(1, $"{line[0]} {response.Output}\n"));
+                Deliver(InMemoryTasks.Frame(1, $"{line[0]} {response.Output}\n"));
             return ValueTask.CompletedTask;
-        }
-
-        public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
-        {
-            if (_frame.Position == _frame.Length && await _frames.Reader.WaitToReadAsync(cancellationToken))
-                _frame = new(await _frames.Reader.ReadAsync(cancellationToken));
-            return await _frame.ReadAsync(buffer, cancellationToken);
         }
     }
 }

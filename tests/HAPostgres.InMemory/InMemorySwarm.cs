@@ -90,9 +90,9 @@ internal sealed class InMemorySwarm
         return swarm;
     }
 
-    /// <summary>A client of a manager.</summary>
+    /// <summary>A client of a manager. It opens no socket and does not use the registry credentials of the current user.</summary>
     public SwarmClient Connect() =>
-        new(InMemoryEngine.Of<IDockerClient>(this), "memory", _clock) { NodeId = Exec is null ? null : _nodes[0].ID };
+        new(InMemoryEngine.Of<IDockerClient>(this), "memory", _clock) { Transport = new ClosedPorts(), ConfigDirectory = "/nonexistent", NodeId = Exec is null ? null : _nodes[0].ID };
 
     /// <summary>A node whose published ports answer nobody on this machine.</summary>
     public void Join(string host) =>

@@ -42,7 +42,7 @@ internal sealed class InMemoryTasks(InMemorySwarm swarm)
     public static MultiplexedStream NoLogs(bool follow)
     {
         byte[] text = Encoding.UTF8.GetBytes("warning: incomplete log stream. some logs could not be retrieved");
-        return new(follow ? new SilentStream() : new MemoryStream([3, 0, 0, 0, 0, 0, 0, (byte)text.Length, .. text]), true);
+        return new(follow ? new FrameStream() : new MemoryStream([3, 0, 0, 0, 0, 0, 0, (byte)text.Length, .. text]), true);
     }
 
     public MultiplexedStream Logs(SwarmService service) => new(new MemoryStream(_logs.GetValueOrDefault(service.ID!) ?? []), true);

@@ -3,15 +3,12 @@ using System.Diagnostics;
 namespace HAPostgres.InMemory;
 
 /// <summary>
-/// A clock that jumps to the next timer when nothing else is left to do, and the one thread on which all code runs that goes by it:
-/// minutes of waiting pass in milliseconds.
+/// A clock that advances to the next timer when no work is ready, and the single thread that runs the work. The order of events does not
+/// depend on the machine's load. Work on any other thread, such as asynchronous I/O, would race with the clock, so it fails the run.
 /// </summary>
 internal sealed class VirtualTime : TimeProvider
 {
-    /// <summary>Sockets answer on other threads: how long their answer is waited for before the clock goes on.</summary>
-    private const int OutsideMilliseconds = 1;
-
-    /// <summary>How exactly it goes beside other clocks.</summary>
+    /// <summary>The resolution of the clock after <see cref="KeepPace"/>.</summary>
     private const int PaceMilliseconds = 10;
 
     /// <summary>No command waits for as long: what still waits then would wait for ever.</summary>
@@ -19,6 +16,10 @@ internal sealed class VirtualTime : TimeProvider
 
     private readonly Lock _lock = new();
     private readonly List<Timer> _timers = [];
+    private readonly int _thread = Environment.CurrentManagedThreadId;
+
+    /// <summary>The stack trace of the first call from another thread.</summary>
+    private volatile string? _escape;
     private TimeSpan _now;
     private TimeSpan _handedOver;
     private Stopwatch? _wall;
@@ -48,34 +49,39 @@ internal sealed class VirtualTime : TimeProvider
     /// <summary>Lets time pass, with all that happens in it.</summary>
     public Task PassAsync(TimeSpan time) => Task.Delay(time, this);
 
-    /// <summary>From now on it goes as fast as every other clock, for a browser that looks on.</summary>
+    /// <summary>Follows real time from now on and permits other threads, for a test with a real client such as a browser.</summary>
     public void KeepPace() => (_handedOver, _wall) = (_now, Stopwatch.StartNew());
 
-    /// <summary>Runs until the work is done, and throws what it throws.</summary>
+    /// <summary>Runs the work until it completes, and propagates its exception.</summary>
+    /// <exception cref="InvalidOperationException">The work depends on another thread or on real time.</exception>
     public static void Run(Func<VirtualTime, Task> work)
     {
         VirtualTime clock = new();
         SynchronizationContext? outer = SynchronizationContext.Current;
-        Queue queue = new();
+        Queue queue = new(clock);
         SynchronizationContext.SetSynchronizationContext(queue);
         try
         {
             Task task = work(clock);
-            while (!task.IsCompleted)
+            while (!task.IsCompleted && clock._escape is null)
             {
-                if (queue.RunNext(0))
-                    continue;
-                if (clock._wall is null)
-                    Outside.Await();
-                if (!queue.RunNext(clock._wall is null ? OutsideMilliseconds : PaceMilliseconds))
+                if (!queue.RunNext(clock._wall is null ? 0 : PaceMilliseconds))
                     clock.FireNext();
             }
+            if (clock._escape is { } escape)
+                throw new InvalidOperationException($"Work in virtual time continued on another thread:\n{escape}");
             task.GetAwaiter().GetResult();
         }
         finally
         {
             SynchronizationContext.SetSynchronizationContext(outer);
         }
+    }
+
+    private void CheckThread()
+    {
+        if (_wall is null && Environment.CurrentManagedThreadId != _thread)
+            _escape ??= Environment.StackTrace;
     }
 
     private void FireNext()
@@ -86,12 +92,14 @@ internal sealed class VirtualTime : TimeProvider
             next = _timers.MinBy(static t => t.Due);
             if (_wall is not null)
                 _now = _handedOver + _wall.Elapsed;
+            else if (next is null)
+                throw new InvalidOperationException("Work in virtual time is waiting for something other than the virtual clock.");
             if (next is null || (_wall is not null && next.Due > _now))
                 return;
             _timers.Remove(next);
             _now = next.Due > _now ? next.Due : _now;
             if (_now > s_limit)
-                throw new TimeoutException($"still at work after {s_limit} of virtual time");
+                throw new TimeoutException($"Still running after {s_limit} of virtual time.");
         }
         next.Fire();
     }
@@ -104,6 +112,7 @@ internal sealed class VirtualTime : TimeProvider
 
         public bool Change(TimeSpan dueTime, TimeSpan period)
         {
+            clock.CheckThread();
             lock (clock._lock)
             {
                 clock._timers.Remove(this);
@@ -129,13 +138,13 @@ internal sealed class VirtualTime : TimeProvider
         }
     }
 
-    /// <summary>It waits on a monitor, because BlockingCollection spins for most of a millisecond.</summary>
-    private sealed class Queue : SynchronizationContext
+    private sealed class Queue(VirtualTime clock) : SynchronizationContext
     {
         private readonly Queue<(SendOrPostCallback Callback, object? State)> _items = [];
 
         public override void Post(SendOrPostCallback d, object? state)
         {
+            clock.CheckThread();
             lock (_items)
             {
                 _items.Enqueue((d, state));

@@ -167,11 +167,11 @@ public class CertificateRotationTests
         {
             using InMemoryCluster cluster = await CommandRun.UpAsync(clock, Manifest);
             string tls = Tls(cluster);
-            (string certificate, string key) = (await File.ReadAllTextAsync($"{tls}/ca.crt"), await File.ReadAllTextAsync($"{tls}/ca.key"));
+            (string certificate, string key) = (File.ReadAllText($"{tls}/ca.crt"), File.ReadAllText($"{tls}/ca.key"));
             await cluster.RotateAuthorityUntilAsync(CancellationToken.None);
             await cluster.RotateAuthorityUntilAsync(CancellationToken.None);
-            await File.WriteAllTextAsync($"{tls}/ca.crt", certificate);
-            await File.WriteAllTextAsync($"{tls}/ca.key", key);
+            File.WriteAllText($"{tls}/ca.crt", certificate);
+            File.WriteAllText($"{tls}/ca.key", key);
             foreach (string action in s_actions)
                 await cluster.RefusesAsync(ExitCode.PreconditionMissing, "another machine", CertsCommand.Definition, action, "--yes");
         });

@@ -17,7 +17,7 @@ public class DueCertificateTests
         {
             using InMemoryCluster cluster = new(clock, "a", "b", "c");
             string tls = await UpAsync(cluster, pair, days: 29);
-            string other = await File.ReadAllTextAsync($"{tls}/etcd.crt");
+            string other = File.ReadAllText($"{tls}/etcd.crt");
             Change change = Assert.Single((await PlanAsync(cluster)).Changes);
             Assert.Equal((Subject.Secret, $"{pair}.crt", effect), (change.Subject, change.Name, change.Effect));
             using TrustWatch watch = new(cluster);
@@ -28,7 +28,7 @@ public class DueCertificateTests
             Assert.StartsWith($"renew certificates: {pair}.crt expires on ", done.Split('\n')[0], StringComparison.Ordinal);
             watch.AssertNobodyDistrusted();
             Assert.Equal(timeline, cluster.Patroni.Timeline);
-            Assert.Equal(other, await File.ReadAllTextAsync($"{tls}/etcd.crt"));
+            Assert.Equal(other, File.ReadAllText($"{tls}/etcd.crt"));
             Assert.All(
                 (await cluster.RunAsync(CertsCommand.Definition)).Json.EnumerateArray(),
                 static c => Assert.False(c.GetProperty("due").GetBoolean())
@@ -86,9 +86,9 @@ public class DueCertificateTests
         {
             using InMemoryCluster cluster = new(clock, "a", "b", "c");
             string file = $"{await UpAsync(cluster, "pgbouncer", days: 29)}/pgbouncer.crt";
-            string earlier = await File.ReadAllTextAsync(file);
+            string earlier = File.ReadAllText(file);
             await cluster.RunAsync(CertsCommand.Definition, "renew", "pgbouncer", "--yes");
-            await File.WriteAllTextAsync(file, earlier);
+            File.WriteAllText(file, earlier);
             Assert.Empty((await PlanAsync(cluster)).Changes);
             cluster.ForgetCertificates();
             cluster.Refuse("certificates");
@@ -121,7 +121,7 @@ public class DueCertificateTests
             Assert.Equal(planned, done);
             Assert.False(Directory.Exists($"{tls}/next"));
             Assert.Equal(
-                await File.ReadAllTextAsync($"{tls}/pgbouncer.crt"),
+                File.ReadAllText($"{tls}/pgbouncer.crt"),
                 TrustWatch.Mounted(cluster).First(static m => m.Service == "orders_pgbouncer").Files["pgbouncer.crt"]
             );
             Assert.Empty((await PlanAsync(cluster)).Changes);

@@ -14,7 +14,7 @@ public class ExpiredCertificateTests
         {
             using InMemoryCluster cluster = await CommandRun.UpAsync(clock);
             string tls = await ExpireAsync(cluster, withCa),
-                key = await File.ReadAllTextAsync($"{tls}/ca.key");
+                key = File.ReadAllText($"{tls}/ca.key");
             List<string> changes = cluster.Record();
 
             await RepairTests.RunAsync(cluster, command);
@@ -22,7 +22,7 @@ public class ExpiredCertificateTests
             await AssertValidAsync(cluster);
             Assert.Single(changes, "update orders_patroni-a");
             Assert.Empty(cluster.Poolers.Pauses);
-            Assert.Equal(key, await File.ReadAllTextAsync($"{tls}/ca.key"));
+            Assert.Equal(key, File.ReadAllText($"{tls}/ca.key"));
         });
 
     [Fact]

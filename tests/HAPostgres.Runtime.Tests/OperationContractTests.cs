@@ -170,7 +170,7 @@ public class OperationContractTests
                 .. cluster.RolesAndDatabases,
                 .. cluster.Patroni.Running,
                 $"standby: {cluster.Patroni.IsStandby}",
-                $"trusted CAs: {(await File.ReadAllTextAsync(context.Secrets.CaPath)).Split("BEGIN").Length - 1}",
+                $"trusted CAs: {File.ReadAllText(context.Secrets.CaPath).Split("BEGIN").Length - 1}",
             ]
         );
     }

@@ -31,7 +31,7 @@ public sealed class PageFilesTests : IDisposable
 
             await clock.PassAsync(TimeSpan.FromMinutes(1));
             Assert.Equal((false, "wide 0"), (source.IsRead, server.Drawing(stacked: false)));
-            await end.CancelAsync();
+            end.Cancel();
             await Assert.ThrowsAnyAsync<OperationCanceledException>(() => collector);
         });
 
@@ -47,7 +47,7 @@ public sealed class PageFilesTests : IDisposable
 
         Assert.Equal(2, events.Count);
         Assert.All(events, static e => Assert.StartsWith("event ", e, StringComparison.Ordinal));
-        await end.CancelAsync();
+        end.Cancel();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => collector);
     }
 

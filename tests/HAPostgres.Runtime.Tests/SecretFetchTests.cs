@@ -17,7 +17,7 @@ public class SecretFetchTests
         {
             using InMemoryCluster cluster = await CommandRun.UpAsync(clock);
             SecretsDirectory secrets = Of(cluster);
-            (string? monitor, string authority) = (secrets.ReadEnv()[Monitor], await File.ReadAllTextAsync(secrets.CaPath));
+            (string? monitor, string authority) = (secrets.ReadEnv()[Monitor], File.ReadAllText(secrets.CaPath));
             Directory.Delete(secrets.FullPath, recursive: true);
             DeployException lacking = await Assert.ThrowsAsync<DeployException>(() => cluster.DeployAsync(InMemoryRun.Reloads));
             Assert.Contains("'secrets fetch'", lacking.Remedy, StringComparison.Ordinal);
@@ -26,7 +26,7 @@ public class SecretFetchTests
 
             Assert.Equal(["monitor_password", "haproxy_stats_password", "ca.crt"], answer.Strings("changed"));
             Assert.Equal([Monitor, "HAPROXY_STATS_PASSWORD"], EnvFile.Load(secrets.EnvPath).Values().Keys);
-            Assert.Equal((monitor, authority), (secrets.ReadEnv()[Monitor], await File.ReadAllTextAsync(secrets.CaPath)));
+            Assert.Equal((monitor, authority), (secrets.ReadEnv()[Monitor], File.ReadAllText(secrets.CaPath)));
             Assert.DoesNotContain(monitor!, answer.Said, StringComparison.Ordinal);
             Assert.Empty(SecretsUpkeep.Exposed(secrets.FullPath));
             Assert.True(secrets.IsIgnored);
@@ -35,7 +35,7 @@ public class SecretFetchTests
             await cluster.RotateAuthorityUntilAsync(CancellationToken.None);
             await cluster.RotateAuthorityUntilAsync(CancellationToken.None);
             Assert.NotEqual(monitor, secrets.ReadEnv()[Monitor]);
-            Assert.DoesNotContain(authority, await File.ReadAllTextAsync(secrets.CaPath), StringComparison.Ordinal);
+            Assert.DoesNotContain(authority, File.ReadAllText(secrets.CaPath), StringComparison.Ordinal);
         });
 
     [Fact]
@@ -57,14 +57,14 @@ public class SecretFetchTests
         {
             using InMemoryCluster cluster = await CommandRun.UpAsync(clock);
             SecretsDirectory secrets = Of(cluster);
-            string earlier = await File.ReadAllTextAsync(secrets.EnvPath),
+            string earlier = File.ReadAllText(secrets.EnvPath),
                 key = secrets.TlsFile("internal-client.key"),
-                present = await File.ReadAllTextAsync(key);
+                present = File.ReadAllText(key);
             string? before = secrets.ReadEnv()["ROLE_APP_PASSWORD"];
             await cluster.RotateUntilAsync(["app"], CancellationToken.None);
             string? after = secrets.ReadEnv()["ROLE_APP_PASSWORD"];
-            await File.WriteAllTextAsync(secrets.EnvPath, earlier);
-            await File.WriteAllTextAsync(key, "another");
+            File.WriteAllText(secrets.EnvPath, earlier);
+            File.WriteAllText(key, "another");
             string[] fetch = ["fetch", "app", "internal-client.key", "superuser_password"];
 
             Assert.Equal(
@@ -74,7 +74,7 @@ public class SecretFetchTests
             Assert.Empty((await cluster.RunAsync(SecretsCommand.Definition, fetch)).Strings("changed"));
 
             Assert.Equal((after, before), (secrets.ReadEnv()["ROLE_APP_PASSWORD"], secrets.ReadEnv()["ROLE_APP_PASSWORD_REPLACED"]));
-            Assert.Equal((present, "another"), (await File.ReadAllTextAsync(key), await File.ReadAllTextAsync($"{key}.replaced")));
+            Assert.Equal((present, "another"), (File.ReadAllText(key), File.ReadAllText($"{key}.replaced")));
         });
 
     [Theory]
@@ -95,13 +95,13 @@ public class SecretFetchTests
         {
             using InMemoryCluster cluster = await CommandRun.UpAsync(clock);
             string env = Of(cluster).EnvPath;
-            await File.WriteAllTextAsync(env, "");
+            File.WriteAllText(env, "");
             cluster.Swarm.RunJob = static _ => new JobAnswer("");
             await cluster.RefusesAsync(ExitCode.Failed, "response is invalid", SecretsCommand.Definition, "fetch");
             cluster.Refuse("fetch");
             await cluster.RefusesAsync(ExitCode.Failed, "No such image", SecretsCommand.Definition, "fetch");
-            Assert.Empty(await File.ReadAllTextAsync(env));
-            await File.WriteAllTextAsync(env, $"{Monitor}_NEXT_SECRET=next");
+            Assert.Empty(File.ReadAllText(env));
+            File.WriteAllText(env, $"{Monitor}_NEXT_SECRET=next");
             await cluster.RefusesAsync(ExitCode.PreconditionMissing, "rotation of monitor_password", SecretsCommand.Definition, "fetch");
         });
 

@@ -23,7 +23,7 @@ public class StandbyCommandTests
             using InMemoryCluster cluster = await UpAsync(clock);
             Assert.True(cluster.Patroni.IsStandby);
             (cluster.Upstream.IsStandby, cluster.Upstream.Ahead) = (true, 4096);
-            _ = Task.Delay(TimeSpan.FromSeconds(90), clock).ContinueWith(_ => cluster.Upstream.Ahead = 0, TaskScheduler.Default);
+            using ITimer catchUp = clock.CreateTimer(_ => cluster.Upstream.Ahead = 0, null, TimeSpan.FromSeconds(90), Timeout.InfiniteTimeSpan);
             DateTimeOffset begin = clock.GetUtcNow();
             CommandAnswer answer = await cluster.RunAsync(PromoteCommand.Definition);
             Assert.Equal((ExitCode.Success, cluster.Patroni.Leader), (answer.ExitCode, answer.Text("leader")));

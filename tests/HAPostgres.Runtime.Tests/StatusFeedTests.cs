@@ -18,11 +18,12 @@ public class StatusFeedTests
             // Left by a switchover that was killed: the doctor would resume it.
             cluster.Poolers.Paused.Add(cluster.Poolers.Addresses[0]);
             string before = cluster.Picture();
+            using CommandContext context = cluster.Open(cluster.Manifest);
+            Assert.Equal("The leader is unknown", new StatusFeed(context).State.Summary.Text);
             await WatchAsync(
                 cluster,
                 async feed =>
                 {
-                    Assert.Equal("The leader is unknown", feed.State.Summary.Text);
                     await ShownAsync(
                         clock,
                         () =>
@@ -200,7 +201,7 @@ public class StatusFeedTests
             await clock.PassAsync(TimeSpan.FromMinutes(5));
 
             Assert.Empty(changes);
-            await end.CancelAsync();
+            end.Cancel();
             await Assert.ThrowsAnyAsync<OperationCanceledException>(() => service);
         });
 
@@ -222,7 +223,6 @@ public class StatusFeedTests
 
                     await ShownAsync(clock, () => again is not null);
 
-                    // A busy machine shows the event late.
                     TimeSpan due = feed.State.Events.Select(e => e.At - seen).Append(TimeSpan.FromMinutes(5)).Min();
                     Assert.InRange((again!.Value - seen).TotalSeconds - Math.Max(60, due.TotalSeconds), 0, 30);
                 }
@@ -243,7 +243,6 @@ public class StatusFeedTests
         return states;
     }
 
-    /// <summary>Sockets do not know the virtual clock: on a busy machine a look may take any of its time.</summary>
     private static async Task ShownAsync(VirtualTime clock, Func<bool> shown)
     {
         do await clock.PassAsync(s_looks);
@@ -257,7 +256,7 @@ public class StatusFeedTests
         StatusFeed feed = new(context);
         Task looks = Task.WhenAll(feed.WatchAsync(end.Token), feed.ExamineAsync(end.Token));
         await look(feed);
-        await end.CancelAsync();
+        end.Cancel();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => looks);
     }
 }

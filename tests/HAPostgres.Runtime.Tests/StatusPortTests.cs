@@ -5,6 +5,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Swarm;
 using Xunit;
 
 namespace HAPostgres.Runtime.Tests;
@@ -49,7 +50,7 @@ public sealed class StatusPortTests : IDisposable
         Task<string> both = Task.Run(async () =>
             await ServeAsync(listener, certificate, Response(401, "")) + await ServeAsync(listener, certificate, Response(200, View))
         );
-        using StatusPort status = new(CaPath, "operator", ["secret", "next"], TimeSpan.FromSeconds(30));
+        using StatusPort status = new(new SocketTransport(), CaPath, "operator", ["secret", "next"], TimeSpan.FromSeconds(30));
 
         int port = ((IPEndPoint)listener.LocalEndpoint).Port;
         Assert.True((await status.LookAsync("127.0.0.1", port, TestContext.Current.CancellationToken)).IsSeen(out _, out _));
@@ -116,7 +117,7 @@ public sealed class StatusPortTests : IDisposable
 
     private async Task AssertAsync(int port, string? reason, TimeSpan? limit = null)
     {
-        using StatusPort status = new(CaPath, "operator", ["secret"], limit ?? TimeSpan.FromSeconds(30));
+        using StatusPort status = new(new SocketTransport(), CaPath, "operator", ["secret"], limit ?? TimeSpan.FromSeconds(30));
         Observation<ClusterView> look = await status.LookAsync("127.0.0.1", port, TestContext.Current.CancellationToken);
 
         Assert.Equal(reason is null, look.IsSeen(out ClusterView? view, out string? why));

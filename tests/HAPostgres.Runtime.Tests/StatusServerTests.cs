@@ -115,7 +115,7 @@ public class StatusServerTests
             Task<ExitCode> served = ServeCommand.RunAsync(context, port, ctrlC.Token);
             await clock.PassAsync(TimeSpan.FromSeconds(20));
             Assert.False(served.IsCompleted);
-            await ctrlC.CancelAsync();
+            ctrlC.Cancel();
             Assert.Equal(ExitCode.Success, await served);
             // The port is free again.
             using StatusServer next = new(new LivePage(new StatusFeed(context)), context.Report, port);

@@ -111,7 +111,7 @@ public class StatusServiceTests
             await clock.PassAsync(TimeSpan.FromMinutes(2));
 
             Assert.Empty(File.ReadAllLines(file));
-            await end.CancelAsync();
+            end.Cancel();
             await Assert.ThrowsAnyAsync<OperationCanceledException>(() => kept);
             File.Delete(file);
         });

@@ -91,7 +91,7 @@ internal sealed class ClusterLock : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        await _stop.CancelAsync();
+        _stop.Cancel();
         await _beating;
         _context.Swarm.Retries.IsLockExpired = null;
         if (!Lost)
@@ -189,7 +189,7 @@ internal sealed class ClusterLock : IAsyncDisposable
             Lost |= IsExpired && !_context.Swarm.Retries.InUse;
             if (Lost)
             {
-                await _lost.CancelAsync();
+                _lost.Cancel();
                 return;
             }
         }

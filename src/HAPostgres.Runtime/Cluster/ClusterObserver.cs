@@ -41,7 +41,7 @@ internal sealed class ClusterObserver : IDisposable
             );
         }
         HAProxyTopology proxy = context.Topology.HAProxy;
-        _port = new StatusPort(context.Secrets.CaPath, proxy.StatsUser, passwords, s_limit);
+        _port = new StatusPort(context.Swarm.Transport, context.Secrets.CaPath, proxy.StatsUser, passwords, s_limit);
     }
 
     /// <summary>Whether the last look at the status ports brought nothing, so that the view comes from inside.</summary>

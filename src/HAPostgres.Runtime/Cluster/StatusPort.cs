@@ -7,6 +7,7 @@ using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using System.Text.Json;
+using HAPostgres.Runtime.Swarm;
 
 namespace HAPostgres.Runtime.Cluster;
 
@@ -30,7 +31,7 @@ internal sealed class StatusPort : IDisposable
     /// <param name="caPath">The certificate of the cluster's authority, in PEM.</param>
     /// <param name="passwords">One; two while it changes.</param>
     /// <param name="limit">For one request.</param>
-    public StatusPort(string caPath, string user, IReadOnlyList<string> passwords, TimeSpan limit)
+    public StatusPort(IPortTransport transport, string caPath, string user, IReadOnlyList<string> passwords, TimeSpan limit)
     {
         (_user, _passwords) = (user, passwords);
         _caPath = caPath;
@@ -39,17 +40,7 @@ internal sealed class StatusPort : IDisposable
         {
             RemoteCertificateValidationCallback = (sender, certificate, _, _) => Trusts(((SslStream)sender).TargetHostName, certificate),
         };
-        _http = new HttpClient(
-            new SocketsHttpHandler
-            {
-                SslOptions = tls,
-                UseProxy = false,
-                ConnectTimeout = limit,
-            }
-        )
-        {
-            Timeout = limit,
-        };
+        _http = new HttpClient(transport.CreateHandler(tls, limit)) { Timeout = limit };
     }
 
     public async Task<Observation<ClusterView>> LookAsync(string address, int port, CancellationToken cancel)

@@ -88,7 +88,7 @@ internal static class LogsCommand
         using LogSpool logs = new();
         Task all = Task.WhenAll(wanted.Select(n => reader.ReadAsync(n, logs.Add, cancel)));
         // What was read is shown, also where one service's log cannot be had.
-        await all.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Wait.CompletionAsync(all);
         if (context.Options.Json)
             context.Report.JsonList(logs.InOrder());
         else

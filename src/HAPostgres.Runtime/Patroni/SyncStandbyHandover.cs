@@ -47,7 +47,7 @@ internal static class SyncStandbyHandover
         }
         catch
         {
-            await released.CancelAsync();
+            released.Cancel();
             throw;
         }
         await release;

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Secrets;
 using Npgsql;
@@ -12,8 +11,6 @@ internal sealed class Database
 
     /// <summary>For PgBouncer's new connection to the leader.</summary>
     private static readonly TimeSpan s_connecting = TimeSpan.FromSeconds(1);
-
-    private static readonly ConcurrentDictionary<string, NpgsqlDataSource> s_sources = new();
 
     private readonly CommandContext _context;
     private readonly IReadOnlyList<string> _passwords;
@@ -90,7 +87,7 @@ internal sealed class Database
         return await OpenAsync(address, port, _passwords[^1], name, cancel);
     }
 
-    private async Task<NpgsqlConnection> OpenAsync(string address, int port, string password, string? name, CancellationToken cancel)
+    private Task<NpgsqlConnection> OpenAsync(string address, int port, string password, string? name, CancellationToken cancel)
     {
         NpgsqlConnectionStringBuilder settings = new()
         {
@@ -108,22 +105,8 @@ internal sealed class Database
             CommandTimeout = CommandSeconds,
             ApplicationName = "hapostgres",
         };
-        NpgsqlConnection connection = s_sources.GetOrAdd(settings.ConnectionString, WithBuiltInTypes).CreateConnection();
-        try
-        {
-            await connection.OpenAsync(cancel);
-            return connection;
-        }
-        catch
-        {
-            await connection.DisposeAsync();
-            throw;
-        }
+        return _context.Swarm.Transport.OpenAsync(settings, cancel);
     }
-
-    /// <summary>By default, Npgsql reads the type catalog once for every address.</summary>
-    private static NpgsqlDataSource WithBuiltInTypes(string settings) =>
-        new NpgsqlDataSourceBuilder(settings).ConfigureTypeLoading(static t => t.EnableTypeLoading(false)).Build();
 
     public static async Task<int> ExecuteAsync(NpgsqlConnection connection, string sql, CancellationToken cancel)
     {

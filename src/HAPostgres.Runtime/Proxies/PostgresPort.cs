@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using HAPostgres.Runtime.Swarm;
 
 namespace HAPostgres.Runtime.Proxies;
 
@@ -13,15 +14,13 @@ internal static class PostgresPort
     private static readonly byte[] s_request = [0, 0, 0, 8, 4, 210, 22, 47];
 
     /// <returns>Null where it answers; otherwise why it does not.</returns>
-    public static async Task<string?> SilenceAsync(string address, int port, CancellationToken cancel)
+    public static async Task<string?> SilenceAsync(IPortTransport transport, string address, int port, CancellationToken cancel)
     {
         using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         limit.CancelAfter(s_limit);
         try
         {
-            using TcpClient client = new();
-            await client.ConnectAsync(address, port, limit.Token);
-            NetworkStream stream = client.GetStream();
+            using Stream stream = await transport.ConnectAsync(address, port, limit.Token);
             await stream.WriteAsync(s_request, limit.Token);
             byte[] answer = new byte[1];
             return await stream.ReadAsync(answer, limit.Token) == 1 && answer[0] is (byte)'S' or (byte)'N'

@@ -23,10 +23,7 @@ internal static class RegistryCredentials
     /// the credentials that a service already has.
     /// </returns>
     /// <exception cref="DeployException">The file or the helper is broken.</exception>
-    public static Task<AuthConfig?> OfAsync(string image, CancellationToken cancel) =>
-        OfAsync(image, EngineContext.ConfigDirectory, cancel);
-
-    internal static async Task<AuthConfig?> OfAsync(string image, string directory, CancellationToken cancel)
+    public static async Task<AuthConfig?> OfAsync(string image, string directory, CancellationToken cancel)
     {
         if (OwnImages.IsUnpublished(image))
             return new AuthConfig();

@@ -32,6 +32,12 @@ internal sealed class SwarmClient(IDockerClient api, string endpoint, TimeProvid
     /// <summary>What waits for the swarm go by.</summary>
     public TimeProvider Clock { get; } = clock;
 
+    /// <summary>Connects to the ports of the swarm's hosts.</summary>
+    public IPortTransport Transport { get; init; } = new SocketTransport();
+
+    /// <summary>The docker CLI's configuration directory, from which registry credentials are read.</summary>
+    public string ConfigDirectory { get; init; } = EngineContext.ConfigDirectory;
+
     /// <summary>Two swarms with a cluster of one name differ in it.</summary>
     public string SwarmId { get; private set; } = "";
 
@@ -129,10 +135,10 @@ internal sealed class SwarmClient(IDockerClient api, string endpoint, TimeProvid
         cancel.ThrowIfCancellationRequested();
         Shared.End();
         ServiceCreateParameters create = new() { Service = service };
-        if (await RegistryCredentials.OfAsync(ImageOf(service), cancel) is { } credentials)
+        if (await RegistryCredentials.OfAsync(ImageOf(service), ConfigDirectory, cancel) is { } credentials)
             create.RegistryAuth = credentials;
         await Retries.ChangeAsync(
-            () => Api.Swarm.CreateServiceAsync(create, CancellationToken.None).WaitAsync(s_creationTimeout, CancellationToken.None),
+            () => Api.Swarm.CreateServiceAsync(create, CancellationToken.None).WaitAsync(s_creationTimeout, Clock, CancellationToken.None),
             HttpStatusCode.Conflict,
             cancel
         );
@@ -159,7 +165,7 @@ internal sealed class SwarmClient(IDockerClient api, string endpoint, TimeProvid
     public async Task UpdateServiceAsync(SwarmService now, ServiceSpec wanted, CancellationToken cancel)
     {
         ServiceUpdateParameters update = new() { Service = wanted, Version = (long)(now.Version?.Index ?? 0) };
-        if (await RegistryCredentials.OfAsync(ImageOf(wanted), cancel) is { } credentials)
+        if (await RegistryCredentials.OfAsync(ImageOf(wanted), ConfigDirectory, cancel) is { } credentials)
             update.RegistryAuth = credentials;
         else
             update.RegistryAuthFrom = "spec";
@@ -177,7 +183,7 @@ internal sealed class SwarmClient(IDockerClient api, string endpoint, TimeProvid
             {
                 using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
                 limit.CancelAfter(s_registryTimeout);
-                AuthConfig? credentials = await RegistryCredentials.OfAsync(image, limit.Token);
+                AuthConfig? credentials = await RegistryCredentials.OfAsync(image, ConfigDirectory, limit.Token);
                 using IDockerClient? own = credentials is null ? null : EngineEndpoint.Open(Host, credentials).Api;
                 return (await (own ?? Api).Distribution.InspectAsync(image, limit.Token)).Descriptor?.Digest is { Length: > 0 } digest
                     ? Observation.Seen(digest)

@@ -83,7 +83,7 @@ internal sealed class Examination(CommandContext context, bool forPage = false, 
                 ExposedSecrets = SecretsUpkeep.Exposed(context.Secrets.FullPath),
                 Updates = await SecurityUpdates.KnownAsync(context, cancel),
                 Unfinished = unfinished,
-                OpenPorts = inSwarm ? [] : await SwarmPorts.LookAsync(nodes, Topology.Etcd.HostPort, cancel),
+                OpenPorts = inSwarm ? [] : await SwarmPorts.LookAsync(context.Swarm.Transport, nodes, Topology.Etcd.HostPort, cancel),
                 // Last: its own one-shot services have shown by then what time the swarm has.
                 Leftovers = await context.Jobs.LeftoversAsync(deadOwner: null, cancel),
             }

@@ -18,7 +18,12 @@ internal static class SwarmPorts
     /// <param name="etcd">The port by which etcd's members reach each other's hosts, which nobody else needs; null where there is
     /// none.</param>
     /// <returns>Nothing where this machine is a host of the swarm, to which the ports have to answer.</returns>
-    public static async Task<IReadOnlyList<OpenPort>> LookAsync(IReadOnlyList<SwarmNode> nodes, int? etcd, CancellationToken cancel)
+    public static async Task<IReadOnlyList<OpenPort>> LookAsync(
+        IPortTransport transport,
+        IReadOnlyList<SwarmNode> nodes,
+        int? etcd,
+        CancellationToken cancel
+    )
     {
         HashSet<string> own =
         [
@@ -36,18 +41,17 @@ internal static class SwarmPorts
                     .OfType<int>()
                     .Select(p => (n, p))
             );
-        bool[] open = await Task.WhenAll(ports.Select(p => AnswersAsync(p.Node.Address, p.Port, cancel)));
+        bool[] open = await Task.WhenAll(ports.Select(p => AnswersAsync(transport, p.Node.Address, p.Port, cancel)));
         return [.. ports.Zip(open).Where(static p => p.Second).Select(static p => new OpenPort(p.First.Node.Hostname, p.First.Port))];
     }
 
-    private static async Task<bool> AnswersAsync(string address, int port, CancellationToken cancel)
+    private static async Task<bool> AnswersAsync(IPortTransport transport, string address, int port, CancellationToken cancel)
     {
         using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         limit.CancelAfter(s_limit);
-        using TcpClient client = new();
         try
         {
-            await client.ConnectAsync(address, port, limit.Token);
+            using Stream connection = await transport.ConnectAsync(address, port, limit.Token);
             return true;
         }
         catch (Exception e) when (!cancel.IsCancellationRequested && e is SocketException or OperationCanceledException)

@@ -60,7 +60,7 @@ internal sealed class StatusFeed(CommandContext context, bool inSwarm = false)
             {
                 (PageState state, Task next) = Newest();
                 yield return state;
-                await Task.WhenAny(next, Task.Delay(s_sign, context.Clock, cancel));
+                await Task.WhenAny(Wait.CompletionAsync(next), Wait.CompletionAsync(Task.Delay(s_sign, context.Clock, cancel)));
                 cancel.ThrowIfCancellationRequested();
             }
         }
@@ -120,10 +120,10 @@ internal sealed class StatusFeed(CommandContext context, bool inSwarm = false)
         return swarm with { Members = members };
     }
 
-    private static async Task<T> WithinAsync<T>(TimeSpan limit, Func<CancellationToken, Task<T>> look, CancellationToken cancel)
+    private async Task<T> WithinAsync<T>(TimeSpan limit, Func<CancellationToken, Task<T>> look, CancellationToken cancel)
     {
-        using CancellationTokenSource end = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        end.CancelAfter(limit);
+        using CancellationTokenSource timeout = new(limit, context.Clock);
+        using CancellationTokenSource end = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancel);
         return await look(end.Token);
     }
 

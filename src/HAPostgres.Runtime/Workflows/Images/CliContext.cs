@@ -24,7 +24,7 @@ internal sealed class CliContext(ILocalPrograms programs, string images) : IDisp
         string runtime = platform == "linux/arm64" ? "linux-arm64" : "linux-x64";
         program = Path.GetFullPath(program ?? await DownloadAsync(cancel), Path.GetDirectoryName(images)!);
         // A ReadyToRun package runs only on its own platform, and includes a portable build for the others.
-        string dependencies = await File.ReadAllTextAsync(Path.Combine(program, "hapg.deps.json"), cancel);
+        string dependencies = File.ReadAllText(Path.Combine(program, "hapg.deps.json"));
         if (Directory.Exists(Path.Combine(program, Portable)) && !dependencies.Contains($"/{runtime}\",", StringComparison.Ordinal))
             program = Path.Combine(program, Portable);
 
@@ -34,7 +34,7 @@ internal sealed class CliContext(ILocalPrograms programs, string images) : IDisp
 
         string project = _work.CreateSubdirectory("runtime").FullName;
         File.Copy(Path.Combine(images, "cli", "runtime.csproj.in"), Path.Combine(project, "runtime.csproj"));
-        await File.WriteAllTextAsync(Path.Combine(project, "Program.cs"), "return;", cancel);
+        File.WriteAllText(Path.Combine(project, "Program.cs"), "return;");
         await DotNetAsync(
             ["build", project, "--runtime", runtime, "--disable-build-servers"],
             $"Microsoft.NETCore.App.Runtime.{runtime}",

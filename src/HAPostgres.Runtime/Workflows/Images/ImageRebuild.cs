@@ -52,8 +52,7 @@ internal sealed class ImageRebuild(CommandContext context, ImageEngines engines,
         {
             ImageBuild build = new(context, engines.Programs, builder, platform);
             Task[] builds = [.. fresh.Select(i => build.RunAsync([i], cached: false, cancel))];
-            await Task.WhenAll(builds)
-                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+            await Wait.CompletionAsync(Task.WhenAll(builds));
             string[] chosen = [.. images];
             for (int i = 0; i < images.Length; i++)
             {

@@ -1,0 +1,54 @@
+using System.Collections.Concurrent;
+using System.Net.Security;
+using System.Net.Sockets;
+using Npgsql;
+
+namespace HAPostgres.Runtime.Swarm;
+
+/// <summary>Connects through the network.</summary>
+internal sealed class SocketTransport : IPortTransport
+{
+    private static readonly ConcurrentDictionary<string, NpgsqlDataSource> s_sources = new();
+
+    public async Task<Stream> ConnectAsync(string address, int port, CancellationToken cancel)
+    {
+        Socket socket = new(SocketType.Stream, ProtocolType.Tcp);
+        try
+        {
+            await socket.ConnectAsync(address, port, cancel);
+            return new NetworkStream(socket, ownsSocket: true);
+        }
+        catch
+        {
+            socket.Dispose();
+            throw;
+        }
+    }
+
+    public HttpMessageHandler CreateHandler(SslClientAuthenticationOptions tls, TimeSpan connectTimeout) =>
+        new SocketsHttpHandler
+        {
+            SslOptions = tls,
+            UseProxy = false,
+            ConnectTimeout = connectTimeout,
+        };
+
+    public async Task<NpgsqlConnection> OpenAsync(NpgsqlConnectionStringBuilder settings, CancellationToken cancel)
+    {
+        NpgsqlConnection connection = s_sources.GetOrAdd(settings.ConnectionString, WithBuiltInTypes).CreateConnection();
+        try
+        {
+            await connection.OpenAsync(cancel);
+            return connection;
+        }
+        catch
+        {
+            await connection.DisposeAsync();
+            throw;
+        }
+    }
+
+    /// <summary>By default, Npgsql reads the type catalog once for every address.</summary>
+    private static NpgsqlDataSource WithBuiltInTypes(string settings) =>
+        new NpgsqlDataSourceBuilder(settings).ConfigureTypeLoading(static t => t.EnableTypeLoading(false)).Build();
+}
