@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using System.Text.Json.Serialization.Metadata;
 using Docker.DotNet.Models;
 
 namespace HAPostgres.Runtime.Swarm;
@@ -50,10 +51,18 @@ internal static class SpecComparer
     /// <summary>Lists whose order says something; each is one value.</summary>
     private static readonly HashSet<string> s_ordered = ["Command", "Args", "Test", "Aliases", "Groups"];
 
+    private static readonly JsonSerializerOptions s_asDeclared = new()
+    {
+        TypeInfoResolver = new DefaultJsonTypeInfoResolver { Modifiers = { OmitDeploymentDetails } },
+    };
+
     public static bool Same(ServiceSpec left, ServiceSpec right) => Differences(left, right).Count == 0;
 
     public static IReadOnlyList<SpecDifference> Differences(ServiceSpec left, ServiceSpec right)
     {
+        // Flattening is several times more expensive, and a rollout compares every service after each step.
+        if (JsonSerializer.Serialize(left, s_asDeclared) == JsonSerializer.Serialize(right, s_asDeclared))
+            return [];
         SortedDictionary<string, string> from = Flatten(left);
         SortedDictionary<string, string> to = Flatten(right);
         return
@@ -64,6 +73,18 @@ internal static class SpecComparer
                 .Where(k => from.GetValueOrDefault(k) != to.GetValueOrDefault(k))
                 .Select(k => Difference(k, from.GetValueOrDefault(k), to.GetValueOrDefault(k))),
         ];
+    }
+
+    /// <summary>Omits the IDs and the version label that a deployment adds to a specification. They are never a difference.</summary>
+    private static void OmitDeploymentDetails(JsonTypeInfo type)
+    {
+        foreach (JsonPropertyInfo property in type.Properties)
+        {
+            if (property.Name is "SecretID" or "ConfigID")
+                property.ShouldSerialize = static (_, _) => false;
+            else if (type.Type == typeof(ServiceSpec) && property.Name == nameof(ServiceSpec.Labels))
+                property.Get = static spec => ((ServiceSpec)spec).Labels?.Where(static l => l.Key != StackLabels.Version).ToDictionary();
+        }
     }
 
     /// <summary>Of a file that both have, what differs: the version of a secret, but not its mode and owner, which stay.</summary>
