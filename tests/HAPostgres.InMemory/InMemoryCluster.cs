@@ -31,7 +31,6 @@ namespace HAPostgres.InMemory;
 /// </summary>
 internal sealed class InMemoryCluster : IDisposable
 {
-    private readonly string _directory = Directory.CreateTempSubdirectory("hapostgres-memory-").FullName;
     private readonly InMemoryPatroniApi _api;
     private readonly InMemorySwitchover _switchover;
     private ClusterTopology? _topology;
@@ -55,6 +54,9 @@ internal sealed class InMemoryCluster : IDisposable
         _api = new InMemoryPatroniApi(Patroni);
         _switchover = new InMemorySwitchover(Patroni, _api, Poolers, () => Addresses(ServiceNames.HAProxy));
     }
+
+    /// <summary>The operator's secrets directory.</summary>
+    public DirectoryInfo Secrets { get; } = Directory.CreateTempSubdirectory("hapostgres-memory-");
 
     public InMemorySwarm Swarm { get; }
 
@@ -132,9 +134,9 @@ internal sealed class InMemoryCluster : IDisposable
         return new CommandContext(
             topology,
             artifacts,
-            SecretsDirectory.Find(_directory, topology.Name, artifacts.FullPath, static _ => null),
+            SecretsDirectory.Find(Secrets.FullName, topology.Name, artifacts.FullPath, static _ => null),
             Swarm.Connect(),
-            new Reporter(json: true),
+            new Reporter(json: true, TextWriter.Null, TextWriter.Null, redirected: true),
             new RunOptions { Yes = true }
         )
         {
@@ -165,7 +167,7 @@ internal sealed class InMemoryCluster : IDisposable
             Swarm.Objects.ListConfigs().Single(static c => c.Spec!.Name!.Contains("_certs_", StringComparison.Ordinal)).ID!
         );
 
-    public void Dispose() => Directory.Delete(_directory, recursive: true);
+    public void Dispose() => Secrets.Delete(recursive: true);
 
     private JobAnswer Answer(JobRequest job)
     {

@@ -18,7 +18,10 @@ internal static class ImportRun
             """;
 
     /// <summary>Deploys a cluster, adds importFrom to its manifest, and runs the command lines.</summary>
-    public static async Task<InMemoryCluster> AfterAsync(TimeProvider clock, params string[] lines)
+    public static Task<InMemoryCluster> AfterAsync(TimeProvider clock, params string[] lines) =>
+        ClusterSnapshot.CloneAsync(clock, $"import {string.Join(';', lines)}", c => ReplayAsync(c, lines));
+
+    private static async Task<InMemoryCluster> ReplayAsync(TimeProvider clock, string[] lines)
     {
         InMemoryCluster cluster = await CommandRun.UpAsync(clock, ImportManifest(source: ""));
         cluster.Use(ImportManifest()).SetPassword(InMemoryImport.Password);

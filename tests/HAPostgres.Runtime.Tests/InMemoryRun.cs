@@ -151,8 +151,12 @@ internal static class InMemoryRun
         cluster.Swarm.AfterChange = others;
     }
 
-    /// <summary>A cluster that is set up and deployed.</summary>
-    public static async Task<InMemoryCluster> UpAsync(TimeProvider clock, string manifest, params string[] hosts)
+    /// <summary>Returns a clone of a cluster that is set up and deployed.</summary>
+    public static Task<InMemoryCluster> UpAsync(TimeProvider clock, string manifest, params string[] hosts) =>
+        ClusterSnapshot.CloneAsync(clock, $"up {string.Join(',', hosts)} {manifest}", c => ReplayUpAsync(c, manifest, hosts));
+
+    /// <summary>Runs <c>setup</c> and <c>deploy</c> on a new swarm.</summary>
+    public static async Task<InMemoryCluster> ReplayUpAsync(TimeProvider clock, string manifest, params string[] hosts)
     {
         InMemoryCluster cluster = new(clock, hosts);
         await cluster.SetupAsync(manifest);

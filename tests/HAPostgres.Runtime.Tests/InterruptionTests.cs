@@ -80,16 +80,7 @@ public class InterruptionTests
         string state = "";
         VirtualTime.Run(async clock =>
         {
-            using InMemoryCluster cluster = new(clock, "a", "b", "c", "d", "e");
-            if (edit.Before is { } before)
-            {
-                await cluster.SetupAsync(before);
-                await cluster.DeployAsync(before);
-            }
-            await cluster.SetupAsync(edit.After);
-            if (edit.Options.Rollback)
-                await cluster.DeployAsync(edit.After);
-            cluster.Settle();
+            using InMemoryCluster cluster = await ClusterSnapshot.CloneAsync(clock, $"before {edit}", c => PrepareAsync(c, edit));
             using ServiceWatch watch = new(cluster);
             cluster.Swarm.StartTime = s_start;
             if (interruption is null)
@@ -113,6 +104,17 @@ public class InterruptionTests
             state = State(cluster);
         });
         return state;
+    }
+
+    private static async Task<InMemoryCluster> PrepareAsync(TimeProvider clock, Edit edit)
+    {
+        string[] hosts = ["a", "b", "c", "d", "e"];
+        InMemoryCluster cluster = edit.Before is { } before ? await InMemoryRun.UpAsync(clock, before, hosts) : new(clock, hosts);
+        await cluster.SetupAsync(edit.After);
+        if (edit.Options.Rollback)
+            await cluster.DeployAsync(edit.After);
+        cluster.Settle();
+        return cluster;
     }
 
     // Ids are given in the order of creation, and numbers of records count the tries.

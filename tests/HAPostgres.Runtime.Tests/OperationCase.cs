@@ -77,12 +77,17 @@ internal sealed record OperationCase(string Line, OperationKind Kind, string Con
     private static Task<InMemoryCluster> RunningAsync(TimeProvider clock) => CommandRun.UpAsync(clock);
 
     private static Func<TimeProvider, Task<InMemoryCluster>> After(string line) =>
-        async clock =>
-        {
-            InMemoryCluster cluster = await RunningAsync(clock);
-            await RunAsync(cluster, line);
-            return cluster;
-        };
+        clock =>
+            ClusterSnapshot.CloneAsync(
+                clock,
+                $"after {line}",
+                async c =>
+                {
+                    InMemoryCluster cluster = await RunningAsync(c);
+                    await RunAsync(cluster, line);
+                    return cluster;
+                }
+            );
 
     private static async Task<InMemoryCluster> PairedAsync(Task<InMemoryCluster> deployed)
     {

@@ -23,7 +23,12 @@ public class StandbyCommandTests
             using InMemoryCluster cluster = await UpAsync(clock);
             Assert.True(cluster.Patroni.IsStandby);
             (cluster.Upstream.IsStandby, cluster.Upstream.Ahead) = (true, 4096);
-            using ITimer catchUp = clock.CreateTimer(_ => cluster.Upstream.Ahead = 0, null, TimeSpan.FromSeconds(90), Timeout.InfiniteTimeSpan);
+            using ITimer catchUp = clock.CreateTimer(
+                _ => cluster.Upstream.Ahead = 0,
+                null,
+                TimeSpan.FromSeconds(90),
+                Timeout.InfiniteTimeSpan
+            );
             DateTimeOffset begin = clock.GetUtcNow();
             CommandAnswer answer = await cluster.RunAsync(PromoteCommand.Definition);
             Assert.Equal((ExitCode.Success, cluster.Patroni.Leader), (answer.ExitCode, answer.Text("leader")));
@@ -348,7 +353,10 @@ public class StandbyCommandTests
             Assert.False(cluster.Patroni.IsStandby);
         });
 
-    internal static async Task<InMemoryCluster> UpAsync(TimeProvider clock, string manifest = Manifest)
+    internal static Task<InMemoryCluster> UpAsync(TimeProvider clock, string manifest = Manifest) =>
+        ClusterSnapshot.CloneAsync(clock, $"standby {manifest}", c => ReplayUpAsync(c, manifest));
+
+    private static async Task<InMemoryCluster> ReplayUpAsync(TimeProvider clock, string manifest)
     {
         InMemoryCluster cluster = new(clock, "a", "b", "c");
         using (CommandContext context = cluster.Open(manifest))

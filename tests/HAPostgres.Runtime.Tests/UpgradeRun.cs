@@ -27,18 +27,30 @@ internal static class UpgradeRun
     {
         InMemoryCluster cluster = await CommandRun.UpAsync(clock, Manifest(17, more));
         (cluster.Repository.Info, cluster.Repository.Verified) = (RestoreCommandTests.Info, Verification(clock.GetUtcNow()));
+        return SettlingAfterUpdates(cluster).Edit(18, more);
+    }
+
+    public static async Task<InMemoryCluster> UpgradedAsync(TimeProvider clock) =>
+        SettlingAfterUpdates(
+            await ClusterSnapshot.CloneAsync(
+                clock,
+                "upgraded",
+                static async c =>
+                {
+                    InMemoryCluster cluster = await ReadyAsync(c);
+                    await cluster.RunAsync(Upgrade);
+                    return cluster;
+                }
+            )
+        );
+
+    private static InMemoryCluster SettlingAfterUpdates(InMemoryCluster cluster)
+    {
         cluster.Swarm.AfterChange = (call, _) =>
         {
             if (call == "update")
                 cluster.Settle();
         };
-        return cluster.Edit(18, more);
-    }
-
-    public static async Task<InMemoryCluster> UpgradedAsync(TimeProvider clock)
-    {
-        InMemoryCluster cluster = await ReadyAsync(clock);
-        await cluster.RunAsync(Upgrade);
         return cluster;
     }
 
