@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Net;
 using System.Reflection;
 using Docker.DotNet;
@@ -12,6 +13,7 @@ namespace HAPostgres.InMemory;
 internal class InMemoryEngine : DispatchProxy
 #pragma warning restore CA1852
 {
+    private readonly ConcurrentDictionary<Type, object> _parts = [];
     private InMemorySwarm _swarm = null!;
 
     public static T Of<T>(InMemorySwarm swarm)
@@ -30,16 +32,18 @@ internal class InMemoryEngine : DispatchProxy
         return (targetMethod.DeclaringType!.Name, targetMethod.Name) switch
         {
             (_, "Dispose") => null,
-            (_, "get_Swarm") => Of<ISwarmOperations>(_swarm),
-            (_, "get_Tasks") => Of<ITasksOperations>(_swarm),
-            (_, "get_Configs") => Of<IConfigOperations>(_swarm),
-            (_, "get_Secrets") => Of<ISecretsOperations>(_swarm),
-            (_, "get_Distribution") => Of<IDistributionOperations>(_swarm),
-            (_, "get_Images") => Of<IImageOperations>(_swarm),
-            (_, "get_Exec") => Of<IExecOperations>(_swarm),
+            (_, "get_Swarm") => Part<ISwarmOperations>(),
+            (_, "get_Tasks") => Part<ITasksOperations>(),
+            (_, "get_Configs") => Part<IConfigOperations>(),
+            (_, "get_Secrets") => Part<ISecretsOperations>(),
+            (_, "get_Distribution") => Part<IDistributionOperations>(),
+            (_, "get_Images") => Part<IImageOperations>(),
+            (_, "get_System") => Part<ISystemOperations>(),
+            (_, "GetSystemInfoAsync") => Answer(() => new SystemInfoResponse { Swarm = _swarm.Membership }),
+            (_, "get_Exec") => Part<IExecOperations>(),
             (_, "CreateContainerExecAsync") => Answer(() => _swarm.Exec!.Create((string)a[0]!)),
             (_, "StartContainerExecAsync") => Answer(() => _swarm.Exec!.Start((string)a[0]!, _swarm)),
-            (_, "get_Networks") => Of<INetworkOperations>(_swarm),
+            (_, "get_Networks") => Part<INetworkOperations>(),
             (nameof(ISwarmOperations), "CreateServiceAsync") => _swarm.CreateAsync(
                 ((ServiceCreateParameters)a[0]!).Service!,
                 (CancellationToken)a[1]!
@@ -80,6 +84,9 @@ internal class InMemoryEngine : DispatchProxy
             var (type, method) => throw new NotSupportedException($"{type}.{method}"),
         };
     }
+
+    private object Part<T>()
+        where T : class => _parts.GetOrAdd(typeof(T), _ => Of<T>(_swarm));
 
     private static Task<T> Answer<T>(Func<T> call)
     {

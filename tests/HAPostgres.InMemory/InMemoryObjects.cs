@@ -59,7 +59,12 @@ internal sealed class InMemoryObjects(InMemorySwarm swarm)
                 SwarmConfig config = new()
                 {
                     ID = swarm.NewId("config"),
-                    Spec = InMemorySwarm.Copy(spec),
+                    Spec = new()
+                    {
+                        Name = spec.Name,
+                        Labels = spec.Labels?.ToDictionary()!,
+                        Data = spec.Data?.ToArray()!,
+                    },
                     CreatedAt = swarm.Now(),
                 };
                 _configs.Add(config);

@@ -54,6 +54,9 @@ internal sealed class InMemorySwarm
     /// <summary>Why a container of a service does not start on a node; null where it does.</summary>
     public Func<ServiceSpec, NodeListResponse, string?> FailureOf { get; set; } = static (_, _) => null;
 
+    /// <summary>The state of the connected engine in its swarm.</summary>
+    public Info Membership { get; set; } = new() { LocalNodeState = "active", ControlAvailable = true };
+
     /// <summary>Image IDs by name, as the manager's own engine reports them.</summary>
     public Dictionary<string, string> ImagesOfManager { get; } = [];
 
@@ -92,7 +95,12 @@ internal sealed class InMemorySwarm
 
     /// <summary>A client of a manager. It opens no socket and does not use the registry credentials of the current user.</summary>
     public SwarmClient Connect() =>
-        new(InMemoryEngine.Of<IDockerClient>(this), "memory", _clock) { Transport = new ClosedPorts(), ConfigDirectory = "/nonexistent", NodeId = Exec is null ? null : _nodes[0].ID };
+        new(InMemoryEngine.Of<IDockerClient>(this), "memory", _clock)
+        {
+            Transport = new ClosedPorts(),
+            ConfigDirectory = "/nonexistent",
+            NodeId = Exec is null ? null : _nodes[0].ID,
+        };
 
     /// <summary>A node whose published ports answer nobody on this machine.</summary>
     public void Join(string host) =>
@@ -245,9 +253,9 @@ internal sealed class InMemorySwarm
     }
 
     public IList<NodeListResponse> ListNodes() =>
-        ManagerAnswers ? [.. _nodes.Select(Copy)] : throw new HttpRequestException("Connection refused (memory:2376)");
+        ManagerAnswers ? [.. _nodes.Select(Shown)] : throw new HttpRequestException("Connection refused (memory:2376)");
 
-    public NodeListResponse InspectNode(string id) => Copy(Node(id));
+    public NodeListResponse InspectNode(string id) => Shown(Node(id));
 
     public void UpdateNode(string id, ulong version, NodeUpdateParameters spec) =>
         Change(
@@ -306,6 +314,18 @@ internal sealed class InMemorySwarm
                 : [];
         }
     }
+
+    /// <summary>Copies the parts that the product or the swarm changes in place.</summary>
+    private static NodeListResponse Shown(NodeListResponse node) =>
+        new()
+        {
+            ID = node.ID,
+            Version = node.Version,
+            Spec = Copy(node.Spec),
+            Description = node.Description,
+            Status = new NodeStatus { State = node.Status!.State, Addr = node.Status.Addr },
+            ManagerStatus = node.ManagerStatus,
+        };
 
     private SwarmService Shown(SwarmService service)
     {
@@ -372,5 +392,5 @@ internal sealed class InMemorySwarm
         return copy;
     }
 
-    public static T Copy<T>(T value) => JsonSerializer.Deserialize<T>(JsonSerializer.Serialize(value))!;
+    public static T Copy<T>(T value) => JsonSerializer.Deserialize<T>(JsonSerializer.SerializeToUtf8Bytes(value))!;
 }

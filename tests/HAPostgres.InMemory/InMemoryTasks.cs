@@ -133,7 +133,8 @@ internal sealed class InMemoryTasks(InMemorySwarm swarm)
             ID = swarm.NewId("task"),
             ServiceID = service.ID,
             NodeID = node?.ID ?? "",
-            Spec = InMemorySwarm.Copy(spec.TaskTemplate!),
+            // A job is never updated.
+            Spec = IsJob(spec) ? spec.TaskTemplate : InMemorySwarm.Copy(spec.TaskTemplate!),
             Labels = new Dictionary<string, string>(spec.Labels ?? new Dictionary<string, string>()),
             CreatedAt = swarm.Now(),
             DesiredState = TaskState.Running,
