@@ -43,7 +43,9 @@ public sealed class ArtifactsDirectoryTests : IDisposable
     public void A_program_of_another_topology_is_refused()
     {
         ClusterTopology other = Example.Topology with { Name = "billing" };
-        Assert.Contains("do not match", Refused(other).Message, StringComparison.Ordinal);
+        DeployException refused = Refused(other);
+        Assert.Contains("do not match", refused.Message, StringComparison.Ordinal);
+        Assert.Contains("dotnet build", refused.Remedy, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -21,6 +21,7 @@ public sealed class EngineFailureTests : IDisposable
 
         Assert.Equal(ExitCode.EngineUnreachable, refused.ExitCode);
         Assert.Contains($"{_directory}/docker.sock does not exist", refused.Message, StringComparison.Ordinal);
+        Assert.Contains("--host", refused.Remedy, StringComparison.Ordinal);
     }
 
     [Theory]
