@@ -83,7 +83,7 @@ public class ToolTests
     }
 
     [Fact]
-    public async Task The_metrics_service_tells_of_disk_certificates_and_objectives()
+    public async Task The_metrics_service_reports_disks_certificates_and_objectives_and_exits_on_SIGTERM()
     {
         ClusterTopology topology = Example.Compile(
             """
@@ -100,10 +100,12 @@ public class ToolTests
         const string Script = """
             /usr/local/bin/entrypoint >/tmp/log 2>&1 &
             for try in {1..600}; do /usr/local/bin/healthcheck 2>/dev/null && [[ -e /tmp/host.prom ]] && break; sleep 0.1; done
-            exec perl -MIO::Socket::UNIX -e '
+            perl -MIO::Socket::UNIX -e '
               $proxy = IO::Socket::UNIX->new("/run/hapg/metrics.sock") or die `cat /tmp/log`;
               print $proxy "GET /metrics/host HTTP/1.0\r\n\r\n";
               print <$proxy>'
+            kill $!
+            timeout 30 tail --pid $! --follow /dev/null || { echo 'The service did not exit after SIGTERM.'; exit 1; }
             """;
         (int code, string output) = await ToolImage.Run(
             $"hapostgres/metrics:{ProductVersion.Text}",

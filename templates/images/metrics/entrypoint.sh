@@ -29,8 +29,7 @@ printf '*:*:*:%s:%s\n' "$HAPG_MONITOR" "${password//:/\\:}" >/tmp/pgpass
 unset password
 export PGPASSFILE=/tmp/pgpass PGUSER=$HAPG_MONITOR PGSSLMODE=verify-full PGSSLROOTCERT=$secrets/ca.crt
 
-# By a loop, since HAProxy takes the place of this process and looks after no other. The pooler's exporter ends where it cannot log in at its
-# start.
+# Restarts a program whenever it exits. The pooler's exporter exits if it cannot log in at startup.
 keep() { # COMMAND...
   while :; do
     "$@" || true
@@ -49,4 +48,8 @@ PGBOUNCER_EXPORTER_CONNECTION_STRING="host=$HAPG_POOLER port=6432 dbname=pgbounc
 
 keep host-metrics /tmp/host.prom &
 
-exec haproxy -W -db -f "$config"
+# HAProxy exits only after all of its child processes, so it must not inherit the exporters through exec.
+haproxy -W -db -f "$config" &
+proxy=$!
+trap 'kill "$proxy"; exit 0' TERM INT
+wait "$proxy"
