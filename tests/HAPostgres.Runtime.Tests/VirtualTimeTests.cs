@@ -1,4 +1,6 @@
 using System.Diagnostics.Tracing;
+using System.Net;
+using System.Net.Sockets;
 using HAPostgres.InMemory;
 using HAPostgres.Runtime.Commands;
 using Xunit;
@@ -57,6 +59,12 @@ public sealed class VirtualTimeTests
         });
 
         Assert.Empty(sockets.Names);
+        // A real connection shows that the events are recorded.
+        using TcpListener server = new(IPAddress.Loopback, 0);
+        using TcpClient client = new();
+        server.Start();
+        client.Connect((IPEndPoint)server.LocalEndpoint);
+        Assert.Contains("ConnectStart", sockets.Names);
     }
 
     /// <summary>Records the socket events of the current test.</summary>
