@@ -8,20 +8,24 @@ namespace HAPostgres.InMemory;
 /// <summary>Fails every connection immediately, with the exception that each client throws for a closed port.</summary>
 internal sealed class ClosedPorts : IPortTransport
 {
-    public Task<Stream> ConnectAsync(string address, int port, CancellationToken cancel) => Task.FromException<Stream>(Refused());
+    public Task<Stream> ConnectAsync(string address, int port, CancellationToken cancel) => Fail<Stream>(Refused(), cancel);
 
     public HttpMessageHandler CreateHandler(SslClientAuthenticationOptions tls, TimeSpan connectTimeout) => new Handler();
 
     public Task<NpgsqlConnection> OpenAsync(NpgsqlConnectionStringBuilder settings, CancellationToken cancel) =>
-        Task.FromException<NpgsqlConnection>(new NpgsqlException($"Failed to connect to {settings.Host}:{settings.Port}", Refused()));
+        Fail<NpgsqlConnection>(new NpgsqlException($"Failed to connect to {settings.Host}:{settings.Port}", Refused()), cancel);
+
+    private static Task<T> Fail<T>(Exception failure, CancellationToken cancel) =>
+        cancel.IsCancellationRequested ? Task.FromCanceled<T>(cancel) : Task.FromException<T>(failure);
 
     private static SocketException Refused() => new((int)SocketError.ConnectionRefused);
 
     private sealed class Handler : HttpMessageHandler
     {
         protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken) =>
-            Task.FromException<HttpResponseMessage>(
-                new HttpRequestException($"Connection refused ({request.RequestUri!.Authority})", Refused())
+            Fail<HttpResponseMessage>(
+                new HttpRequestException($"Connection refused ({request.RequestUri!.Authority})", Refused()),
+                cancellationToken
             );
     }
 }
