@@ -110,7 +110,7 @@ internal sealed class LiveCluster(Lab lab, Release release, Action<string> log) 
         }
     }
 
-    /// <summary>Runs a script that must succeed, with the commands of functions.sh. Its variable <c>leader</c> is <see cref="Leader"/>.</summary>
+    /// <summary>Runs a script that must succeed, with the commands of functions.sh and the variable <c>leader</c>.</summary>
     public async Task<string> Bash(string script) => (await TryBash(script)).Succeeded().Output;
 
     public Task<ShellResult> TryBash(string script) =>

@@ -1,4 +1,5 @@
 using System.Security.Cryptography.X509Certificates;
+using System.Text.RegularExpressions;
 using Npgsql;
 
 namespace HAPostgres.Qualification.Scenarios;
@@ -12,8 +13,8 @@ internal sealed class PasswordRotation : Scenario
         [
             "ROLE_SHOP_PASSWORD",
             .. from secret in cluster.Topology.Secrets
-            where secret.Variable is { } name && !name.Contains("BACKUP") && !name.StartsWith("ROLE_", StringComparison.Ordinal)
-            select secret.Variable!,
+            where secret.Kind == SecretKind.Password && !Regex.IsMatch(secret.Variable, "^ROLE_|_BACKUP_")
+            select secret.Variable,
         ];
         string[] before = [.. variables.Select(LabCluster.Variable)];
         int port = cluster.Topology.HAProxy.PrimaryPort;

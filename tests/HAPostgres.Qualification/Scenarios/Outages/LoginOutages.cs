@@ -54,7 +54,7 @@ internal sealed class SecretsLost() : Outage("The secrets directory is lost", "h
 {
     public override async Task Run(LiveCluster cluster)
     {
-        string[] variables = [.. cluster.Topology.Secrets.Select(static s => s.Variable).OfType<string>()];
+        string[] variables = [.. cluster.Topology.Secrets.Where(static s => s.Kind == SecretKind.Password).Select(static s => s.Variable)];
         string[] before = [.. variables.Select(LabCluster.Variable)];
         await cluster.Bash("mv $HAPOSTGRES_SECRETS $work/lost");
 
