@@ -18,7 +18,7 @@ END {
   flush()
   if (code && !count["failed:"]) {
     count["failed:"] = 1
-    print "dotnet test exited with code " code ", although it reported no failed test." >>report
+    print "The test program exited with code " code ", although it reported no failed test." >>report
   }
   print count["succeeded:"] + 0, count["failed:"] + 0, count["skipped:"] + 0
 }

@@ -77,10 +77,8 @@ internal sealed class ExampleSwarm
     }
 
     /// <summary>Runs the program against the first host's engine.</summary>
-    public Task<ShellResult> Deploy(params string[] arguments) => DeployAt(Lab.EngineOf("node1"), arguments);
-
-    public static Task<ShellResult> DeployAt(string engine, params string[] arguments) =>
-        Shell.Run("dotnet", [Program, .. arguments], s_bound, Environment(engine));
+    public Task<ShellResult> Deploy(params string[] arguments) =>
+        Shell.Run("dotnet", [Program, .. arguments], s_bound, Environment(Lab.EngineOf("node1")));
 
     /// <summary>What <c>dotnet run</c> starts; started directly, so that a signal reaches the program and nothing between.</summary>
     public static string Program => Path.Combine(Repository.Root, "src", "Deploy", "bin", "Debug", "net10.0", "Deploy.dll");

@@ -22,24 +22,19 @@ public class FailoverTests(DeployedCluster cluster)
     }
 
     [Fact]
-    public async Task Cutting_the_leaders_host_off_loses_nothing_and_the_old_leader_rejoins_as_a_replica()
+    public async Task A_failover_loses_no_row_and_the_former_leader_rejoins_as_a_replica()
     {
         int timeline = (await cluster.WaitUntilHealthy(s_bound))[0].GetProperty("timeline").GetInt32();
         string old = await cluster.LeaderHost();
         await using MeasuringWriter writer = await MeasuringWriter.Start(Pool(old));
 
-        await cluster.Swarm.Lab.Cut(old);
-        try
-        {
-            await writer.WaitForRows(20, s_bound);
-        }
-        finally
-        {
-            await cluster.Swarm.Lab.Heal(old);
-        }
+        // Swarm would restart a killed container before its lock expires, so the container is frozen first.
+        string container = await cluster.Swarm.Lab.Container(old, $"{cluster.Topology.Name}_patroni-{old}");
+        (await cluster.Swarm.Lab.Docker(old, "pause", container)).Succeeded();
+        await writer.WaitForRows(20, s_bound);
+        (await cluster.Swarm.Lab.Docker(old, "rm", "--force", container)).Succeeded();
         JsonElement members = await cluster.WaitUntilHealthy(s_bound, after: timeline);
         await writer.Stop();
-        await cluster.WaitUntilHostsAreBack(s_bound);
 
         Assert.Empty(await writer.LostRows(Primary));
         string oldMember = cluster.Topology.Patroni.Members.Single(m => m.Host == old).Name;

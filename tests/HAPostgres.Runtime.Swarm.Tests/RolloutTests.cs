@@ -9,7 +9,7 @@ public sealed class RolloutTests(DeployedCluster cluster)
 {
     private string Primary => cluster.ConnectionString(cluster.Topology.HAProxy.PrimaryPort);
 
-    [Fact]
+    [LongFact]
     public async Task A_setting_that_needs_only_a_reload_and_a_new_role_and_database_restart_nobody()
     {
         using ArtifactsVariant edited = ExampleSwarm.Variant(

@@ -19,7 +19,8 @@ internal static class ImportSize
         for n in {0..9}; do
           psql --username shop -c "
             CREATE TABLE t$n (id serial, at timestamptz, amount numeric, body text, size int GENERATED ALWAYS AS (length(body)) STORED);
-            INSERT INTO t$n (at, amount, body) SELECT clock_timestamp(), g * 0.01, repeat(md5(g::text), 7) FROM generate_series(1, 360000) g;
+            INSERT INTO t$n (at, amount, body)
+            SELECT clock_timestamp(), g * 0.01, repeat(md5(g::text), 7) FROM generate_series(1, 360000) g;
             ALTER TABLE t$n ADD PRIMARY KEY (id)" shop
         done
         psql --username shop -c 'CREATE TABLE measured (id bigint PRIMARY KEY)' -c 'VACUUM ANALYZE' shop

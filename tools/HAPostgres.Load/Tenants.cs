@@ -50,8 +50,10 @@ internal sealed class Tenants(LabCluster cluster)
         Console.WriteLine(
             $"{idle.Count} idle clients, {_waits.Count} sessions served, at most {peak} server connections. Wait for the first result: "
                 + $"median {_waits.Order().ElementAtOrDefault(_waits.Count / 2).TotalSeconds:0.0} s, "
-                + $"longest {_waits.DefaultIfEmpty().Max().TotalSeconds:0.0} s. {_errors.Count} errors:\n{string.Join('\n', _errors.Distinct())}"
+                + $"longest {_waits.DefaultIfEmpty().Max().TotalSeconds:0.0} s. {_errors.Count} errors."
         );
+        foreach (string error in _errors.Distinct())
+            Console.WriteLine(error);
 
         async Task<int> CountThroughNewLogin()
         {
