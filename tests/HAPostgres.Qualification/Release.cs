@@ -50,7 +50,7 @@ internal sealed class Release
             return names;
         string built = await Bash(
             $"""
-            build/base-image.sh {(version == 15 ? "bookworm" : "trixie")} >/dev/null 2>&1
+            build/base-image.sh {(version == 15 ? "bookworm" : "trixie")}
             "$0/templates/images/build.sh" --pg {version} etcd patroni pgbouncer haproxy metrics prometheus
             """
         );
