@@ -158,10 +158,10 @@ public class IncrementalBuildTests
     }
 
     /// <summary>Where an older version kept them; setup moves them away.</summary>
-    [Theory]
+    [LongTheory]
     [InlineData("artifacts", "")]
-    [LongData("bin/artifacts", "-p:HAPostgresArtifactsPath=bin/artifacts")]
-    [LongData("deployment", "-p:HAPostgresArtifactsPath=deployment")]
+    [InlineData("bin/artifacts", "-p:HAPostgresArtifactsPath=bin/artifacts")]
+    [InlineData("deployment", "-p:HAPostgresArtifactsPath=deployment")]
     public void Stale_files_go_and_older_secrets_stay_and_never_become_committable(string folder, string setting)
     {
         using ThrowAwayProject project = new();

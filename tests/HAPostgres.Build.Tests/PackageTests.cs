@@ -235,7 +235,7 @@ public sealed class PackageTests(PackedProjects packed)
         Assert.Contains(new Uri(_folder.PathOf(page)).AbsoluteUri, _folder.Read("found.sarif"), StringComparison.Ordinal);
     }
 
-    [Fact]
+    [LongFact]
     public void Dotnet_new_makes_a_deployment_and_an_application_that_build()
     {
         packed.New("hapg", "--output", "deploy", "--cluster", "my-orders", "--hosts", "a, b,c");

@@ -6,19 +6,19 @@ public class ImportProgramTests
 {
     private static readonly string s_folder = Path.Combine(Example.Root, "tests/HAPostgres.Images.Container.Tests");
 
-    [Theory]
+    [LongTheory]
     [InlineData("test_import.Imports", 17)]
-    [LongData("test_import.Variants", 17)]
+    [InlineData("test_import.Variants", 17)]
     [InlineData("test_import_fidelity.Values", 17)]
-    [LongData("test_import_fidelity.Activity", 17)]
-    [LongData("test_import_sources.Sources", 17)]
-    [LongData("test_import.Faults", 17)]
-    [LongData("test_import.Kills", 17)]
-    [LongData("test_import_fidelity.Scale", 17)]
-    [LongData("test_import.Imports", 15)]
-    [LongData("test_import_fidelity.Activity", 15)]
-    [LongData("test_import.Imports", 18)]
-    [LongData("test_import_fidelity.Activity", 18)]
+    [InlineData("test_import_fidelity.Activity", 17)]
+    [InlineData("test_import_sources.Sources", 17)]
+    [InlineData("test_import.Faults", 17)]
+    [InlineData("test_import.Kills", 17)]
+    [InlineData("test_import_fidelity.Scale", 17)]
+    [InlineData("test_import.Imports", 15)]
+    [InlineData("test_import_fidelity.Activity", 15)]
+    [InlineData("test_import.Imports", 18)]
+    [InlineData("test_import_fidelity.Activity", 18)]
     public Task The_importer_passes_its_tests_with_real_servers(string groups, int version) => RunAsync(groups, version, []);
 
     [LongFact]

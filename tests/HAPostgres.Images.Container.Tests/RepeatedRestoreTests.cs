@@ -3,7 +3,7 @@ namespace HAPostgres.Images.Tests;
 /// <summary>The jobs of a restore after an attempt that was interrupted or failed.</summary>
 public class RepeatedRestoreTests
 {
-    [Fact]
+    [LongFact]
     public async Task An_interrupted_restore_is_resumed_or_undone_with_its_tablespaces() =>
         await BackupContainer.Run(
             17,

@@ -3,7 +3,7 @@ namespace HAPostgres.Images.Tests;
 /// <summary>The jobs that archive the leader's last WAL before a restore.</summary>
 public class RestoreFinalWalTests
 {
-    [Fact]
+    [LongFact]
     public async Task A_slow_repository_receives_every_commit_and_a_failing_archive_is_reported() =>
         await BackupContainer.Run(
             17,

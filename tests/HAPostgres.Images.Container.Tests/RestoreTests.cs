@@ -3,10 +3,10 @@ namespace HAPostgres.Images.Tests;
 /// <summary>A database that goes back to a point in time.</summary>
 public class RestoreTests
 {
-    [Theory]
-    [LongData(15)]
+    [LongTheory]
+    [InlineData(15)]
     [InlineData(17)]
-    [LongData(18)]
+    [InlineData(18)]
     public async Task A_database_comes_back_as_it_was_before_a_mistake(int version) =>
         await BackupContainer.Run(
             version,

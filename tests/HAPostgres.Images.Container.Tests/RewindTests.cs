@@ -4,7 +4,7 @@ namespace HAPostgres.Images.Tests;
 public class RewindTests
 {
     /// <summary>A limit on the size of files ends the real pg_rewind in the middle of a WAL file, as the loss of its source does.</summary>
-    [Fact]
+    [LongFact]
     public Task Data_that_pg_rewind_left_half_way_is_copied_anew_and_data_that_it_did_not_touch_stays() =>
         PatroniContainer.Run(
             """

@@ -5,8 +5,8 @@ namespace HAPostgres.Images.Tests;
 
 public class UpgradeProgramTests
 {
-    [Theory]
-    [LongData("Checks")]
+    [LongTheory]
+    [InlineData("Checks")]
     [InlineData("Members")]
     public Task The_upgrade_program_passes_its_tests_with_real_servers(string group) => RunAsync(group);
 
