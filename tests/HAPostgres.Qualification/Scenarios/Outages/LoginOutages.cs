@@ -39,7 +39,6 @@ internal sealed class LoginsDisabled() : Outage("A role or database was closed t
             "DATABASE shop ALLOW_CONNECTIONS false",
             "DATABASE shop CONNECTION LIMIT 0",
             "ROLE shop VALID UNTIL '2020-01-01'",
-            "ROLE shop NOLOGIN CONNECTION LIMIT 0",
         ];
         foreach (string change in changes)
         {
@@ -47,6 +46,11 @@ internal sealed class LoginsDisabled() : Outage("A role or database was closed t
             await Repair(cluster, $"^{change.Split(' ')[0].ToLowerInvariant()} shop: ");
             await Sql.Execute(cluster.Login("shop", cluster.Topology.HAProxy.PrimaryPort), "SELECT 1");
         }
+
+        // The manifest declares these attributes, so the repair is a deployment.
+        await cluster.Psql("postgres", "ALTER ROLE shop NOLOGIN CONNECTION LIMIT 0");
+        await cluster.Bash((await FirstFinding(cluster)).GetProperty("command").ToString());
+        await Sql.Execute(cluster.Login("shop", cluster.Topology.HAProxy.PrimaryPort), "SELECT 1");
     }
 }
 
