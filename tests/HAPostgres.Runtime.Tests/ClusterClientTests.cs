@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using HAPostgres.InMemory;
 using HAPostgres.Runtime.Cli;
 using HAPostgres.Runtime.Client;
@@ -86,6 +87,14 @@ public class ClusterClientTests
         Assert.Contains(command, typed.Remedy, StringComparison.Ordinal);
         Assert.Contains(operation, called.Remedy, StringComparison.Ordinal);
         Assert.DoesNotContain("--", called.Remedy, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_refused_connection_does_not_replace_the_cancellation_of_a_command()
+    {
+        HttpRequestException refused = new("refused", new SocketException((int)SocketError.ConnectionRefused));
+        Assert.Equal(ExitCode.Cancelled, Failure.OfCommand(refused, cancelled: true).ExitCode);
+        Assert.Equal(ExitCode.EngineUnreachable, Failure.OfCommand(refused, cancelled: false).ExitCode);
     }
 
     [Fact]

@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using Docker.DotNet;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Swarm;
@@ -21,9 +22,10 @@ internal static class Failure
         "Include the inner exception and its stack trace in a bug report."
     );
 
-    /// <summary>For who typed a command.</summary>
+    /// <summary>Explains the failure of a command. After a cancellation, probes no longer handle their own connection errors.</summary>
     public static DeployException OfCommand(Exception failure, bool cancelled) =>
-        failure is OperationCanceledException && cancelled
+        cancelled
+        && (failure is OperationCanceledException || (failure is not DeployException && failure.GetBaseException() is SocketException))
             ? new DeployException(
                 ExitCode.Cancelled,
                 "Canceled. Completed steps are kept, and the command does not continue in the background.",
