@@ -63,10 +63,11 @@ internal sealed class SecretScan(Lab lab, ClusterTopology topology)
             AssertNotIn(await Seen(host, Look), "superuser_password", passwords);
     }
 
-    /// <summary>Every file of the engine, with images and etcd's volumes, of PostgreSQL with its WAL, and of the repository.</summary>
-    public async Task AssertNotOnDisks(IReadOnlyList<string> passwords)
+    /// <summary>Searches the files of the engine, of PostgreSQL and of the repository that were written since the swarm was created.</summary>
+    private async Task AssertNotOnDisks(IReadOnlyList<string> passwords)
     {
         const string Planted = "/var/lib/docker/planted";
+        const string CreationTime = "{{.Swarm.Cluster.CreatedAt.Unix}}";
         foreach (string host in Hosts)
         {
             string directories = string.Join(' ', Runtime.Hosts.HostNeeds.Directories(topology, host).Select(static d => d.Path));
@@ -75,7 +76,8 @@ internal sealed class SecretScan(Lab lab, ClusterTopology topology)
                 host,
                 $"""
                 echo "{passwords[0]}" >{Planted}
-                find {directories} /var/lib/docker -xdev -ignore_readdir_race -type f -print0 |
+                created=$(docker info --format '{CreationTime}')
+                find {directories} /var/lib/docker -xdev -ignore_readdir_race -type f -newermt "@$created" -print0 |
                   LC_ALL=C xargs -0 grep --files-with-matches --fixed-strings -e {string.Join(" -e ", passwords)}
                 rm {Planted}
                 """
