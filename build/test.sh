@@ -107,7 +107,7 @@ classes_of() { # PROJECT: the class patterns of all its lines
 }
 
 run_part() { # PART
-  local start=$SECONDS before=$failed lines line project classes filter folder
+  local start=$SECONDS before=$failed lines line project classes filter folder long
   phase "part $1"
   mapfile -t lines < <(awk -v part="$1" '$1 == part { $1 = ""; print }' build/test-parts.txt)
   for line in "${lines[@]}"; do
@@ -120,15 +120,16 @@ run_part() { # PART
       mapfile -t classes < <(classes_of "${project%:*}")
       filter=--filter-not-class
     fi
-    folder=tests/HAPostgres.${project%:*}.Tests
+    folder=tests/HAPostgres.${project%:*}.Tests long=1
     if [[ $project == Browser ]]; then
       # It is not in the solution, because the browser's driver takes 900 MB.
       build/packages.sh --why "to test the status page" chromium
       dotnet build "$folder"
     elif [[ $project == *:* ]]; then
       dotnet build "$folder" -p:Provider="${project#*:}"
+      long=0
     fi
-    HAPOSTGRES_CLUSTER_TESTS=1 run --project "$folder" ${classes[0]+"$filter"} "${classes[@]/#/*.}"
+    HAPOSTGRES_LONG_TESTS=$long HAPOSTGRES_CLUSTER_TESTS=1 run --project "$folder" ${classes[0]+"$filter"} "${classes[@]/#/*.}"
   done
   echo "== part $1: $((failed - before)) failed in $((SECONDS - start)) s"
 }
@@ -165,7 +166,6 @@ if [[ $what != units ]]; then
   start_engine
   versions=(17) servers=()
   if [[ $what == long ]]; then
-    export HAPOSTGRES_LONG_TESTS=1
     versions=(15 17 18) servers=(backup-servers azurite)
   fi
   # Beside the build: it waits for packages most of the time.
@@ -182,13 +182,11 @@ if [[ $what == units ]]; then
 else
   phase "scripts and images"
   await_images
-  build/images.sh cli >"$images" 2>&1 &
-  making=$!
   git ls-files -z '*.sh' .ci/run | xargs -0 shellcheck
   build/check-python.sh
-  await_images
 
   if [[ $what == long ]]; then
+    build/images.sh cli
     for part in "${parts[@]}"; do
       run_part "$part"
     done

@@ -9,7 +9,7 @@ public class ReportingTests
 
     private const string Statement = $$"""{ {{Backed}}, "pgbouncer": { "poolMode": "statement" } }""";
 
-    [Fact]
+    [LongFact]
     public void A_mistake_is_reported_once_at_its_place_and_nothing_is_rendered()
     {
         using ThrowAwayProject project = new();

@@ -61,7 +61,7 @@ public sealed class CutOffTests(Servers servers) : IClassFixture<Servers>
     }
 
     /// <summary>The receive window closes, and Linux then probes it at growing intervals that exceed the limit.</summary>
-    [Fact]
+    [LongFact]
     public async Task A_large_write_that_the_server_reads_late_is_not_interrupted()
     {
         HAPostgresOptions options = servers.Options(maxWait: TimeSpan.Zero);

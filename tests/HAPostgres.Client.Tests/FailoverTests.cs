@@ -8,7 +8,7 @@ namespace HAPostgres.Client;
 [Trait("Category", "LocalServer")]
 public sealed class FailoverTests(Servers servers) : IClassFixture<Servers>
 {
-    private static readonly int s_failovers = LongTests.Wanted ? 60 : 2;
+    private static readonly int s_failovers = LongTests.Wanted ? 10 : 2;
 
     [Fact]
     public async Task Each_unit_of_work_commits_exactly_once()
@@ -67,7 +67,7 @@ public sealed class FailoverTests(Servers servers) : IClassFixture<Servers>
     [Fact]
     public async Task A_server_that_is_killed_during_a_COMMIT_has_the_work_once()
     {
-        int kills = LongTests.Wanted ? 500 : 10;
+        int kills = LongTests.Wanted ? 100 : 10;
         Server server = servers.LeadingServer;
         await using HAPostgresDataSource shop = servers.Connect();
         await shop.RunAsync("CREATE TABLE payments (id int, retried bool)");

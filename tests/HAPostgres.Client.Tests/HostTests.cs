@@ -10,7 +10,7 @@ namespace HAPostgres.Client;
 [Trait("Category", "LocalServer")]
 public sealed class HostTests(Servers servers) : IClassFixture<Servers>
 {
-    [Fact]
+    [LongFact]
     public async Task What_waits_for_a_host_that_was_cut_off_goes_on_through_another()
     {
         await using HAPostgresDataSource shop = servers.Connect();
@@ -37,7 +37,7 @@ public sealed class HostTests(Servers servers) : IClassFixture<Servers>
     }
 
     /// <summary>As a pooler that is frozen, or waits for a leader that it alone does not find.</summary>
-    [Fact]
+    [LongFact]
     public async Task A_host_that_listens_and_lets_nobody_in_is_left_out_until_it_does()
     {
         await using HAPostgresDataSource shop = servers.Connect();

@@ -30,8 +30,9 @@ internal sealed class ExampleSwarm
 
     public async Task Boot()
     {
-        await Lab.Up(3, Images);
-        (await Shell.Run("dotnet", ["build", "src/Deploy", "-p:HAPostgresEnvironment=lab"], s_bound)).Succeeded();
+        Task<ShellResult> build = Shell.Run("dotnet", ["build", "src/Deploy", "-p:HAPostgresEnvironment=lab"], s_bound);
+        await Task.WhenAll(Lab.Up(3, Images), build);
+        (await build).Succeeded();
         ForgetSecrets();
     }
 

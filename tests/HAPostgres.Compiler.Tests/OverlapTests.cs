@@ -16,9 +16,9 @@ public class OverlapTests
     };
 
     [Theory]
-    [InlineData(15)]
+    [LongData(15)]
     [InlineData(17)]
-    [InlineData(18)]
+    [LongData(18)]
     public void One_value_of_one_parameter_is_at_most_one_report(int version)
     {
         List<string> twice = [];

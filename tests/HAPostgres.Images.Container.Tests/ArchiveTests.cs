@@ -136,7 +136,7 @@ public class ArchiveTests
         );
     }
 
-    [Fact]
+    [LongFact]
     public async Task A_member_waits_until_another_one_has_archived() =>
         await BackupContainer.Run(
             17,
@@ -161,7 +161,7 @@ public class ArchiveTests
     /// A replica whose connection ends while it receives the zeros behind a switch never gets the rest of them. It archives the file with
     /// what was there before, and could archive nothing more once that was refused.
     /// </summary>
-    [Fact]
+    [LongFact]
     public async Task A_file_that_ends_with_a_switch_may_differ_behind_it_alone() =>
         await BackupContainer.Run(
             17,
@@ -192,7 +192,7 @@ public class ArchiveTests
     /// Every member archives the last file of a timeline. Behind the timeline's end each has there what the recycled file held before, and
     /// pgBackRest takes a file with other content for a mistake.
     /// </summary>
-    [Fact]
+    [LongFact]
     public async Task The_last_file_of_a_timeline_may_differ_behind_its_end_alone() =>
         await BackupContainer.Run(
             17,

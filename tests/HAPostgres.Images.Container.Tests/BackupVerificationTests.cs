@@ -59,7 +59,7 @@ public class BackupVerificationTests
         repo --type=full --no-expire-auto backup >>/tmp/repository.log 2>&1 || die "no backup"
         """;
 
-    [Theory]
+    [LongTheory]
     [MemberData(nameof(PostgresVersions.WhereLong), MemberType = typeof(PostgresVersions))]
     public async Task A_copy_holds_what_the_cluster_had_at_a_random_time(int version) =>
         await BackupContainer.Run(

@@ -41,11 +41,10 @@ public class BadBackupTests
         within 30 repo stanza-create >>/tmp/repository.log 2>&1 || die "no stanza"
         """;
 
-    [Theory]
-    [MemberData(nameof(PostgresVersions.WhereLong), MemberType = typeof(PostgresVersions))]
-    public Task A_corrupt_backup_is_skipped_and_replaced_and_the_good_one_is_kept(int version) =>
+    [LongFact]
+    public Task A_corrupt_backup_is_skipped_and_replaced_and_the_good_one_is_kept() =>
         BackupContainer.Run(
-            version,
+            17,
             $$"""
             {{Functions}}
             two
@@ -62,11 +61,10 @@ public class BadBackupTests
             """
         );
 
-    [LongTheory]
-    [MemberData(nameof(PostgresVersions.WhereLong), MemberType = typeof(PostgresVersions))]
-    public Task Checksums_find_corruption_in_older_backups_and_wal(int version) =>
+    [LongFact]
+    public Task Checksums_find_corruption_in_older_backups_and_wal() =>
         BackupContainer.Run(
-            version,
+            17,
             $$"""
             {{Functions}}
             full

@@ -5,10 +5,10 @@ namespace HAPostgres.Images.Tests;
 /// </summary>
 public class ClientSchemaTests
 {
-    [Theory]
+    [LongTheory]
     [InlineData(18, "session")]
     [InlineData(18, "transaction")]
-    [LongData(17, "session", "unsupported startup parameter in options: search_path")]
+    [InlineData(17, "session", "unsupported startup parameter in options: search_path")]
     [InlineData(17, "transaction", "unsupported startup parameter in options: search_path")]
     public async Task They_get_the_rows_of_that_schema_or_are_refused(int version, string mode, string? refusal = null)
     {

@@ -106,7 +106,7 @@ public class CommitModuleTests
         );
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData("", "hapostgres_commit")]
     [InlineData("""{ "allowCommitCancellation": true }""", "")]
     public Task Patroni_loads_the_module_unless_the_manifest_allows_cancellation(string patroni, string libraries) =>

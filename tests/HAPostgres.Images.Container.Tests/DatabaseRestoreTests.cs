@@ -4,10 +4,9 @@ public class DatabaseRestoreTests
 {
     [Theory]
     [InlineData("test_database_contents.Contents", 17)]
-    [InlineData("test_database_contents.Tenants", 17)]
-    [LongData("test_database_recovery", 17)]
-    [LongData("test_database_contents test_database_recovery", 15)]
-    [LongData("test_database_contents test_database_recovery", 18)]
+    [LongData("test_database_contents.Tenants test_database_recovery", 17)]
+    [LongData("test_database_contents.Contents", 15)]
+    [LongData("test_database_contents.Contents", 18)]
     public Task The_jobs_pass_their_tests_with_a_real_server_and_repository(string groups, int version) => RunAsync(groups, version);
 
     [LongFact]

@@ -58,7 +58,7 @@ public class DeclaredObjectsTests
         );
     }
 
-    [Fact]
+    [LongFact]
     public async Task Databases_are_made_with_their_encoding_and_locale_and_as_copies()
     {
         const string Databases = """
@@ -191,7 +191,7 @@ public class DeclaredObjectsTests
         );
     }
 
-    [Fact]
+    [LongFact]
     public async Task A_database_that_a_deployment_left_open_is_closed_by_the_next()
     {
         ClusterTopology topology = Topology(""" "databases": ["app", "sales"] """);
@@ -309,7 +309,7 @@ public class DeclaredObjectsTests
         Assert.Contains(new DeclaredObjects.Item("database", "app", "extension citext", "", ""), result.Value);
     }
 
-    [Fact]
+    [LongFact]
     public async Task What_left_the_manifest_is_dropped_unless_one_of_it_is_in_use()
     {
         await using ObjectsServer server = await ObjectsServer.Start(

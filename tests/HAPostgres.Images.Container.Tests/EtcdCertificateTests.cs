@@ -17,7 +17,7 @@ public class EtcdCertificateTests
     private static Task Members(string script, params (string Pair, string Name)[] others) =>
         EtcdMembers.Run(Example.Topology, Example.Topology.Etcd.Members, $"domain={Example.Topology.Domain}\n{Knock}{script}", others);
 
-    [Fact]
+    [LongFact]
     public Task Nobody_but_the_internal_client_and_etcd_itself_is_let_in() =>
         Members(
             """

@@ -25,7 +25,7 @@ public class EtcdMembershipTests
 
     private static Task Run(string script) => EtcdMembers.Run(s_three, s_five.Etcd.Members, script);
 
-    [Fact]
+    [LongFact]
     public Task Members_that_start_apart_form_one_new_cluster() =>
         Run(
             """
@@ -171,7 +171,7 @@ public class EtcdMembershipTests
             """
         );
 
-    [Fact]
+    [LongFact]
     public Task A_member_that_lost_its_volume_waits_to_be_added_again() =>
         Members(
             """

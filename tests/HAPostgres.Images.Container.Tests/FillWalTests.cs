@@ -13,7 +13,7 @@ public class FillWalTests
         .Split("FILL_WAL = '''")[1]
         .Split("'''")[0];
 
-    [Fact]
+    [LongFact]
     public async Task The_WAL_file_of_a_server_that_archives_is_nearly_filled_and_no_slot_of_an_application_sees_it()
     {
         await using ObjectsServer server = await ObjectsServer.Start(Example.Compile("""{ "name": "orders", "hosts": ["a"] }"""));

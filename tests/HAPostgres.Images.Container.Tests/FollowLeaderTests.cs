@@ -60,7 +60,7 @@ public class FollowLeaderTests
         """;
 
     /// <summary>A frozen leader: its sessions end, clients wait for the next one, and none is refused for what was before.</summary>
-    [Fact]
+    [LongFact]
     public Task Sessions_of_a_frozen_leader_end_and_clients_wait_for_the_next_one() =>
         Run(
             """
@@ -135,7 +135,7 @@ public class FollowLeaderTests
         );
 
     /// <summary>PgBouncer takes "md5" for the password of a role that has none, and its pool still has connections.</summary>
-    [Fact]
+    [LongFact]
     public Task A_role_whose_password_was_disabled_gets_in_by_none() =>
         Run(
             """

@@ -59,7 +59,7 @@ public sealed class ImageCopyTests : IAsyncLifetime
         Assert.Equal(containerd, Received > SharedBytes);
     }
 
-    [Fact]
+    [LongFact]
     public async Task A_stalled_host_and_an_interrupted_stream_do_not_affect_another_host()
     {
         ImageEngine stalled = Target("a", "until [[ -e loaded ]] || ((SECONDS > 120)); do sleep 0.1; done; cat loaded >&2; exit 1"),
@@ -76,7 +76,7 @@ public sealed class ImageCopyTests : IAsyncLifetime
         Assert.Equal([Second], (await healthy.FindAsync([First, Second], Cancel)).Keys);
     }
 
-    [Fact]
+    [LongFact]
     public async Task An_image_that_was_not_unpacked_is_an_error_and_stays_missing()
     {
         ImageEngine full = Target("a", $""" "$@" && echo "Error unpacking image {First}: apply layer error: no space left on device" """);

@@ -5,7 +5,7 @@ public class ImageFilesTests
 {
     [Theory]
     [InlineData("prometheus", "")]
-    [InlineData("cli", "")]
+    [LongData("cli", "")]
     [InlineData("patroni", "-pg15")]
     [InlineData("patroni", "-pg17")]
     [InlineData("patroni", "-pg18")]

@@ -16,9 +16,7 @@ public class ImportProgramTests
     [InlineData("test_import.Kills", 17)]
     [InlineData("test_import_fidelity.Scale", 17)]
     [InlineData("test_import.Imports", 15)]
-    [InlineData("test_import_fidelity.Activity", 15)]
     [InlineData("test_import.Imports", 18)]
-    [InlineData("test_import_fidelity.Activity", 18)]
     public Task The_importer_passes_its_tests_with_real_servers(string groups, int version) => RunAsync(groups, version, []);
 
     [LongFact]

@@ -3,7 +3,7 @@ namespace HAPostgres.Images.Tests;
 /// <summary>libpq verifies the issued certificates against the names in certificates.extraNames.</summary>
 public class LoadBalancerNameTests
 {
-    [Fact]
+    [LongFact]
     public async Task Verify_full_accepts_the_extra_names_only_in_client_facing_certificates()
     {
         ClusterTopology topology = Example.Compile(

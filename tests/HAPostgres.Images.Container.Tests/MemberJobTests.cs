@@ -3,7 +3,7 @@ namespace HAPostgres.Images.Tests;
 /// <summary>The jobs that repair or read one member, in an image that lacks psycopg2 as a custom image may.</summary>
 public class MemberJobTests
 {
-    [Fact]
+    [LongFact]
     public async Task Settings_are_reset_and_positions_are_read_without_psycopg2() =>
         await BackupContainer.Run(
             17,
@@ -34,7 +34,7 @@ public class MemberJobTests
             """
         );
 
-    [Fact]
+    [LongFact]
     public async Task A_failed_statement_keeps_its_message_if_its_context_is_long() =>
         await BackupContainer.Run(
             17,

@@ -3,7 +3,7 @@ namespace HAPostgres.Images.Tests;
 /// <summary>Attributes of roles, and versions and schemas of extensions, on a real server.</summary>
 public class ObjectOptionTests
 {
-    [Fact]
+    [LongFact]
     public async Task Attributes_come_and_go_with_the_manifest_and_one_that_was_given_by_hand_stays()
     {
         const string Look = "SELECT rolname, rolcreaterole, rolreplication FROM pg_roles WHERE rolname IN ('app', 'cdc') ORDER BY 1";

@@ -176,7 +176,7 @@ public class OneWriterTests
         Assert.Equal(143, await MemberContainers.Ended(second));
     }
 
-    [Fact]
+    [LongFact]
     public async Task A_second_container_of_etcd_waits_and_takes_over()
     {
         await using MemberContainers containers = await MemberContainers.Open();

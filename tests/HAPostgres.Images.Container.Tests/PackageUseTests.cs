@@ -4,7 +4,7 @@ namespace HAPostgres.Images.Tests;
 
 public class PackageUseTests
 {
-    [Fact]
+    [LongFact]
     public async Task Extensions_and_locales_are_found_in_databases_of_any_name()
     {
         const string Name = "user=x 'of'\na tenant";

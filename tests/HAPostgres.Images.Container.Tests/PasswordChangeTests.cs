@@ -11,7 +11,7 @@ public class PasswordChangeTests
         "sed -i '/^host/s/trust/scram-sha-256/' /tmp/data/pg_hba.conf && pg_ctl --pgdata=/tmp/data reload >/dev/null && sleep 1\n";
 
     /// <summary>With the rendered pg_hba and the lines that come before it meanwhile, and setup's certificates.</summary>
-    [Fact]
+    [LongFact]
     public async Task Members_log_in_with_either_password_until_all_have_the_new_one()
     {
         ClusterTopology topology = Example.Compile(

@@ -7,7 +7,7 @@ public class PoolInRecoveryTests
     /// PgBouncer tells each client what the first server of the pool said of itself. A pool that was first used while the new leader still
     /// replayed refused target_session_attrs=read-write from then on, and plain clients got a server that takes no writes.
     /// </summary>
-    [Fact]
+    [LongFact]
     public async Task No_pool_connects_to_a_server_in_recovery_or_remembers_one()
     {
         ClusterTopology topology = Example.Topology;

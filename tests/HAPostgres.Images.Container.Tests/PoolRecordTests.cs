@@ -3,7 +3,7 @@ namespace HAPostgres.Images.Tests;
 /// <summary>In what pieces a large result leaves the pooler.</summary>
 public class PoolRecordTests
 {
-    [Fact]
+    [LongFact]
     public async Task Its_TLS_records_are_as_long_as_those_of_PostgreSQL_and_no_longer()
     {
         string output = await PooledServer.Run(

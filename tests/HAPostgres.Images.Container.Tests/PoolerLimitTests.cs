@@ -55,7 +55,7 @@ public class PoolerLimitTests
             )
         );
 
-    [Fact]
+    [LongFact]
     public async Task Roles_borrow_unused_connections_and_stay_within_the_total() =>
         Assert.Equal(
             "12\n",

@@ -52,10 +52,10 @@ public class PostgresSettingTests
     }
 
     /// <summary>Why there is no rule about it: PostgreSQL ends the timeout of a statement before it commits.</summary>
-    [Theory]
-    [LongData(15)]
+    [LongTheory]
+    [InlineData(15)]
     [InlineData(17)]
-    [LongData(18)]
+    [InlineData(18)]
     public async Task No_statement_timeout_ends_the_wait_of_a_commit(int version)
     {
         const string Script = """

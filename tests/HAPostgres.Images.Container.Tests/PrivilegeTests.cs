@@ -71,7 +71,7 @@ public class PrivilegeTests
         );
     }
 
-    [Fact]
+    [LongFact]
     public async Task A_database_name_is_never_executed_as_SQL()
     {
         await using ObjectsServer server = await ObjectsServer.Start(Shop(""" "schemas": [] """));

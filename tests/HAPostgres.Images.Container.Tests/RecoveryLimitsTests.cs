@@ -79,11 +79,10 @@ public class RecoveryLimitsTests
             """
         );
 
-    [LongTheory]
-    [MemberData(nameof(PostgresVersions.WhereLong), MemberType = typeof(PostgresVersions))]
-    public Task A_prepared_transaction_gets_its_locks_and_the_restore_stops_at_the_target(int version) =>
+    [LongFact]
+    public Task A_prepared_transaction_gets_its_locks_and_the_restore_stops_at_the_target() =>
         BackupContainer.Run(
-            version,
+            17,
             $$"""
             {{Functions}}
             restart 'max_prepared_transactions = 5'

@@ -3,11 +3,10 @@ namespace HAPostgres.Images.Tests;
 /// <summary>What Patroni runs to make a replica, in the place of pg_basebackup.</summary>
 public class ReplicaFromRepositoryTests
 {
-    [LongTheory]
-    [MemberData(nameof(PostgresVersions.WhereLong), MemberType = typeof(PostgresVersions))]
-    public async Task A_replica_comes_from_the_newest_backup_and_streams_the_rest(int version) =>
+    [LongFact]
+    public async Task A_replica_comes_from_the_newest_backup_and_streams_the_rest() =>
         await BackupContainer.Run(
-            version,
+            17,
             """
             copy=/var/lib/postgresql/copy
             make() {

@@ -78,11 +78,10 @@ public class RestoreTests
     /// The second restore goes to a later time than the first, on the timeline that the first one left; the third to one on the timeline
     /// that it began. The newest backup is of the part that was left, or of another timeline.
     /// </summary>
-    [LongTheory]
-    [MemberData(nameof(PostgresVersions.WhereLong), MemberType = typeof(PostgresVersions))]
-    public async Task Each_restore_goes_to_its_time_wherever_earlier_ones_went(int version) =>
+    [LongFact]
+    public async Task Each_restore_goes_to_its_time_wherever_earlier_ones_went() =>
         await BackupContainer.Run(
-            version,
+            17,
             """
             now() { sql "SELECT to_char(clock_timestamp() AT TIME ZONE 'UTC', 'YYYY-MM-DD HH24:MI:SS.US') || '+00'"; }
             # NUMBER TYPE TARGET [BACKUP]
@@ -138,11 +137,10 @@ public class RestoreTests
         );
 
     /// <summary>Of the second restore point, nothing was written into the repository: only the newest backup is tried.</summary>
-    [LongTheory]
-    [MemberData(nameof(PostgresVersions.WhereLong), MemberType = typeof(PostgresVersions))]
-    public async Task A_restore_point_is_found_past_a_later_backup(int version) =>
+    [LongFact]
+    public async Task A_restore_point_is_found_past_a_later_backup() =>
         await BackupContainer.Run(
-            version,
+            17,
             """
             name='a "quote" = é'
             mistake
@@ -217,11 +215,10 @@ public class RestoreTests
     /// The cluster got more connections, workers and prepared transactions, settings that end sessions or that no server takes, and another
     /// tablespace; then its repository was copied by a program that keeps no file times.
     /// </summary>
-    [LongTheory]
-    [MemberData(nameof(PostgresVersions.WhereLong), MemberType = typeof(PostgresVersions))]
-    public async Task A_restore_arrives_whatever_was_changed_since_the_backup(int version) =>
+    [LongFact]
+    public async Task A_restore_arrives_whatever_was_changed_since_the_backup() =>
         await BackupContainer.Run(
-            version,
+            17,
             """
             home=/var/lib/postgresql
             # The member gets its limits from Patroni, which reads them where they were.

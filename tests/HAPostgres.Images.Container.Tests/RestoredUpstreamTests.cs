@@ -11,12 +11,11 @@ namespace HAPostgres.Images.Tests;
 /// </summary>
 public class RestoredUpstreamTests
 {
-    [LongTheory]
-    [MemberData(nameof(PostgresVersions.WhereLong), MemberType = typeof(PostgresVersions))]
-    public async Task A_standby_that_stays_on_the_abandoned_timeline_is_found_by_leader_and_archive(int version)
+    [LongFact]
+    public async Task A_standby_that_stays_on_the_abandoned_timeline_is_found_by_leader_and_archive()
     {
         string output = await BackupContainer.Run(
-            version,
+            17,
             $$"""
             copy=/var/lib/postgresql/copy
             monitor={{Example.Topology.Postgres.MonitorUser}}

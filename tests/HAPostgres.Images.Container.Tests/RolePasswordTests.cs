@@ -5,7 +5,7 @@ namespace HAPostgres.Images.Tests;
 /// <summary>Roles without a password, and those of whose password the cluster has the verifier alone, on a real server.</summary>
 public class RolePasswordTests
 {
-    [Fact]
+    [LongFact]
     public async Task A_password_goes_and_comes_with_the_manifest()
     {
         ClusterTopology without = Topology("""{ "name": "ldap", "disablePassword": true }"""),
@@ -25,7 +25,7 @@ public class RolePasswordTests
         Assert.Equal("t|t\n", await server.Query(Look));
     }
 
-    [Fact]
+    [LongFact]
     public async Task A_verifier_lets_in_who_knows_its_password_and_is_no_password_itself()
     {
         ClusterTopology before = Topology("\"web\""),

@@ -3,7 +3,7 @@ namespace HAPostgres.Images.Tests;
 /// <summary>Roles that keep their sessions in a pool that gives one to each transaction.</summary>
 public class RolePoolModeTests
 {
-    [Fact]
+    [LongFact]
     public async Task A_role_keeps_its_connection_for_as_long_as_its_own_mode_says()
     {
         string output = await PooledServer.Run(

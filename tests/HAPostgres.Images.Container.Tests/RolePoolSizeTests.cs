@@ -3,7 +3,7 @@ namespace HAPostgres.Images.Tests;
 /// <summary>Roles whose pools have another size than those of the others.</summary>
 public class RolePoolSizeTests
 {
-    [Fact]
+    [LongFact]
     public async Task Clients_wait_beyond_the_size_of_their_role_and_no_other_role_does()
     {
         // Four clients of each role, which stay. The reserve would come after a second.

@@ -21,7 +21,7 @@ public class SlotTests
     /// <summary>
     /// Nothing reads from them: a receiver that is restarted or a subscription that is disabled for a while must find its place again.
     /// </summary>
-    [Fact]
+    [LongFact]
     public Task Slots_that_were_made_by_sql_stay_and_those_of_members_that_left_go() =>
         PatroniContainer.Run(
             Start

@@ -59,14 +59,14 @@ public class SqlFileTests
         Assert.Empty(await Due(server, topology));
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData("BEGIN\n;\nCREATE TABLE a ();\nSELECT 1 / 0;\nCOMMIT;\n", "tables.sql:4: ERROR: division by zero")]
     [InlineData("BEGIN;\nCREATE TABLE a ();\nCOMMIT;\nBEGIN;\nCREATE TABLE b ();\nCOMMIT;\n", "runs in one transaction")]
-    [LongData("CREATE TABLE a ();\nSELECT 1 / 0;\n", "tables.sql:2: ERROR: division by zero")]
-    [LongData("CREATE TABLE a ();\nCOMMIT;\nCREATE TABLE b ();\n", "runs in one transaction")]
-    [LongData("CREATE TABLE a ();\nROLLBACK;\nCREATE TABLE b ();\n", "relation \"pg_temp.hapg_end\" does not exist")]
-    [LongData("CREATE TABLE a ();\n\\connect postgres\nCREATE TABLE b ();\n", "permission denied for schema public")]
-    [LongData("CREATE TABLE a ();\nCREATE ROLE other;\n", "permission denied to create role")]
+    [InlineData("CREATE TABLE a ();\nSELECT 1 / 0;\n", "tables.sql:2: ERROR: division by zero")]
+    [InlineData("CREATE TABLE a ();\nCOMMIT;\nCREATE TABLE b ();\n", "runs in one transaction")]
+    [InlineData("CREATE TABLE a ();\nROLLBACK;\nCREATE TABLE b ();\n", "relation \"pg_temp.hapg_end\" does not exist")]
+    [InlineData("CREATE TABLE a ();\n\\connect postgres\nCREATE TABLE b ();\n", "permission denied for schema public")]
+    [InlineData("CREATE TABLE a ();\nCREATE ROLE other;\n", "permission denied to create role")]
     public async Task Of_a_file_that_fails_nothing_is_left(string text, string error)
     {
         ClusterTopology topology = Topology(""" "sqlFiles": ["tables.sql"] """);
@@ -80,7 +80,7 @@ public class SqlFileTests
         Assert.Empty(await Due(server, topology));
     }
 
-    [Fact]
+    [LongFact]
     public async Task What_the_owner_puts_in_place_of_the_notes_is_not_run()
     {
         ClusterTopology topology = Topology(""" "sqlFiles": ["tables.sql"] """);

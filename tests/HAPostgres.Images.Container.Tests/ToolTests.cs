@@ -196,7 +196,7 @@ public class ToolTests
     }
 
     /// <summary>With no network, so no target answers: an alert fires, and Alertmanager has it.</summary>
-    [Fact]
+    [LongFact]
     public async Task Prometheus_of_the_stack_takes_its_files_and_tells_alertmanager_for_whoever_logs_in()
     {
         ClusterTopology topology = Example.Compile(

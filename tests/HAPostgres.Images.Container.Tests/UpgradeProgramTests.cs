@@ -10,7 +10,7 @@ public class UpgradeProgramTests
     [InlineData("Members")]
     public Task The_upgrade_program_passes_its_tests_with_real_servers(string group) => RunAsync(group);
 
-    [Fact]
+    [LongFact]
     public async Task A_canceled_upgrade_resumes_the_poolers()
     {
         // The Patroni image has no PgBouncer, but both images have the same Debian release.

@@ -11,10 +11,10 @@ public class InventoryTests
 {
     private static readonly TimeSpan s_bound = TimeSpan.FromMinutes(8);
 
-    [Theory]
-    [LongData(15)]
+    [LongTheory]
+    [InlineData(15)]
     [InlineData(17)]
-    [LongData(18)]
+    [InlineData(18)]
     public async Task Modules_and_their_parameters_time_zones_and_the_rest_are_those_of_the_image(int version)
     {
         (string image, IReadOnlyDictionary<string, string> environment) = await ProductImage.Of(version);

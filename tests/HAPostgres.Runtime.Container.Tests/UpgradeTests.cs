@@ -9,7 +9,23 @@ public sealed class UpgradeTests() : ContainerCluster("a", "b", "c")
     private static readonly string[] s_members = ["orders_patroni-a", "orders_patroni-b", "orders_patroni-c"];
 
     [Fact]
-    public async Task An_upgrade_keeps_the_rows_and_its_rollback_discards_only_later_writes()
+    public Task An_upgrade_keeps_the_rows() => UpgradeAsync();
+
+    [LongFact]
+    public async Task A_rollback_discards_only_the_writes_after_the_upgrade()
+    {
+        (string kept, string oldSystem) = await UpgradeAsync();
+
+        await HapgAsync("deploy --rollback --confirm orders");
+
+        Assert.Equal("f", await PsqlAsync(kept, "SELECT pg_is_in_recovery()"));
+        Assert.Equal(oldSystem, await QueryAsync(SystemId));
+        await InsertAsync("after the rollback");
+        await AssertRowsAsync("before the upgrade, after the rollback", s_members);
+    }
+
+    /// <returns>The member that keeps the old data, and that data's system identifier.</returns>
+    private async Task<(string Kept, string OldSystem)> UpgradeAsync()
     {
         Manifest["patroni"]!["image"] = await BuildOldImageAsync();
         Manifest["postgres"]!["version"] = 16;
@@ -33,13 +49,7 @@ public sealed class UpgradeTests() : ContainerCluster("a", "b", "c")
         // A replica that fails to relink its files copies them, and then has the same rows.
         foreach (string member in s_members.Except([kept]))
             Assert.Contains(await TableFileAsync(member), oldFiles);
-
-        await HapgAsync("deploy --rollback --confirm orders");
-
-        Assert.Equal("f", await PsqlAsync(kept, "SELECT pg_is_in_recovery()"));
-        Assert.Equal(oldSystem, await QueryAsync(SystemId));
-        await InsertAsync("after the rollback");
-        await AssertRowsAsync("before the upgrade, after the rollback", s_members);
+        return (kept, oldSystem);
     }
 
     /// <returns>The inode number and the creation time.</returns>

@@ -9,7 +9,7 @@ namespace HAPostgres.Cluster;
 [Collection(OnDeployedCluster.Name)]
 public class AgentContractTests(DeployedCluster cluster)
 {
-    [Fact]
+    [LongFact]
     public async Task The_real_agent_passes_the_contract_cases()
     {
         CancellationToken cancel = TestContext.Current.CancellationToken;

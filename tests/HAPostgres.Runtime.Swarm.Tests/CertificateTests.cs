@@ -6,7 +6,7 @@ namespace HAPostgres.Cluster;
 [Collection(OnDeployedCluster.Name)]
 public sealed class CertificateTests(DeployedCluster cluster)
 {
-    [Fact]
+    [LongFact]
     public async Task Clients_in_the_swarm_and_outside_verify_pool_and_proxy_by_full_name()
     {
         ClusterTopology topology = cluster.Topology;

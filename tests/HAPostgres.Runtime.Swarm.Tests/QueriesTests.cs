@@ -9,7 +9,7 @@ public sealed class QueriesTests(DeployedCluster cluster)
 {
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
-    [Fact]
+    [LongFact]
     public async Task The_report_has_the_statements_of_pgbench_and_a_chain_of_sessions_but_no_password()
     {
         string password = LabCluster.Variable("ROLE_ODOO_PASSWORD");

@@ -26,7 +26,7 @@ public sealed class ReadsWithoutJobsTests(DeployedCluster cluster) : IDisposable
         Assert.Equal(status.GetProperty("tasks").GetArrayLength(), status.GetProperty("use").GetArrayLength());
     }
 
-    [Fact]
+    [LongFact]
     public async Task Plan_needs_no_job_over_TLS()
     {
         using TcpListener listener = new(IPAddress.Loopback, 0);

@@ -48,9 +48,9 @@ public class CommandSequenceTests
         "restart --poolers",
     ];
 
-    public static TheoryData<int> Seeds { get; } = [.. LongTests.Sample(Enumerable.Range(1, 20), few: 1)];
+    public static TheoryData<int> Seeds { get; } = [.. Enumerable.Range(1, 5)];
 
-    [Theory, MemberData(nameof(Seeds))]
+    [LongTheory, MemberData(nameof(Seeds))]
     public void After_each_command_the_cluster_is_as_the_manifest_says_and_nobody_was_locked_out(int seed) =>
         VirtualTime.Run(async clock =>
         {

@@ -9,7 +9,7 @@ namespace HAPostgres.Runtime.Tests;
 
 public class DeployWorkflowTests
 {
-    [Theory]
+    [LongTheory]
     [InlineData(InMemoryRun.MoreObjects, "create secrets: role_report_password")]
     [InlineData(InMemoryRun.Five, "label nodes: d, e")]
     [InlineData(InMemoryRun.WithPrometheus, "prometheus.crt")]

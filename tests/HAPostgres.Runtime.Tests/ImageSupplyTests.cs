@@ -191,7 +191,7 @@ public class ImageSupplyTests
             }
         );
 
-    [Theory]
+    [LongTheory]
     [InlineData(InMemoryRun.Manifest)]
     [InlineData(Registry)]
     [InlineData(Hub)]

@@ -11,7 +11,7 @@ public class ResumedRotationTests
 {
     private static readonly CancellationToken s_never = CancellationToken.None;
 
-    [Theory]
+    [LongTheory]
     [InlineData("secrets rotate", "create secret orders_rewind_password_v1.2")]
     [InlineData("secrets rotate", "update orders_patroni-c")]
     [InlineData("certs renew", "create secret orders_patroni.")]
@@ -59,7 +59,7 @@ public class ResumedRotationTests
         });
 
     /// <summary>Apart from the journal, c8723b09 left the same lines in .env, files in tls/next, secrets and deployment records.</summary>
-    [Theory]
+    [LongTheory]
     [InlineData("secrets rotate", "update orders_pgbouncer", InMemoryRun.Manifest)]
     [InlineData("certs renew", "create secret orders_patroni.", InMemoryRun.Manifest)]
     [InlineData("certs rotate-ca", "update orders_patroni-c", InMemoryRun.Manifest)]

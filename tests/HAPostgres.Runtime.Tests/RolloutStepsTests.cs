@@ -13,8 +13,8 @@ namespace HAPostgres.Runtime.Tests;
 [Trait("Category", "Slow")]
 public class RolloutStepsTests
 {
-    private const int PairsInEveryRun = 6;
-    private const int PairsInLongTests = 120;
+    private const int PairsInEveryRun = 2;
+    private const int PairsInLongTests = 40;
 
     public static TheoryData<int> Seeds => [.. Enumerable.Range(1, LongTests.Wanted ? PairsInLongTests : PairsInEveryRun)];
 

@@ -132,7 +132,7 @@ public class RotationTests
             AssertSettled(cluster, s_own.Length);
         });
 
-    [Theory, InlineData(""), InlineData("change"), InlineData("rollback")]
+    [LongTheory, InlineData(""), InlineData("change"), InlineData("rollback")]
     public void A_rollback_brings_back_the_passwords_of_before_the_last_change_once(string interrupted) =>
         VirtualTime.Run(async clock =>
         {
@@ -297,9 +297,9 @@ public class RotationTests
             await cluster.RefusesAsync(ExitCode.PreconditionMissing, "another machine", SecretsCommand.Definition, "rotate", "--yes");
         });
 
-    [Theory, InlineData(true, ""), InlineData(false, "shop")]
-    [LongData(false, "")]
-    [LongData(true, "shop")]
+    [LongTheory, InlineData(true, ""), InlineData(false, "shop")]
+    [InlineData(false, "")]
+    [InlineData(true, "shop")]
     [Trait("Category", "Slow")]
     public void After_every_change_the_next_run_finishes_it(bool killed, string name)
     {

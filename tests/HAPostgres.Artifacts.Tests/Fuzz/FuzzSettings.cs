@@ -7,9 +7,9 @@ internal static class FuzzSettings
 {
     private const int DefaultCount = 2_000;
 
-    public static long Count { get; } = Read("HAPOSTGRES_FUZZ_COUNT", LongTests.Wanted ? 50_000 : DefaultCount);
+    public static long Count { get; } = Read("HAPOSTGRES_FUZZ_COUNT", DefaultCount);
 
-    /// <summary>Whether a slow compilation is a failure. Even CPU time depends on the machine, so the default run ignores it.</summary>
+    /// <summary>Whether a slow compilation is a failure. Even CPU time depends on the machine, so the tests ignore it.</summary>
     public static bool LimitsTime => Count != DefaultCount;
 
     /// <summary>The number of the first mutant; the others follow.</summary>

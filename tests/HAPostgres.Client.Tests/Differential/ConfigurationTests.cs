@@ -142,7 +142,7 @@ public sealed class ConfigurationTests : IClassFixture<Servers>
         Assert.Contains(reason, result.Description, StringComparison.Ordinal);
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData(4, 60, null, "1"), InlineData(4, 0, null, "1"), InlineData(4, 3, 60, "1")]
     [InlineData(60, 3, null, "0"), InlineData(60, 60, 3, "0")]
     public async Task A_slow_commit_has_the_command_timeout_and_runs_once(int seconds, int timeout, int? ofContext, string rows)

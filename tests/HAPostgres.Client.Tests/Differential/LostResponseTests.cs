@@ -4,7 +4,7 @@ namespace HAPostgres.Client.Differential;
 
 /// <summary>Repeats a scenario once for each response of the server, and drops that response.</summary>
 /// <remarks>
-/// This class has its own test part. Npgsql keeps the metrics of disposed data sources in a static list and sorts it for every new one,
+/// This class runs in its own process. Npgsql keeps the metrics of disposed data sources in a static list and sorts it for every new one,
 /// so each execution slows down the later ones in the same process.
 /// </remarks>
 public sealed partial class LostResponseTests(Bench bench) : ScenarioTests
@@ -15,10 +15,13 @@ public sealed partial class LostResponseTests(Bench bench) : ScenarioTests
     {
         Scenario scenario = Scenarios[name];
         Outcome reference = (await bench.ReferenceAsync(scenario)).Outcome;
-        List<Execution> plain = await LoseEachAsync(fault => bench.PlainAsync(scenario, fault));
 
         List<Execution> client = await LoseEachAsync(fault => bench.ClientAsync(scenario, fault));
 
+        // An outcome that equals the reference needs no comparison with plain Npgsql.
+        List<Execution> plain = client.TrueForAll(e => e.Outcome == reference)
+            ? []
+            : await LoseEachAsync(fault => bench.PlainAsync(scenario, fault));
         Assert.All(client, execution => AssertNotWorse(scenario, reference, plain, execution));
     }
 
