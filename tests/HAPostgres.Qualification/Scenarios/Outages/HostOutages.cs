@@ -138,12 +138,13 @@ internal sealed class AddressChanged()
             on node3 ip address delete $HAPG_LAB_SUBNET.13/24 dev eth0
             on node3 ip address add $HAPG_LAB_SUBNET.23/24 dev eth0
             on node3 pkill -KILL --exact dockerd
-            await 'docker node inspect node3 --format "{{.Status}} {{.ManagerStatus}}" | grep "ready.*[.]23.*unreachable"'
+            # The node becomes ready only if its first connection to another manager succeeds. Otherwise, it stays down.
+            await 'docker node inspect node3 --format "{{.Status}} {{.ManagerStatus}}" | grep -E "(down|ready.*[.]23).*unreachable"'
             """
         );
         await Repair(
             cluster,
-            "node3: the host's address is",
+            "node3: (the host's address is|Swarm reports that the node is down)",
             """
             docker node inspect --format {{.ID}} node3 >$work/previous
             docker node demote node3
