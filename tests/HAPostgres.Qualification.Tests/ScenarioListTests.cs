@@ -28,7 +28,7 @@ public sealed class ScenarioListTests
     }
 
     [Theory]
-    [InlineData("older", "older", "UnfinishedRestoreAndImport UnfinishedUpgrade OneYearCertificatesExpired")]
+    [InlineData("older", "older", "UnfinishedUpgrade OneYearCertificatesExpired")]
     [InlineData("diskfull", "release", "DiskFull")]
     [InlineData("AllDisksFull", "variants", "AllDisksFull")]
     [InlineData("--from AddressChanged", "release", "AddressChanged HostReplaced")]

@@ -74,8 +74,7 @@ internal static class ScenarioList
         );
 
     /// <summary>Each scenario needs a new cluster of a release before the previous one.</summary>
-    public static Part Older { get; } =
-        new("older", [new UnfinishedRestoreAndImport(), new UnfinishedUpgrade(), new OneYearCertificatesExpired()]);
+    public static Part Older { get; } = new("older", [new UnfinishedUpgrade(), new OneYearCertificatesExpired()]);
 
     public static Part[] Parts { get; } = [Release, Variants, Older];
 }

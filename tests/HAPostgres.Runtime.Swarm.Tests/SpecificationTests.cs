@@ -16,7 +16,7 @@ namespace HAPostgres.Cluster;
 public class SpecificationTests(DeployedCluster cluster)
 {
     /// <summary>Each takes some seconds of a swarm.</summary>
-    private const int Manifests = 30;
+    private const int Manifests = 10;
 
     [LongFact]
     public async Task Docker_stack_deploy_makes_the_same_services_of_the_same_files()

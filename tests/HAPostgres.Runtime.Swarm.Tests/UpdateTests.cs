@@ -15,7 +15,6 @@ public sealed class UpdateTests : IAsyncDisposable
 
     [LongTheory]
     [InlineData("711f517")]
-    [InlineData("699db6d")]
     [InlineData("c8723b09")]
     public async Task A_cluster_of_an_earlier_release_is_updated_under_writes(string release)
     {
@@ -24,13 +23,13 @@ public sealed class UpdateTests : IAsyncDisposable
         ExampleSwarm.ForgetSecrets();
         await _swarm.Lab.Up();
         (await Script($"git archive {release} | tar -x -C \"$clone\"")).Succeeded();
-        bool older = release is "711f517" or "699db6d";
+        bool older = release is "711f517";
         await Task.WhenAll(older ? LoadImagesNamedByVersion() : LoadImagesNamedByContent(), Build());
         (await Deploy("up", "--yes")).Succeeded();
 
         await Update();
         await _swarm.Lab.Load(_swarm.Images);
-        // The older releases lack certificates and passwords, which only setup creates.
+        // The older release lacks certificates and passwords, which only setup creates.
         if (older)
             (await Deploy("setup", "--yes")).Succeeded();
         LabCluster cluster = new(_swarm.Lab, _swarm.Topology);

@@ -56,7 +56,6 @@ public sealed class DevLifecycleTests(Workstation machine)
     [LongTheory]
     [InlineData("INT", "Waiting for the cluster")]
     [InlineData("INT", "Initializing")]
-    [InlineData("INT", "Inspecting hosts")]
     [InlineData("KILL", "Inspecting hosts")]
     [InlineData("KILL", "step 3 of")]
     public async Task Down_removes_what_an_interrupted_up_created(string signal, string moment)

@@ -30,7 +30,6 @@ internal sealed class Import : Scenario
         await cluster.Hapg("setup", "--yes");
         await cluster.KillAt("start the import", ["deploy", "--yes"]);
         await cluster.Hapg("deploy", "--yes");
-        await cluster.UseRelease(null);
         await Source(cluster, "stock", "DELETE FROM items WHERE id > 15000");
         string checksum = await Source(cluster, "stock", Checksums.OfPublicSchema);
 

@@ -67,6 +67,12 @@ internal class MajorUpgrade : Scenario
     }
 }
 
+/// <summary>Release aade93c3 starts the upgrade with its own program and images, and the checkout completes it.</summary>
+internal sealed class UnfinishedUpgrade : MajorUpgrade
+{
+    public override Origin Needs => new("aade93c3", 15);
+}
+
 /// <summary>The leader's host loses power while pg_upgrade runs. The rollback uses the other members and loses no write.</summary>
 internal sealed class PowerLossDuringUpgrade : MajorUpgrade
 {

@@ -23,7 +23,6 @@ internal sealed class PointInTimeRestore : Scenario
             () => LabCluster.Until(() => Exists(cluster, "data.restoring"), "the recovery did not start")
         );
         await LabCluster.Until(() => Exists(cluster, "data.before-*"), "the data directory was not swapped");
-        await cluster.UseRelease(null);
         (await cluster.TryHapg("deploy", "--yes", "--break-lock", "--maintenance-unseen")).Refused(1, "is unfinished");
         await cluster.Hapg("restore", "--confirm", "orders", "--break-lock");
 
