@@ -26,7 +26,7 @@ public class OperationsTests(DeployedCluster cluster)
         await cluster.WaitUntilHealthy(s_bound, after: timeline);
     }
 
-    [Fact]
+    [LongFact]
     public async Task Status_history_logs_psql_and_doctor_read_a_running_cluster()
     {
         string status = (await cluster.Swarm.Deploy("status")).Succeeded().Output;

@@ -9,7 +9,7 @@ public class DeploySequenceTests
 {
     private const string NewTag = """ "images": { "tag": "2" }, """;
 
-    [Fact]
+    [LongFact]
     public void Images_changes_and_an_import_are_confirmed_once_before_anything_is_built() =>
         VirtualTime.Run(static async clock =>
         {
@@ -32,7 +32,7 @@ public class DeploySequenceTests
             await cluster.RefusesAsync("deploy", "The source is newer.");
         });
 
-    [Fact]
+    [LongFact]
     public void An_upgrade_with_its_images_and_its_finish_with_the_remaining_changes_are_each_confirmed_once() =>
         VirtualTime.Run(static async clock =>
         {

@@ -10,7 +10,7 @@ namespace HAPostgres.Runtime.Tests;
 /// <summary>Settings of a host's operating system that affect the cluster.</summary>
 public sealed class HostEnvironmentTests
 {
-    [Fact]
+    [LongFact]
     public void A_probe_that_SELinux_blocks_names_the_Docker_setting() =>
         VirtualTime.Run(static async clock =>
         {

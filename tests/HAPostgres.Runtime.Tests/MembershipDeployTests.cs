@@ -15,7 +15,7 @@ public class MembershipDeployTests
 
     private static readonly DeployOptions s_remove = new() { RemoveMembers = true };
 
-    [Fact]
+    [LongFact]
     public void Proxies_learn_of_members_before_they_join() =>
         VirtualTime.Run(static async clock =>
         {
@@ -64,7 +64,7 @@ public class MembershipDeployTests
             Assert.Equal(["etcd-a", "etcd-b", "etcd-c"], cluster.Etcd!.Members.Select(static m => m.Name).Order(StringComparer.Ordinal));
         });
 
-    [Fact]
+    [LongFact]
     public void A_leader_that_is_replaced_by_a_new_member_hands_over_before_the_proxies_forget_it() =>
         VirtualTime.Run(static async clock =>
         {
@@ -89,7 +89,7 @@ public class MembershipDeployTests
     /// <summary>
     /// etcd's members keep its leadership off the host of PostgreSQL's leader, and may give it back to a member that is to join anew.
     /// </summary>
-    [Fact]
+    [LongFact]
     public void Etcds_leadership_that_comes_back_to_a_new_member_holds_up_no_deployment() =>
         VirtualTime.Run(static async clock =>
         {
@@ -115,7 +115,7 @@ public class MembershipDeployTests
         });
 
     /// <summary>A cluster that exists, there and back.</summary>
-    [Fact]
+    [LongFact]
     public void Members_of_etcd_know_each_others_hosts_for_as_long_as_these_publish_a_port() =>
         VirtualTime.Run(static async clock =>
         {

@@ -102,7 +102,7 @@ public class ReinitCommandTests
             Assert.Empty(cluster.Patroni.Copies);
         });
 
-    [Fact]
+    [LongFact]
     public void A_copy_that_does_not_end_is_waited_for_in_vain_and_named() =>
         VirtualTime.Run(static async clock =>
         {

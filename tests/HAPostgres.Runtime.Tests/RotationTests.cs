@@ -102,7 +102,7 @@ public class RotationTests
             AssertSettled(cluster, 1);
         });
 
-    [Fact]
+    [LongFact]
     public void What_was_begun_is_ended_before_what_is_asked_for() =>
         VirtualTime.Run(static async clock =>
         {

@@ -51,7 +51,7 @@ public class SecretFetchTests
             Assert.Contains("--break-lock", refused.Remedy, StringComparison.Ordinal);
         });
 
-    [Fact]
+    [LongFact]
     public void What_is_named_is_fetched_and_what_it_replaces_stays() =>
         VirtualTime.Run(static async clock =>
         {

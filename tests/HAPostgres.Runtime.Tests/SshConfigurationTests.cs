@@ -88,7 +88,7 @@ public sealed class SshConfigurationTests : IDisposable
         Assert.True(await SshLogin.SkipPastAsync(second, "200 OK", Cancel));
     }
 
-    [Fact]
+    [LongFact]
     public async Task Requests_builds_and_jumps_share_the_login_limit()
     {
         Configure("");

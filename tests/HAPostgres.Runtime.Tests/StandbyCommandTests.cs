@@ -43,7 +43,7 @@ public class StandbyCommandTests
     /// <summary>
     /// The other cluster changed the passwords of its roles: with the data they are this cluster's, whose members have the earlier ones.
     /// </summary>
-    [Theory, InlineData(false), InlineData(true)]
+    [LongTheory, InlineData(false), InlineData(true)]
     public void It_takes_over_the_passwords_that_the_other_cluster_has_changed(bool deploying) =>
         VirtualTime.Run(async clock =>
         {
@@ -235,7 +235,7 @@ public class StandbyCommandTests
         }
         """;
 
-    [Fact]
+    [LongFact]
     public void A_cluster_that_follows_an_archive_is_promoted_once_it_has_replayed_it_and_the_others_name_is_typed() =>
         VirtualTime.Run(static async clock =>
         {
@@ -337,7 +337,7 @@ public class StandbyCommandTests
         });
 
     /// <summary>As where it is promoted by hand while the leader here is stopped.</summary>
-    [Fact]
+    [LongFact]
     public void A_cluster_whose_successor_leaves_its_history_meanwhile_leads_as_before() =>
         VirtualTime.Run(static async clock =>
         {

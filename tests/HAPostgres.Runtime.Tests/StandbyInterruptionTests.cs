@@ -54,7 +54,7 @@ public class StandbyInterruptionTests
             await cluster.RefusesAsync(ExitCode.PreconditionMissing, "no unfinished demotion", DemoteCommand.Definition, "--abandon");
         });
 
-    [Fact]
+    [LongFact]
     public void If_the_other_cluster_is_unreachable_the_members_start_only_after_a_typed_confirmation() =>
         Stopped(static async cluster =>
         {

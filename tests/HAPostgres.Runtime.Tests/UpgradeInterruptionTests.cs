@@ -34,7 +34,7 @@ public class UpgradeInterruptionTests
             }
         );
 
-    [Theory, InlineData(1, "prepared"), InlineData(2, "paused")]
+    [LongTheory, InlineData(1, "prepared"), InlineData(2, "paused")]
     public void A_release_with_other_images_completes_a_killed_upgrade(int step, string phase) =>
         VirtualTime.Run(async clock =>
         {
