@@ -132,9 +132,11 @@ public class CommandGuardTests
             Assert.Equal(before, cluster.Picture());
         });
 
-    [Fact]
-    public void What_a_killed_program_left_behind_is_cleaned_up_before_the_next_command() =>
-        VirtualTime.Run(static async clock =>
+    [Theory]
+    [InlineData("--yes", "held by .*since [^,]+Z.*taken over from .*since [^,]+Z")]
+    [InlineData("--yes --break-lock", "taken over from .*as requested")]
+    public void What_a_killed_program_left_behind_is_cleaned_up_before_the_next_command(string options, string takeover) =>
+        VirtualTime.Run(async clock =>
         {
             using InMemoryCluster cluster = await CommandRun.UpAsync(clock);
             string[] before = [.. cluster.Swarm.Names];
@@ -147,8 +149,8 @@ public class CommandGuardTests
             Assert.Contains(cluster.Swarm.Names, static n => n.StartsWith("service orders-member-probe-", StringComparison.Ordinal));
             foreach (string pooler in cluster.Poolers.Addresses)
                 cluster.Poolers.Pause(pooler);
-            CommandAnswer answer = await cluster.RunAsync(RestartCommand.Definition, "patroni-c", "--yes");
-            Assert.Matches(@"(?s)held by .*since [^,]+Z.*taken over from .*since [^,]+Z", answer.Said);
+            CommandAnswer answer = await cluster.RunAsync(RestartCommand.Definition, ["patroni-c", .. options.Split(' ')]);
+            Assert.Matches($"(?s){takeover}", answer.Said);
             Assert.Contains("resumed 3 poolers", answer.Said, StringComparison.Ordinal);
             Assert.Empty(cluster.Poolers.Paused);
             Assert.Equal(before, cluster.Swarm.Names);

@@ -21,6 +21,9 @@ internal static class ClusterGuard
 {
     private static readonly TimeSpan s_updatePatience = TimeSpan.FromSeconds(30);
 
+    /// <summary>The time for a running command to notice that its lock was broken, and to remove its own jobs.</summary>
+    private static readonly TimeSpan s_abortPatience = TimeSpan.FromSeconds(10);
+
     /// <param name="work">The command, which gets the token that ends with the lock.</param>
     public static async Task<T> RunAsync<T>(
         CommandContext context,
@@ -49,7 +52,7 @@ internal static class ClusterGuard
         await using ClusterLock held = await ClusterLock.TakeAsync(context, request.Command, request.BreakLock, cancel);
         try
         {
-            await PrepareAsync(context, request, held.DeadOwner, held.Held);
+            await PrepareAsync(context, request, held.PreviousOwner, held.Held);
             return await work(held.Held);
         }
         catch (OperationCanceledException) when (held.Lost)
@@ -71,10 +74,17 @@ internal static class ClusterGuard
             context.Report.Warn("images", $"could not read the names of the deployed images: {reason}");
     }
 
-    private static async Task PrepareAsync(CommandContext context, GuardRequest request, string? deadOwner, CancellationToken cancel)
+    private static async Task PrepareAsync(CommandContext context, GuardRequest request, string? previousOwner, CancellationToken cancel)
     {
         await AwaitSwitchoverAsync(context, cancel);
-        int left = await context.Jobs.RemoveLeftoversAsync(deadOwner, cancel);
+        if (request.BreakLock && previousOwner is not null)
+            await Wait.UntilAsync(
+                context.Clock,
+                s_abortPatience,
+                async () => await context.Jobs.LeftoversAsync(previousOwner, cancel) is [],
+                cancel
+            );
+        int left = await context.Jobs.RemoveLeftoversAsync(previousOwner, cancel);
         if (left > 0)
             await Cleanup.TryAsync(
                 context.Report,
@@ -83,7 +93,7 @@ internal static class ClusterGuard
             );
         bool online = await CheckAsync(context, request, cancel);
         // A switchover that was killed may have left poolers paused. What is refused in maintenance mode needs a cluster that works.
-        bool killed = left > 0 || deadOwner is not null;
+        bool killed = left > 0 || previousOwner is not null;
         if (
             killed
             && request.Guard.Maintenance != InMaintenance.Allowed

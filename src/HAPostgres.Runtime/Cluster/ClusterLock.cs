@@ -54,8 +54,8 @@ internal sealed class ClusterLock : IAsyncDisposable
     /// <summary>Whether another program took the lock while this one was held up.</summary>
     public bool Lost { get; private set; }
 
-    /// <summary>The run that held the lock before and died; null where none did.</summary>
-    public string? DeadOwner { get; private set; }
+    /// <summary>The run from which the lock was taken over, or null if the lock was free.</summary>
+    public string? PreviousOwner { get; private set; }
 
     /// <summary>Whether another command is entitled to take the lock.</summary>
     private bool IsExpired => _context.Clock.GetElapsedTime(Volatile.Read(ref _renewed)) > s_patience;
@@ -158,7 +158,7 @@ internal sealed class ClusterLock : IAsyncDisposable
             );
         if (now is null)
             return;
-        DeadOwner = breakLock ? null : Label(now, OwnerLabel);
+        PreviousOwner = Label(now, OwnerLabel);
         _context.Report.Warn("lock", $"taken over from {Holder(now)}, {(breakLock ? "as requested" : "which is no longer running")}");
     }
 

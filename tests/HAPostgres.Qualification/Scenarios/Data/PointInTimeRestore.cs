@@ -34,6 +34,7 @@ internal sealed class PointInTimeRestore : Scenario
         );
         await cluster.Hapg("restore", "--discard", "--confirm", "orders");
         Assert.False(await Exists(cluster, "data.before-*"), "the previous data was not discarded");
+        Assert.DoesNotContain("orders-restore", await cluster.Bash("docker service ls"), StringComparison.Ordinal);
     }
 
     private static async Task<bool> Exists(LiveCluster cluster, string pattern)
