@@ -182,8 +182,10 @@ if [[ $what == units ]]; then
 else
   phase "scripts and images"
   await_images
-  git ls-files -z '*.sh' .ci/run | xargs -0 shellcheck
+  git ls-files -z '*.sh' .ci/run | xargs -0 shellcheck &
+  checking=$!
   build/check-python.sh
+  wait "$checking"
 
   if [[ $what == long ]]; then
     build/images.sh cli

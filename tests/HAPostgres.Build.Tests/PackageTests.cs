@@ -11,7 +11,7 @@ public sealed class PackageTests(PackedProjects packed)
     private readonly ThrowAwayFolder _folder = packed.Folder;
     private readonly string _version = packed.Version;
 
-    [Fact]
+    [LongFact]
     public void Packages_have_what_a_registry_shows() => PackageContents.AreComplete(_folder);
 
     /// <summary>On each framework that is supported, with the Npgsql and Entity Framework of its year.</summary>
@@ -259,7 +259,7 @@ public sealed class PackageTests(PackedProjects packed)
         Assert.DoesNotContain(files, static f => Path.GetExtension(f) is ".sh" or ".yml" or ".txt");
     }
 
-    [Fact]
+    [LongFact]
     public void A_stranger_s_project_builds_renders_and_runs_with_the_packages_alone()
     {
         _folder.Write(
