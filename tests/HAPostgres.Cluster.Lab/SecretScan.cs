@@ -63,7 +63,7 @@ internal sealed class SecretScan(Lab lab, ClusterTopology topology)
             AssertNotIn(await Seen(host, Look), "superuser_password", passwords);
     }
 
-    /// <summary>Searches the files of the engine, of PostgreSQL and of the repository that were written since the swarm was created.</summary>
+    /// <summary>Searches the engine, data and repository files that are newer than the swarm.</summary>
     private async Task AssertNotOnDisks(IReadOnlyList<string> passwords)
     {
         const string Planted = "/var/lib/docker/planted";
