@@ -1,84 +1,126 @@
 using HAPostgres.InMemory;
 using HAPostgres.Runtime.Cli;
 using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Swarm;
 using Xunit;
 
 namespace HAPostgres.Runtime.Tests;
 
 public class ClusterLockTests
 {
-    private static readonly CancellationToken s_cancel = TestContext.Current.CancellationToken;
-
-    /// <summary>Several beats of the lock.</summary>
+    /// <summary>Several renewals of the lock.</summary>
     private static readonly TimeSpan s_bound = TimeSpan.FromSeconds(30);
 
-    private readonly InMemorySwarm _swarm = Example.NewSwarm();
-
     [Fact]
-    public async Task Another_command_is_refused_with_the_holders_name_and_command()
-    {
-        await using ClusterLock held = await ClusterLock.TakeAsync(NewSession(), "deploy", breakLock: false, s_cancel);
-        DeployException refused = await Assert.ThrowsAsync<DeployException>(() =>
-            GuardedAsync("reinit", static _ => throw new InvalidOperationException("it began"))
-        );
-        Assert.Equal(ExitCode.Failed, refused.ExitCode);
-        Assert.Contains("'deploy'", refused.Message, StringComparison.Ordinal);
-        Assert.Contains(Environment.MachineName, refused.Message, StringComparison.Ordinal);
-        Assert.Contains("--break-lock", refused.Remedy, StringComparison.Ordinal);
-        Assert.False(held.Lost);
-    }
+    public void Another_command_is_refused_with_the_holders_name_and_command() =>
+        VirtualTime.Run(static async clock =>
+        {
+            InMemorySwarm swarm = new(clock);
+            await using ClusterLock held = await TakeAsync(swarm, breakLock: false);
+            DeployException refused = await Assert.ThrowsAsync<DeployException>(() =>
+                GuardedAsync(swarm, "reinit", static (_, _) => throw new InvalidOperationException("it began"))
+            );
+            Assert.Equal(ExitCode.Failed, refused.ExitCode);
+            Assert.Contains("'deploy'", refused.Message, StringComparison.Ordinal);
+            Assert.Contains(Environment.MachineName, refused.Message, StringComparison.Ordinal);
+            Assert.Contains("--break-lock", refused.Remedy, StringComparison.Ordinal);
+            Assert.False(held.Lost);
+        });
 
     // User, host name and process number are the same here, as in two containers of one image.
     [Fact]
-    public async Task Two_runs_of_one_user_host_and_process_do_not_take_each_others_lock_for_their_own()
-    {
-        await using ClusterLock first = await ClusterLock.TakeAsync(NewSession(), "deploy", breakLock: false, s_cancel);
-        await using ClusterLock second = await ClusterLock.TakeAsync(NewSession(), "deploy", breakLock: true, s_cancel);
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => Task.Delay(s_bound, first.Held));
-        Assert.True(first.Lost);
-        Assert.False(second.Held.IsCancellationRequested);
-        Assert.Single(_swarm.Services);
-    }
+    public void Two_runs_of_one_user_host_and_process_do_not_take_each_others_lock_for_their_own() =>
+        VirtualTime.Run(static async clock =>
+        {
+            InMemorySwarm swarm = new(clock);
+            await using ClusterLock first = await TakeAsync(swarm, breakLock: false);
+            await using ClusterLock second = await TakeAsync(swarm, breakLock: true);
+            await clock.PassAsync(s_bound);
+            Assert.True(first.Lost && first.Held.IsCancellationRequested);
+            Assert.False(second.Held.IsCancellationRequested);
+            Assert.Single(swarm.Services);
+        });
 
+    // If the second command removed the job, the first would see a failed job and continue with its error handling.
     [Fact]
-    public async Task A_command_whose_lock_is_taken_stops_and_says_so()
-    {
-        TaskCompletionSource begun = new();
-        Task<ExitCode> remove = GuardedAsync(
-            "remove",
-            async token =>
+    public void A_command_whose_lock_is_broken_stops_and_removes_its_own_job_before_the_next_one_starts() =>
+        VirtualTime.Run(static async clock =>
+        {
+            // Without nodes, the job stays pending.
+            InMemorySwarm swarm = new(clock);
+            SwarmJob job = new()
             {
-                begun.SetResult();
-                await Task.Delay(s_bound, token);
-                return ExitCode.Success;
-            }
-        );
-        await begun.Task;
-        await using ClusterLock other = await ClusterLock.TakeAsync(NewSession(), "deploy", breakLock: true, s_cancel);
-        Assert.Contains("took the lock", (await Assert.ThrowsAsync<DeployException>(() => remove)).Message, StringComparison.Ordinal);
-        Assert.Single(_swarm.Services);
-    }
+                Purpose = "pending",
+                Image = "orders",
+                Script = "true",
+            };
+            Task first = GuardedAsync(swarm, "remove", (context, cancel) => context.Jobs.RunAsync(job, cancel));
+            await clock.PassAsync(TimeSpan.FromSeconds(1));
+            Assert.Equal(2, swarm.Services.Count);
+
+            await GuardedAsync(swarm, "setup", (_, _) => Task.FromResult(Assert.Single(swarm.Services)), breakLock: true);
+
+            Assert.Contains("took the lock", (await Assert.ThrowsAsync<DeployException>(() => first)).Message, StringComparison.Ordinal);
+        });
 
     [Fact]
-    public async Task The_lock_is_given_back_also_by_a_command_that_fails()
-    {
-        await Assert.ThrowsAsync<DeployException>(() =>
-            GuardedAsync("remove", static _ => throw new DeployException(ExitCode.Failed, "no"))
-        );
-        Assert.Empty(_swarm.Services);
-        Assert.Equal(ExitCode.Success, await GuardedAsync("setup", static _ => Task.FromResult(ExitCode.Success)));
-    }
+    public void A_command_whose_lock_is_taken_does_not_release_it() =>
+        VirtualTime.Run(static async clock =>
+        {
+            InMemorySwarm swarm = new(clock);
+            Task remove = GuardedAsync(swarm, "remove", (_, cancel) => Task.Delay(s_bound, clock, cancel));
+            await clock.PassAsync(TimeSpan.FromSeconds(1));
+            await using ClusterLock other = await TakeAsync(swarm, breakLock: true);
+            await Assert.ThrowsAsync<DeployException>(() => remove);
+            Assert.Single(swarm.Services);
+        });
 
     [Fact]
-    public async Task A_command_that_changes_nothing_runs_beside_one_that_does()
+    public void The_lock_is_given_back_also_by_a_command_that_fails() =>
+        VirtualTime.Run(static async clock =>
+        {
+            InMemorySwarm swarm = new(clock);
+            await Assert.ThrowsAsync<DeployException>(() =>
+                GuardedAsync(swarm, "remove", static (_, _) => throw new DeployException(ExitCode.Failed, "no"))
+            );
+            Assert.Empty(swarm.Services);
+            Assert.True(await GuardedAsync(swarm, "setup", static (_, _) => Task.CompletedTask));
+        });
+
+    [Fact]
+    public void A_command_that_changes_nothing_runs_beside_one_that_does() =>
+        VirtualTime.Run(static async clock =>
+        {
+            InMemorySwarm swarm = new(clock);
+            await using ClusterLock held = await TakeAsync(swarm, breakLock: false);
+            Assert.True(await GuardedAsync(swarm, "status", static (_, _) => Task.CompletedTask));
+            Assert.Null(await ClusterLock.TryTakeAsync(Example.NewContext(swarm), "doctor", CancellationToken.None));
+        });
+
+    private static Task<ClusterLock> TakeAsync(InMemorySwarm swarm, bool breakLock) =>
+        ClusterLock.TakeAsync(Example.NewContext(swarm), "deploy", breakLock, CancellationToken.None);
+
+    /// <returns>True after the work has run.</returns>
+    private static async Task<bool> GuardedAsync(
+        InMemorySwarm swarm,
+        string command,
+        Func<CommandContext, CancellationToken, Task> work,
+        bool breakLock = false
+    )
     {
-        await using ClusterLock held = await ClusterLock.TakeAsync(NewSession(), "deploy", breakLock: false, s_cancel);
-        Assert.Equal(ExitCode.Success, await GuardedAsync("status", static _ => Task.FromResult(ExitCode.Success)));
-        Assert.Null(await ClusterLock.TryTakeAsync(NewSession(), "doctor", s_cancel));
+        using CommandContext context = Example.NewContext(swarm);
+        return await ClusterGuard.RunAsync(
+            context,
+            InMemoryRun.Request(command) with
+            {
+                BreakLock = breakLock,
+            },
+            async cancel =>
+            {
+                await work(context, cancel);
+                return true;
+            },
+            CancellationToken.None
+        );
     }
-
-    private CommandContext NewSession() => Example.NewContext(_swarm);
-
-    private Task<ExitCode> GuardedAsync(string command, Func<CancellationToken, Task<ExitCode>> work) =>
-        ClusterGuard.RunAsync(NewSession(), InMemoryRun.Request(command), work, s_cancel);
 }
