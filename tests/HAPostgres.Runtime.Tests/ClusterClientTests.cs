@@ -5,6 +5,7 @@ using HAPostgres.Runtime.Client;
 using HAPostgres.Runtime.Output;
 using HAPostgres.Runtime.Planning;
 using HAPostgres.Runtime.Switchovers;
+using Npgsql;
 using Xunit;
 
 namespace HAPostgres.Runtime.Tests;
@@ -90,11 +91,13 @@ public class ClusterClientTests
     }
 
     [Fact]
-    public void A_refused_connection_does_not_replace_the_cancellation_of_a_command()
+    public void A_connection_error_does_not_replace_the_cancellation_of_a_command()
     {
         HttpRequestException refused = new("refused", new SocketException((int)SocketError.ConnectionRefused));
         Assert.Equal(ExitCode.Cancelled, Failure.OfCommand(refused, cancelled: true).ExitCode);
         Assert.Equal(ExitCode.EngineUnreachable, Failure.OfCommand(refused, cancelled: false).ExitCode);
+        Assert.Equal(ExitCode.Cancelled, Failure.OfCommand(new NpgsqlException("closed", new EndOfStreamException()), true).ExitCode);
+        Assert.Equal(ExitCode.PreconditionMissing, Failure.OfCommand(new IOException("disk full"), cancelled: true).ExitCode);
     }
 
     [Fact]

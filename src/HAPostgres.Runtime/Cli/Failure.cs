@@ -1,4 +1,3 @@
-using System.Net.Sockets;
 using Docker.DotNet;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Swarm;
@@ -22,10 +21,12 @@ internal static class Failure
         "Include the inner exception and its stack trace in a bug report."
     );
 
-    /// <summary>Explains the failure of a command. After a cancellation, probes no longer handle their own connection errors.</summary>
+    /// <summary>Whether a canceled command can end with this error. After a cancellation, probes do not handle connection errors.</summary>
+    public static bool FollowsCancellation(Exception failure) =>
+        failure is not DeployException && (EngineFailure.IsConnection(failure) || EngineFailure.IsConnection(failure.GetBaseException()));
+
     public static DeployException OfCommand(Exception failure, bool cancelled) =>
-        cancelled
-        && (failure is OperationCanceledException || (failure is not DeployException && failure.GetBaseException() is SocketException))
+        cancelled && FollowsCancellation(failure)
             ? new DeployException(
                 ExitCode.Cancelled,
                 "Canceled. Completed steps are kept, and the command does not continue in the background.",

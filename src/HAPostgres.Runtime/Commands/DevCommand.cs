@@ -101,7 +101,7 @@ internal sealed class DevCommand(ClusterTopology? compiled)
             await PrintAsync(session, topology, cancel);
             return ExitCode.Success;
         }
-        catch (OperationCanceledException) when (cancel.IsCancellationRequested)
+        catch (Exception e) when (cancel.IsCancellationRequested && Failure.FollowsCancellation(e))
         {
             throw new DeployException(
                 ExitCode.Cancelled,
