@@ -29,9 +29,9 @@ public sealed class ScenarioListTests
 
     [Theory]
     [InlineData("older", "older", "UnfinishedUpgrade OneYearCertificatesExpired")]
-    [InlineData("diskfull", "release", "DiskFull")]
-    [InlineData("AllDisksFull", "variants", "AllDisksFull")]
-    [InlineData("--from AddressChanged", "release", "AddressChanged HostReplaced")]
+    [InlineData("diskfull", "selected", "DiskFull")]
+    [InlineData("AllDisksFull", "selected", "AllDisksFull")]
+    [InlineData("--from AddressChanged", "selected", "AddressChanged HostReplaced")]
     public void The_arguments_select_a_part_one_scenario_or_the_rest_of_a_part(string arguments, string part, string scenarios)
     {
         Part selected = Part.Select(ScenarioList.Parts, arguments.Split(' '));

@@ -4,6 +4,7 @@ namespace HAPostgres.Qualification;
 internal sealed record Part(string Name, IReadOnlyList<Scenario> Scenarios)
 {
     /// <summary>Selects scenarios by the command line: a part, one scenario, or <c>--from</c> and the first scenario.</summary>
+    /// <remarks>Selected scenarios form a part of their own, so that they do not overwrite the results of a complete run.</remarks>
     /// <exception cref="ArgumentException">The arguments select nothing.</exception>
     public static Part Select(IReadOnlyList<Part> parts, string[] arguments)
     {
@@ -16,7 +17,7 @@ internal sealed record Part(string Name, IReadOnlyList<Scenario> Scenarios)
                 return part;
             Scenario[] rest = [.. part.Scenarios.SkipWhile(s => !s.Name.Equals(name, StringComparison.OrdinalIgnoreCase))];
             if (rest is [Scenario first, ..])
-                return part with { Scenarios = arguments is [_] ? [first] : rest };
+                return new("selected", arguments is [_] ? [first] : rest);
         }
         throw Usage($"There is no scenario '{name}'.");
 
