@@ -2,7 +2,7 @@ using Xunit;
 
 namespace HAPostgres.Runtime.Tests;
 
-/// <summary>It is a separate class so that it can be a separate part of the long tests.</summary>
+/// <summary>This class is separate so that it runs concurrently with the other slow certificate tests.</summary>
 public class CaRotationInterruptionTests
 {
     [LongTheory, InlineData(true), InlineData(false)]

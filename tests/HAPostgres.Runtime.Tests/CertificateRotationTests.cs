@@ -234,7 +234,7 @@ public class CertificateRotationTests
     {
         List<string> changes = [];
         Run(null);
-        int[] steps = [.. changes.Index().Where(static c => !InterruptionTests.IsLook(c.Item)).Select(static c => c.Index)];
+        int[] steps = Interruption.Points(changes);
         Assert.True(steps.Length > 20, string.Join('\n', changes));
         foreach (int step in steps)
             Run(new Interruption(step, killed));

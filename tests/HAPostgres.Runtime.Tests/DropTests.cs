@@ -74,7 +74,7 @@ public class DropTests
     {
         List<string> changes = [];
         Run(null);
-        int[] steps = [.. changes.Index().Where(static c => !InterruptionTests.IsLook(c.Item)).Select(static c => c.Index)];
+        int[] steps = Interruption.Points(changes);
         foreach (int step in LongTests.Sample(steps, few: 3))
             Run(new Interruption(step, killed));
 

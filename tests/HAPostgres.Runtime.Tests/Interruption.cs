@@ -1,4 +1,7 @@
+using System.Reflection;
+using System.Text.RegularExpressions;
 using HAPostgres.InMemory;
+using HAPostgres.Runtime.Agent;
 
 namespace HAPostgres.Runtime.Tests;
 
@@ -8,6 +11,27 @@ namespace HAPostgres.Runtime.Tests;
 /// <param name="Prefix">Only changes to objects with this name prefix count as steps.</param>
 internal sealed record Interruption(int Step, bool Killed, string Prefix = "")
 {
+    private static readonly string[] s_readingJobs =
+    [
+        "image",
+        "poolers",
+        .. from type in typeof(AgentJobAttribute).Assembly.GetTypes()
+        from job in type.GetCustomAttributes<AgentJobAttribute>()
+        group job by job.Purpose into jobs
+        where jobs.All(static j => j.Reads)
+        select jobs.Key,
+    ];
+
+    /// <summary>The lock, a job that only reads, and the removal of a finished job or of a journal record.</summary>
+    private static readonly Regex s_bookkeeping = new(
+        $@"-lock$|^create [^ _]+-({string.Join('|', s_readingJobs)})-\w+$|^remove [^ _]+$|^remove config \S+_journal_"
+    );
+
+    /// <summary>Selects the recorded changes that alter the cluster or an operation's progress.</summary>
+    /// <remarks><see cref="OperationContractTests"/> kills each operation between the end of a step and its journal record.</remarks>
+    public static int[] Points(IEnumerable<string> changes) =>
+        [.. changes.Index().Where(static c => !s_bookkeeping.IsMatch(c.Item)).Select(static c => c.Index)];
+
     public async Task RunAsync(InMemoryCluster cluster, Func<CancellationToken, Task> command)
     {
         (Action<string, string> before, Action<string, string> after) = (cluster.Swarm.BeforeChange, cluster.Swarm.AfterChange);

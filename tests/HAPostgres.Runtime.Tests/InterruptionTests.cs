@@ -14,19 +14,6 @@ namespace HAPostgres.Runtime.Tests;
 [Trait("Category", "Slow")]
 public class InterruptionTests
 {
-    private static readonly string[] s_looks =
-    [
-        "member-probe",
-        "settings",
-        "etcd",
-        "ports",
-        "poolers",
-        "probe",
-        "image",
-        "certificates",
-        "followers",
-    ];
-
     private static readonly TimeSpan s_start = TimeSpan.FromSeconds(5);
 
     public static TheoryData<string, bool> Cases =>
@@ -59,7 +46,7 @@ public class InterruptionTests
         string wanted = Run(edit, changes, null);
         // What comes after the record of its end is no part of a deployment any more: another rollback would go forth again.
         int end = changes.FindLastIndex(static c => c.EndsWith("_done", StringComparison.Ordinal));
-        int[] steps = [.. changes.Take(end).Index().Where(static c => !IsLook(c.Item)).Select(static c => c.Index)];
+        int[] steps = Interruption.Points(changes.Take(end));
         Assert.True(steps.Length >= 5, string.Join('\n', changes));
         foreach (int step in LongTests.Sample(steps, few: 2))
         {
@@ -67,10 +54,6 @@ public class InterruptionTests
             Assert.True(wanted == reached, $"after {step} ({changes[step]}):\n{reached}\ninstead of\n{wanted}");
         }
     }
-
-    // One-shot services that only ask, and the lock: they are many, and leave nothing to finish.
-    internal static bool IsLook(string change) =>
-        change.Contains("-lock", StringComparison.Ordinal) || s_looks.Any(p => change.Contains($" orders-{p}-", StringComparison.Ordinal));
 
     /// <param name="changes">Filled with the changes of the first run.</param>
     /// <param name="interruption">Where the first run ends; null where it goes to its end and no second one follows.</param>

@@ -81,7 +81,7 @@ public class RestoreInterruptionTests
         // From the creation of the first record until before the creation of the last.
         int first = changes.FindIndex(IsRecord),
             last = changes.FindLastIndex(IsRecord);
-        int[] steps = [.. Enumerable.Range(first, last - first).Where(i => !InterruptionTests.IsLook(changes[i]))];
+        int[] steps = [.. Interruption.Points(changes.Take(last)).Where(i => i >= first)];
         Assert.True(steps.Length >= 5, string.Join('\n', changes));
         foreach (int step in LongTests.Sample(steps, few: 3))
         {

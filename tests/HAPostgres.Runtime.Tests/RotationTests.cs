@@ -307,7 +307,7 @@ public class RotationTests
         List<string> changes = [];
         Run(null);
         Assert.True(changes.Count > 5, string.Join('\n', changes));
-        int[] steps = [.. changes.Index().Where(static c => !InterruptionTests.IsLook(c.Item)).Select(static c => c.Index)];
+        int[] steps = Interruption.Points(changes);
         foreach (int step in LongTests.Sample(steps, few: 1))
             Run(new Interruption(step, killed));
 

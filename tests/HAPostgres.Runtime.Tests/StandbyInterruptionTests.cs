@@ -18,7 +18,7 @@ public class StandbyInterruptionTests
         string[] arguments = change is "rewind" or "copy" ? ["--discard-writes", "--confirm", "orders-dr"] : ["--yes"];
         List<string> changes = Run(null);
         int first = changes.FindIndex(static c => c.Contains("_journal_", StringComparison.Ordinal));
-        int[] steps = [.. Enumerable.Range(first, changes.Count - first).Where(i => changes[i].Split(' ')[0] is not "remove")];
+        int[] steps = [.. Interruption.Points(changes).Where(i => i >= first && changes[i].Split(' ')[0] is not "remove")];
         foreach (int step in LongTests.Sample(steps, few: 3))
             Run(new(step, Killed: true));
 

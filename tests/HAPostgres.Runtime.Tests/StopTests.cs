@@ -90,8 +90,7 @@ public class StopTests
         foreach (int step in Changes(start))
             Run(null, new Interruption(step, killed), [], []);
 
-        static IEnumerable<int> Changes(List<string> all) =>
-            LongTests.Sample(all.Index().Where(static c => !InterruptionTests.IsLook(c.Item)).Select(static c => c.Index), few: 1);
+        static IEnumerable<int> Changes(List<string> all) => LongTests.Sample(Interruption.Points(all), few: 1);
     }
 
     private static void Run(Interruption? inStop, Interruption? inStart, List<string> stop, List<string> start) =>
