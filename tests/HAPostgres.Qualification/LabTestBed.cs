@@ -48,12 +48,16 @@ internal sealed class LabTestBed : ITestBed, IAsyncDisposable
     {
         const string Script = """
             set +e
+            eval "$(tests/lab/lab.sh env)"
             timeout 20 docker node ls
             timeout 20 docker stack ps --no-trunc --format '{{.Name}} {{.Node}} {{.CurrentState}} {{.Error}}' orders
-            timeout 90 dotnet "$program" doctor --artifacts "$artifacts"
+            timeout 300 dotnet "$program" doctor --artifacts "$artifacts" || echo "doctor: exit code $?"
             for host in $hosts; do
               timeout 20 tests/lab/lab.sh exec $host sh -c \
                 'for c in $(docker ps --format {{.Names}}); do echo "== $c"; docker logs --tail 60 $c 2>&1; done'
+              echo "== Docker Engine of $host"
+              tail -n 300 "$HAPG_LAB_RUN/state/$host.log"
+              timeout 20 tests/lab/lab.sh exec $host curl -sS --unix-socket /run/docker.sock 'localhost/debug/pprof/goroutine?debug=1'
             done
             """;
         if (_cluster is not null)
