@@ -32,18 +32,14 @@ passed=0 failed=0 skipped=0 status=0
 log=$(mktemp)
 failures=$(mktemp)
 reasons=$(mktemp)
-background_log=$(mktemp)
-background=
-trap 'rm -f "$log" "$failures" "$reasons" "$background_log"; [[ -z $background ]] || kill "$background" 2>/dev/null || true' EXIT
+images=$(mktemp)
+making=
+trap 'rm -f "$log" "$failures" "$reasons" "$images"; [[ -z $making ]] || kill "$making" 2>/dev/null || true' EXIT
 
 reports=$PWD/TestResults/reports
 rm -rf "$reports"
 mkdir -p "$reports"
 phases=() starts=()
-# Exit code 8 is "this assembly has no test that passes the filter".
-dotnet_test=(dotnet test --no-build --results-directory "$reports" --report-xunit-ctrf --ignore-exit-code 8)
-# A unit test has none of these categories.
-needs=("Category="{Swarm,Container,LocalServer,Build})
 
 phase() { # NAME
   phases+=("$1") starts+=("$SECONDS")
@@ -61,21 +57,12 @@ print_durations() {
   printf '%6d s  total\n' "$SECONDS"
 }
 
-start_background() { # COMMAND...
-  "$@" >"$background_log" 2>&1 &
-  background=$!
-}
-
-await_background() {
-  background_code=0
-  wait "$background" || background_code=$?
-  background=
-}
-
-# Unlike await_background, this works in a pipeline.
-background_result() {
-  cat "$background_log"
-  return "$background_code"
+await_images() {
+  local code=0
+  wait "$making" || code=$?
+  making=
+  cat "$images"
+  return "$code"
 }
 
 count() { # COMMAND...: runs tests, and adds their results to the totals
@@ -86,7 +73,8 @@ count() { # COMMAND...: runs tests, and adds their results to the totals
 }
 
 run() { # DOTNET-TEST-ARGUMENTS...
-  count "${dotnet_test[@]}" "$@"
+  # Exit code 8 is "this assembly has no test that passes the filter".
+  count dotnet test --no-build --results-directory "$reports" --report-xunit-ctrf --ignore-exit-code 8 "$@"
 }
 
 run_scenarios() { # PART | [--from] SCENARIO
@@ -180,8 +168,9 @@ if [[ $what != units ]]; then
   if [[ $what == long ]]; then
     versions=(15 17 18) servers=(backup-servers azurite)
   fi
-  # An image build mostly waits for packages, so it runs during the solution's build.
-  start_background build/images.sh "${versions[@]}" "${servers[@]}"
+  # Beside the build: it waits for packages most of the time.
+  build/images.sh "${versions[@]}" "${servers[@]}" >"$images" 2>&1 &
+  making=$!
 fi
 
 phase "build"
@@ -189,11 +178,10 @@ dotnet build HAPostgres.sln
 
 if [[ $what == units ]]; then
   phase "units"
-  run --solution HAPostgres.sln --filter-not-trait "${needs[@]}" Category=Slow
+  run --solution HAPostgres.sln --filter-not-trait Category={Swarm,Container,LocalServer,Build,Slow}
 else
   phase "scripts and images"
-  await_background
-  background_result
+  await_images
   git ls-files -z '*.sh' .ci/run | xargs -0 shellcheck &
   checking=$!
   build/check-python.sh
@@ -205,17 +193,12 @@ else
       run_part "$part"
     done
   else
-    # The other tests often wait for servers, and the unit tests use that CPU time.
-    start_background nice "${dotnet_test[@]}" --solution HAPostgres.sln --filter-not-trait "${needs[@]}"
-    phase "images, local servers and builds"
-    run --solution HAPostgres.sln --filter-trait "${needs[@]}" --filter-not-trait Category={Swarm,Operations}
+    phase "everything that needs no swarm"
+    run --solution HAPostgres.sln --filter-not-trait Category={Swarm,Operations}
     phase "restore, upgrade and import in containers"
     HAPOSTGRES_CLUSTER_TESTS=1 run --project tests/HAPostgres.Runtime.Container.Tests
     phase "a real swarm"
     HAPOSTGRES_CLUSTER_TESTS=1 run --project tests/HAPostgres.Runtime.Swarm.Tests
-    phase "units"
-    await_background
-    count background_result
   fi
 fi
 
