@@ -32,7 +32,8 @@ internal sealed record Interruption(int Step, bool Killed, string Prefix = "")
     public static int[] Points(IEnumerable<string> changes) =>
         [.. changes.Index().Where(static c => !s_bookkeeping.IsMatch(c.Item)).Select(static c => c.Index)];
 
-    public async Task RunAsync(InMemoryCluster cluster, Func<CancellationToken, Task> command)
+    /// <returns>False if the command succeeded, because the interruption came too late.</returns>
+    public async Task<bool> RunAsync(InMemoryCluster cluster, Func<CancellationToken, Task> command)
     {
         (Action<string, string> before, Action<string, string> after) = (cluster.Swarm.BeforeChange, cluster.Swarm.AfterChange);
         using CancellationTokenSource ctrlC = new();
@@ -52,11 +53,15 @@ internal sealed record Interruption(int Step, bool Killed, string Prefix = "")
         try
         {
             await command(ctrlC.Token);
+            return false;
         }
         catch (Exception e) when (e is OperationCanceledException or HttpRequestException or DeployException)
         {
-            // As wanted: a command whose last change this was may as well end by itself.
+            return true;
         }
-        (cluster.Swarm.BeforeChange, cluster.Swarm.AfterChange) = (before, after);
+        finally
+        {
+            (cluster.Swarm.BeforeChange, cluster.Swarm.AfterChange) = (before, after);
+        }
     }
 }

@@ -72,9 +72,9 @@ public class InterruptionTests
                 await cluster.DeployAsync(edit.After, edit.Options);
                 changes.AddRange(made);
             }
-            else
+            // A command that has succeeded is not repeated, because a second rollback would revert the first.
+            else if (await interruption.RunAsync(cluster, cancel => cluster.DeployUntilAsync(edit.After, edit.Options, cancel)))
             {
-                await interruption.RunAsync(cluster, cancel => cluster.DeployUntilAsync(edit.After, edit.Options, cancel));
                 (string planned, string done) = await cluster.PlanAndDeployAsync(edit.After, edit.Options);
                 // A member of etcd that is starting may have joined between the two. 'plan' shows no rollback.
                 bool same = done == planned || done == Regex.Replace(planned, @"^\S+ starts, joins.*\n", "");
