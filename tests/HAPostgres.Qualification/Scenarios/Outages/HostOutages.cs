@@ -122,9 +122,10 @@ internal sealed class SwarmLocked() : Outage("The swarm is locked", "docker swar
             cluster,
             "swarm is locked",
             "for host in node2 node3; do on $host docker swarm unlock <$work/unlock & done; wait",
-            shell: "COMMAND <$work/unlock; docker swarm update --autolock=false"
+            shell: "COMMAND <$work/unlock"
         );
         await cluster.WaitForRecovery();
+        await cluster.Bash("docker swarm update --autolock=false");
     }
 }
 
