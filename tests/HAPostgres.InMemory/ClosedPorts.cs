@@ -8,6 +8,8 @@ namespace HAPostgres.InMemory;
 /// <summary>Fails every connection immediately, with the exception that each client throws for a closed port.</summary>
 internal sealed class ClosedPorts : IPortTransport
 {
+    public bool IsLocal(string address) => false;
+
     public Task<Stream> ConnectAsync(string address, int port, CancellationToken cancel) => Fail<Stream>(Refused(), cancel);
 
     public HttpMessageHandler CreateHandler(SslClientAuthenticationOptions tls, TimeSpan connectTimeout) => new Handler();

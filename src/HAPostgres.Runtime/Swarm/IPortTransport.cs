@@ -6,6 +6,9 @@ namespace HAPostgres.Runtime.Swarm;
 /// <summary>Opens connections from this machine to the ports of the cluster's hosts. The simulator replaces it.</summary>
 internal interface IPortTransport
 {
+    /// <summary>Returns whether an IP address belongs to this machine.</summary>
+    bool IsLocal(string address);
+
     /// <summary>Opens a TCP connection.</summary>
     Task<Stream> ConnectAsync(string address, int port, CancellationToken cancel);
 

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using Npgsql;
@@ -9,6 +10,31 @@ namespace HAPostgres.Runtime.Swarm;
 internal sealed class SocketTransport : IPortTransport
 {
     private static readonly ConcurrentDictionary<string, NpgsqlDataSource> s_sources = new();
+
+    /// <remarks>Listing the network interfaces would fail while containers start or stop. This check sends no packet.</remarks>
+    public bool IsLocal(string address)
+    {
+        if (!IPAddress.TryParse(address, out IPAddress? parsed) || parsed.Equals(IPAddress.Any))
+            return false;
+        try
+        {
+            using Socket socket = new(parsed.AddressFamily, SocketType.Dgram, ProtocolType.Udp);
+            socket.Bind(new IPEndPoint(parsed, 0));
+            // With net.ipv4.ip_nonlocal_bind, only this call rejects another machine's address.
+            socket.Connect(socket.LocalEndPoint!);
+            return true;
+        }
+        catch (SocketException e)
+            when (e.SocketErrorCode
+                    is SocketError.AddressNotAvailable
+                        or SocketError.AddressFamilyNotSupported
+                        or SocketError.NetworkUnreachable
+                        or SocketError.InvalidArgument
+            )
+        {
+            return false;
+        }
+    }
 
     public async Task<Stream> ConnectAsync(string address, int port, CancellationToken cancel)
     {

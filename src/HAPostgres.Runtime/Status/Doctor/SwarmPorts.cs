@@ -1,4 +1,3 @@
-using System.Net.NetworkInformation;
 using System.Net.Sockets;
 using HAPostgres.Runtime.Swarm;
 
@@ -15,9 +14,8 @@ internal static class SwarmPorts
 
     private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(2);
 
-    /// <param name="etcd">The port by which etcd's members reach each other's hosts, which nobody else needs; null where there is
-    /// none.</param>
-    /// <returns>Nothing where this machine is a host of the swarm, to which the ports have to answer.</returns>
+    /// <param name="etcd">The host port for traffic between etcd's members, if there is one.</param>
+    /// <returns>The reachable ports. The list is empty if this machine is a swarm host, which must reach them.</returns>
     public static async Task<IReadOnlyList<OpenPort>> LookAsync(
         IPortTransport transport,
         IReadOnlyList<SwarmNode> nodes,
@@ -25,14 +23,7 @@ internal static class SwarmPorts
         CancellationToken cancel
     )
     {
-        HashSet<string> own =
-        [
-            .. NetworkInterface
-                .GetAllNetworkInterfaces()
-                .SelectMany(static i => i.GetIPProperties().UnicastAddresses)
-                .Select(static a => a.Address.ToString()),
-        ];
-        if (nodes.Any(n => own.Contains(n.Address)))
+        if (nodes.Any(n => transport.IsLocal(n.Address)))
             return [];
         IEnumerable<(SwarmNode Node, int Port)> ports = nodes
             .Where(static n => n.Ready)
