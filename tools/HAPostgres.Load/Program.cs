@@ -16,6 +16,7 @@ Task? withOwnServers = args switch
     ["tenant-restore"] => TenantRestore.RunAsync(),
     ["import"] => ImportSize.RunAsync(),
     ["large-upgrades"] => UpgradeSize.RunAsync(),
+    ["migrations"] => Migrations.RunAsync(),
     _ => null,
 };
 if (withOwnServers is not null)

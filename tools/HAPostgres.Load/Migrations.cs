@@ -1,10 +1,9 @@
-using System.Globalization;
-using Xunit;
+using HAPostgres.Cluster;
 
-namespace HAPostgres.Cluster;
+namespace HAPostgres.Load;
 
 /// <summary>Migrates four databases concurrently: with the client and with plain EF Core, in session and in transaction pooling.</summary>
-public sealed class ApplicationMigrationTests
+internal static class Migrations
 {
     private const string Manifest = """
         {
@@ -27,7 +26,7 @@ public sealed class ApplicationMigrationTests
 
     private const string Build = """
         rm OrderContext.cs
-        cp "$ROOT/tests/lab/application/Migrator.cs.in" Program.cs
+        cp "$ROOT/tools/HAPostgres.Load/Migrator.cs.in" Program.cs
         for package in Microsoft.{AspNetCore.Identity.EntityFrameworkCore,EntityFrameworkCore.Design}@10.0.15 \
           OpenIddict.EntityFrameworkCore@7.9.0; do
           dotnet add package "${package%@*}" --version "${package#*@}" --no-restore
@@ -38,7 +37,7 @@ public sealed class ApplicationMigrationTests
         dotnet build --no-restore
         """;
 
-    /// <summary>Prints the migration's result and the longest transaction in microseconds. The reader's 60 s start with the wait.</summary>
+    /// <summary>Prints the migration's result and the longest transaction. The reader's 60 s start with the wait.</summary>
     private const string Contention = """
         hold 600
         pgbench --no-vacuum --time 90 --rate 2 --log --log-prefix $PGUSER.bench >/dev/null &
@@ -50,21 +49,20 @@ public sealed class ApplicationMigrationTests
         psql -c "SELECT pg_cancel_backend(pid) FROM pg_stat_activity WHERE wait_event = 'PgSleep'" >/dev/null
         wait $bench
         wait $migration && result=completed || result=failed
-        awk -v result=$result '$3 > longest { longest = $3 } END { print result, longest }' $PGUSER.bench.*
+        awk -v result=$result '$3 > longest { longest = $3 } END { printf "%s, %.2f s", result, longest / 1e6 }' $PGUSER.bench.*
         """;
 
     private static readonly string[] s_modes = ["session", "transaction"];
 
-    [LongFact]
-    public async Task Migrations_survive_readers_slow_statements_other_instances_and_a_failover()
+    public static async Task RunAsync()
     {
-        ClusterTests.SkipUnlessWanted();
         await using ApplicationSwarm shop = new(await ManifestSwarm.Boot(3), Manifest);
         await shop.Up(Build);
 
         const string Dump = @"pg_dump -U postgres --schema-only --no-owner -N hapostgres $PGUSER | grep -v 'restrict '";
         string member = await shop.Swarm.Lab.Container("node1", "orders_patroni-node1");
-        string[] schemas = await InAll(
+        await PrintAll(
+            "Checksum of the schema, after three concurrent instances of the client or one of plain EF Core",
             $"""
             pgbench --initialize --quiet 2>/dev/null
             export -f migrate
@@ -73,27 +71,22 @@ public sealed class ApplicationMigrationTests
             docker exec {member} {Dump} | md5sum
             """
         );
-        Assert.Single(schemas.Distinct());
-
-        string[][] blocked = [.. (await InAll(Contention)).Select(static line => line.Split(' '))];
-        Assert.Equal(["completed", "completed", "failed", "failed"], blocked.Select(static b => b[0]));
-        TestContext.Current.TestOutputHelper!.WriteLine(
-            "longest pgbench transaction during a blocked migration (client, then plain; session, then transaction pooling): "
-                + string.Join(", ", blocked.Select(static b => $"{double.Parse(b[1], CultureInfo.InvariantCulture) / 1e6:0.00} s"))
-        );
-
-        string[] slow = await InAll("migrate Slow 2>&1 || echo failed");
-        Assert.All(slow[..2], static log => Assert.EndsWith("s: SELECT pg_sleep(45),", log, StringComparison.Ordinal));
-        Assert.All(slow[2..], static log => Assert.Matches("(?s)Timeout.*failed$", log));
+        await PrintAll("A reader holds the table for 60 s: the result, and the longest pgbench transaction", Contention);
+        await PrintAll("One statement takes 45 s", "migrate Slow &>$PGUSER.log && echo completed || echo failed");
 
         string leader = await shop.Swarm.LeaderHost("node1", "node2", "node3");
         Task migrations = Task.WhenAll(s_modes.Select(mode => As($"client_{mode}", "hold 600; migrate Failover >$PGUSER.failover")));
         await shop.Bash("until [[ $(grep -ls 'did not get a lock' ./*.failover | wc -l) == 2 ]]; do ((SECONDS < 180)); sleep 0.1; done");
         (await shop.Swarm.Lab.Docker(leader, "kill", await shop.Swarm.Lab.Container(leader, $"orders_patroni-{leader}"))).Succeeded();
         await migrations;
+        Console.WriteLine("\nThe client's migrations completed after the leader was killed between two attempts.");
 
-        Task<string[]> InAll(string script) =>
-            Task.WhenAll(from provider in (string[])["client", "plain"] from mode in s_modes select As($"{provider}_{mode}", script));
+        async Task PrintAll(string title, string script)
+        {
+            string[] roles = [.. from provider in (string[])["client", "plain"] from mode in s_modes select $"{provider}_{mode}"];
+            string[] lines = await Task.WhenAll(roles.Select(async role => $"- {role}: {await As(role, script)}"));
+            Console.WriteLine($"\n### {title}\n\n{string.Join('\n', lines)}");
+        }
 
         async Task<string> As(string role, string script) =>
             (

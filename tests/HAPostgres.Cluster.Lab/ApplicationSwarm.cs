@@ -1,5 +1,3 @@
-using Xunit;
-
 namespace HAPostgres.Cluster;
 
 /// <summary>A cluster, and a directory with the packages and templates in which its applications are built.</summary>
@@ -40,16 +38,14 @@ internal sealed class ApplicationSwarm(ManifestSwarm swarm, string manifest) : I
 
     public async Task<string> Bash(string script) => (await Run(script)).Succeeded().Output;
 
-    public async Task<ShellResult> Run(string script)
+    public Task<ShellResult> Run(string script)
     {
         Dictionary<string, string> environment = new(ExampleSwarm.Environment(swarm.Lab.EngineOf("node1")))
         {
             ["WORK"] = Work,
             ["ROOT"] = Repository.Root,
         };
-        ShellResult result = await Shell.Run("bash", ["-c", Functions + script], TimeSpan.FromMinutes(15), environment);
-        TestContext.Current.TestOutputHelper?.WriteLine(result.Output);
-        return result;
+        return Shell.Run("bash", ["-c", Functions + script], TimeSpan.FromMinutes(15), environment);
     }
 
     public async ValueTask DisposeAsync()
