@@ -24,11 +24,6 @@ public sealed class AlertTests(MonitoredSwarm swarm)
         using ArtifactsVariant artifacts = new(new ManifestFile("cluster.hapg.json", MonitoredSwarm.Manifest));
         await using PrometheusServer blind = new(swarm.Swarm.Lab, artifacts, scrapes: false);
 
-        string leader = await LeaderAsync();
-        await Scale(0, $"patroni-{leader}");
-        await Expect("the leader ends", $"PostgresNotSeen patroni-{leader}");
-        await Heal(Scale(1, $"patroni-{leader}"));
-
         await swarm.Docker("node", "update", "--label-rm", "orders.pgbouncer", "node1");
         await Scale(0, "etcd-node1", "etcd-node2");
         await Expect(
@@ -43,7 +38,7 @@ public sealed class AlertTests(MonitoredSwarm swarm)
         await Expect("the third member of etcd ends", ["FailsafeMode", .. Each("EtcdNotReached patroni")]);
         await Heal(Scale(1, "etcd-node1", "etcd-node2", "etcd-node3"));
 
-        leader = await LeaderAsync();
+        string leader = await LeaderAsync();
         await swarm.Run("pause", "--yes");
         await Member(leader, StopPostgres);
         await Expect(

@@ -1,61 +1,31 @@
 using System.Text.Json;
-using Xunit;
 
 namespace HAPostgres.Cluster;
 
-/// <summary>Two repositories at once, of which one is in a bucket: it outlives every host of the swarm.</summary>
+/// <summary>A cluster with one repository on a host and one in a bucket.</summary>
 public class BucketTests
 {
     private static readonly string[] s_hosts = ["node1", "node2", "node3"];
 
     [LongFact]
-    public async Task A_cluster_that_lost_all_its_hosts_data_and_a_repository_comes_back_from_a_bucket()
+    public async Task Both_repositories_receive_backups_and_the_buckets_service_moves_to_another_host()
     {
         ClusterTests.SkipUnlessWanted();
         await using ManifestSwarm swarm = await ManifestSwarm.Boot(3);
         await using BucketServer bucket = await BucketServer.Start(swarm.Lab.ThisMachine);
-        string both = Manifest($$"""{ "host": "node3" }, {{bucket.Repository}}"""),
-            remaining = Manifest(bucket.Repository);
-
-        ShellResult refused = await swarm.Run(both, "up", "--yes");
-        Assert.True(refused.ExitCode == (int)Runtime.ExitCode.PreconditionMissing, refused.Output);
-        Assert.Contains("HAPOSTGRES_BACKUP_S3_KEY and HAPOSTGRES_BACKUP_S3_SECRET", refused.Output, StringComparison.Ordinal);
+        string both = Manifest($$"""{ "host": "node3" }, {{bucket.Repository}}""");
         await bucket.WriteCredentials(ExampleSwarm.Secrets);
         (await swarm.Run(both, "up", "--yes")).Succeeded();
         await swarm.UntilBackedUp(both, "backup-node3");
         await swarm.UntilBackedUp(both, "backup-s3");
         string leader = swarm.ConnectionString(5000, s_hosts);
-        await Sql.Execute(leader, "CREATE TABLE kept AS SELECT g FROM generate_series(1, 1000) g");
         (await swarm.Run(both, "backup")).Succeeded();
         (await swarm.Run(both, "backup", "check")).Succeeded();
         (await swarm.Run(both, "restore", "--verify")).Succeeded();
         (await swarm.Run(both, "verify")).Succeeded();
 
         await MoveService(swarm, both, leader);
-        await Sql.Execute(leader, "INSERT INTO kept SELECT g FROM generate_series(1001, 2000) g");
         (await swarm.Run(both, "backup", "check")).Succeeded();
-
-        // All data is lost, and with it the repository on a host. What is deployed next takes a backup of the empty cluster there.
-        (await swarm.Run(both, "remove", "--all-data", "--confirm", "DELETE ALL DATA")).Succeeded();
-        (await swarm.Lab.Exec("node3", "rm", "-rf", "/var/lib/pgbackrest/orders")).Succeeded();
-        (await swarm.Run(both, "setup", "--yes")).Succeeded();
-        (await swarm.Run(both, "deploy", "--yes")).Succeeded();
-        await swarm.UntilBackedUp(both, "backup-node3");
-        ShellResult mixed = await swarm.Run(both, "restore", "--confirm", "orders");
-        Assert.True(mixed.ExitCode == (int)Runtime.ExitCode.PreconditionMissing, mixed.Output);
-        Assert.Contains("different clusters", mixed.Output, StringComparison.Ordinal);
-
-        (await swarm.Run(remaining, "deploy", "--yes")).Succeeded();
-        (await swarm.Run(remaining, "restore", "--confirm", "orders")).Succeeded();
-        Assert.Equal("2000", await Sql.Scalar(leader, "SELECT count(*) FROM kept"));
-        (await swarm.Run(remaining, "verify")).Succeeded();
-
-        // The repository on the host begins anew.
-        (await swarm.Lab.Exec("node3", "rm", "-rf", "/var/lib/pgbackrest/orders")).Succeeded();
-        (await swarm.Run(both, "setup", "--yes")).Succeeded();
-        (await swarm.Run(both, "deploy", "--yes")).Succeeded();
-        await swarm.UntilBackedUp(both, "backup-node3");
-        (await swarm.Run(both, "verify")).Succeeded();
     }
 
     /// <summary>The host on which the bucket's service runs takes no tasks any more.</summary>

@@ -63,10 +63,8 @@ public sealed class PrivilegeTests(DeployedCluster cluster)
             ((string[])[.. s_online, .. s_disruptive, .. s_refused, "deploy", "dev"]).Select(static c => c.Split(' ')[0]).Distinct().Order()
         );
 
-    [LongTheory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task No_command_runs_code_of_a_tenant(bool disruptive)
+    [LongFact]
+    public async Task No_command_runs_code_of_a_tenant()
     {
         using ArtifactsVariant granted = Variant(""" "grants": ["readers"] """),
             revoked = Variant(
@@ -82,7 +80,7 @@ public sealed class PrivilegeTests(DeployedCluster cluster)
             // The pooler looks up the password and runs its connect query.
             await AsTenant(Created, "SELECT", cluster.Topology.PgBouncer.Port);
 
-            foreach (string command in (string[])["deploy --yes", .. disruptive ? s_disruptive : [.. s_online, .. s_refused]])
+            foreach (string command in (string[])["deploy --yes", .. s_online, .. s_refused, .. s_disruptive])
                 await Run(revoked, command);
         }
         finally

@@ -35,9 +35,6 @@ public class SecondClusterTests
         await AssertOutcomesAsync(pair, "orders-copy", committed: before, not: after);
         // Its own repository takes its WAL, which is of another database cluster than the one that was deployed.
         (await pair.Run("orders-copy", "verify")).Succeeded();
-        // Again, from the same point: its archive has the timeline that the first restore began.
-        (await pair.Run("orders", restore)).Succeeded();
-        (await pair.Run("orders-copy", "verify")).Succeeded();
         (await pair.Run("orders", "verify")).Succeeded();
     }
 

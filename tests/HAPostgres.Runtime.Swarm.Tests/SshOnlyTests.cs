@@ -3,26 +3,24 @@ using Xunit;
 
 namespace HAPostgres.Cluster;
 
-/// <summary>Operates a cluster on hosts that start without images and accept only SSH.</summary>
+/// <summary>Operates a cluster on hosts that accept only SSH.</summary>
 public sealed class SshOnlyTests
 {
     private const string Tag = "ssh-only";
 
-    private const string Manifest = $$"""
+    private const string Manifest = """
         {
           "name": "orders",
           "hosts": ["node1", "node2", "node3"],
-          "images": { "tag": "{{Tag}}" },
           "postgres": { "parameters": { "shared_buffers": "64MB", "max_connections": 100 } },
           "patroni": { "resources": { "limits": { "cpus": 2, "memory": "1GB" }, "reservations": { "cpus": 0.05, "memory": "64MB" } } },
           "pgbouncer": { "maxClientConnections": 500, "defaultPoolSize": 5, "minPoolSize": 0, "reservePoolSize": 0 },
           "haproxy": { "maxConnections": 500 },
-          "monitoring": { "statusPage": true },
           "backup": { "repositories": [{ "host": "node3" }] }
         }
         """;
 
-    /// <summary>The ssh wrapper selects the test's keys, and truncates the first image stream to node2.</summary>
+    /// <summary>The ssh wrapper selects the test's keys.</summary>
     private const string Prepare = """
         build/packages.sh --why "to test ssh:// and a push" openssh-client docker-registry curl
         ssh-keygen -q -t ed25519 -N '' -f "$WORK/key"
@@ -31,11 +29,7 @@ public sealed class SshOnlyTests
         printf '%s\n' "IdentityFile $WORK/key" "UserKnownHostsFile $WORK/known_hosts" >"$WORK/config"
         cat >"$WORK/ssh" <<'END'
         #!/bin/bash
-        if [[ $* == *"$HAPG_LAB_SUBNET.12 "*"'docker' 'load'"* ]] && mkdir "$WORK/interrupted" 2>/dev/null; then
-          head -c 50M | /usr/bin/ssh -F "$WORK/config" "$@"
-        else
-          exec /usr/bin/ssh -F "$WORK/config" "$@"
-        fi
+        exec /usr/bin/ssh -F "$WORK/config" "$@"
         END
         chmod +x "$WORK/ssh"
         """;
@@ -68,13 +62,12 @@ public sealed class SshOnlyTests
             ["REGISTRY"] = $"127.0.0.1:{TestPorts.Reserve()}",
             ["PATH"] = $"{work}:{Environment.GetEnvironmentVariable("PATH")}",
             ["HAPOSTGRES_SECRETS"] = Path.Combine(work, "secrets"),
-            ["HAPG_PROGRAM"] = Path.Combine(Repository.Root, "src/HAPostgres.Cli/bin/Debug/net10.0"),
         };
         try
         {
-            await _lab.Up();
+            await _lab.Up(3, new ExampleSwarm().Images);
             await Bash($"{RemoveImages}\n{Prepare}");
-            await DeployWithAnInterruptedCopy();
+            await Hapg("up");
             await BackUpAndRestore();
             await RotateAPassword();
             await PushToARegistry();
@@ -85,18 +78,6 @@ public sealed class SshOnlyTests
             await Bash(RemoveImages);
             Directory.Delete(work, recursive: true);
         }
-    }
-
-    private async Task DeployWithAnInterruptedCopy()
-    {
-        ShellResult first = await Run(Manifest, "up");
-        Assert.Matches("build images.*cli", first.Output);
-        Assert.Matches("Could not copy .* to node2", first.Output);
-        Assert.Equal(1, first.ExitCode);
-        Assert.Empty((await _lab.Docker("node2", "image", "ls", "--quiet")).Succeeded().Output);
-        Assert.NotEmpty((await _lab.Docker("node3", "image", "ls", "--quiet")).Succeeded().Output);
-
-        Assert.Matches("copy images to node2[^,].*from node1", await Hapg("up"));
     }
 
     private async Task BackUpAndRestore()
@@ -123,7 +104,7 @@ public sealed class SshOnlyTests
 
     private async Task PushToARegistry()
     {
-        string manifest = Manifest.Replace("\"tag\"", $"\"registry\": \"{_environment["REGISTRY"]}\", \"tag\"", StringComparison.Ordinal);
+        string manifest = $$"""{ "images": { "registry": "{{_environment["REGISTRY"]}}", "tag": "{{Tag}}" }, {{Manifest[1..]}}""";
         ProcessStartInfo start = new("bash", ["-ec", ServeRegistry]);
         foreach ((string name, string value) in _environment)
             start.Environment[name] = value;

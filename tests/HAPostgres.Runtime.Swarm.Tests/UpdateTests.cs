@@ -21,14 +21,13 @@ public sealed class UpdateTests : IAsyncDisposable
         ClusterTests.SkipUnlessWanted();
         await SkipUnlessInHistory(release);
         ExampleSwarm.ForgetSecrets();
-        await _swarm.Lab.Up();
+        await _swarm.Lab.Up(3, _swarm.Images);
         (await Script($"git archive {release} | tar -x -C \"$clone\"")).Succeeded();
         bool older = release is "711f517";
         await Task.WhenAll(older ? LoadImagesNamedByVersion() : LoadImagesNamedByContent(), Build());
         (await Deploy("up", "--yes")).Succeeded();
 
         await Update();
-        await _swarm.Lab.Load(_swarm.Images);
         // The older release lacks certificates and passwords, which only setup creates.
         if (older)
             (await Deploy("setup", "--yes")).Succeeded();
