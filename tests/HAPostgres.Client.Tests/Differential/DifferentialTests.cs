@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 namespace HAPostgres.Client.Differential;
 
 /// <summary>The client is never worse than plain Npgsql and EF Core.</summary>
-public sealed partial class DifferentialTests(Bench bench) : ScenarioTests
+public sealed partial class DifferentialTests(Bench bench) : ScenarioTests, IClassFixture<Bench>
 {
     /// <summary>All scenarios in the long tests, otherwise a sample.</summary>
     public static TheoryData<string> Sample =>

@@ -4,7 +4,7 @@ namespace HAPostgres.Client.Differential;
 
 /// <summary>The scenarios, and the rules for comparing the client's outcome with that of plain Npgsql and EF Core.</summary>
 [Trait("Category", "LocalServer")]
-public abstract class ScenarioTests : IClassFixture<Bench>
+public abstract class ScenarioTests
 {
     private protected static Dictionary<string, Scenario> Scenarios { get; } =
         new[] { ConnectionScenarios.All, UnitScenarios.All, ContextScenarios.All, ContextTransactionScenarios.All, RetryScenarios.All }
