@@ -236,7 +236,7 @@ public class CertificateRotationTests
         Run(null);
         int[] steps = Interruption.Points(changes);
         Assert.True(steps.Length > 20, string.Join('\n', changes));
-        foreach (int step in steps)
+        foreach (int step in Interruption.Select(steps, killed))
             Run(new Interruption(step, killed));
 
         void Run(Interruption? interruption) =>

@@ -43,24 +43,28 @@ public class InterruptionTests
     {
         Edit edit = s_edits[name];
         List<string> changes = [];
-        string wanted = Run(edit, changes, null);
+        (string wanted, _) = Run(edit, changes, null);
         // What comes after the record of its end is no part of a deployment any more: another rollback would go forth again.
         int end = changes.FindLastIndex(static c => c.EndsWith("_done", StringComparison.Ordinal));
         int[] steps = Interruption.Points(changes.Take(end));
         Assert.True(steps.Length >= 5, string.Join('\n', changes));
-        foreach (int step in LongTests.Sample(steps, few: 2))
+        bool anyInterrupted = false;
+        foreach (int step in LongTests.Sample(Interruption.Select(steps, killed), few: 2))
         {
-            string reached = Run(edit, [], new Interruption(step, killed));
+            (string reached, bool interrupted) = Run(edit, [], new Interruption(step, killed));
+            anyInterrupted |= interrupted;
             Assert.True(wanted == reached, $"after {step} ({changes[step]}):\n{reached}\ninstead of\n{wanted}");
         }
+        Assert.True(anyInterrupted, "Every command succeeded despite its interruption.");
     }
 
     /// <param name="changes">Filled with the changes of the first run.</param>
     /// <param name="interruption">Where the first run ends; null where it goes to its end and no second one follows.</param>
-    /// <returns>What there is at the end.</returns>
-    private static string Run(Edit edit, List<string> changes, Interruption? interruption)
+    /// <returns>The final state, and whether the interruption stopped the first run.</returns>
+    private static (string State, bool Interrupted) Run(Edit edit, List<string> changes, Interruption? interruption)
     {
         string state = "";
+        bool interrupted = false;
         VirtualTime.Run(async clock =>
         {
             using InMemoryCluster cluster = await ClusterSnapshot.CloneAsync(clock, $"before {edit}", c => PrepareAsync(c, edit));
@@ -75,6 +79,7 @@ public class InterruptionTests
             // A command that has succeeded is not repeated, because a second rollback would revert the first.
             else if (await interruption.RunAsync(cluster, cancel => cluster.DeployUntilAsync(edit.After, edit.Options, cancel)))
             {
+                interrupted = true;
                 (string planned, string done) = await cluster.PlanAndDeployAsync(edit.After, edit.Options);
                 // A member of etcd that is starting may have joined between the two. 'plan' shows no rollback.
                 bool same = done == planned || done == Regex.Replace(planned, @"^\S+ starts, joins.*\n", "");
@@ -86,7 +91,7 @@ public class InterruptionTests
                 watch.AssertServed(leastMembers: 2);
             state = State(cluster);
         });
-        return state;
+        return (state, interrupted);
     }
 
     private static async Task<InMemoryCluster> PrepareAsync(TimeProvider clock, Edit edit)

@@ -306,9 +306,9 @@ public class RotationTests
         string[] names = name.Length > 0 ? [name] : [];
         List<string> changes = [];
         Run(null);
-        Assert.True(changes.Count > 5, string.Join('\n', changes));
         int[] steps = Interruption.Points(changes);
-        foreach (int step in LongTests.Sample(steps, few: 1))
+        Assert.True(steps.Length >= 3, string.Join('\n', changes));
+        foreach (int step in Interruption.Select(steps, killed))
             Run(new Interruption(step, killed));
 
         void Run(Interruption? interruption) =>
