@@ -26,8 +26,8 @@ elif [[ $# -gt 1 || ! $what =~ ^(everything|long|units)$ ]]; then
   echo "test.sh: unknown argument '$*'. Use no argument, units, release, long, or long with any of: ${parts[*]}" >&2
   exit 1
 fi
-# Compilers and tests are over before profile-guided optimization has paid for itself.
-export DOTNET_TieredPGO=0
+# Compilers and tests exit before profiling pays off, so .NET optimizes a method only after 0x400 calls and without a profile.
+export DOTNET_TieredPGO=0 DOTNET_TC_CallCountThreshold=400
 passed=0 failed=0 skipped=0 status=0
 log=$(mktemp)
 failures=$(mktemp)

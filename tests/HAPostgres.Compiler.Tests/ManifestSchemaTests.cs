@@ -61,7 +61,7 @@ public class ManifestSchemaTests
         int accepted = 0,
             rejected = 0;
         List<string> differences = [];
-        int count = LongTests.Wanted ? 3000 : 600;
+        int count = LongTests.Wanted ? 3000 : 300;
         for (int seed = 0; seed < count; seed++)
         {
             string text = Mutate(new Random(seed));

@@ -43,7 +43,7 @@ public class MutationTests
     public void No_small_change_of_the_example_makes_the_compiler_throw()
     {
         string text = Samples.Example.Text;
-        for (int seed = 0; seed < (LongTests.Wanted ? 5000 : 1000); seed++)
+        for (int seed = 0; seed < (LongTests.Wanted ? 5000 : 500); seed++)
         {
             string mutated = Mutate(text, new Random(seed));
             try

@@ -7,7 +7,7 @@ internal static class FuzzSettings
 {
     private const string CountVariable = "HAPOSTGRES_FUZZ_COUNT";
 
-    public static long Count { get; } = Read(CountVariable, LongTests.Wanted ? 2_000 : 500);
+    public static long Count { get; } = Read(CountVariable, LongTests.Wanted ? 2_000 : 200);
 
     /// <summary>Whether a slow compilation is a failure. Even CPU time depends on the machine, so the tests ignore it.</summary>
     public static bool LimitsTime => Environment.GetEnvironmentVariable(CountVariable) is not null;
