@@ -157,6 +157,8 @@ public class RepairTests
     )]
     [InlineData(null, "PANIC:  could not write to file|LOG:  database system is ready to accept connections")]
     [InlineData(null, "FATAL:  role \"x\" does not exist")]
+    [InlineData(null, "[ALERT]    (29) : backend 'primary' has no server available!")]
+    [InlineData("[ALERT]    (1) : cannot bind socket", "[ALERT]    (1) : cannot bind socket")]
     [InlineData("FATAL:  [2J", "FATAL:  \e[2J")]
     public void The_startup_error_is_the_last_fatal_message_of_the_server(string? expected, string log) =>
         Assert.Equal(expected, StartupError.Find(log.Split('|')));

@@ -3,7 +3,7 @@
 # The offset +0 also corrects the containers that are running.
 #
 # All hosts share the kernel's clock, so a wrapper around runc mounts libfaketime into each container. Go programs, such as etcd and
-# Docker Engine, keep the real time. So does HAProxy, which does not start with libfaketime.
+# Docker Engine, keep the real time. So do the proxy and metrics services, because HAProxy does not start with libfaketime.
 set -euo pipefail
 directory=/var/lib/lab-clock
 runc=$(command -v runc)
@@ -15,7 +15,7 @@ if [[ ! -d $directory ]]; then
 #!/bin/bash
 directory=/var/lib/lab-clock
 if [[ $* =~ create\ --bundle\ ([^ ]+) && $(<$directory/faketimerc) != +0 ]] &&
-  ! grep --quiet haproxy.cfg "${BASH_REMATCH[1]}/config.json"; then
+  ! grep --quiet -e haproxy.cfg -e metrics.cfg "${BASH_REMATCH[1]}/config.json"; then
   for file in ld.so.preload faketimerc libfaketimeMT.so.1; do
     mount="{\"destination\":\"/etc/$file\",\"type\":\"bind\",\"source\":\"$directory/$file\",\"options\":[\"bind\",\"ro\"]}"
     sed --in-place "s|\"mounts\":\[|&$mount,|" "${BASH_REMATCH[1]}/config.json"

@@ -47,7 +47,7 @@ internal static partial class StartupError
     /// <summary>Errors of single sessions, and errors that follow from the failure of another member.</summary>
     [GeneratedRegex(
         "the database system is|terminating|connection to client|no pg_hba|password authentication|(role|database|slot) .* does not exist"
-            + "|could not connect to the primary|server closed the connection|SSL|end-of-streaming|archive command",
+            + "|could not connect to the primary|server closed the connection|SSL|end-of-streaming|archive command|has no server available",
         RegexOptions.NonBacktracking
     )]
     private static partial Regex Incidental();
