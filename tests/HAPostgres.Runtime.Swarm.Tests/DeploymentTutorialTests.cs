@@ -20,7 +20,9 @@ public partial class DeploymentTutorialTests
     /// <summary>ssh ignores HOME, and the package cache may be in a directory that only root can enter.</summary>
     private const string Operator = """
         ~/HAPostgres/build/packages.sh --why "to reach the lab over SSH" openssh-client
-        mkdir ~/.ssh ~/bin ~/fallback
+        mkdir ~/.ssh ~/bin ~/fallback "$NUGET_PACKAGES"
+        # Only the owner of a package cache can run the programs in it.
+        find "$NUGET_FALLBACK_PACKAGES" -maxdepth 1 -name '*.crossgen2.*' -exec cp --recursive {} "$NUGET_PACKAGES" ';'
         ssh-keygen -q -t ed25519 -N '' -f ~/.ssh/id_ed25519
         printf '%s\n' "IdentityFile $HOME/.ssh/id_ed25519" "UserKnownHostsFile $HOME/.ssh/known_hosts" >~/.ssh/config
         printf '#!/bin/sh\nexec %s -F "$HOME/.ssh/config" "$@"\n' "$(command -v ssh)" >~/bin/ssh
