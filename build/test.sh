@@ -168,7 +168,7 @@ if [[ $what != units ]]; then
   if [[ $what == long ]]; then
     versions=(15 17 18) servers=(backup-servers azurite)
   fi
-  # Beside the build: it waits for packages most of the time.
+  # An image build mostly waits for packages, so it runs during the solution's build.
   build/images.sh "${versions[@]}" "${servers[@]}" >"$images" 2>&1 &
   making=$!
 fi

@@ -32,7 +32,7 @@ internal sealed record Interruption(int Step, bool Killed, string Prefix = "")
     public static int[] Points(IEnumerable<string> changes) =>
         [.. changes.Index().Where(static c => !s_bookkeeping.IsMatch(c.Item)).Select(static c => c.Index)];
 
-    /// <summary>Selects every point for a kill, and every fifth for Ctrl-C, which leaves the same state apart from its cleanup.</summary>
+    /// <summary>Selects every point for a kill, and every fifth for Ctrl-C to limit the duration.</summary>
     public static IEnumerable<int> Select(int[] points, bool killed) => points.Where((_, index) => killed || index % 5 == 2);
 
     /// <returns>False if the command succeeded, because the interruption came too late.</returns>
