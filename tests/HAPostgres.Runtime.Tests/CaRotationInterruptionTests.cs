@@ -6,6 +6,6 @@ namespace HAPostgres.Runtime.Tests;
 public class CaRotationInterruptionTests
 {
     [LongTheory, InlineData(true), InlineData(false)]
-    public void After_every_change_the_next_run_finishes_it(bool killed) =>
-        CertificateRotationTests.InterruptAfterEveryChange(killed, authority: true);
+    public void After_an_interruption_the_next_run_finishes_it(bool killed) =>
+        CertificateRotationTests.InterruptAndResume(killed, authority: true);
 }

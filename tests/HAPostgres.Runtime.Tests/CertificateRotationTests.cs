@@ -228,16 +228,18 @@ public class CertificateRotationTests
         };
 
     [LongTheory, InlineData(false), InlineData(true)]
-    public void After_every_change_the_next_run_finishes_a_renewal(bool killed) => InterruptAfterEveryChange(killed, authority: false);
+    public void After_an_interruption_the_next_run_finishes_a_renewal(bool killed) => InterruptAndResume(killed, authority: false);
 
-    internal static void InterruptAfterEveryChange(bool killed, bool authority)
+    internal static void InterruptAndResume(bool killed, bool authority)
     {
         List<string> changes = [];
+        bool interrupted = false;
         Run(null);
         int[] steps = Interruption.Points(changes);
         Assert.True(steps.Length > 20, string.Join('\n', changes));
         foreach (int step in Interruption.Select(steps, killed))
             Run(new Interruption(step, killed));
+        Assert.True(interrupted, "no run was interrupted");
 
         void Run(Interruption? interruption) =>
             VirtualTime.Run(async clock =>
@@ -255,7 +257,7 @@ public class CertificateRotationTests
                 }
                 else
                 {
-                    await interruption.RunAsync(cluster, ChangeAsync);
+                    interrupted |= await interruption.RunAsync(cluster, ChangeAsync);
                     if (!authority || Files(cluster)["ca.crt"] == before || Authorities() == 2)
                         await ChangeAsync(CancellationToken.None);
                 }

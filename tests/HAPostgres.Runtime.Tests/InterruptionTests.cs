@@ -39,7 +39,7 @@ public class InterruptionTests
     };
 
     [Theory, MemberData(nameof(Cases))]
-    public void After_every_change_the_next_run_finishes_it(string name, bool killed)
+    public void After_an_interruption_the_next_run_finishes_it(string name, bool killed)
     {
         Edit edit = s_edits[name];
         List<string> changes = [];

@@ -301,15 +301,17 @@ public class RotationTests
     [InlineData(false, "")]
     [InlineData(true, "shop")]
     [Trait("Category", "Slow")]
-    public void After_every_change_the_next_run_finishes_it(bool killed, string name)
+    public void After_an_interruption_the_next_run_finishes_it(bool killed, string name)
     {
         string[] names = name.Length > 0 ? [name] : [];
         List<string> changes = [];
+        bool interrupted = false;
         Run(null);
         int[] steps = Interruption.Points(changes);
         Assert.True(steps.Length >= 3, string.Join('\n', changes));
         foreach (int step in Interruption.Select(steps, killed))
             Run(new Interruption(step, killed));
+        Assert.True(interrupted, "no run was interrupted");
 
         void Run(Interruption? interruption) =>
             VirtualTime.Run(async clock =>
@@ -325,7 +327,7 @@ public class RotationTests
                 }
                 else
                 {
-                    await interruption.RunAsync(cluster, cancel => cluster.RotateUntilAsync(names, cancel));
+                    interrupted |= await interruption.RunAsync(cluster, cancel => cluster.RotateUntilAsync(names, cancel));
                     await cluster.RotateUntilAsync(names, CancellationToken.None);
                 }
                 watch.AssertNobodyLockedOut();
