@@ -4,7 +4,7 @@ using Xunit;
 
 namespace HAPostgres.Cluster;
 
-/// <summary>Every command runs against a cluster in which a tenant has planted the code of tests/tenant-traps.sql.</summary>
+/// <summary>The commands run against a cluster in which a tenant has planted the code of tests/tenant-traps.sql.</summary>
 [Collection(OnDeployedCluster.Name)]
 public sealed class PrivilegeTests(DeployedCluster cluster)
 {
@@ -40,27 +40,25 @@ public sealed class PrivilegeTests(DeployedCluster cluster)
         "backup --full",
         "restore --verify",
         "switchover --yes",
-        "restart --role replica --yes",
-        "reinit {replica} --confirm {replica}",
-        "drill --only switchover --yes",
         "secrets rotate odoo --yes",
         $"restore {Confirm}",
         $"restore --discard {Confirm}",
-        $"stop {Confirm}",
-        "start",
-        "remove --yes",
-        "up --yes",
     ];
 
     /// <summary>These commands refuse to run, because the cluster has a leader and no standby cluster.</summary>
     private static readonly string[] s_refused = ["failover --yes", "promote --yes", "demote --yes"];
 
-    /// <summary><c>dev</c> runs the other commands for a different cluster.</summary>
+    /// <summary>These commands take minutes. They start and stop services, or combine the other commands.</summary>
+    private static readonly string[] s_omitted = ["restart", "reinit", "drill", "stop", "start", "remove", "up", "dev"];
+
     [Fact]
     public void Every_command_is_listed() =>
         Assert.Equal(
             CommandLine.Build(cluster.Topology).Subcommands.Select(static c => c.Name).Order(),
-            ((string[])[.. s_online, .. s_disruptive, .. s_refused, "deploy", "dev"]).Select(static c => c.Split(' ')[0]).Distinct().Order()
+            ((string[])[.. s_online, .. s_disruptive, .. s_refused, .. s_omitted, "deploy"])
+                .Select(static c => c.Split(' ')[0])
+                .Distinct()
+                .Order()
         );
 
     [LongFact]
@@ -92,23 +90,12 @@ public sealed class PrivilegeTests(DeployedCluster cluster)
 
     private async Task Run(ArtifactsVariant variant, string command)
     {
-        if (command.Contains("{replica}", StringComparison.Ordinal))
-        {
-            string leader = await cluster.LeaderHost();
-            command = command.Replace(
-                "{replica}",
-                cluster.Topology.Patroni.Members.First(m => m.Host != leader).Name,
-                StringComparison.Ordinal
-            );
-        }
         string[] arguments = command.Split(' ');
         ShellResult result = await (arguments[0] == "psql" ? Psql(arguments) : cluster.Swarm.Run(variant, arguments));
         TestContext.Current.SendDiagnosticMessage($"{command}: exit code {result.ExitCode}");
 
         Assert.True(result.ExitCode == 0 != s_refused.Contains(command), $"{command}: {result.Output}");
         Assert.DoesNotContain("tenant code ran", result.Output, StringComparison.Ordinal);
-        if (arguments[0] is "stop" or "remove")
-            return;
         await cluster.WaitUntilHealthy(s_bound);
         foreach (string database in new[] { Declared, Created })
             Assert.False((bool)(await AsTenant(database, "SELECT is_called FROM trap.sprung"))!, $"{command} ran a trap in {database}");

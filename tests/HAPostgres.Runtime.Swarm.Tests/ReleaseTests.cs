@@ -26,8 +26,7 @@ public sealed class ReleaseTests : IAsyncDisposable
                 Assert.NotEmpty(JsonNode.Parse(File.ReadAllText(sbom))!["components"]!.AsArray());
             }
         );
-        await _lab.Up();
-        await _lab.Load(images);
+        await _lab.Up(3, images);
 
         string output = await Bash(
             $$"""

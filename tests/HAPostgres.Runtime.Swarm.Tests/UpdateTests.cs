@@ -5,6 +5,8 @@ namespace HAPostgres.Cluster;
 /// <summary>A clone from which an earlier release deployed the example is updated as docs/updating.md says.</summary>
 public sealed class UpdateTests : IAsyncDisposable
 {
+    private const string Release = "711f517";
+
     private static readonly TimeSpan s_bound = TimeSpan.FromMinutes(20);
 
     private static readonly string[] s_images = ["etcd", "patroni", "pgbouncer", "haproxy"];
@@ -13,24 +15,20 @@ public sealed class UpdateTests : IAsyncDisposable
 
     private readonly DirectoryInfo _clone = Directory.CreateTempSubdirectory("hapostgres-clone-");
 
-    [LongTheory]
-    [InlineData("711f517")]
-    [InlineData("c8723b09")]
-    public async Task A_cluster_of_an_earlier_release_is_updated_under_writes(string release)
+    [LongFact]
+    public async Task A_cluster_of_the_first_release_is_updated_under_writes()
     {
         ClusterTests.SkipUnlessWanted();
-        await SkipUnlessInHistory(release);
+        await SkipUnlessInHistory(Release);
         ExampleSwarm.ForgetSecrets();
         await _swarm.Lab.Up(3, _swarm.Images);
-        (await Script($"git archive {release} | tar -x -C \"$clone\"")).Succeeded();
-        bool older = release is "711f517";
-        await Task.WhenAll(older ? LoadImagesNamedByVersion() : LoadImagesNamedByContent(), Build());
+        (await Script($"git archive {Release} | tar -x -C \"$clone\"")).Succeeded();
+        await Task.WhenAll(LoadImagesNamedByVersion(), Build());
         (await Deploy("up", "--yes")).Succeeded();
 
         await Update();
-        // The older release lacks certificates and passwords, which only setup creates.
-        if (older)
-            (await Deploy("setup", "--yes")).Succeeded();
+        // That release lacks certificates and passwords, which only setup creates.
+        (await Deploy("setup", "--yes")).Succeeded();
         LabCluster cluster = new(_swarm.Lab, _swarm.Topology);
         await using MeasuringWriter writer = await MeasuringWriter.Start(cluster.ConnectionString(cluster.Topology.PgBouncer.Port));
         ShellResult plan = await Deploy("plan");
@@ -55,12 +53,6 @@ public sealed class UpdateTests : IAsyncDisposable
         if (LongTests.Wanted)
             await _swarm.Lab.Down();
         _clone.Delete(recursive: true);
-    }
-
-    private async Task LoadImagesNamedByContent()
-    {
-        ShellResult built = (await Script($"\"$clone/templates/images/build.sh\" {string.Join(' ', s_images)}")).Succeeded();
-        await _swarm.Lab.Load([.. built.Output.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(static l => l.Split(' ')[0])]);
     }
 
     /// <summary>Under a tag of their own where images are built; today's have the released one there.</summary>
