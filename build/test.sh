@@ -33,12 +33,15 @@ log=$(mktemp)
 failures=$(mktemp)
 reasons=$(mktemp)
 images=$(mktemp)
-making=
-trap 'rm -f "$log" "$failures" "$reasons" "$images"; [[ -z $making ]] || kill "$making" 2>/dev/null || true' EXIT
+logic_log=$(mktemp)
+making='' logic=''
+trap 'rm -f "$log" "$failures" "$reasons" "$images" "$logic_log"; kill -- $making ${logic:+-$logic} 2>/dev/null || true' EXIT
 
 reports=$PWD/TestResults/reports
 rm -rf "$reports"
 mkdir -p "$reports"
+# Exit code 8 is "this assembly has no test that passes the filter".
+reporting=(--results-directory "$reports" --report-xunit-ctrf --ignore-exit-code 8)
 phases=() starts=()
 
 phase() { # NAME
@@ -73,12 +76,7 @@ count() { # COMMAND...: runs tests, and adds their results to the totals
 }
 
 run() { # DOTNET-TEST-ARGUMENTS...
-  # Exit code 8 is "this assembly has no test that passes the filter".
-  count dotnet test --no-build --results-directory "$reports" --report-xunit-ctrf --ignore-exit-code 8 "$@"
-}
-
-run_scenarios() { # PART | [--from] SCENARIO
-  count dotnet tests/HAPostgres.Qualification/bin/Debug/net10.0/HAPostgres.Qualification.dll "$@"
+  count dotnet test --no-build "${reporting[@]}" "$@"
 }
 
 finish() {
@@ -102,36 +100,23 @@ start_engine() {
   eval "$engine"
 }
 
-classes_of() { # PROJECT: the class patterns of all its lines
-  awk -v project="$1" '$2 == project { for (i = 3; i <= NF; i++) print $i }' build/test-parts.txt
+start_logic() {
+  # With autogroups, Linux compares the priorities of sessions before those of their processes.
+  setsid nice -n 19 bash -c '[[ ! -w /proc/self/autogroup ]] || echo 19 >/proc/self/autogroup; exec "$@"' bash \
+    build/test-part.sh logic "${reporting[@]}" >"$logic_log" 2>&1 &
+  logic=$!
 }
 
 run_part() { # PART
-  local start=$SECONDS before=$failed lines line project classes filter folder long
+  local code=0
   phase "part $1"
-  mapfile -t lines < <(awk -v part="$1" '$1 == part { $1 = ""; print }' build/test-parts.txt)
-  for line in "${lines[@]}"; do
-    read -ra classes <<<"$line"
-    project=${classes[0]} classes=("${classes[@]:1}") filter=--filter-class
-    if [[ $project == Scenarios ]]; then
-      run_scenarios "$1"
-      continue
-    elif ((${#classes[@]} == 0)); then
-      mapfile -t classes < <(classes_of "${project%:*}")
-      filter=--filter-not-class
-    fi
-    folder=tests/HAPostgres.${project%:*}.Tests long=1
-    if [[ $project == Browser ]]; then
-      # It is not in the solution, because the browser's driver takes 900 MB.
-      build/packages.sh --why "to test the status page" chromium
-      dotnet build "$folder"
-    elif [[ $project == *:* ]]; then
-      dotnet build "$folder" -p:Provider="${project#*:}"
-      long=0
-    fi
-    HAPOSTGRES_LONG_TESTS=$long HAPOSTGRES_CLUSTER_TESTS=1 run --project "$folder" ${classes[0]+"$filter"} "${classes[@]/#/*.}"
-  done
-  echo "== part $1: $((failed - before)) failed in $((SECONDS - start)) s"
+  if [[ $1 == logic && -n $logic ]]; then
+    wait "$logic" || code=$?
+    logic=
+    count bash -c "cat; exit $code" <"$logic_log"
+  else
+    count build/test-part.sh "$1" "${reporting[@]}"
+  fi
 }
 
 if [[ $what == release ]]; then
@@ -143,7 +128,7 @@ if [[ $what == release ]]; then
   start_engine
   # The program builds hapg and the images itself. The default run applies the analyzers.
   dotnet build tests/HAPostgres.Qualification --verbosity quiet -p:RunAnalyzers=false
-  run_scenarios "${scenarios[@]-release}"
+  count dotnet tests/HAPostgres.Qualification/bin/Debug/net10.0/HAPostgres.Qualification.dll "${scenarios[@]-release}"
   echo "The run took $((SECONDS / 60)) minutes."
   finish
 fi
@@ -189,6 +174,8 @@ else
 
   if [[ $what == long ]]; then
     build/images.sh cli
+    # In a run of all parts, "logic" uses the CPU time that the scenarios leave idle.
+    (($# > 1)) || start_logic
     for part in "${parts[@]}"; do
       run_part "$part"
     done

@@ -16,11 +16,11 @@ internal sealed class ManifestSwarm : IAsyncDisposable
 
     private ArtifactsVariant Variant => _variants.LastOrDefault() ?? throw new InvalidOperationException("nothing was deployed yet");
 
-    public static async Task<ManifestSwarm> Boot(int hosts)
+    public static async Task<ManifestSwarm> Boot(int hosts, params string[] moreImages)
     {
         ManifestSwarm swarm = new();
         ExampleSwarm.ForgetSecrets();
-        await swarm.Lab.Up(hosts, swarm._swarm.Images);
+        await swarm.Lab.Up(hosts, [.. swarm._swarm.Images, .. moreImages]);
         return swarm;
     }
 

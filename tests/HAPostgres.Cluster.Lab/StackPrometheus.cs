@@ -35,6 +35,9 @@ internal sealed class StackPrometheus : IDisposable
                 .Select(static s => s!["metric"]!),
         ];
 
+    /// <summary>The pending and firing alerts.</summary>
+    public async Task<string[]> ActiveAsync() => Names(await AskAsync("ALERTS"));
+
     /// <summary>Alerts that Alertmanager would tell people of.</summary>
     public async Task<string[]> ToldAsync() =>
         Names((await GetAsync("/alertmanager/api/v2/alerts")).AsArray().Select(static a => a!["labels"]!));

@@ -75,8 +75,7 @@ public sealed class MonitoredSwarm : IAsyncLifetime
         string grafana = monitoring.Prometheus!.Grafana!.Image;
         string[] build = ["build", "--build-arg", $"BASE={Topology.Patroni.Image}", "--tag", grafana, "tests/lab/grafana-stand-in"];
         (await Shell.Run("docker", build, TimeSpan.FromMinutes(5))).Succeeded();
-        _swarm = await ManifestSwarm.Boot(3);
-        await _swarm.Lab.Load(monitoring.Image, monitoring.Prometheus.Image, monitoring.StatusPage!.Image, grafana);
+        _swarm = await ManifestSwarm.Boot(3, monitoring.Image, monitoring.Prometheus.Image, monitoring.StatusPage!.Image, grafana);
         // A disk of its own, which can be filled.
         await On("node3", $"mkdir -p {Repository} && mount -t tmpfs -o size=2g none {Repository}");
         await Run("up", "--yes");

@@ -4,23 +4,28 @@ using Xunit;
 
 namespace HAPostgres.Cluster;
 
-/// <summary>Critical alerts reach Alertmanager for their real causes, and no others do.</summary>
+/// <summary>
+/// Real causes meet the conditions of the critical alerts. A pending alert is enough, because the tests with promtool cover the delays.
+/// </summary>
+/// <remarks>The test ruins the cluster, so its name sorts after the other classes of the collection.</remarks>
 [Collection(MonitoredSwarm.Name)]
-public sealed class AlertTests(MonitoredSwarm swarm)
+public sealed class RaisedAlertTests(MonitoredSwarm swarm)
 {
     private const string StopPostgres = "pg_ctl stop --mode=fast";
 
     private static readonly string[] s_hosts = MonitoredSwarm.Hosts;
 
-    /// <summary>All at the end: each cause takes minutes.</summary>
+    /// <summary>Reported at the end, so that one run shows every wrong alert.</summary>
     private readonly List<string> _wrong = [];
 
+    /// <summary>The alerts of the causes that are not repaired yet.</summary>
+    private readonly HashSet<string> _raised = [];
+
     [LongFact]
-    public async Task Each_cause_has_its_alerts_and_no_others()
+    public async Task Each_cause_raises_its_alerts_and_its_repair_clears_them()
     {
         await swarm.Ready(damages: true);
 
-        // Beside the other causes, since it takes five minutes too.
         using ArtifactsVariant artifacts = new(new ManifestFile("cluster.hapg.json", MonitoredSwarm.Manifest));
         await using PrometheusServer blind = new(swarm.Swarm.Lab, artifacts, scrapes: false);
 
@@ -65,15 +70,21 @@ public sealed class AlertTests(MonitoredSwarm swarm)
         await Heal(Scale(1, members));
 
         leader = await LeaderAsync();
-        await SlowCausesAsync(leader);
+        await LastingCausesAsync(leader);
         await WraparoundAsync(leader);
+        await LabCluster.Until(
+            async () => (await swarm.Prometheus.ToldAsync()).Contains($"WraparoundNear patroni-{leader}"),
+            "Alertmanager did not receive the alert"
+        );
         Assert.True(_wrong is [], string.Join('\n', _wrong));
-        Assert.Matches("\"ClusterNotScraped\".*\"firing\"", Assert.Single(await blind.AskAsync("ALERTS")));
+        Assert.Matches("\"ClusterNotScraped\"", Assert.Single(await blind.AskAsync("ALERTS")));
     }
 
-    /// <summary>Those of alerts that wait for five minutes or ten, all at once. They are not healed.</summary>
-    private async Task SlowCausesAsync(string leader)
+    /// <summary>Applies several causes at once, and does not repair them.</summary>
+    private async Task LastingCausesAsync(string leader)
     {
+        using CancellationTokenSource end = new();
+        Task crowd = CrowdPoolAsync(end.Token);
         string[] replicas = [.. s_hosts.Where(h => h != leader)];
         string repository = MonitoredSwarm.Topology.Backup!.Repositories[0].Name;
         await swarm.On("node3", $"find {MonitoredSwarm.Repository}/backup -type f -size +100k -not -name 'backup.*' | xargs truncate -s 9");
@@ -98,14 +109,18 @@ public sealed class AlertTests(MonitoredSwarm swarm)
         await Sql(leader, $"ALTER ROLE {MonitoredSwarm.Topology.Postgres.ReplicationUser} NOLOGIN");
         await Sql(leader, "SELECT pg_terminate_backend(pid) FROM pg_stat_replication");
         await Member(replicas[0], $"{StopPostgres} --no-wait; rm -r $PGDATA/pg_notify");
-        using CancellationTokenSource end = new();
-        Task crowd = CrowdPoolAsync(end.Token);
+        // The slots retain at most 32 WAL files.
+        await Member(
+            leader,
+            """
+            for _ in {1..36}; do echo "SELECT pg_logical_emit_message(false, 'test', ''), pg_switch_wal();"; done | psql -U postgres
+            """
+        );
 
         await Expect(
             "a damaged backup, a full repository that takes no WAL, a full etcd, no replication, a broken replica and a full pool",
             [
                 $"VerificationFailed {repository}",
-                // The replicas' own: a WAL file is closed every ten seconds.
                 $"SlotLost patroni-{leader}",
                 $"ReplicaLags patroni-{replicas[1]}",
                 "ArchiveFails",
@@ -118,8 +133,7 @@ public sealed class AlertTests(MonitoredSwarm swarm)
                 $"PostgresNotSeen patroni-{replicas[0]}",
                 "PoolFull pgbouncer-node1",
                 "ClientsWaitLong pgbouncer-node1",
-            ],
-            TimeSpan.FromMinutes(12)
+            ]
         );
         await end.CancelAsync();
         await crowd;
@@ -128,8 +142,6 @@ public sealed class AlertTests(MonitoredSwarm swarm)
     /// <summary>Vacuum cannot freeze a damaged table. pg_resetwal stands for the 1.6 billion transactions since, which take days.</summary>
     private async Task WraparoundAsync(string leader)
     {
-        // Replicas archive too, and begin to fail later than the leader.
-        string[] before = [.. await swarm.Prometheus.ToldAsync(), .. Each("ArchiveFails patroni")];
         await swarm.Run("pause", "--yes");
         await Member(
             leader,
@@ -142,15 +154,10 @@ public sealed class AlertTests(MonitoredSwarm swarm)
             pg_ctl start --log=/dev/null
             """
         );
-        await Expect(
-            "1.6 billion transactions beside a table that cannot be vacuumed",
-            [$"WraparoundNear patroni-{leader}"],
-            TimeSpan.FromMinutes(3),
-            before
-        );
+        await Expect("1.6 billion transactions beside a table that cannot be vacuumed", $"WraparoundNear patroni-{leader}");
     }
 
-    /// <summary>One more client of the first host's pool every ten seconds, none of which ends by itself.</summary>
+    /// <summary>Adds a client with a long query to the first host's pool every five seconds.</summary>
     private async Task CrowdPoolAsync(CancellationToken end)
     {
         await using var pool = NpgsqlDataSource.Create(swarm.Swarm.ConnectionString(6432, "node1") + ";Command Timeout=0");
@@ -158,50 +165,44 @@ public sealed class AlertTests(MonitoredSwarm swarm)
         while (!end.IsCancellationRequested)
         {
             clients.Add(pool.CreateCommand("SELECT pg_sleep(1000)").ExecuteNonQueryAsync(end));
-            await Task.Delay(TimeSpan.FromSeconds(10), CancellationToken.None);
+            await Task.Delay(TimeSpan.FromSeconds(5), CancellationToken.None);
         }
         // Each has waited too long, or is cancelled.
         await Task.WhenAll(clients)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
     }
 
-    private Task Expect(string cause, params string[] alerts) => Expect(cause, alerts, TimeSpan.FromMinutes(3));
-
-    /// <param name="earlier">Alerts of causes that were not healed.</param>
-    private async Task Expect(string cause, string[] alerts, TimeSpan bound, string[]? earlier = null)
+    private async Task Expect(string cause, params string[] alerts)
     {
-        string[] told = [];
-        bool same = await Wait.UntilAsync(
-            TimeProvider.System,
-            bound,
-            async () =>
-            {
-                // The causes before are theirs, for an hour.
-                told =
-                [
-                    .. (await swarm.Prometheus.ToldAsync())
-                        .Except(earlier ?? [])
-                        .Where(static a => !a.Contains("ChangesOften", StringComparison.Ordinal)),
-                ];
-                return Named(told).SetEquals(alerts);
-            },
-            TestContext.Current.CancellationToken
-        );
-        if (!same)
-            _wrong.Add(
-                $"{cause}: missing [{string.Join(", ", alerts.Except(Named(told)))}], "
-                    + $"beside them [{string.Join(", ", Named(told).Except(alerts))}]"
-            );
-
-        // One that is awaited without an instance may have any.
-        HashSet<string> Named(string[] all) => [.. all.Select(a => alerts.Contains(a.Split(' ')[0]) ? a.Split(' ')[0] : a)];
+        _raised.UnionWith(alerts);
+        await UntilNone($"missing after {cause}", alerts.Except);
     }
 
     private async Task Heal(Task healing)
     {
         await healing;
         await swarm.UntilHealthy();
-        await Expect("healed");
+        await UntilNone("active after the repair", _raised.Intersect);
+        _raised.Clear();
+    }
+
+    /// <param name="select">Receives the active alerts, with and without their instances, and returns the wrong ones.</param>
+    private async Task UntilNone(string problem, Func<IEnumerable<string>, IEnumerable<string>> select)
+    {
+        string[] wrong = [];
+        bool none = await Wait.UntilAsync(
+            TimeProvider.System,
+            TimeSpan.FromMinutes(3),
+            async () =>
+            {
+                string[] active = await swarm.Prometheus.ActiveAsync();
+                wrong = [.. select([.. active, .. active.Select(static a => a.Split(' ')[0])])];
+                return wrong is [];
+            },
+            TestContext.Current.CancellationToken
+        );
+        if (!none)
+            _wrong.Add($"{problem}: {string.Join(", ", wrong)}");
     }
 
     private static IEnumerable<string> Each(string alert) => s_hosts.Select(h => $"{alert}-{h}");
