@@ -56,7 +56,7 @@ internal sealed class LabTestBed : ITestBed, IAsyncDisposable
               timeout 20 tests/lab/lab.sh exec $host sh -c \
                 'for c in $(docker ps --format {{.Names}}); do echo "== $c"; docker logs --tail 60 $c 2>&1; done'
               echo "== Docker Engine of $host"
-              tail -n 300 "$HAPG_LAB_RUN/state/$host.log"
+              grep -vF '[resolver]' "$HAPG_LAB_RUN/state/$host.log" | tail -n 300
               timeout 20 tests/lab/lab.sh exec $host curl -sS --unix-socket /run/docker.sock 'localhost/debug/pprof/goroutine?debug=1'
             done
             """;

@@ -39,10 +39,12 @@ other() { # HOST: prints another host
   tr 123 231 <<<"$1"
 }
 
-reboot() { # HOST...
+# The spare host reboots too. Otherwise, it can announce the others' previous gossip IDs, and Docker Engine then evicts the current ones
+# from the overlay networks: https://github.com/moby/moby/pull/53688
+reboot_all() {
   local host
-  for host; do tests/lab/lab.sh kill-engine "$host"; done
-  tests/lab/lab.sh start-engine "$@"
+  for host in node{1..4}; do tests/lab/lab.sh kill-engine "$host"; done
+  tests/lab/lab.sh start-engine node{1..4}
 }
 
 clock() { # HOST OFFSET

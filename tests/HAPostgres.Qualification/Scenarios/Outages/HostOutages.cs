@@ -115,7 +115,7 @@ internal sealed class SwarmLocked() : Outage("The swarm is locked", "docker swar
             docker swarm update --autolock >/dev/null
             docker swarm unlock-key --quiet >$work/unlock
             for host in $hosts; do await 'on $host grep ENCRYPTED /var/lib/docker/swarm/certificates/swarm-node.key'; done
-            reboot $hosts
+            reboot_all
             """
         );
         await Repair(

@@ -63,7 +63,7 @@ internal sealed class MaintenanceAcrossReboot() : Outage("Maintenance mode was l
         await cluster.Bash(
             """
             hapg pause --yes
-            reboot $hosts
+            reboot_all
             await '[[ $(member node1 patronictl list | grep --count stopped) == 3 ]]'
             """
         );
