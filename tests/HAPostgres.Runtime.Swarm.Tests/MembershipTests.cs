@@ -3,54 +3,54 @@ using Xunit;
 
 namespace HAPostgres.Cluster;
 
-/// <summary>Changes of membership that need two spare hosts.</summary>
+/// <summary>Changes of membership that need a lab with five hosts.</summary>
 public class MembershipTests
 {
     private static readonly TimeSpan s_bound = TimeSpan.FromMinutes(3);
 
     [LongFact]
-    public async Task From_one_member_to_three_and_back_without_a_lost_row_or_leftovers()
+    public async Task From_three_members_to_five_and_back_without_a_lost_row_or_leftovers()
     {
         ClusterTests.SkipUnlessWanted();
-        await using ManifestSwarm swarm = await ManifestSwarm.Boot(3);
-        (await swarm.Run(Manifest(1), "up", "--yes")).Succeeded();
-        await using MeasuringWriter writer = await MeasuringWriter.Start(swarm.ConnectionString(6432, "node1"));
+        await using ManifestSwarm swarm = await ManifestSwarm.Boot(5);
+        (await swarm.Run(Manifest(3), "up", "--yes")).Succeeded();
+        await using MeasuringWriter writer = await MeasuringWriter.Start(swarm.ConnectionString(6432, "node1", "node2", "node3"));
 
-        (await swarm.Run(Manifest(3), "setup", "--yes")).Succeeded();
-        ShellResult grown = (await swarm.Run(Manifest(3), "deploy", "--yes", "--verbose")).Succeeded();
-        AssertOrder(grown, "_haproxy updated", "_patroni-node2 created");
-        (await swarm.Run(Manifest(3), "verify")).Succeeded();
-        Assert.Equal(3, Voters(await swarm.EtcdMembers("node3")));
+        (await swarm.Run(Manifest(5), "setup", "--yes")).Succeeded();
+        ShellResult grown = (await swarm.Run(Manifest(5), "deploy", "--yes", "--verbose")).Succeeded();
+        AssertOrder(grown, "_haproxy updated", "_patroni-node4 created");
+        (await swarm.Run(Manifest(5), "verify")).Succeeded();
+        Assert.Equal(5, Voters(await swarm.EtcdMembers("node5")));
         await writer.WaitForRows(20, s_bound);
 
         // Refused without --remove-members, and then nothing is changed.
-        ShellResult refused = await swarm.Run(Manifest(1), "deploy", "--yes");
+        ShellResult refused = await swarm.Run(Manifest(3), "deploy", "--yes");
         Assert.True(refused.ExitCode == 1, refused.Output);
         Assert.Contains("--remove-members", refused.Output, StringComparison.Ordinal);
-        Assert.Equal(3, Voters(await swarm.EtcdMembers("node1")));
+        Assert.Equal(5, Voters(await swarm.EtcdMembers("node1")));
 
         ShellResult unconfirmed = await swarm.Run(
-            Manifest(1),
+            Manifest(3),
             "deploy",
             "--yes",
             "--remove-members",
             "--delete-data",
             "--confirm",
-            "patroni-node3"
+            "patroni-node5"
         );
         Assert.True(unconfirmed.ExitCode == 9, unconfirmed.Output);
         Assert.DoesNotMatch(@"step \d+ of \d+", unconfirmed.Output);
-        Assert.Equal(3, Voters(await swarm.EtcdMembers("node1")));
+        Assert.Equal(5, Voters(await swarm.EtcdMembers("node1")));
 
-        ShellResult shrunk = (await swarm.Run(Manifest(1), "deploy", "--yes", "--remove-members", "--verbose")).Succeeded();
-        AssertOrder(shrunk, "removed: patroni-node3", "_haproxy updated");
-        (await swarm.Run(Manifest(1), "verify")).Succeeded();
+        ShellResult shrunk = (await swarm.Run(Manifest(3), "deploy", "--yes", "--remove-members", "--verbose")).Succeeded();
+        AssertOrder(shrunk, "removed: patroni-node5", "_haproxy updated");
+        (await swarm.Run(Manifest(3), "verify")).Succeeded();
         await writer.WaitForRows(20, s_bound);
-        Assert.Equal(1, Voters(await swarm.EtcdMembers("node1")));
-        await AssertNoTraceOf(swarm, "node2", "node3");
+        Assert.Equal(3, Voters(await swarm.EtcdMembers("node1")));
+        await AssertNoTraceOf(swarm, "node4", "node5");
 
         await writer.Stop();
-        Assert.Empty(await writer.LostRows(swarm.ConnectionString(5000, "node1")));
+        Assert.Empty(await writer.LostRows(swarm.ConnectionString(5000, "node1", "node2", "node3")));
         Assert.Contains("promote to a voting member", grown.Output, StringComparison.Ordinal);
     }
 
