@@ -18,7 +18,8 @@ public sealed class SshOnlyTests
           "patroni": { "resources": { "limits": { "cpus": 2, "memory": "1GB" }, "reservations": { "cpus": 0.05, "memory": "64MB" } } },
           "pgbouncer": { "maxClientConnections": 500, "defaultPoolSize": 5, "minPoolSize": 0, "reservePoolSize": 0 },
           "haproxy": { "maxConnections": 500 },
-          "backup": { "repositories": [{ "host": "node1" }] }
+          "backup": { "repositories": [{ "host": "node1" }] },
+          "suppress": [{ "rule": "HAPG9101", "reason": "the lab has one host" }]
         }
         """;
 
