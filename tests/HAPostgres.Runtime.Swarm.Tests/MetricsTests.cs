@@ -8,6 +8,16 @@ namespace HAPostgres.Cluster;
 [Collection(MonitoredSwarm.Name)]
 public sealed partial class MetricsTests(MonitoredSwarm swarm)
 {
+    /// <summary>These metrics need overdue work, an unfinished operation, an expiring password or <c>doctor --updates</c>.</summary>
+    private static readonly string[] s_conditional =
+    [
+        "hapostgres_due_time_seconds",
+        "hapostgres_upgrade_time_seconds",
+        "hapostgres_operation_start_time_seconds",
+        "hapostgres_password_expiration_time_seconds",
+        "hapostgres_image_security_updates",
+    ];
+
     [LongFact]
     public async Task Prometheus_gets_every_metric_that_an_alert_or_a_panel_asks_for_and_no_alert_fires()
     {
@@ -27,8 +37,7 @@ public sealed partial class MetricsTests(MonitoredSwarm swarm)
             .. Metric().Matches(File.ReadAllText(Path.Combine(folder, "rules.yml"))).Select(static m => m.Groups[1].Value).Distinct(),
             .. Directory.EnumerateFiles(folder, "dashboard*.json").SelectMany(Expressions),
         ];
-        // Nothing is due while all is well.
-        foreach (string expression in asked.Where(static a => a != "hapostgres_due_time_seconds"))
+        foreach (string expression in asked.Except(s_conditional))
             await LabCluster.Until(async () => (await prometheus.AskAsync(expression)).Count > 0, $"{expression} has no result");
         Assert.Empty(await prometheus.AskAsync("ALERTS{alertstate=\"firing\"}"));
 

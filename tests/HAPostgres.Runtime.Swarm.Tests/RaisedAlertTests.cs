@@ -109,7 +109,8 @@ public sealed class RaisedAlertTests(MonitoredSwarm swarm)
         await Sql(leader, $"ALTER ROLE {MonitoredSwarm.Topology.Postgres.ReplicationUser} NOLOGIN");
         await Sql(leader, "SELECT pg_terminate_backend(pid) FROM pg_stat_replication");
         await Member(replicas[0], $"{StopPostgres} --no-wait; rm -r $PGDATA/pg_notify");
-        // The slots retain at most 32 WAL files.
+        // Patroni recreates its own lost slots, possibly between two scrapes. This slot stays lost after 32 WAL files.
+        await Sql(leader, "SELECT pg_create_physical_replication_slot($$forgotten$$, true)");
         await Member(
             leader,
             """
