@@ -46,6 +46,8 @@ public sealed class HapgTests : IDisposable
             cd "$1" && mkfifo cluster.hapg.json
             timeout --signal=KILL 60 sh -c 'echo $$ >pid && exec dotnet "$@"' sh "$2" "$3" --manifest cluster.hapg.json &
             exec 3>cluster.hapg.json
+            # Wait until all threads sleep. If the command is still starting, the exit code can be 143.
+            while grep -qs '^State:.[RD]' /proc/"$(cat pid)"/task/*/status; do sleep 0.05; done
             kill -TERM "$(cat pid)"
             wait $!
             """;
