@@ -43,7 +43,11 @@ mapfile -t lines < <(awk -v part="$part" '$1 == part { $1 = ""; print }' build/t
 }
 for line in "${lines[@]}"; do
   read -ra words <<<"$line"
-  run_line "${words[@]}" || status=$?
+  run_line "${words[@]}" || {
+    status=$?
+    # test-results.awk lists this line, so a failed test cannot hide a crash or a build error in the same part.
+    echo "failed ${words[0]} in part $part (exit code $status)"
+  }
 done
 echo "== part $part: exit code $status after $SECONDS s"
 exit "$status"
