@@ -33,6 +33,27 @@ public class TopologyChangesTests
     public void Etcd_may_change_while_its_quorum_stays(string members) =>
         Assert.DoesNotContain(Check(Etcd("""["a", "b", "c"]"""), Etcd(members)), static f => f.Rule.Id == "HAPG6201");
 
+    /// <summary>Each letter is the host of one member, and a space separates two deployments.</summary>
+    [Theory]
+    [InlineData("a", "b", "first add two members", "abc bcd")]
+    [InlineData("abc", "a", "Keep at least 3", "abc")]
+    [InlineData("abcde", "a", "Keep at least 3", "abc")]
+    [InlineData("abc", "ade", "Change at most 1", "abd ade")]
+    public void The_advice_for_a_broken_quorum_leads_to_accepted_changes(string deployed, string wanted, string advice, string steps)
+    {
+        ChangeFinding found = Assert.Single(Check(On(deployed), On(wanted)), static f => f.Rule.Id == "HAPG6201");
+        Assert.Contains(advice, found.Message, StringComparison.Ordinal);
+
+        foreach (string next in steps.Split(' '))
+        {
+            Assert.False(Samples.Compile($$"""{ "name": "orders", "hosts": {{Five}}, {{On(next)}} }""").HasErrors);
+            Assert.DoesNotContain(Check(On(deployed), On(next)), static f => f.Rule.Id == "HAPG6201");
+            deployed = next;
+        }
+
+        static string On(string hosts) => Etcd($"[{string.Join(", ", hosts.Select(static h => $"\"{h}\""))}]");
+    }
+
     [Fact]
     public void A_host_that_leaves_is_one_finding_that_names_both_members()
     {
