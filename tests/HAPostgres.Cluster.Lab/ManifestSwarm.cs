@@ -31,16 +31,16 @@ internal sealed class ManifestSwarm : IAsyncDisposable
         return _swarm.Run(Variant, arguments);
     }
 
-    /// <summary>Waits until the schedule has taken the first backup in a repository.</summary>
-    public Task UntilBackedUp(string manifest, string repository = "backup-node3") =>
+    /// <summary>Waits until the schedule has taken the first backup.</summary>
+    public Task UntilBackedUp(string manifest) =>
         LabCluster.Until(
             async () =>
             {
                 string output = (await Run(manifest, "backups", "--json")).Output;
                 JsonNode? backups = JsonNode.Parse(output[output.IndexOf('{')..(output.LastIndexOf('}') + 1)])!["backups"];
-                return backups?.AsArray().Any(b => (string?)b!["repository"] == repository) == true;
+                return backups?.AsArray().Count > 0;
             },
-            $"the schedule took no backup in {repository}"
+            "the schedule took no backup"
         );
 
     /// <summary>As the monitor role in its own database, over the hosts that are named.</summary>

@@ -1,102 +1,94 @@
-using System.Text.Json;
+using System.Text.Json.Nodes;
+using Xunit;
 
 namespace HAPostgres.Cluster;
 
-/// <summary>A cluster with one repository on a host and one in a bucket.</summary>
+/// <summary>A cluster has one repository in a bucket and one on a host, and its standby cluster follows the bucket.</summary>
 public class BucketTests
 {
-    private static readonly string[] s_hosts = ["node1", "node2", "node3"];
+    private const string Service = "orders_backup-s3";
+
+    private static readonly string[] s_hosts = ["node1", "node2"];
 
     [LongFact]
-    public async Task Both_repositories_receive_backups_and_the_buckets_service_moves_to_another_host()
+    public async Task A_bucket_supplies_a_standby_cluster_after_its_service_moves_and_after_a_restore()
     {
         ClusterTests.SkipUnlessWanted();
-        await using ManifestSwarm swarm = await ManifestSwarm.Boot(3);
-        await using BucketServer bucket = await BucketServer.Start(swarm.Lab.ThisMachine);
-        string both = Manifest($$"""{ "host": "node3" }, {{bucket.Repository}}""");
-        await bucket.WriteCredentials(ExampleSwarm.Secrets);
-        (await swarm.Run(both, "up", "--yes")).Succeeded();
-        await swarm.UntilBackedUp(both, "backup-node3");
-        await swarm.UntilBackedUp(both, "backup-s3");
-        string leader = swarm.ConnectionString(5000, s_hosts);
-        (await swarm.Run(both, "backup")).Succeeded();
-        (await swarm.Run(both, "backup", "check")).Succeeded();
-        (await swarm.Run(both, "restore", "--verify")).Succeeded();
-        (await swarm.Run(both, "verify")).Succeeded();
+        await using ClusterPair pair = await ClusterPair.Boot();
+        await using BucketServer bucket = await BucketServer.Start(pair.Lab.ThisMachine);
+        pair.Declare("orders", 0, "", $$"""{{bucket.Repository}}, { "host": "node2" }""");
+        pair.Declare("orders-dr", 10, $$""" "standbyOf": { "cluster": "orders", "repository": {{bucket.Repository}} } """);
+        await bucket.WriteCredentials(pair.SecretsOf("orders"));
+        await bucket.WriteCredentials(pair.SecretsOf("orders-dr"), ServiceNames.Upstream);
+        (await pair.Run("orders", "up", "--yes")).Succeeded();
+        await Sql.Execute(pair.Leader("orders"), "CREATE TABLE kept AS SELECT g FROM generate_series(1, 1000) g");
 
-        await MoveService(swarm, both, leader);
-        (await swarm.Run(both, "backup", "check")).Succeeded();
+        await BackUpToBothRepositories(pair);
+        await MoveService(pair.Lab);
+        await FollowRestoreAndPromote(pair);
     }
 
-    /// <summary>The host on which the bucket's service runs takes no tasks any more.</summary>
-    private static async Task MoveService(ManifestSwarm swarm, string manifest, string leader)
+    private static async Task BackUpToBothRepositories(ClusterPair pair)
     {
-        string host = await HostOfService(swarm);
-        (await swarm.Lab.Docker("node1", "node", "update", "--availability", "drain", host)).Succeeded();
-        await DeployedCluster.Until(
-            async () => await HostOfService(swarm) is { Length: > 0 } now && now != host,
+        (await pair.Run("orders", "backup", "--full")).Succeeded();
+        string output = (await pair.Run("orders", "backups", "--json")).Succeeded().Output;
+        JsonArray backups = JsonNode.Parse(output[output.IndexOf('{')..(output.LastIndexOf('}') + 1)])!["backups"]!.AsArray();
+        Assert.Equal(["backup-node2", "backup-s3"], backups.Select(static b => $"{b!["repository"]}").Distinct().Order());
+        (await pair.Run("orders", "restore", "--verify")).Succeeded();
+    }
+
+    /// <summary>Kills the service's container on a host that accepts no new tasks.</summary>
+    private static async Task MoveService(Lab lab)
+    {
+        string host = (await lab.Containers("node1", Service)).Length > 0 ? "node1" : "node2";
+        (await lab.Docker("node1", "node", "update", "--availability", "pause", host)).Succeeded();
+        (await lab.Docker(host, "kill", await lab.Container(host, Service))).Succeeded();
+        await LabCluster.Until(
+            async () => (await lab.Containers(s_hosts.Single(h => h != host), Service)).Length > 0,
             "the service did not move"
         );
-        // The leader closes a WAL file every ten seconds while something is written.
-        string before = await LastInBucket(swarm, manifest);
-        await DeployedCluster.Until(
-            async () =>
-            {
-                await Sql.Execute(leader, "CREATE TABLE IF NOT EXISTS moved (t timestamptz); INSERT INTO moved SELECT now()");
-                return string.CompareOrdinal(await LastInBucket(swarm, manifest), before) > 0;
-            },
-            "nothing arrives in the bucket any more"
-        );
-        (await swarm.Lab.Docker("node1", "node", "update", "--availability", "active", host)).Succeeded();
-        await DeployedCluster.Until(async () => (await swarm.Run(manifest, "status")).ExitCode == 0, "the host's members do not come back");
+        (await lab.Docker("node1", "node", "update", "--availability", "active", host)).Succeeded();
     }
 
-    /// <summary>The newest WAL file in the bucket, without its timeline.</summary>
-    private static async Task<string> LastInBucket(ManifestSwarm swarm, string manifest)
+    /// <summary>The standby cluster receives new rows only if the moved service writes WAL to the bucket.</summary>
+    private static async Task FollowRestoreAndPromote(ClusterPair pair)
     {
-        ShellResult result = await swarm.Run(manifest, "backups", "--json");
-        int begin = result.Output.IndexOf('{', StringComparison.Ordinal);
-        using JsonDocument document = JsonDocument.Parse(result.Output[begin..(result.Output.LastIndexOf('}') + 1)]);
-        return document.RootElement.TryGetProperty("archives", out JsonElement archives)
-            ? archives
-                .EnumerateArray()
-                .Where(static a => a.GetProperty("repository").GetString() == "backup-s3")
-                .Select(static a => a.GetProperty("last").GetString()![8..])
-                .FirstOrDefault("")
-            : "";
+        (await pair.Run("orders-dr", "up", "--yes")).Succeeded();
+        (await pair.Run("orders", "restore-point", "half")).Succeeded();
+        await Sql.Execute(pair.Leader("orders"), "INSERT INTO kept SELECT g FROM generate_series(1001, 2000) g");
+        (await pair.Run("orders", "backup", "check")).Succeeded();
+        await Rows("orders-dr", 2000);
+        (await pair.Run("orders-dr", "verify")).Succeeded();
+
+        // The standby cluster has already replayed the rows that this restore discards.
+        (await pair.Run("orders", "restore", "--name", "half", "--confirm", "orders")).Succeeded();
+        await Sql.Execute(pair.Leader("orders"), "INSERT INTO kept SELECT g FROM generate_series(5001, 5500) g");
+        (await pair.Run("orders", "backup", "check")).Succeeded();
+        foreach (string[] command in new[] { ["verify"], ["doctor"], ["promote", "--confirm", "orders"], new[] { "demote", "--yes" } })
+        {
+            ShellResult found = await pair.Run("orders-dr", command);
+            Assert.NotEqual(0, found.ExitCode);
+            Assert.Contains("'demote --discard-writes' for orders-dr", Words(found.Output), StringComparison.Ordinal);
+        }
+        Assert.Contains("NO (run 'doctor')", Words((await pair.Run("orders-dr", "status")).Output), StringComparison.Ordinal);
+
+        (await pair.Run("orders-dr", "demote", "--discard-writes", "--confirm", "orders-dr")).Succeeded();
+        await Rows("orders-dr", 1500);
+        (await pair.Run("orders-dr", "verify")).Succeeded();
+
+        (await pair.Run("orders", "remove", "--all-data", "--confirm", "DELETE ALL DATA")).Succeeded();
+        (await pair.Run("orders-dr", "promote", "--confirm", "orders")).Succeeded();
+        Assert.Equal("1500", await Sql.Scalar(pair.Leader("orders-dr"), "SELECT count(*) FROM kept"));
+        await Sql.Execute(pair.Leader("orders-dr"), "INSERT INTO kept VALUES (6000)");
+        (await pair.Run("orders-dr", "verify")).Succeeded();
+
+        Task Rows(string cluster, int count) =>
+            DeployedCluster.Until(
+                async () => await Sql.Scalar(pair.Leader(cluster), "SELECT count(*) FROM kept") == $"{count}",
+                $"{cluster} does not follow"
+            );
     }
 
-    private static async Task<string> HostOfService(ManifestSwarm swarm) =>
-        (
-            await swarm.Lab.Docker(
-                "node1",
-                "service",
-                "ps",
-                "--filter",
-                "desired-state=running",
-                "--format",
-                "{{if eq (slice .CurrentState 0 7) \"Running\"}}{{.Node}}{{end}}",
-                "orders_backup-s3"
-            )
-        )
-            .Succeeded()
-            .Output.Trim();
-
-    private static string Manifest(string repositories) =>
-        $$"""
-            {
-              "name": "orders",
-              "hosts": ["node1", "node2", "node3"],
-              "postgres": { "parameters": { "shared_buffers": "64MB", "min_wal_size": "128MB", "max_wal_size": "512MB", "max_connections": 100 } },
-              "patroni": { "resources": { "limits": { "cpus": 2, "memory": "1GB" }, "reservations": { "cpus": 0.05, "memory": "64MB" } } },
-              "etcd": { "resources": { "limits": { "cpus": 1, "memory": "256MB" }, "reservations": { "cpus": 0.05, "memory": "32MB" } } },
-              "pgbouncer": { "maxClientConnections": 500, "defaultPoolSize": 10, "minPoolSize": 0, "reservePoolSize": 0 },
-              "haproxy": { "maxConnections": 500 },
-              "backup": {
-                "repositories": [{{repositories}}],
-                "resources": { "limits": { "cpus": 1, "memory": "256MB" }, "reservations": { "cpus": 0.05, "memory": "32MB" } }
-              },
-              "objectives": { "recoveryPoint": "10s" }
-            }
-            """;
+    // Tables and long messages are wrapped.
+    private static string Words(string output) => string.Join(' ', output.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries));
 }

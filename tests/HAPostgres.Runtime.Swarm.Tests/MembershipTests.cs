@@ -9,11 +9,18 @@ public class MembershipTests
     private static readonly TimeSpan s_bound = TimeSpan.FromMinutes(3);
 
     [LongFact]
-    public async Task From_three_members_to_five_and_back_without_a_lost_row_or_leftovers()
+    public async Task A_cluster_grows_shrinks_and_loses_two_of_three_hosts_without_losing_a_row()
     {
         ClusterTests.SkipUnlessWanted();
         await using ManifestSwarm swarm = await ManifestSwarm.Boot(5);
         (await swarm.Run(Manifest(3), "up", "--yes")).Succeeded();
+
+        await GrowToFiveAndShrink(swarm);
+        await LoseTwoHosts(swarm);
+    }
+
+    private static async Task GrowToFiveAndShrink(ManifestSwarm swarm)
+    {
         await using MeasuringWriter writer = await MeasuringWriter.Start(swarm.ConnectionString(6432, "node1", "node2", "node3"));
 
         (await swarm.Run(Manifest(5), "setup", "--yes")).Succeeded();
@@ -54,15 +61,11 @@ public class MembershipTests
         Assert.Contains("promote to a voting member", grown.Output, StringComparison.Ordinal);
     }
 
-    /// <summary>What docs/disaster-recovery.md says to type, in its order.</summary>
-    [LongFact]
-    public async Task Two_of_three_hosts_are_lost_for_good_and_the_third_leads_on()
+    /// <summary>Follows docs/disaster-recovery.md.</summary>
+    private static async Task LoseTwoHosts(ManifestSwarm swarm)
     {
-        ClusterTests.SkipUnlessWanted();
-        await using ManifestSwarm swarm = await ManifestSwarm.Boot(5);
         (await swarm.Lab.Docker("node1", "node", "demote", "node4", "node5")).Succeeded();
-        (await swarm.Run(Manifest(3), "up", "--yes")).Succeeded();
-        // The one that is left was no leader.
+        // The surviving member must be a replica.
         if (await swarm.LeaderHost("node1", "node2", "node3") == "node1")
             (await swarm.Run(Manifest(3), "switchover", "--yes")).Succeeded();
         await using MeasuringWriter writer = await MeasuringWriter.Start(swarm.ConnectionString(6432, "node1", "node2", "node3"));

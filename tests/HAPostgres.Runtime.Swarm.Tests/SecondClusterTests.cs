@@ -4,17 +4,27 @@ using Xunit;
 
 namespace HAPostgres.Cluster;
 
-/// <summary>The data of one cluster in another: by a restore, and by following it.</summary>
+/// <summary>A second cluster receives the data of the first one, through a restore or through streaming replication.</summary>
 public class SecondClusterTests
 {
     [LongFact]
-    public async Task A_restore_gives_another_cluster_the_data_of_a_time_and_touches_neither_the_first_nor_the_others_passwords()
+    public async Task A_cluster_is_restored_into_a_copy_and_then_changes_roles_with_its_standby_cluster()
     {
         ClusterTests.SkipUnlessWanted();
         await using ClusterPair pair = await ClusterPair.Boot();
         pair.Declare("orders", 0, "");
-        pair.Declare("orders-copy", 10, "");
         (await pair.Run("orders", "up", "--yes")).Succeeded();
+
+        await RestoreIntoCopyAsync(pair);
+        await CreateStandbyAsync(pair);
+        await RotatePasswordAsync(pair);
+        await ChangeRolesAsync(pair);
+    }
+
+    /// <summary>The source keeps its data, and the copy keeps its own passwords.</summary>
+    private static async Task RestoreIntoCopyAsync(ClusterPair pair)
+    {
+        pair.Declare("orders-copy", 20, "");
         await Sql.Execute(pair.Leader("orders"), "CREATE TABLE kept AS SELECT g FROM generate_series(1, 1000) g");
         (await pair.Run("orders", "backup", "--full")).Succeeded();
         await Sql.Execute(pair.Leader("orders"), "INSERT INTO kept SELECT g FROM generate_series(1001, 1500) g");
@@ -35,30 +45,25 @@ public class SecondClusterTests
         await AssertOutcomesAsync(pair, "orders-copy", committed: before, not: after);
         // Its own repository takes its WAL, which is of another database cluster than the one that was deployed.
         (await pair.Run("orders-copy", "verify")).Succeeded();
+        (await pair.Run("orders-copy", "remove", "--yes")).Succeeded();
         (await pair.Run("orders", "verify")).Succeeded();
     }
 
-    [LongFact]
-    public async Task A_standby_cluster_follows_takes_over_and_the_other_one_follows_it()
+    private static async Task CreateStandbyAsync(ClusterPair pair)
     {
-        ClusterTests.SkipUnlessWanted();
-        await using ClusterPair pair = await ClusterPair.Boot();
-        pair.Declare("orders", 0, "");
         pair.Declare("orders-dr", 10, Follows(pair, "orders", 5000));
-        (await pair.Run("orders", "up", "--yes")).Succeeded();
-        await Sql.Execute(pair.Leader("orders"), "CREATE TABLE kept AS SELECT g FROM generate_series(1, 1000) g");
         (await pair.Run("orders-dr", "up", "--yes")).Succeeded();
-        Assert.Equal("1000", await Sql.Scalar(pair.Leader("orders-dr"), "SELECT count(*) FROM kept"));
+        Assert.Equal("2000", await Sql.Scalar(pair.Leader("orders-dr"), "SELECT count(*) FROM kept"));
         PostgresException refused = await Assert.ThrowsAsync<PostgresException>(() =>
             Sql.Execute(pair.Leader("orders-dr"), "DROP TABLE kept")
         );
         Assert.Equal("25006", refused.SqlState);
         ShellResult tooEarly = await pair.Run("orders-dr", "promote", "--confirm", "orders");
         Assert.Contains("'demote' for orders first", tooEarly.Output, StringComparison.Ordinal);
+    }
 
-        await RotatePasswordsAsync(pair);
-
-        // They change places under writes. Only now there is another cluster that orders can follow.
+    private static async Task ChangeRolesAsync(ClusterPair pair)
+    {
         pair.Declare("orders", 0, Follows(pair, "orders-dr", 5010));
         (await pair.Run("orders", "deploy", "--yes")).Succeeded();
         Guid token = await CommitAsync(pair, "orders");
@@ -71,9 +76,9 @@ public class SecondClusterTests
             Assert.Empty(await writer.LostRows(pair.Leader("orders-dr")));
         }
         await AssertOutcomesAsync(pair, "orders-dr", committed: token, not: Guid.NewGuid());
-        await Sql.Execute(pair.Leader("orders-dr"), "INSERT INTO kept SELECT g FROM generate_series(1001, 2000) g");
+        await Sql.Execute(pair.Leader("orders-dr"), "INSERT INTO kept SELECT g FROM generate_series(2001, 3000) g");
         await DeployedCluster.Until(
-            async () => await Sql.Scalar(pair.Leader("orders"), "SELECT count(*) FROM kept") == "2000",
+            async () => await Sql.Scalar(pair.Leader("orders"), "SELECT count(*) FROM kept") == "3000",
             "orders does not follow"
         );
         // Its replica reports the new timeline later than the leader.
@@ -81,10 +86,10 @@ public class SecondClusterTests
         (await pair.Run("orders-dr", "verify")).Succeeded();
     }
 
-    /// <summary>A standby member that restarts can log in at the primary cluster only with the new passwords.</summary>
-    private static async Task RotatePasswordsAsync(ClusterPair pair)
+    /// <summary>A standby member that restarts can log in at the primary cluster only with the new replication password.</summary>
+    private static async Task RotatePasswordAsync(ClusterPair pair)
     {
-        ShellResult primary = await pair.Run("orders", "secrets", "rotate", "--yes");
+        ShellResult primary = await pair.Run("orders", "secrets", "rotate", "replication_password", "--yes");
         Assert.Contains("'secrets rotate' for that cluster", primary.Succeeded().Output, StringComparison.Ordinal);
         (await pair.Run("orders-dr", "secrets", "rotate", "--yes")).Succeeded();
         ShellResult again = await pair.Run("orders-dr", "secrets", "rotate", "--yes");
