@@ -44,7 +44,9 @@ other() { # HOST: prints another host
 reboot_all() {
   local host
   for host in node{1..4}; do tests/lab/lab.sh kill-engine "$host"; done
-  tests/lab/lab.sh start-engine node{1..4}
+  tests/lab/lab.sh start-engine node{1..3}
+  # If a worker starts before the managers accept gossip, it joins the overlay networks a minute later.
+  tests/lab/lab.sh start-engine node4
 }
 
 clock() { # HOST OFFSET

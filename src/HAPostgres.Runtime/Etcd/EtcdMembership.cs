@@ -17,6 +17,9 @@ internal sealed class EtcdMembership(CommandContext context)
 
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(15);
 
+    /// <summary>How long a container may need to start and to compare its volume with the member list.</summary>
+    private static readonly TimeSpan s_startup = TimeSpan.FromSeconds(90);
+
     private readonly EtcdAdministration _etcd = new(context);
 
     /// <summary>The member list as last read, or as the last step left it.</summary>
@@ -236,8 +239,32 @@ internal sealed class EtcdMembership(CommandContext context)
         return services;
     }
 
-    private async Task<bool> RefusesAsync(DeployedMember member, CancellationToken cancel) =>
-        Refuses(member.Service.UpdatedAt, await context.Swarm.TasksAsync(member.Service.ID!, cancel));
+    /// <summary>On a replacement host, the container may not have examined its empty volume yet, so this waits for its exit.</summary>
+    private async Task<bool> RefusesAsync(DeployedMember member, CancellationToken cancel)
+    {
+        bool refuses = false;
+        await Wait.UntilAsync(
+            context.Clock,
+            s_startup,
+            async () =>
+            {
+                IReadOnlyList<TaskResponse> tasks = await context.Swarm.TasksAsync(member.Service.ID!, cancel);
+                refuses = Refuses(member.Service.UpdatedAt, tasks);
+                return refuses || !await IsOnReplacementAsync(tasks, cancel);
+            },
+            cancel
+        );
+        return refuses;
+    }
+
+    /// <summary>Whether the newest task is on a ready node, while Swarm still lists a running task on a node that is down.</summary>
+    private async Task<bool> IsOnReplacementAsync(IReadOnlyList<TaskResponse> tasks, CancellationToken cancel)
+    {
+        IReadOnlyList<SwarmNode> nodes = await context.Swarm.NodesAsync(cancel);
+        string? current = tasks.FirstOrDefault(static t => t.NodeID is { Length: > 0 })?.NodeID;
+        return nodes.Any(n => n.Ready && n.Id == current)
+            && tasks.Any(t => t.Status?.State == TaskState.Running && nodes.Any(n => !n.Ready && n.Id == t.NodeID));
+    }
 
     /// <summary>
     /// Whether a member's container last ended because it has lost its volume. The entrypoint has looked at both, the volume and the list;

@@ -1,11 +1,16 @@
+using Docker.DotNet.Models;
 using HAPostgres.Runtime.Agent;
 using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Swarm;
 
 namespace HAPostgres.Runtime.Patroni;
 
 /// <summary>Patroni's REST API, which is published nowhere: asked from inside the cluster's network.</summary>
 internal static class PatroniApi
 {
+    /// <summary>The job's error code if it could not connect to any member.</summary>
+    internal const string NotSent = "not-sent";
+
     private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(30);
 
     /// <summary>What a one-shot service needs to change something at a member.</summary>
@@ -48,20 +53,31 @@ internal static class PatroniApi
     private static async Task<IReadOnlyList<PatroniAnswer>> AskAsync(CommandContext context, Request request, CancellationToken cancel)
     {
         var limit = TimeSpan.FromSeconds(((request.Each ? request.Members.Count : 1) * request.Timeout) + 60);
-        InternalJob job = new(context)
-        {
-            Secrets = Secrets,
-            Settings = new() { Limit = limit },
-        };
-        var result = await job.RunAsync(
-            request,
-            cancel,
-            request is { Method: "GET", Each: false } ? static r => r is [{ Status: 200 }] : null
-        );
+        InternalJob JobOn(string? node) =>
+            new(context)
+            {
+                Secrets = Secrets,
+                Settings = new() { Limit = limit, NodeId = node },
+            };
+        var result = await JobOn(null)
+            .RunAsync(request, cancel, request is { Method: "GET", Each: false } ? static r => r is [{ Status: 200 }] : null);
+        // After a reboot, the node that Swarm chose can be missing from the overlay network for a minute.
+        if (result.Code == NotSent && request.Method != "GET" && await MemberNodeAsync(context, cancel) is { } memberNode)
+            result = await JobOn(memberNode).RunAsync(request, cancel);
         return result.Need(
             $"Could not reach the Patroni REST API on {string.Join(", ", request.Members)}",
             "Run 'status' to check the members, and 'logs <member>' to find the cause."
         );
+    }
+
+    /// <returns>The ID of an available node that runs a member, or null if there is none.</returns>
+    private static async Task<string?> MemberNodeAsync(CommandContext context, CancellationToken cancel)
+    {
+        IEnumerable<TaskResponse> tasks = await RunningImage.TasksAsync(context, ServiceKind.Patroni, cancel);
+        return (await context.Swarm.NodesAsync(cancel))
+            .Where(static n => n is { Ready: true, Availability: "active", UnreachableAt: null })
+            .FirstOrDefault(n => tasks.Any(t => t.NodeID == n.Id && t.Status?.State == TaskState.Running))
+            ?.Id;
     }
 
     [AgentJob("api", "patroni.api.request")]

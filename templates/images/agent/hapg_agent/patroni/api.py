@@ -33,16 +33,19 @@ def get(cluster: Cluster, member: str, path: str, timeout: float = 8) -> Json:
 def request(cluster: Cluster, members: list[str], each: bool, method: str, path: str, body: str, timeout: float) -> list[Json]:
     """Returns the response of the first member that can be reached, or of each."""
     responses: list[Json] = []
-    errors = []
+    errors: list[OSError] = []
     for member in members:
         try:
             if each or not responses:
                 status, text = send(cluster, member, method, path, body, timeout)
                 responses.append({'member': member, 'status': status, 'text': text})
         except OSError as error:
-            errors.append(describe(error))
+            errors.append(error)
     if not responses:
-        raise Failure('; '.join(errors))
+        message = '; '.join(map(describe, errors))
+        if all(isinstance(error, network.Unreachable) for error in errors):
+            raise Failure(message, 'not-sent')
+        raise Failure(message)
     return responses
 
 
