@@ -57,7 +57,7 @@ internal sealed class AgentContract(CommandContext context, CancellationToken ca
             new PatroniApi.Request([leader, replicas[0]], Each: false, "POST", "/reinitialize", "{}", 30),
             r => r.SequenceEqual([new(leader, 503, "I am the leader, can not reinitialize")])
         );
-        await FailsAsync(new PatroniApi.Request(["absent"], Each: false, "GET", "/patroni", "", 5), "failed");
+        await FailsAsync(new PatroniApi.Request(["absent"], Each: false, "GET", "/patroni", "", 5), PatroniApi.NotSent);
         await FailsAsync(new Switchover.Move(leader, "absent", Standby: false, Hold: true, Drain: false, 60, 120), "rejected");
         await ReturnsAsync(new Poolers.Request(Resume: false), static r => r.Values.Values.SequenceEqual(["active", "active", "active"]));
         await FailsAsync(new ImportProgress.Request("status"), "failed");

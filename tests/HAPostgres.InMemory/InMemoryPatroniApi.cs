@@ -19,7 +19,7 @@ internal sealed class InMemoryPatroniApi(InMemoryPatroni patroni)
         }
         return answers.Count > 0
             ? JobAnswer.Of(answers)
-            : JobAnswer.Failure(string.Join("; ", request.Members.Select(InMemoryPatroni.Timeout)));
+            : JobAnswer.Failure(string.Join("; ", request.Members.Select(InMemoryPatroni.Timeout)), PatroniApi.NotSent);
     }
 
     /// <param name="leader">Whom the role is taken from.</param>

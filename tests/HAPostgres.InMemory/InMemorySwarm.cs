@@ -151,6 +151,13 @@ internal sealed class InMemorySwarm
     /// <returns>Ids of the tasks of a service that run on nodes that are up.</returns>
     public IReadOnlyList<string> RunningTasks(string service) => [.. Reached(service).Select(static t => t.ID!)];
 
+    /// <summary>Makes the newest container of a service exit with an error.</summary>
+    public void Exit(string service, int code)
+    {
+        lock (_lock)
+            _tasks.Exit(Services.Single(s => s.Spec!.Name == service), code);
+    }
+
     /// <summary>Whether a container of the service runs, also one that was told to stop.</summary>
     public bool HasContainer(string service)
     {

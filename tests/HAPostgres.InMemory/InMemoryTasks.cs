@@ -36,6 +36,12 @@ internal sealed class InMemoryTasks(InMemorySwarm swarm)
     public bool AllRun(SwarmService service) =>
         _tasks.All(t => t.ServiceID != service.ID || !IsLive(t) || t.Status!.State == TaskState.Running);
 
+    public void Exit(SwarmService service, int code)
+    {
+        TaskResponse task = _tasks.Last(t => t.ServiceID == service.ID);
+        (task.DesiredState, task.Status!.State, task.Status.ContainerStatus!.ExitCode) = (TaskState.Shutdown, TaskState.Failed, code);
+    }
+
     public void Forget(SwarmService service) => _tasks.RemoveAll(t => t.ServiceID == service.ID);
 
     /// <summary>As a manager answers: silence to whom follows, else a frame of the stream for its own errors, which is number 3.</summary>

@@ -1,4 +1,6 @@
 using Docker.DotNet.Models;
+using HAPostgres.InMemory;
+using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Etcd;
 using Xunit;
 using SwarmTaskStatus = Docker.DotNet.Models.TaskStatus;
@@ -39,6 +41,25 @@ public class EtcdLostDataTests
         Assert.False(EtcdMembership.Refuses(s_updated, [Task(TaskState.Starting), before]));
         Assert.True(EtcdMembership.Refuses(s_updated, [Task(TaskState.Failed, Lost), before]));
     }
+
+    [Theory]
+    [InlineData(Lost, true)]
+    [InlineData(1, false)]
+    public void The_plan_waits_for_the_container_on_a_replacement_host(int exitCode, bool removes) =>
+        VirtualTime.Run(async clock =>
+        {
+            using InMemoryCluster cluster = await InMemoryRun.UpAsync(clock, InMemoryRun.Manifest, "a", "b", "c", "d");
+            cluster.Swarm.SetState("c", "down");
+            cluster.Swarm.StartTime = TimeSpan.FromHours(1);
+            await cluster.SetupAsync(InMemoryRun.Manifest, ("c", "d"));
+            using CommandContext context = cluster.Open(InMemoryRun.Manifest);
+
+            Task<IReadOnlyList<EtcdStep>> plan = new EtcdMembership(context).PlanAsync(remove: false, CancellationToken.None);
+            await clock.PassAsync(TimeSpan.FromSeconds(30));
+            cluster.Swarm.Exit("orders_etcd-c", exitCode);
+
+            Assert.Equal(removes, (await plan).Any(static s => s is { Kind: EtcdStepKind.RemoveLost, Member: "etcd-c" }));
+        });
 
     private static TaskResponse Task(TaskState state, long exitCode = 0) =>
         new()
