@@ -48,10 +48,7 @@ public class EtcdLostDataTests
     public void The_plan_waits_for_the_container_on_a_replacement_host(int exitCode, bool removes) =>
         VirtualTime.Run(async clock =>
         {
-            using InMemoryCluster cluster = await InMemoryRun.UpAsync(clock, InMemoryRun.Manifest, "a", "b", "c", "d");
-            cluster.Swarm.SetState("c", "down");
-            cluster.Swarm.StartTime = TimeSpan.FromHours(1);
-            await cluster.SetupAsync(InMemoryRun.Manifest, ("c", "d"));
+            using InMemoryCluster cluster = await ReplaceHostAsync(clock, TimeSpan.FromHours(1));
             using CommandContext context = cluster.Open(InMemoryRun.Manifest);
 
             Task<IReadOnlyList<EtcdStep>> plan = new EtcdMembership(context).PlanAsync(remove: false, CancellationToken.None);
@@ -60,6 +57,32 @@ public class EtcdLostDataTests
 
             Assert.Equal(removes, (await plan).Any(static s => s is { Kind: EtcdStepKind.RemoveLost, Member: "etcd-c" }));
         });
+
+    /// <summary>A host with a new address is a new node, but it has kept its volume.</summary>
+    [Fact]
+    public void The_plan_stops_waiting_when_the_member_joins() =>
+        VirtualTime.Run(static async clock =>
+        {
+            using InMemoryCluster cluster = await ReplaceHostAsync(clock, TimeSpan.FromSeconds(20));
+            using CommandContext context = cluster.Open(InMemoryRun.Manifest);
+
+            Task<IReadOnlyList<EtcdStep>> plan = new EtcdMembership(context).PlanAsync(remove: false, CancellationToken.None);
+            await clock.PassAsync(TimeSpan.FromSeconds(5));
+            Assert.False(plan.IsCompleted);
+            await clock.PassAsync(TimeSpan.FromSeconds(25));
+
+            Assert.True(plan.IsCompleted);
+            Assert.Empty(await plan);
+        });
+
+    private static async Task<InMemoryCluster> ReplaceHostAsync(TimeProvider clock, TimeSpan startTime)
+    {
+        InMemoryCluster cluster = await InMemoryRun.UpAsync(clock, InMemoryRun.Manifest, "a", "b", "c", "d");
+        cluster.Swarm.SetState("c", "down");
+        cluster.Swarm.StartTime = startTime;
+        await cluster.SetupAsync(InMemoryRun.Manifest, ("c", "d"));
+        return cluster;
+    }
 
     private static TaskResponse Task(TaskState state, long exitCode = 0) =>
         new()

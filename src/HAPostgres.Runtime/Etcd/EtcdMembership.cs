@@ -234,13 +234,13 @@ internal sealed class EtcdMembership(CommandContext context)
         foreach (DeployedMember member in deployed)
         {
             bool silent = live.Members.Any(m => m.Name == member.Name && !m.Healthy);
-            services[member.Name] = new EtcdService(member.Host, LostData: silent && await RefusesAsync(member, cancel));
+            services[member.Name] = new EtcdService(member.Host, LostData: silent && await RefusesAsync(member, deployed, cancel));
         }
         return services;
     }
 
-    /// <summary>On a replacement host, the container may not have examined its empty volume yet, so this waits for its exit.</summary>
-    private async Task<bool> RefusesAsync(DeployedMember member, CancellationToken cancel)
+    /// <summary>On a replacement host, the container may not have examined its volume yet, so this waits until it exits or joins.</summary>
+    private async Task<bool> RefusesAsync(DeployedMember member, IReadOnlyList<DeployedMember> deployed, CancellationToken cancel)
     {
         bool refuses = false;
         await Wait.UntilAsync(
@@ -250,11 +250,14 @@ internal sealed class EtcdMembership(CommandContext context)
             {
                 IReadOnlyList<TaskResponse> tasks = await context.Swarm.TasksAsync(member.Service.ID!, cancel);
                 refuses = Refuses(member.Service.UpdatedAt, tasks);
-                return refuses || !await IsOnReplacementAsync(tasks, cancel);
+                return refuses || !await IsOnReplacementAsync(tasks, cancel) || await HasJoinedAsync();
             },
             cancel
         );
         return refuses;
+
+        async Task<bool> HasJoinedAsync() =>
+            (await LookAsync(deployed, stored: false, cancel)).IsSeen(out EtcdCluster? live, out _) && HasJoined(live, member.Name);
     }
 
     /// <summary>Whether the newest task is on a ready node, while Swarm still lists a running task on a node that is down.</summary>
