@@ -54,7 +54,8 @@ internal sealed class LabTestBed : ITestBed, IAsyncDisposable
             timeout 300 dotnet "$program" doctor --artifacts "$artifacts" || echo "doctor: exit code $?"
             for host in $hosts; do
               timeout 20 tests/lab/lab.sh exec $host sh -c \
-                'for c in $(docker ps --format {{.Names}}); do echo "== $c"; docker logs --tail 60 $c 2>&1; done'
+                'for c in $(docker ps --all --format {{.Names}}); do echo "== $c"; docker logs --since 15m $c 2>&1; done' |
+                grep -vE 'LOG:  (disconnection:|connection (received|auth))'
               echo "== Docker Engine of $host"
               grep -vF '[resolver]' "$HAPG_LAB_RUN/state/$host.log" | tail -n 300
               timeout 20 tests/lab/lab.sh exec $host curl -sS --unix-socket /run/docker.sock 'localhost/debug/pprof/goroutine?debug=1'
