@@ -102,6 +102,7 @@ COPY patroni/replicas/replica-from-repository.sh /usr/local/bin/replica-from-rep
 COPY patroni/replicas/replica-from-upstream.sh /usr/local/bin/replica-from-upstream
 COPY patroni/replicas/upstream-wal.sh /usr/local/bin/upstream-wal
 COPY patroni/replicas/upstream-repository.sh /usr/local/bin/upstream-repository
+COPY patroni/replicas/replay-isready.sh /usr/local/bin/replay-isready
 COPY patroni/heartbeat.sh /usr/local/bin/heartbeat
 COPY patroni/replicas/rewind.conf /usr/local/share/hapostgres/rewind.conf
 COPY patroni/commit/patroni.yml /etc/patroni/05-commit-module.yml
@@ -110,7 +111,7 @@ COPY --from=commit-module /build/hapostgres_commit.so /usr/lib/postgresql/${PG_M
 # A tmpfs that is mounted over a directory belongs to root but takes over its mode: 1777 lets the root file system be read-only.
 RUN chmod 0755 /usr/local/bin/entrypoint /usr/local/bin/healthcheck /usr/local/bin/post-bootstrap \
       /usr/local/bin/pgbackrest-push /usr/local/bin/pgbackrest-compare /usr/local/bin/pgbackrest-serve /usr/local/bin/backup-repository \
-      /usr/local/bin/backup-verify /usr/local/bin/heartbeat /usr/local/bin/replica-from-repository \
+      /usr/local/bin/backup-verify /usr/local/bin/heartbeat /usr/local/bin/replay-isready /usr/local/bin/replica-from-repository \
       /usr/local/bin/replica-from-upstream /usr/local/bin/upstream-repository /usr/local/bin/upstream-wal \
  && chmod 0644 /usr/local/bin/watch-postmaster /usr/local/bin/backup-schedule /usr/local/bin/recovery-path /usr/local/bin/hold-directory \
       /usr/local/bin/repository-secrets /usr/local/bin/archive-owner /usr/local/bin/own-name \
@@ -156,6 +157,7 @@ RUN cd /usr/lib/python3/dist-packages \
 ENV LANG=C.UTF-8 \
     PATH=/usr/lib/postgresql/${PG_MAJOR}/bin:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin \
     PATRONICTL_CONFIG_FILE=/etc/patroni \
+    PATRONI_POSTGRESQL_BIN_PG_ISREADY=/usr/local/bin/replay-isready \
     PYTHONDONTWRITEBYTECODE=1
 
 USER 999:999
