@@ -6,7 +6,7 @@ namespace HAPostgres.Artifacts.Tests;
 internal static class Tool
 {
     /// <summary>A bound against hanging, not a measurement.</summary>
-    private static readonly TimeSpan s_limit = TimeSpan.FromMinutes(8);
+    private static readonly TimeSpan s_limit = TimeSpan.FromMinutes(LongTests.Wanted ? 20 : 8);
 
     /// <returns>Exit code, and standard output and error in one text; -1 where the program does not exist.</returns>
     public static async Task<(int Code, string Output)> Run(

@@ -18,9 +18,10 @@ ssh-keygen -q -t ed25519 -N '' -f host
 ssh-keygen -q -t ed25519 -N '' -f client
 ssh-keygen -l -f host.pub | cut -d' ' -f2 >fingerprint
 mv client client.key
-cp s3.crt ca.crt
+# The tests wait for this file, so it must never be visible without its contents.
+mv s3.crt ca.crt
 
 /usr/sbin/sshd -f /dev/null -o "ListenAddress=$address" -o Port=2222 -o HostKey=/tmp/keys/host -o AuthorizedKeysFile=/tmp/keys/client.pub -o StrictModes=no \
   -o UsePAM=no -o PidFile=none -o 'Subsystem=sftp internal-sftp' -D -e &
-exec node /opt/s3/node_modules/.bin/s3rver --directory /tmp/buckets --address "$address" --port 9000 --key s3.key --cert s3.crt \
+exec node /opt/s3/node_modules/.bin/s3rver --directory /tmp/buckets --address "$address" --port 9000 --key s3.key --cert ca.crt \
   --no-vhost-buckets --configure-bucket backups
