@@ -53,9 +53,9 @@ public class PromotionTests
         );
 
     /// <summary>Member 3 confirms a commit that member 2 lacks. After all members crash, an apply delay stalls its replay.</summary>
-    [LongTheory]
+    [Theory]
     [InlineData("sql 3 -c 'alter system set recovery_min_apply_delay = 0' -c 'select pg_reload_conf()'", 3)]
-    [InlineData("member 1", 1)]
+    [LongData("member 1", 1)]
     public Task A_replica_does_not_vote_before_it_has_replayed_its_own_WAL(string proceed, int leader) =>
         PatroniContainer.Run(
             $$"""

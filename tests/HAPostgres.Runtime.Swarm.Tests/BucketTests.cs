@@ -35,6 +35,7 @@ public class BucketTests
         JsonArray backups = JsonNode.Parse(output[output.IndexOf('{')..(output.LastIndexOf('}') + 1)])!["backups"]!.AsArray();
         Assert.Equal(["backup-node2", "backup-s3"], backups.Select(static b => $"{b!["repository"]}").Distinct().Order());
         (await pair.Run("orders", "restore", "--verify")).Succeeded();
+        (await pair.Run("orders", "verify")).Succeeded();
     }
 
     /// <summary>Kills the service's container on a host that accepts no new tasks.</summary>
