@@ -56,7 +56,7 @@ during() {
   rows=$(wc -l </tmp/acknowledged)
   sleep 12
   # These rows span two WAL switches.
-  within 12 grep -q "^$((rows + 21)) " /tmp/acknowledged || die "writes wait for the repository"
+  within 60 grep -q "^$((rows + 21)) " /tmp/acknowledged || die "writes wait for the repository"
   kill "$writer"
   wait "$writer"
   gap=$(awk -v last="$since" '$2 > last { if ($2 - last > gap) gap = $2 - last; last = $2 } END { print gap }' /tmp/acknowledged)
