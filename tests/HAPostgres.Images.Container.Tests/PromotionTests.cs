@@ -8,7 +8,8 @@ public class PromotionTests
         within 60 leads /tmp/m1 || die "no first leader"
         member 2
         member 3
-        within 90 holds 1 "len(m) == 3 and all(x['state'] in ('running', 'streaming') for x in m) and any(x['role'].endswith('_standby') for x in m)" ||
+        within 90 holds 1 "len(m) == 3 and all(x['state'] in ('running', 'streaming') for x in m) \
+          and any(x['role'].endswith('_standby') for x in m)" ||
           die "the cluster is not healthy"
         """;
 
