@@ -76,9 +76,8 @@ public abstract class ContainerCluster(params string[] hosts) : IAsyncLifetime
             Environment.IsPrivilegedProcess && Environment.GetEnvironmentVariable("HAPOSTGRES_CLUSTER_TESTS") == "1",
             "requires root, a local engine with the images, and HAPOSTGRES_CLUSTER_TESTS=1; build/test.sh runs it"
         );
-        _sandbox = new();
+        _sandbox = await Sandbox.CreateAsync();
         Swarm = new(_sandbox, hosts);
-        await _sandbox.ClearAsync();
         await Swarm.Client.CheckManagerAsync(Cancel);
     }
 

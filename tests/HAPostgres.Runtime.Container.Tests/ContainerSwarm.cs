@@ -38,6 +38,8 @@ internal sealed class ContainerSwarm : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
+        foreach (TaskContainer container in Containers)
+            container.Abandon();
         // The sandbox cannot remove a container that is still being created.
         while (Containers.Any(static c => c.Status.State == TaskState.Preparing && !c.Completion.IsCompleted))
             await Task.Delay(TimeSpan.FromSeconds(1));

@@ -7,6 +7,8 @@ namespace HAPostgres.Containers;
 /// <summary>Owns the Docker objects and the files of one test. A reserved port makes their names unique among concurrent runs.</summary>
 internal sealed class Sandbox : IAsyncDisposable
 {
+    private Sandbox() { }
+
     public int Id { get; } = TestPorts.Reserve();
 
     public string Name => $"hapostgres-test-{Id}";
@@ -21,19 +23,15 @@ internal sealed class Sandbox : IAsyncDisposable
     public static async Task<string> DockerAsync(params string[] arguments) =>
         (await RunAsync("docker", arguments)).Succeeded().Output.Trim();
 
-    /// <summary>Also removes what a killed run with the same ID has left.</summary>
-    public async Task ClearAsync()
+    /// <summary>Removes what an earlier run with the same ID has left. If one of its networks remains, takes the next ID.</summary>
+    public static async Task<Sandbox> CreateAsync()
     {
-        await RemoveAsync(["ps", "--all"], ["rm", "--force", "--volumes"]);
-        await RemoveAsync(["volume", "ls"], ["volume", "rm"]);
-        await RemoveAsync(["network", "ls"], ["network", "rm"]);
-        if (Directory.Exists(Root))
-            Directory.Delete(Root, recursive: true);
-
-        async Task RemoveAsync(string[] list, string[] remove)
+        while (true)
         {
-            if (await DockerAsync([.. list, "--quiet", $"--filter=name={Name}-"]) is { Length: > 0 } found)
-                await DockerAsync([.. remove, .. found.Split('\n')]);
+            Sandbox sandbox = new();
+            if (await sandbox.ClearAsync())
+                return sandbox;
+            sandbox.Engine.Dispose();
         }
     }
 
@@ -42,4 +40,28 @@ internal sealed class Sandbox : IAsyncDisposable
         Engine.Dispose();
         await ClearAsync();
     }
+
+    /// <returns>False if a network remains.</returns>
+    private async Task<bool> ClearAsync()
+    {
+        // Concurrent removals can corrupt a network's endpoint count, so each object has its own command.
+        foreach (string container in await ListAsync("ps", "--all"))
+            await DockerAsync("rm", "--force", "--volumes", container);
+        foreach (string volume in await ListAsync("volume", "ls"))
+            await DockerAsync("volume", "rm", volume);
+        if (Directory.Exists(Root))
+            Directory.Delete(Root, recursive: true);
+        foreach (string network in await ListAsync("network", "ls"))
+        {
+            ShellResult removal = await RunAsync("docker", "network", "rm", network);
+            if (removal.Output.Contains("active endpoint", StringComparison.Ordinal) && await ListAsync("ps", "--all") is [])
+                TestContext.Current.AddWarning($"Docker cannot remove the unused network {network} until it restarts (moby issue 42119).");
+            else
+                removal.Succeeded();
+        }
+        return await ListAsync("network", "ls") is [];
+    }
+
+    private async Task<string[]> ListAsync(params string[] command) =>
+        (await DockerAsync([.. command, "--quiet", $"--filter=name={Name}-"])).Split('\n', StringSplitOptions.RemoveEmptyEntries);
 }

@@ -8,6 +8,7 @@ internal sealed class TaskContainer
 {
     private readonly TaskCompletionSource _stop = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Sandbox _sandbox;
+    private volatile bool _abandoned;
 
     /// <param name="predecessors">Completes when the containers that this one replaces have exited.</param>
     public TaskContainer(Sandbox sandbox, TaskResponse task, ContainerDefinition definition, Task predecessors)
@@ -28,12 +29,15 @@ internal sealed class TaskContainer
 
     public void Stop() => _stop.TrySetResult();
 
+    /// <summary>Prevents further restarts, which would race with the removal of the container.</summary>
+    public void Abandon() => _abandoned = true;
+
     private async Task RunAsync(Task predecessors)
     {
         await predecessors;
         await Definition.CreateAsync(Name);
         await RunOnceAsync();
-        while (!Definition.IsJob && !_stop.Task.IsCompleted)
+        while (!Definition.IsJob && !_stop.Task.IsCompleted && !_abandoned)
             await RunOnceAsync();
     }
 
