@@ -1,5 +1,3 @@
-using HAPostgres.InMemory;
-
 namespace HAPostgres.Qualification.Scenarios;
 
 /// <summary>The edit needs a new task for every member, and a restart of PostgreSQL.</summary>
@@ -34,19 +32,22 @@ internal sealed class KilledRollout : Scenario
 /// <summary>A member that does not start stops the rolling update, and the recommended rollback restores it.</summary>
 internal sealed class FailedRollout : Scenario
 {
+    private const string Image = "127.0.0.1:1/example/database:1";
+
     public override async Task Run(LiveCluster cluster)
     {
         string[] before = await cluster.Members();
+        string started = await cluster.Psql("postgres", "SELECT pg_postmaster_start_time()");
         await cluster.Bash(
             $"""
             for host in $hosts; do
               copy=$(on $host docker create {cluster.Topology.Patroni.Image})
-              on $host docker commit --change 'ENTRYPOINT ["false"]' $copy example/database:1
+              on $host docker commit --change 'ENTRYPOINT ["false"]' $copy {Image}
               on $host docker rm --volumes $copy
             done
             """
         );
-        await cluster.Edit(static m => m["patroni"]!["image"] = "example/database:1");
+        await cluster.Edit(static m => m["patroni"]!["image"] = Image);
 
         await cluster.WithoutClientErrors(async () =>
         {
@@ -56,9 +57,12 @@ internal sealed class FailedRollout : Scenario
             string[][] running = await Task.WhenAll(LiveCluster.Hosts.Select(h => cluster.Lab.Containers(h, $"orders_patroni-{h}")));
             Assert.Equal(2, before.Intersect(running.SelectMany(static ids => ids)).Count());
 
-            DeployOutput.TookWhatItShowed(await cluster.Hapg("deploy", "--rollback", "--yes"));
+            await cluster.Hapg("deploy", "--rollback", "--yes");
         });
 
+        // A custom image also changes shared_preload_libraries. The rollback cancels that pending restart.
+        Assert.Equal(started, await cluster.Psql("postgres", "SELECT pg_postmaster_start_time()"));
+        Assert.Equal(2, before.Intersect(await cluster.Members()).Count());
         await cluster.Edit(static m => m["patroni"]!.AsObject().Remove("image"));
     }
 }
