@@ -33,9 +33,9 @@ log=$(mktemp)
 failures=$(mktemp)
 reasons=$(mktemp)
 images=$(mktemp)
-background_log=$(mktemp)
-making='' background=''
-trap 'rm -f "$log" "$failures" "$reasons" "$images" "$background_log"; kill -- $making ${background:+-$background} 2>/dev/null || true' EXIT
+logic_log=$(mktemp)
+making='' logic=''
+trap 'rm -f "$log" "$failures" "$reasons" "$images" "$logic_log"; kill -- $making ${logic:+-$logic} 2>/dev/null || true' EXIT
 
 reports=$PWD/TestResults/reports
 rm -rf "$reports"
@@ -100,24 +100,20 @@ start_engine() {
   eval "$engine"
 }
 
-start_background() { # NICENESS COMMAND...: runs tests with the CPU time that the following tests leave idle
+start_logic() {
   # With autogroups, Linux compares the priorities of sessions before those of their processes.
-  setsid nice -n "$1" bash -c "[[ ! -w /proc/self/autogroup ]] || echo $1 >/proc/self/autogroup; exec \"\$@\"" bash \
-    "${@:2}" "${reporting[@]}" >"$background_log" 2>&1 &
-  background=$!
-}
-
-await_background() {
-  local code=0
-  wait "$background" || code=$?
-  background=
-  count bash -c "cat; exit $code" <"$background_log"
+  setsid nice -n 19 bash -c '[[ ! -w /proc/self/autogroup ]] || echo 19 >/proc/self/autogroup; exec "$@"' bash \
+    build/test-part.sh logic "${reporting[@]}" >"$logic_log" 2>&1 &
+  logic=$!
 }
 
 run_part() { # PART
+  local code=0
   phase "part $1"
-  if [[ $1 == logic && -n $background ]]; then
-    await_background
+  if [[ $1 == logic && -n $logic ]]; then
+    wait "$logic" || code=$?
+    logic=
+    count bash -c "cat; exit $code" <"$logic_log"
   else
     count build/test-part.sh "$1" "${reporting[@]}"
   fi
@@ -178,20 +174,18 @@ else
 
   if [[ $what == long ]]; then
     build/images.sh cli
-    (($# > 1)) || start_background 19 build/test-part.sh logic
+    # In a run of all parts, "logic" uses the CPU time that the scenarios leave idle.
+    (($# > 1)) || start_logic
     for part in "${parts[@]}"; do
       run_part "$part"
     done
   else
-    phase "compiler, client and images"
-    run --solution HAPostgres.sln --filter-not-trait Category={Swarm,Operations,Simulator}
-    start_background 5 dotnet test --no-build --project tests/HAPostgres.Runtime.Tests
+    phase "everything that needs no swarm"
+    run --solution HAPostgres.sln --filter-not-trait Category={Swarm,Operations}
     phase "restore, upgrade and import in containers"
     HAPOSTGRES_CLUSTER_TESTS=1 run --project tests/HAPostgres.Runtime.Container.Tests
     phase "a real swarm"
     HAPOSTGRES_CLUSTER_TESTS=1 run --project tests/HAPostgres.Runtime.Swarm.Tests
-    phase "the simulator, which ran in the background"
-    await_background
   fi
 fi
 
