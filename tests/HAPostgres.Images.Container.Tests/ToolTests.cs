@@ -94,6 +94,7 @@ public class ToolTests
             """
         );
         Dictionary<string, string> files = Certificates.Files(topology);
+        files["/run/secrets/internal-client.crt"] = files["/run/secrets/internal-client.crt"].TrimEnd();
         files["/etc/hapostgres/metrics.cfg"] = Example.Text("monitoring/metrics.cfg", topology);
         files["/etc/hapostgres/cluster.prom"] = Example.Text("monitoring/cluster.prom", topology);
         files["/run/secrets/monitor_password"] = "secret";

@@ -20,8 +20,8 @@ done
 [[ -w /run/hapg ]] || fail "/run/hapg is not writable by uid $(id -u). The metrics socket for HAProxy is created there."
 
 umask 077
-# HAProxy wants certificate and key in one file.
-cat "$secrets"/internal-client.{crt,key} >/tmp/client.pem
+# HAProxy requires the certificate and the key in one file. The certificate may lack a final newline.
+{ cat "$secrets/internal-client.crt"; echo; cat "$secrets/internal-client.key"; } >/tmp/client.pem
 # How the exporters log in. Connection strings, which they may log, have no password.
 password=$(<"$secrets/monitor_password")
 password=${password//\\/\\\\}
