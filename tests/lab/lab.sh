@@ -328,14 +328,16 @@ start_missing() {
 
 # Loading the example's images takes half a minute, so only one host loads them. Other hosts and later labs copy its image store.
 store_of() { # IMAGE...
-  local ids
-  ids=$(image_identities "$@") || exit
-  echo "$stores/$(sha256sum <<<"$lower $* $ids" | cut -c 1-12)"
+  local ids names
+  mapfile -t names < <(printf '%s\n' "$@" | sort --unique)
+  ids=$(image_identities "${names[@]}") || exit
+  echo "$stores/$(sha256sum <<<"$lower ${names[*]} $ids" | cut -c 1-12)"
 }
 
 # Docker never changes a layer's files, so hard links are safe.
 copy_store() { # FROM TO
   mkdir -p "$2"
+  touch "$1"
   cp --archive "$1/image" "$2"
   cp --archive --link "$1/overlay2" "$2"
 }
@@ -343,9 +345,11 @@ copy_store() { # FROM TO
 make_store() { # STORE IMAGE...
   await_engine node1
   (eval "$("$build/engine.sh" up 9>&-)" && docker save "${@:2}") | on node1 load --quiet >/dev/null
-  rm -rf "$stores"
+  rm -rf "$1.new"
   copy_store "$data/node1/docker" "$1.new"
   mv "$1.new" "$1"
+  # Tests alternate between several sets of images, so the five most recently used stores are kept.
+  find "$stores" -mindepth 1 -maxdepth 1 -printf '%T@ %p\n' | sort -rn | tail -n +6 | cut -d ' ' -f 2- | xargs rm -rf
 }
 
 up() {
