@@ -50,7 +50,7 @@ public sealed class ContextLibraryTests : IClassFixture<Servers>
         Assert.Equal((true, 1), (_servers.Lost > lost, notebook.Notes.Count()));
     }
 
-    [Theory, InlineData(TransactionMiddlewareMode.Lightweight), InlineData(TransactionMiddlewareMode.Eager)]
+    [LongTheory, InlineData(TransactionMiddlewareMode.Lightweight), InlineData(TransactionMiddlewareMode.Eager)]
     public async Task Wolverine_handles_a_message_with_the_settings_of_the_manual(TransactionMiddlewareMode mode)
     {
         HostApplicationBuilder builder = Builder();

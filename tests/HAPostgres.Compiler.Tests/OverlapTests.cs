@@ -15,10 +15,10 @@ public class OverlapTests
         ["HAPG3024"] = "workers beyond their slots never start; the memory of those that do may still be too much",
     };
 
-    [Theory]
-    [LongData(15)]
+    [LongTheory]
+    [InlineData(15)]
     [InlineData(17)]
-    [LongData(18)]
+    [InlineData(18)]
     public void One_value_of_one_parameter_is_at_most_one_report(int version)
     {
         List<string> twice = [];

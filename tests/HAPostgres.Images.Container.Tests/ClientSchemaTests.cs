@@ -41,7 +41,7 @@ public class ClientSchemaTests
     }
 
     /// <summary>The name is not proven yet when the pooler looks up its password.</summary>
-    [Fact]
+    [LongFact]
     public async Task The_schema_of_a_client_that_has_not_logged_in_reaches_no_server()
     {
         ClusterTopology topology = Example.Compile(

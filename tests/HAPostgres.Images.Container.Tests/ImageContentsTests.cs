@@ -10,7 +10,7 @@ public class ImageContentsTests
 {
     private static readonly string s_patroni = BackupContainer.Image(17);
 
-    [Fact]
+    [LongFact]
     public async Task The_own_images_lack_nothing_and_name_their_versions()
     {
         ClusterTopology topology = Topology(
@@ -33,7 +33,7 @@ public class ImageContentsTests
         Assert.Equal(["postgres 17.", "patroni", "pgbackrest", "etcd", "pgbouncer", "haproxy"], programs);
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData(""" "version": 18 """, "/usr/lib/postgresql/18/bin/postgres")]
     [InlineData(
         """

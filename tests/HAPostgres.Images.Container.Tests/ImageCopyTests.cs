@@ -44,7 +44,7 @@ public sealed class ImageCopyTests : IAsyncLifetime
             await ToolImage.Docker("image", "rm", First, Second);
     }
 
-    [Fact]
+    [LongFact]
     public async Task A_host_receives_only_the_images_and_layers_that_it_needs()
     {
         ImageEngine host = Target("a", """tee received | "$@" """);
@@ -85,7 +85,7 @@ public sealed class ImageCopyTests : IAsyncLifetime
         Assert.Equal([Second], (await full.FindAsync([First, Second], Cancel)).Keys);
     }
 
-    [Fact]
+    [LongFact]
     public void Progress_counts_a_shared_layer_once()
     {
         using ImageArchive archive = new();

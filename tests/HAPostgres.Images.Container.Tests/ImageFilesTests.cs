@@ -19,7 +19,7 @@ public class ImageFilesTests
         Assert.True(code == 0, output);
     }
 
-    [Fact]
+    [LongFact]
     public async Task The_images_share_their_base_layers_and_contain_no_build_tools()
     {
         const string Tools = "compgen -c | grep -Ex '(cc|c[+][+]|cpp|gcc|clang|as|ld|make|patch|pip3?|dpkg-buildpackage)(-[0-9]+)?'";

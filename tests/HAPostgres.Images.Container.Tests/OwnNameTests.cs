@@ -8,7 +8,7 @@ public class OwnNameTests
     private const string Own = "echo '10.0.3.6        STREAM member'";
     private const string None = "exit 2";
 
-    [Theory]
+    [LongTheory]
     [InlineData("0 0 0 0", Own, Own)]
     [InlineData("0 0 1 1", None, None)]
     [InlineData("0 0 1 0", None, Own)]
@@ -34,7 +34,7 @@ public class OwnNameTests
     public async Task A_container_without_shared_memory_cannot_count_its_checks_and_is_not_judged() =>
         Assert.Equal("0 0 0 0", await Checks([None, None, None, None], ipc: "none"));
 
-    [Theory]
+    [LongTheory]
     [InlineData("etcd")]
     [InlineData("haproxy")]
     [InlineData("metrics")]

@@ -20,7 +20,7 @@ public class PatroniCertificateTests
         );
 
     /// <summary>Patroni serves as many at once as it has workers: five where it is not told.</summary>
-    [Fact]
+    [LongFact]
     public async Task Connections_that_say_nothing_do_not_hold_up_the_next_one() =>
         Assert.Equal("403", await Serve("for i in {1..12}; do exec {held}<>/dev/tcp/127.0.0.1/$port; done\nchange"));
 

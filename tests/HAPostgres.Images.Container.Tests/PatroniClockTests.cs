@@ -3,7 +3,7 @@ namespace HAPostgres.Images.Tests;
 /// <summary>The host's clock is set while Patroni runs: by hand, by NTP, or because the virtual machine was moved.</summary>
 public class PatroniClockTests
 {
-    [Theory]
+    [LongTheory]
     [InlineData(-60)]
     [InlineData(60)]
     public async Task Setting_the_hosts_clock_changes_neither_Patronis_loop_nor_its_answer_to_proxies(int seconds)

@@ -177,7 +177,7 @@ public class PoolerLimitTests
     [Fact]
     public Task Shares_are_divided_as_specified() => PoolerScripts.Test("test_connection_shares.py");
 
-    [Theory]
+    [LongTheory]
     [InlineData("follow-leader")]
     [InlineData("share-connections")]
     public async Task The_health_check_fails_if_a_program_next_to_PgBouncer_cannot_run(string program)

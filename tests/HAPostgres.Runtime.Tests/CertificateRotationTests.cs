@@ -161,7 +161,7 @@ public class CertificateRotationTests
             Assert.Equal(before, cluster.Picture());
         });
 
-    [Fact]
+    [LongFact]
     public void A_machine_that_missed_the_new_authority_signs_nothing() =>
         VirtualTime.Run(static async clock =>
         {

@@ -88,7 +88,7 @@ public class DeploySequenceTests
             }
         );
 
-    [Fact]
+    [LongFact]
     public void A_blocked_edit_does_not_prevent_a_finish() =>
         VirtualTime.Run(static async clock =>
         {

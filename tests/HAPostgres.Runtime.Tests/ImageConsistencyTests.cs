@@ -113,7 +113,7 @@ public class ImageConsistencyTests
             }
         );
 
-    [Fact]
+    [LongFact]
     public void Different_running_builds_must_be_rebuilt_before_a_host_is_added() =>
         Run(
             static async (cluster, images) =>

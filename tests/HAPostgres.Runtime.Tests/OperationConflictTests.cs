@@ -21,7 +21,7 @@ public class OperationConflictTests
             await cluster.RefusesAsync(ExitCode.Failed, $"'up' cannot run: {kind}", UpCommand.Definition, "--yes", "--restore", "orders");
         });
 
-    [Theory]
+    [LongTheory]
     [InlineData(InMemoryRun.Manifest, 1, "Finish it.")]
     [InlineData(InMemoryRun.Reloads, 0, "This operation replaces it.")]
     public void A_deployment_reports_an_unfinished_restart_and_replaces_it_only_if_it_has_steps(

@@ -38,7 +38,10 @@ public class OperationContractTests
         "start",
     ];
 
-    public static TheoryData<string> Cases => [.. OperationCase.All.Keys];
+    private static readonly string[] s_longCases = ["add a CA", "retire a CA", "rotate passwords", "deploy two hosts", "finish an import"];
+
+    public static IEnumerable<TheoryDataRow<string>> Cases =>
+        OperationCase.All.Keys.Select(static n => new TheoryDataRow<string>(n) { Skip = s_longCases.Contains(n) ? LongTests.Skip : null });
 
     [Fact]
     public void The_cases_cover_every_operation_and_every_changing_command()

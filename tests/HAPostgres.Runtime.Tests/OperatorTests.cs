@@ -23,7 +23,7 @@ public class OperatorTests
             watch.AssertServed(leastMembers: 2);
         });
 
-    [Theory, InlineData(false), InlineData(true)]
+    [LongTheory, InlineData(false), InlineData(true)]
     public void A_setup_that_ends_after_any_change_is_finished_by_the_next(bool killed)
     {
         string[] wanted = [];
@@ -47,7 +47,7 @@ public class OperatorTests
             });
     }
 
-    [Theory, InlineData(false), InlineData(true)]
+    [LongTheory, InlineData(false), InlineData(true)]
     public void A_removal_that_ends_after_any_change_is_finished_by_the_next(bool killed)
     {
         string[] nothing = [];

@@ -36,7 +36,7 @@ public class ProgressOutputTests
             Assert.Equal(2, Regex.Count(output, "waiting: orders_patroni-c"));
         });
 
-    [Theory]
+    [LongTheory]
     [InlineData(false)]
     [InlineData(true)]
     public void A_step_with_many_changes_is_short_and_the_plan_lists_them(bool verbose) =>

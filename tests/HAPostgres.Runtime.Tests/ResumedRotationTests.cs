@@ -37,7 +37,7 @@ public class ResumedRotationTests
             trust.AssertNobodyDistrusted();
         });
 
-    [Fact]
+    [LongFact]
     public void A_machine_without_the_key_of_the_new_CA_says_which_file_to_copy() =>
         VirtualTime.Run(static async clock =>
         {

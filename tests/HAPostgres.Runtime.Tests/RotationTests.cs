@@ -26,7 +26,7 @@ public class RotationTests
         "haproxy_stats_password",
     ];
 
-    [Fact]
+    [LongFact]
     public void Passwords_change_after_deployments_that_restarted_no_member() =>
         VirtualTime.Run(static async clock =>
         {

@@ -11,7 +11,7 @@ public class SecretFetchTests
 {
     private const string Monitor = "HAPOSTGRES_MONITOR_PASSWORD";
 
-    [Fact]
+    [LongFact]
     public void With_what_is_fetched_an_operator_deploys_and_replaces_passwords_and_the_authority() =>
         VirtualTime.Run(static async clock =>
         {

@@ -38,7 +38,7 @@ public sealed class SshConfigurationTests : IDisposable
         _server.Dispose();
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData("")]
     [InlineData("RemoteCommand exec bash\nRequestTTY force\nPermitLocalCommand yes\nLocalCommand echo connected")]
     [InlineData("ControlMaster auto\nHost manager\nProxyJump outer,inner")]
@@ -62,7 +62,7 @@ public sealed class SshConfigurationTests : IDisposable
         await Assert.ThrowsAsync<DeployException>(() => IdentifyAsync(node));
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData("no", "no", "none")]
     [InlineData("yes", "no", "none")]
     [InlineData("ask", "no", "none")]

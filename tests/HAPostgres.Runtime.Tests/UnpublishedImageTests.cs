@@ -58,7 +58,7 @@ public class UnpublishedImageTests
             Assert.Equal(tried, started);
         });
 
-    [Fact]
+    [LongFact]
     public void Deploy_tags_the_images_that_hosts_have_under_the_unqualified_name_and_can_be_rolled_back() =>
         VirtualTime.Run(static async clock =>
         {

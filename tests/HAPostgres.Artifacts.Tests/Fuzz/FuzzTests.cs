@@ -13,7 +13,7 @@ public class FuzzTests
     /// <summary>More findings than one would read come from the same few mistakes.</summary>
     private const int Findings = 20;
 
-    [Fact]
+    [LongFact]
     public void Every_mutant_gives_a_cluster_that_renders_or_a_located_error()
     {
         foreach (string manifest in Corpus.OfRepository.Manifests) // So that no mutant pays for the just-in-time compiler.
