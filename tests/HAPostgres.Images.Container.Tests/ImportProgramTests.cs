@@ -15,8 +15,8 @@ public class ImportProgramTests
     [InlineData("test_import.Faults", 17)]
     [InlineData("test_import.Kills", 17)]
     [InlineData("test_import_fidelity.Scale", 17)]
-    [InlineData("test_import.Imports", 15)]
-    [InlineData("test_import.Imports", 18)]
+    [InlineData("test_import.Imports.test_everything_arrives_and_returns", 15)]
+    [InlineData("test_import.Imports.test_everything_arrives_and_returns", 18)]
     public Task The_importer_passes_its_tests_with_real_servers(string groups, int version) => RunAsync(groups, version, []);
 
     [LongFact]

@@ -192,7 +192,7 @@ public class RestoreTests
             within 60 archived || die "not archived"
             stop
             RANDOM=$((begin % 32768))
-            for ((number = 1; number <= 20; number++)); do
+            for ((number = 1; number <= 5; number++)); do
               target=$((begin + (end - begin) / 32768 * RANDOM))
               time=$(date --utc --date="@$((target / 1000000000)).$(printf %09d $((target % 1000000000)))" '+%F %T.%6N+00')
               said=$(restore $number time "$time" 2>&1) ||

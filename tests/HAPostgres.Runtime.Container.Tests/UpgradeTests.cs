@@ -9,7 +9,11 @@ public sealed class UpgradeTests() : ContainerCluster("a", "b", "c")
     private static readonly string[] s_members = ["orders_patroni-a", "orders_patroni-b", "orders_patroni-c"];
 
     [Fact]
-    public Task An_upgrade_keeps_the_rows() => UpgradeAsync();
+    public Task An_upgrade_keeps_the_rows()
+    {
+        Assert.SkipWhen(LongTests.Wanted, "the long test of the rollback includes it");
+        return UpgradeAsync();
+    }
 
     [LongFact]
     public async Task A_rollback_discards_only_the_writes_after_the_upgrade()
