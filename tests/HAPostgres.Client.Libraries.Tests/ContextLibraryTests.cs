@@ -34,7 +34,7 @@ public sealed class ContextLibraryTests : IClassFixture<Servers>
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
-    [Fact]
+    [LongFact]
     public async Task A_context_that_Aspire_enriches_commits_exactly_once()
     {
         HostApplicationBuilder builder = Builder();

@@ -41,7 +41,7 @@ public sealed class LibraryTests(Servers servers) : IClassFixture<Servers>, IDis
         }
     }
 
-    [Theory]
+    [LongTheory]
     [InlineData(false, nameof(Loss.None))]
     [InlineData(true, nameof(Loss.None))]
     [InlineData(false, nameof(Loss.Answer))]

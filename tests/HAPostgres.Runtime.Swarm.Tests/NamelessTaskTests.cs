@@ -8,7 +8,7 @@ public sealed class NamelessTaskTests(DeployedCluster cluster)
 {
     private Lab Lab => cluster.Swarm.Lab;
 
-    [Fact]
+    [LongFact]
     public async Task Every_task_finds_its_own_name()
     {
         foreach (string host in cluster.Topology.Hosts.Select(static h => h.Name))

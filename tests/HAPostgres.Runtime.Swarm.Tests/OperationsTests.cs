@@ -9,7 +9,7 @@ public class OperationsTests(DeployedCluster cluster)
     /// <summary>Against hanging; no measurement.</summary>
     private static readonly TimeSpan s_bound = TimeSpan.FromMinutes(3);
 
-    [Fact]
+    [LongFact]
     public async Task A_switchover_with_session_pooling_loses_no_row_and_refuses_no_client()
     {
         int timeline = (await cluster.WaitUntilHealthy(s_bound))[0].GetProperty("timeline").GetInt32();

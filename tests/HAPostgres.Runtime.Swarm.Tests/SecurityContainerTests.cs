@@ -5,7 +5,7 @@ namespace HAPostgres.Cluster;
 /// <summary>What a process in a container may do, and where secrets are.</summary>
 public sealed class SecurityContainerTests(DeployedCluster cluster) : SecurityTests(cluster)
 {
-    [Fact]
+    [LongFact]
     public async Task Every_container_runs_as_a_plain_user_on_a_read_only_root_with_a_limit_of_processes()
     {
         foreach (HostTopology host in Topology.Hosts)

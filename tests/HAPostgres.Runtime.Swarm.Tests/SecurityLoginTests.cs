@@ -85,7 +85,7 @@ public sealed class SecurityLoginTests(DeployedCluster cluster) : SecurityTests(
             settings.SslKey = Path.Combine(ExampleSwarm.Secrets, "tls", $"{name}.key");
         };
 
-    [Fact]
+    [LongFact]
     public async Task The_poolers_console_obeys_nobody_but_its_own_role()
     {
         await RefusedAsync(Login("node1", Pool, Application, Password(Application), "pgbouncer"));
@@ -130,7 +130,7 @@ public sealed class SecurityLoginTests(DeployedCluster cluster) : SecurityTests(
             { "postgres", "SELECT * FROM pgbouncer.user_lookup('odoo')" },
         };
 
-    [Theory]
+    [LongTheory]
     [MemberData(nameof(Forbidden))]
     public async Task An_application_role_is_denied(string database, string statement)
     {
