@@ -349,7 +349,11 @@ make_store() { # STORE IMAGE...
   copy_store "$data/node1/docker" "$1.new"
   mv "$1.new" "$1"
   # Tests alternate between several sets of images, so the five most recently used stores are kept.
-  find "$stores" -mindepth 1 -maxdepth 1 -printf '%T@ %p\n' | sort -rn | tail -n +6 | cut -d ' ' -f 2- | xargs rm -rf
+  find "$stores" -mindepth 1 -maxdepth 1 -printf '%T@ %p\n' | sort -rn | tail -n +6 | cut -d ' ' -f 2- | while read -r old; do
+    # An interrupted removal must not leave an incomplete store under its name.
+    mv "$old" "$old.$$"
+    rm -rf "$old.$$"
+  done
 }
 
 up() {
