@@ -3,7 +3,7 @@ using Xunit;
 
 namespace HAPostgres.Cluster;
 
-/// <summary>Operates a cluster on hosts that accept only SSH.</summary>
+/// <summary>Operates a member on node2 through the manager node1. Both hosts accept only SSH.</summary>
 public sealed class SshOnlyTests
 {
     private const string Tag = "ssh-only";
@@ -11,12 +11,16 @@ public sealed class SshOnlyTests
     private const string Manifest = """
         {
           "name": "orders",
-          "hosts": ["node1", "node2", "node3"],
+          "hosts": ["node1", "node2"],
+          "etcd": { "members": ["node2"] },
           "postgres": { "parameters": { "shared_buffers": "64MB", "max_connections": 100 } },
-          "patroni": { "resources": { "limits": { "cpus": 2, "memory": "1GB" }, "reservations": { "cpus": 0.05, "memory": "64MB" } } },
+          "patroni": {
+            "members": ["node2"],
+            "resources": { "limits": { "cpus": 2, "memory": "1GB" }, "reservations": { "cpus": 0.05, "memory": "64MB" } }
+          },
           "pgbouncer": { "maxClientConnections": 500, "defaultPoolSize": 5, "minPoolSize": 0, "reservePoolSize": 0 },
           "haproxy": { "maxConnections": 500 },
-          "backup": { "repositories": [{ "host": "node3" }] }
+          "backup": { "repositories": [{ "host": "node1" }] }
         }
         """;
 
@@ -37,7 +41,7 @@ public sealed class SshOnlyTests
     /// <summary>The build engine accepts a registry without TLS only on loopback, so each host gets a tunnel to that address.</summary>
     private const string ServeRegistry = """
         echo "{version: 0.1, storage: {filesystem: {rootdirectory: $WORK/registry}}, http: {addr: '$REGISTRY'}}" >"$WORK/registry.yml"
-        for host in 11 12 13; do
+        for host in 11 12; do
           ssh -N -R "$REGISTRY:$REGISTRY" "deploy@$HAPG_LAB_SUBNET.$host" &
         done
         docker-registry serve "$WORK/registry.yml" &>"$WORK/registry.log"
@@ -65,7 +69,7 @@ public sealed class SshOnlyTests
         };
         try
         {
-            await _lab.Up(3, new ExampleSwarm().Images);
+            await _lab.Up(2, new ExampleSwarm().Images);
             await Bash($"{RemoveImages}\n{Prepare}");
             await Hapg("up");
             await BackUpAndRestore();
@@ -111,12 +115,12 @@ public sealed class SshOnlyTests
         using Process registry = Process.Start(start)!;
         try
         {
-            foreach (string host in MonitoredSwarm.Hosts)
+            foreach (string host in (string[])["node1", "node2"])
                 await Bash($"tests/lab/lab.sh exec {host} curl -fsS --retry 60 --retry-delay 1 --retry-all-errors http://$REGISTRY/v2/");
 
             Assert.Contains(": push ", (await Run(manifest, "setup")).Succeeded().Output, StringComparison.Ordinal);
 
-            await Bash($"tests/lab/lab.sh exec node3 docker image inspect $REGISTRY/hapostgres/etcd:{Tag}");
+            await Bash($"tests/lab/lab.sh exec node2 docker image inspect $REGISTRY/hapostgres/etcd:{Tag}");
         }
         finally
         {
