@@ -37,9 +37,9 @@ public class ClonesTests
         Assert.DoesNotContain(scripts, script => folder.Read(script).Contains('\r', StringComparison.Ordinal));
     }
 
-    /// <summary>What the compiler says of a mistake in the manifest.</summary>
+    /// <summary>Returns the output of a build that fails on an error in the manifest.</summary>
     private static string Build(ThrowAwayFolder folder, string clone, string server) =>
-        folder.Run("build", $"{clone}/src/Mistake", server).Failed().Output;
+        folder.Run("build", $"{clone}/src/Mistake", server, "-p:RunAnalyzers=false").Failed().Output;
 
     /// <summary>The repository's files as they are now, and a project that uses them as src/Deploy does.</summary>
     private static void Clone(ThrowAwayFolder folder, string clone, string message)

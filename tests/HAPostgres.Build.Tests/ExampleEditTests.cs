@@ -9,6 +9,7 @@ public sealed class ExampleEditTests
     public void An_edit_of_the_example_manifest_compiles_only_the_deployment_project()
     {
         using ThrowAwayFolder folder = new();
+        folder.Environment["RunAnalyzers"] = "false";
         folder.Git("clone", "--quiet", Repository.Root, "clone");
         folder.Run("build", "clone/src/Deploy").Succeeded();
         string manifest = folder.Read("clone/cluster.hapg.json");

@@ -14,7 +14,8 @@ public sealed class ReleaseTests : IAsyncDisposable
     public async Task The_packages_and_images_of_a_release_deploy_a_cluster()
     {
         ClusterTests.SkipUnlessWanted();
-        await Bash($"git clone --quiet --no-tags '{Repository.Root}' clone && clone/build/release.sh 17 && mv clone/artifacts/release .");
+        await Bash($"git clone --quiet --no-tags '{Repository.Root}' clone");
+        await Bash("RunAnalyzers=false clone/build/release.sh 17 && mv clone/artifacts/release .");
         string release = Path.Combine(_folder.FullName, "release");
         string[] images = File.ReadAllLines(Path.Combine(release, "images.txt"));
         Assert.Equal(["cli", "etcd", "haproxy", "metrics", "patroni", "pgbouncer", "prometheus"], images.Select(NameOf).Order());
