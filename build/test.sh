@@ -33,9 +33,9 @@ log=$(mktemp)
 failures=$(mktemp)
 reasons=$(mktemp)
 images=$(mktemp)
-logic_log=$(mktemp)
-making='' logic=''
-trap 'rm -f "$log" "$failures" "$reasons" "$images" "$logic_log"; kill -- $making ${logic:+-$logic} 2>/dev/null || true' EXIT
+making=''
+declare -A background=()
+trap 'rm -f "$log" "$failures" "$reasons" "$images"; kill -- $making "${background[@]/#/-}" 2>/dev/null || true' EXIT
 
 reports=$PWD/TestResults/reports
 rm -rf "$reports"
@@ -100,20 +100,20 @@ start_engine() {
   eval "$engine"
 }
 
-start_logic() {
+start_in_background() { # PART
   # With autogroups, Linux compares the priorities of sessions before those of their processes.
   setsid nice -n 19 bash -c '[[ ! -w /proc/self/autogroup ]] || echo 19 >/proc/self/autogroup; exec "$@"' bash \
-    build/test-part.sh logic "${reporting[@]}" >"$logic_log" 2>&1 &
-  logic=$!
+    build/test-part.sh "$1" "${reporting[@]}" >"TestResults/$1.log" 2>&1 &
+  background[$1]=$!
 }
 
 run_part() { # PART
   local code=0
   phase "part $1"
-  if [[ $1 == logic && -n $logic ]]; then
-    wait "$logic" || code=$?
-    logic=
-    count bash -c "cat; exit $code" <"$logic_log"
+  if [[ -v background[$1] ]]; then
+    wait "${background[$1]}" || code=$?
+    unset "background[$1]"
+    count bash -c "cat; exit $code" <"TestResults/$1.log"
   else
     count build/test-part.sh "$1" "${reporting[@]}"
   fi
@@ -174,9 +174,15 @@ else
 
   if [[ $what == long ]]; then
     build/images.sh cli
-    # In a run of all parts, "logic" uses the CPU time that the scenarios leave idle.
-    (($# > 1)) || start_logic
     for part in "${parts[@]}"; do
+      # In a run of all parts, three parts use the CPU time that the lab leaves idle.
+      if (($# == 1)); then
+        case $part in
+          release) start_in_background logic ;;
+          variants) start_in_background arm64 ;;
+          sites) start_in_background build ;;
+        esac
+      fi
       run_part "$part"
     done
   else

@@ -7,7 +7,9 @@ namespace HAPostgres.Build;
 internal sealed class DotNet(string directory) : IDisposable
 {
     private const string Mark = "HAPOSTGRES_TEST_RUN";
-    private static readonly TimeSpan s_limit = TimeSpan.FromMinutes(4);
+
+    /// <summary>In a run of all parts, these builds get only the CPU time that a lab leaves idle.</summary>
+    private static readonly TimeSpan s_limit = TimeSpan.FromMinutes(25);
 
     private readonly string _mark = Guid.NewGuid().ToString("N");
 
