@@ -94,7 +94,11 @@ public sealed class PrivilegeTests(DeployedCluster cluster)
         ShellResult result = await (arguments[0] == "psql" ? Psql(arguments) : cluster.Swarm.Run(variant, arguments));
         TestContext.Current.SendDiagnosticMessage($"{command}: exit code {result.ExitCode}");
 
-        Assert.True(result.ExitCode == 0 != s_refused.Contains(command), $"{command}: {result.Output}");
+        // The traps make the declared database read-only, which doctor must report.
+        if (command == "doctor")
+            Assert.Matches($"(?s)database {Declared}: problem: default_transaction_read_only.*doctor: 1 problem,", result.Output);
+        else
+            Assert.True(result.ExitCode == 0 != s_refused.Contains(command), $"{command}: {result.Output}");
         Assert.DoesNotContain("tenant code ran", result.Output, StringComparison.Ordinal);
         await cluster.WaitUntilHealthy(s_bound);
         foreach (string database in new[] { Declared, Created })
