@@ -119,7 +119,6 @@ public partial class DeploymentTutorialTests
     private static string WithChecks(string[] words, string command) =>
         words switch
         {
-            ["dotnet", "pack", ..] => $"RunAnalyzers=false {command}",
             [.., "&"] => $"""
                 {LabScript} firewall off
                 {command}
