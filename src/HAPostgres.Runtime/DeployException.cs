@@ -16,7 +16,10 @@ public sealed class DeployException(ExitCode exitCode, string message, string re
     internal bool IsTransient { get; init; }
 
     /// <summary>The docker command line that repairs the swarm; null if there is none.</summary>
-    internal string? Command { get; init; }
+    internal Invocation? Command { get; init; }
+
+    /// <summary>The images whose absence on a host is the cause.</summary>
+    internal IReadOnlyList<string> MissingImages { get; init; } = [];
 
     internal static DeployException Failed(string message, string remedy = "", Exception? cause = null) =>
         new(ExitCode.Failed, message, remedy, cause);

@@ -28,6 +28,9 @@ public abstract record Observation<T>
     /// <summary>Whether anybody looked.</summary>
     internal bool IsAsked => this is not NotSeen { Asked: false };
 
+    /// <summary>The value of a reference type, or null if it is unknown.</summary>
+    internal T? Known => IsSeen(out T? value, out _) ? value : default;
+
     /// <summary>Converts the value. A failed or omitted read stays one.</summary>
     internal Observation<TResult> Select<TResult>(Func<T, TResult> convert) =>
         IsSeen(out T? value, out string? reason) ? Observation.Seen(convert(value)) : new Observation<TResult>.NotSeen(reason, IsAsked);
@@ -51,14 +54,12 @@ public abstract record Observation<T>
     /// <summary>The read failed, or nobody asked: nothing is known.</summary>
     /// <param name="Reason">Where and why, for a person; without a full stop.</param>
     /// <param name="Asked">Whether anybody looked.</param>
-    internal sealed record NotSeen(string Reason, bool Asked = true) : Observation<T>;
+    /// <param name="Rejected">Whether the engine responded with an error.</param>
+    internal sealed record NotSeen(string Reason, bool Asked = true, bool Rejected = false) : Observation<T>;
 }
 
 internal static class Observation
 {
-    /// <summary>How a reason starts if the engine answered with an error.</summary>
-    public const string Rejected = "Docker rejected the request";
-
     public static Observation<T> Seen<T>(T value) => new Observation<T>.Seen(value);
 
     public static Observation<T> NotSeen<T>(string reason) => new Observation<T>.NotSeen(reason);
@@ -82,7 +83,7 @@ internal static class Observation
         {
             // However a read ends that nobody waits for any more, it is no failure to tell of.
             cancel.ThrowIfCancellationRequested();
-            return NotSeen<T>(Reason(e));
+            return new Observation<T>.NotSeen(Reason(e), Rejected: e is DockerApiException);
         }
     }
 
@@ -120,7 +121,7 @@ internal static class Observation
     public static string Reason(Exception e) =>
         e switch
         {
-            DockerApiException refused => $"{Rejected}: {EngineRefusal.Explain(refused)}",
+            DockerApiException refused => $"Docker rejected the request: {EngineRefusal.Explain(refused)}",
             DeployException known => known.Message.TrimEnd('.'),
             OperationCanceledException => "the request timed out",
             _ => e.GetBaseException().Message.TrimEnd('.'),

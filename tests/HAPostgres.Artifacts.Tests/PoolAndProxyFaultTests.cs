@@ -98,7 +98,7 @@ public class PoolAndProxyFaultTests
     [Fact]
     public void The_monitoring_role_may_look_and_writes_into_its_own_database_alone()
     {
-        Assert.Contains("GRANT pg_monitor TO \"hapostgres\";", s_sql, StringComparison.Ordinal);
+        Assert.Contains("GRANT pg_monitor TO \"hapostgres\" WITH INHERIT TRUE;", s_sql, StringComparison.Ordinal);
         Assert.Contains("CREATE DATABASE \"hapostgres\" OWNER \"hapostgres\";", s_sql, StringComparison.Ordinal);
     }
 }

@@ -89,7 +89,7 @@ public class LabCluster
         while (true)
         {
             JsonElement members = await Members();
-            MemberView[] all = [.. members.EnumerateArray().Select(MemberView.From)];
+            MemberView[] all = [.. members.EnumerateArray().Select(static m => MemberView.From(m, isStandby: false))];
             bool healthy =
                 all.Length == Topology.Patroni.Members.Count
                 && all.Count(static m => MemberView.Serves(m.Role, m.State)) == 1

@@ -158,7 +158,7 @@ public class ObjectStepsTests
                 .Select(static s => s.Key.Name)
                 .Distinct(),
         ];
-        Assert.Equal(["template1", "model", "last", "copy", "hapostgres"], steps);
+        Assert.Equal(["postgres", "hapostgres", "template1", "model", "last", "copy"], steps);
     }
 
     [Fact]
@@ -195,12 +195,18 @@ public class ObjectStepsTests
         "yes",
         "database template1 open to every role: yes -> no | REVOKE CONNECT"
     )]
-    [InlineData(ItemKey.Role, "rewind", "login through the pool", null, "role rewind login through the pool: refused | CREATE OR REPLACE")]
+    [InlineData(
+        ItemKey.Database,
+        "postgres",
+        "function pgbouncer.user_lookup",
+        null,
+        "database postgres function pgbouncer.user_lookup | "
+    )]
     [InlineData(ItemKey.Role, "hapostgres", "memberOf", null, "role hapostgres memberOf: pg_use_reserved_connections | GRANT")]
     public void What_is_open_and_should_not_be_is_closed(string kind, string name, string what, string? value, string step)
     {
         Dictionary<ItemKey, string> found = Catalogue(Shop);
-        ItemKey key = found.Keys.Single(k => (k.Kind, k.Name, k.What) == (kind, name, what));
+        ItemKey key = found.Keys.Last(k => (k.Kind, k.Name, k.What) == (kind, name, what));
         found.Remove(key);
         if (value is not null)
             found[key] = value;

@@ -254,7 +254,6 @@ public class DeclaredObjectsTests
         await server.Query(
             """
             SET client_min_messages = warning;
-            CREATE ROLE rewind LOGIN;
             GRANT CONNECT ON DATABASE template1 TO PUBLIC;
             REVOKE pg_use_reserved_connections FROM pgbouncer, hapostgres;
             CREATE OR REPLACE FUNCTION pgbouncer.user_lookup(asked text) RETURNS TABLE (user_name text, verifier text) LANGUAGE sql SECURITY DEFINER

@@ -243,7 +243,7 @@ public class FollowLeaderTests
             File.SetUnixFileMode(sockets, (UnixFileMode)0b111_111_111);
         string[] shared = ["--volume", $"{sockets}:/run/hapg"];
         Dictionary<string, string> files = Certificates.Files(topology);
-        foreach (string name in new[] { "pgbouncer", "monitor", "role_odoo" })
+        foreach (string name in new[] { "pgbouncer", "monitor", "replication", "rewind", "role_odoo" })
             files[$"/run/secrets/{name}_password"] = name;
         Dictionary<string, string> pool = new(files)
         {

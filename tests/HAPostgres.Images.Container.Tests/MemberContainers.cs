@@ -202,6 +202,8 @@ internal sealed class MemberContainers : IAsyncDisposable
             "patroni/10-bootstrap.yml",
             Example
                 .Text("patroni/bootstrap.yml", _topology)
+                // A test starts only some of the members.
+                .Replace("hapostgres_members", "unused", StringComparison.Ordinal)
                 // Every container has its share of one machine.
                 .Replace("shared_buffers: ", "shared_buffers: \"64MB\" #", StringComparison.Ordinal)
         );

@@ -135,6 +135,8 @@ internal sealed class ObjectsServer : IAsyncDisposable
             ["/etc/hapostgres/post-bootstrap.sql"] = topology is null ? "" : Example.Text("patroni/post-bootstrap.sql", topology),
             ["/run/secrets/pgbouncer_password"] = "pool",
             ["/run/secrets/monitor_password"] = "monitor",
+            ["/run/secrets/replication_password"] = "replication",
+            ["/run/secrets/rewind_password"] = "rewind",
             ["/run/secrets/superuser_password"] = "superuser",
         };
         foreach (RoleTopology role in topology?.Postgres.Roles ?? [])

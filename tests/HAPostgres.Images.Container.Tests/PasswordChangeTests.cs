@@ -49,7 +49,7 @@ public class PasswordChangeTests
               -c ssl_cert_file=/run/secrets/server.crt -c ssl_key_file=/run/secrets/server.crt.key" >/dev/null
             own="host=/tmp user=postgres dbname=postgres"
             /usr/local/bin/post-bootstrap "$own"
-            psql -XAtq "$own" -c "CREATE EXTENSION pg_stat_statements; CREATE ROLE replicator LOGIN REPLICATION PASSWORD 'oldreplication'; CREATE ROLE rewind LOGIN PASSWORD 'oldrewind'"
+            psql -XAtq "$own" -c "CREATE EXTENSION pg_stat_statements"
             logs_in() { # ROLE PASSWORD [PARAMETER...]
               local client="sslcert=/run/secrets/internal-client.crt sslkey=/run/secrets/internal-client.key"
               [[ $1 != shop && $1 != pgbouncer* ]] || client=

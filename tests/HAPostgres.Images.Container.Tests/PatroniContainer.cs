@@ -114,7 +114,8 @@ internal static class PatroniContainer
         Dictionary<string, string> files = new()
         {
             [AgentScript.Path] = AgentScript.Text(topology),
-            ["/etc/patroni/10-bootstrap.yml"] = Example.Text("patroni/bootstrap.yml", topology),
+            // The image runs alone, so it must not wait for the other members.
+            ["/etc/patroni/10-bootstrap.yml"] = Example.Text("patroni/bootstrap.yml", topology).Replace("hapostgres_members", "unused"),
             ["/etc/patroni/20-member.yml"] = Regex
                 .Replace(
                     Example.Text("patroni/members/a.yml", topology),

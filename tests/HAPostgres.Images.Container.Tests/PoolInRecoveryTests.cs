@@ -25,7 +25,7 @@ public class PoolInRecoveryTests
             "/usr/local/bin/entrypoint"
         );
         Dictionary<string, string> files = new() { ["/etc/hapostgres/post-bootstrap.sql"] = Example.Text("patroni/post-bootstrap.sql") };
-        foreach (string name in new[] { "pgbouncer", "monitor", "role_odoo" })
+        foreach (string name in new[] { "pgbouncer", "monitor", "replication", "rewind", "role_odoo" })
             files[$"/run/secrets/{name}_password"] = name;
 
         (int code, string output) = await ToolImage.Run(

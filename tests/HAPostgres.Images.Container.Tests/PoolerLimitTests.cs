@@ -1,5 +1,3 @@
-using HAPostgres.Runtime.Planning;
-
 namespace HAPostgres.Images.Tests;
 
 /// <summary>The image's PgBouncer in front of a server with few connections. The pooler may open 12 of them.</summary>
@@ -165,7 +163,7 @@ public class PoolerLimitTests
                 within served role 2
                 within served database 3
                 within waiting 3
-                psql -XAtq "host=127.0.0.1 user=hapostgres" -c "{{ConnectionUse.Query}}" | grep -E 'small|jobs' | sort
+                psql -XAtq "host=127.0.0.1 user=hapostgres" -c "{{ConnectionsQuery}}" | grep -E 'small|jobs' | sort
                 leave role
                 leave database
                 within served role 4
@@ -173,6 +171,9 @@ public class PoolerLimitTests
                 """
             )
         );
+
+    private static string ConnectionsQuery =>
+        File.ReadAllText(Path.Combine(Example.Root, "templates/images/agent/hapg_agent/postgres/facts.py")).Split("'''")[1];
 
     [Fact]
     public Task Shares_are_divided_as_specified() => PoolerScripts.Test("test_connection_shares.py");

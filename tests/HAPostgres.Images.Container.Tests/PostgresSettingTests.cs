@@ -23,7 +23,7 @@ public class PostgresSettingTests
         files["/etc/hapostgres/post-bootstrap.sql"] = Example.Text("patroni/post-bootstrap.sql", topology);
         string[] lines = [.. Example.Yaml("patroni/bootstrap.yml", topology).Scalars("bootstrap/dcs/postgresql/pg_hba")];
         files["/etc/hapostgres/pg_hba.conf"] = string.Join("\n", lines) + "\n";
-        foreach (string name in new[] { "pgbouncer", "monitor", "role_app" })
+        foreach (string name in new[] { "pgbouncer", "monitor", "replication", "rewind", "role_app" })
             files[$"/run/secrets/{name}_password"] = "secret";
         string script = $$"""
             set -e

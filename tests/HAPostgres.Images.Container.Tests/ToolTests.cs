@@ -322,7 +322,7 @@ public class ToolTests
     public async Task PostgreSQL_runs_the_bootstrap_sql_and_logs_no_password()
     {
         Dictionary<string, string> files = new() { ["/etc/hapostgres/post-bootstrap.sql"] = Example.Text("patroni/post-bootstrap.sql") };
-        foreach (string name in new[] { "pgbouncer", "monitor", "role_odoo" })
+        foreach (string name in new[] { "pgbouncer", "monitor", "replication", "rewind", "role_odoo" })
             files[$"/run/secrets/{name}_password"] = $"topsecret'{name}";
         const string Script = """
             set -e

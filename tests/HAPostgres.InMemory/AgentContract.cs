@@ -76,6 +76,10 @@ internal sealed class AgentContract(CommandContext context, CancellationToken ca
                 && r.Voters.Where(static m => m.Healthy).Select(static m => m.Name).SequenceEqual(members)
         );
         await ReturnsAsync(new EtcdAdministration.ChangeMembers(members, new("remove", "1"), 30), static r => r.Members.Count == 3);
+        await ReturnsAsync(
+            new ClusterRecord.Request(members, new EtcdAdministration(context).Prefix),
+            static r => r is { Lost: false, Configuration.Length: > 0 }
+        );
         await ReturnsAsync(new EtcdAdministration.ReadKey(members, "/absent", 30), static r => r.Length == 0);
     }
 

@@ -9,15 +9,17 @@ using HAPostgres.Runtime.Etcd;
 using HAPostgres.Runtime.Hosts;
 using HAPostgres.Runtime.Output;
 using HAPostgres.Runtime.Patroni;
+using HAPostgres.Runtime.Planning;
 using HAPostgres.Runtime.Postgres;
+using HAPostgres.Runtime.Probes;
 using HAPostgres.Runtime.Proxies;
 using HAPostgres.Runtime.Secrets;
 using HAPostgres.Runtime.Status;
-using HAPostgres.Runtime.Status.Doctor;
 using HAPostgres.Runtime.Swarm;
 using HAPostgres.Runtime.Workflows.Deploy;
 using HAPostgres.Runtime.Workflows.Import;
 using HAPostgres.Runtime.Workflows.Members;
+using HAPostgres.Runtime.Workflows.Repair;
 using HAPostgres.Runtime.Workflows.Restore;
 using HAPostgres.Runtime.Workflows.Rotation;
 using HAPostgres.Runtime.Workflows.Standby;
@@ -45,8 +47,14 @@ internal sealed class InMemoryCluster : IDisposable
         Swarm.RunJob = Answer;
         Upgrade = new InMemoryUpgrade(this, clock);
         Import = new InMemoryImport(Swarm, () => _topology!);
-        Patroni = new InMemoryPatroni(clock, m => Upgrade.Waits(m) ? null : TaskOf(m), () => Etcd?.HasQuorum == true);
-        Hosts = new InMemoryHosts(Swarm, () => _topology!, DataVersion);
+        Record = new InMemoryRecord(() => _topology!, TaskOf);
+        Patroni = new InMemoryPatroni(
+            clock,
+            m => Upgrade.Waits(m) || Record.Waits(m) ? null : TaskOf(m),
+            () => Etcd?.HasQuorum == true,
+            Record
+        );
+        Hosts = new InMemoryHosts(Swarm, () => _topology!, DataVersion, () => Patroni.Paused);
         Repository = new InMemoryRepository(Swarm);
         Databases = new InMemoryDatabases(Repository);
         Roles = new InMemoryRoles(Swarm, () => _topology!, () => Patroni.Dynamic);
@@ -63,6 +71,11 @@ internal sealed class InMemoryCluster : IDisposable
     public InMemoryHosts Hosts { get; }
 
     public InMemoryPatroni Patroni { get; }
+
+    public InMemoryRecord Record { get; }
+
+    /// <summary>Objects of the bootstrap that the server has lost.</summary>
+    public HashSet<ItemKey> LostObjects { get; } = [];
 
     public InMemoryPoolers Poolers { get; }
 
@@ -147,15 +160,21 @@ internal sealed class InMemoryCluster : IDisposable
     /// <summary>Lets etcd and Patroni notice what changed in the swarm.</summary>
     public void Settle()
     {
-        IReadOnlyList<DeployedMember> members = MemberServices.Of(_topology!, Swarm.Services);
+        var members = MemberServices.Of(
+            _topology!,
+            Swarm.Services.Where(static s => s.Spec!.Labels?.ContainsKey(StackLabels.SwarmJob) != true)
+        );
         if (members.FirstOrDefault(m => m.Kind == MemberKind.Etcd && TaskOf(m.Name) is not null) is { } founder)
             Etcd!.Found(Variable(founder.Service, "ETCD_INITIAL_CLUSTER"));
         Etcd!.Settle();
         DeployedMember[] patroni = [.. members.Where(static m => m.Kind == MemberKind.Patroni)];
+        if (Etcd.HasQuorum)
+            Record.Report();
         if (Upgrade.Disks.Count == 0)
             SettlePatroni();
         else
             Upgrade.Settle([.. patroni.Where(m => TaskOf(m.Name) is not null)], SettlePatroni);
+        Record.Settle(Patroni.Leader, Patroni.Running);
         Roles.Settle();
 
         void SettlePatroni() => Patroni.Settle(patroni.Select(static m => m.Name), () => _dynamic!.DeepClone().AsObject());
@@ -194,7 +213,8 @@ internal sealed class InMemoryCluster : IDisposable
             ImagePull.Tag request => Hosts.Tag(request),
             HostPreparation request => Hosts.Prepare(job.NodeId!, request),
             DataRemover.Request request => Hosts.Remove(job.NodeId!, request),
-            Examination.Request request => Hosts.Facts(job.NodeId!, request),
+            OverlayProbe.Request request => Hosts.Ping(job.NodeId!, request),
+            HostFacts.Request request => Hosts.Facts(job.NodeId!, request),
             ResourceProbe.Request => Hosts.Stats(job.NodeId!),
             ResourceProbe.ReadRecords => Hosts.UsageRecords(job.Members),
             ImportChecks.FreeSpace => JobAnswer.Of(Import.FreeBytes),
@@ -207,6 +227,13 @@ internal sealed class InMemoryCluster : IDisposable
     private JobAnswer? AskEtcd(JobRequest job) =>
         job.Request switch
         {
+            Election.RestartPatroni request => Record.RestartPatroni(ServiceKinds.KeyOf(_topology!, request.Service)),
+            ClusterRecord.Request or Election.Examine or Election.Select when !Etcd!.HasQuorum => JobAnswer.Failure(
+                "no etcd member responded"
+            ),
+            ClusterRecord.Request => Record.Read(Patroni.Dynamic),
+            Election.Examine request => Record.Examine(request.Member),
+            Election.Select request => Record.Select(request.Member),
             EtcdProbe.Request request => Etcd!.Health(request),
             EtcdAdministration.FreeSpace => Etcd!.FreeRoom(),
             EtcdAdministration.ReadMembers
@@ -238,6 +265,8 @@ internal sealed class InMemoryCluster : IDisposable
         job.Request switch
         {
             ServerAccess.Request request => Access(job, request),
+            AccessRepair.Request request => Restore(request),
+            DatabaseFacts.Request => JobAnswer.Of(new DatabaseFacts([], [], new(0, TimeSpan.Zero), "7000000000000000001")),
             ServerSettings.Request => Patroni.Settings(job.Members, Roles.MonitorError(job)),
             PasswordChange.Request request => Roles.Change(job, request),
             WalPosition.Request request => Upstream.Positions(request, Patroni.IsStandby),
@@ -279,6 +308,7 @@ internal sealed class InMemoryCluster : IDisposable
                     Primary = primary,
                     WrongPasswords = primary ? Roles.Differing(job, request.Roles) : [],
                     Barriers = primary ? Roles.Barriers : [],
+                    Objects = primary ? [.. Items(InternalObjects.Of(_topology!))] : [],
                 }
         );
 
@@ -300,17 +330,28 @@ internal sealed class InMemoryCluster : IDisposable
         RolesAndDatabases.UnionWith(_objects!.Postgres.Roles.Select(static r => $"role {r.Name}"));
         RolesAndDatabases.UnionWith(_objects.Postgres.Databases.Select(static d => $"database {d.Name}"));
         return JobAnswer.Of(
-            DeclaredItems
-                .Of(_objects)
-                .Select(i => new DeclaredObjects.Item(
-                    i.Key.Kind,
-                    i.Key.Name,
-                    i.Key.What,
-                    i.Key.Detail,
-                    Import.Closes(i.Key) ? "0" : i.Value
-                ))
+            Items(DeclaredItems.Of(_objects))
                 .Concat(SqlFiles.Select(static f => new DeclaredObjects.Item(ItemKey.Database, f.Database, $"file {f.File}", "", f.Sum)))
         );
+    }
+
+    private IEnumerable<DeclaredObjects.Item> Items(IEnumerable<DeclaredItem> declared) =>
+        from item in declared
+        where !LostObjects.Contains(item.Key)
+        select new DeclaredObjects.Item(
+            item.Key.Kind,
+            item.Key.Name,
+            item.Key.What,
+            item.Key.Detail,
+            Import.Closes(item.Key) ? "0" : item.Value
+        );
+
+    private JobAnswer Restore(AccessRepair.Request request)
+    {
+        LostObjects.ExceptWith(
+            InternalObjects.Of(_topology!).Where(i => request.Script.Contains(i.Set, StringComparison.Ordinal)).Select(static i => i.Key)
+        );
+        return JobAnswer.Done;
     }
 
     private JobAnswer RunFile(SqlFileRun.Request request)
@@ -354,7 +395,7 @@ internal sealed class InMemoryCluster : IDisposable
 
     private int? DataVersion(string member) =>
         Upgrade.Disks.TryGetValue(member, out InMemoryUpgrade.Disk? disk) ? disk.Version
-        : Patroni.Starts.Contains(member) ? _topology!.Postgres.Version
+        : Patroni.Starts.Contains(member) && !Record.IsEmpty(member) ? _topology!.Postgres.Version
         : null;
 
     private string? TaskOf(string member) => Swarm.RunningTasks($"{_topology!.Name}_{member}") is [.., var task] ? task : null;

@@ -1,14 +1,14 @@
 using Docker.DotNet.Models;
 using HAPostgres.Runtime.Hosts;
+using HAPostgres.Runtime.Probes;
 using HAPostgres.Runtime.Status;
-using HAPostgres.Runtime.Status.Doctor;
 using HAPostgres.Runtime.Swarm;
 
 namespace HAPostgres.InMemory;
 
 /// <summary>What the hosts of an <see cref="InMemorySwarm"/> answer: directories, images, disks, and what containers use.</summary>
 /// <param name="dataVersion">The major version of a member's data; null if its directory is empty.</param>
-internal sealed class InMemoryHosts(InMemorySwarm swarm, Func<ClusterTopology> topology, Func<string, int?> dataVersion)
+internal sealed class InMemoryHosts(InMemorySwarm swarm, Func<ClusterTopology> topology, Func<string, int?> dataVersion, Func<bool> paused)
 {
     private readonly Dictionary<(string Node, string Path), string> _owners = [];
 
@@ -26,6 +26,27 @@ internal sealed class InMemoryHosts(InMemorySwarm swarm, Func<ClusterTopology> t
 
     /// <summary>In the order of deletion.</summary>
     public List<MemberDirectory> Deleted { get; } = [];
+
+    /// <summary>Whether the parent of each data directory is a mounted disk.</summary>
+    public bool HasDataDisks { get; set; }
+
+    /// <summary>The result of each overlay test from or to a host, if it is not a success.</summary>
+    public Dictionary<string, OverlayProbe.Echo> Overlay { get; } = [];
+
+    public bool HasDirectory(string member) => _owners.ContainsValue(member);
+
+    public void RemoveDirectory(string member) => _owners.Remove(_owners.Single(o => o.Value == member).Key);
+
+    public JobAnswer Ping(string node, OverlayProbe.Request request)
+    {
+        OverlayProbe.Echo? own = Overlay.GetValueOrDefault(swarm.InspectNode(node).Description!.Hostname!);
+        return JobAnswer.Of(
+            request.Targets.ToDictionary(
+                static t => t.Key,
+                t => own ?? Overlay.GetValueOrDefault(t.Key.Split('-', '.')[1], new(1450, 1450, true))
+            )
+        );
+    }
 
     public JobAnswer Tag(ImagePull.Tag request) => JobAnswer.Of(request.Images.Where(i => i == UnqualifiedImage));
 
@@ -48,10 +69,10 @@ internal sealed class InMemoryHosts(InMemorySwarm swarm, Func<ClusterTopology> t
         return JobAnswer.Of(new DataRemover.Response([], deleted, []));
     }
 
-    public JobAnswer Facts(string node, Examination.Request request)
+    public JobAnswer Facts(string node, HostFacts.Request request)
     {
         int space = DiskUse.GetValueOrDefault(swarm.InspectNode(node).Description!.Hostname!, 20);
-        string[] paths = ["/var/lib/docker", .. request.Directories.Where(d => _owners.ContainsKey((node, d)))];
+        string[] paths = ["/var/lib/docker", .. request.Disks.Where(d => _owners.ContainsKey((node, d)))];
         Dictionary<string, string> kernel = new()
         {
             ["vm.overcommit_memory"] = "2",
@@ -60,7 +81,15 @@ internal sealed class InMemoryHosts(InMemorySwarm swarm, Func<ClusterTopology> t
         };
         // The product compares a host's clock with that of this machine.
         double clock = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds() / 1000.0;
-        return JobAnswer.Of(new Examination.Response([.. paths.Select(path => new DiskUse(path, space, 3))], kernel, [], clock));
+        return JobAnswer.Of(
+            new HostFacts.Response(
+                [.. paths.Select(path => new DiskUse(path, space, 3))],
+                [.. request.Directories.Select(d => State(node, d))],
+                kernel,
+                [],
+                clock
+            )
+        );
     }
 
     public JobAnswer Stats(string node)
@@ -100,10 +129,14 @@ internal sealed class InMemoryHosts(InMemorySwarm swarm, Func<ClusterTopology> t
     private DirectoryState State(string node, string path)
     {
         if (!_owners.TryGetValue((node, path), out string? member))
-            return new(path, "missing", "", "", "", "");
+            return new(path, "missing", "", "", "", "") { Deleted = HasDataDisks };
         string cluster = topology().Name;
         return dataVersion(member) is { } version
-            ? new(path, "postgres", $"{version}", cluster, "7000000000000000001", "999:999:700") { Mark = new(cluster, member) }
+            ? new(path, "postgres", $"{version}", cluster, "7000000000000000001", "999:999:700")
+            {
+                Mark = new(cluster, member),
+                Paused = paused(),
+            }
             : new(path, "empty", "", "", "", "999:999:700") { Mark = new(cluster, member) };
     }
 }

@@ -10,7 +10,7 @@ namespace HAPostgres.InMemory;
 /// </summary>
 /// <param name="task">The task that runs a member's container; null where none does.</param>
 /// <param name="hasQuorum">Whether etcd answers, without which nobody leads.</param>
-internal sealed class InMemoryPatroni(TimeProvider clock, Func<string, string?> task, Func<bool> hasQuorum)
+internal sealed class InMemoryPatroni(TimeProvider clock, Func<string, string?> task, Func<bool> hasQuorum, InMemoryRecord record)
 {
     /// <summary>How long a member that joins a running cluster copies its data.</summary>
     private static readonly TimeSpan s_firstCopy = TimeSpan.FromSeconds(15);
@@ -104,19 +104,26 @@ internal sealed class InMemoryPatroni(TimeProvider clock, Func<string, string?> 
             };
         foreach ((string name, InMemoryMember member) in _members)
             Settle(name, member);
+        // In failsafe mode, a leader without etcd needs a response from every member.
+        if (Leader is not null && record.Rejects(Leader) && !Paused && names.Any(n => !IsMember(n)))
+            Leader = null;
         bool vacant = clock.GetUtcNow() < LeaderlessUntil;
         if (!vacant && Leader is not null && (Runs(Leader) || KeepsRole(Leader)))
             return;
         Leader = null;
-        if (!vacant && !Paused && (standby is not null && Runs(standby) ? standby : Running.FirstOrDefault()) is { } next)
+        if (!vacant && !Paused && Running.Where(record.MayLead).OrderBy(m => m != standby).FirstOrDefault() is { } next)
             Elect(next);
     }
 
     public JobAnswer Probe(IReadOnlyList<string> members)
     {
-        var states = JobAnswer.ReadEach(members, m => Answers(m) ? null : Timeout(m), Life);
+        var states = JobAnswer.ReadEach(members, m => Answers(m) || record.Waits(m) ? null : Timeout(m), Life);
         JsonElement view = JsonSerializer.SerializeToElement(View());
-        var views = JobAnswer.ReadEach(states.Values.Keys, _ => hasQuorum() ? null : "etcd does not answer", _ => view);
+        var views = JobAnswer.ReadEach(
+            states.Values.Keys,
+            m => hasQuorum() && !record.Rejects(m) && !record.Waits(m) ? null : "etcd does not answer",
+            _ => view
+        );
         return JobAnswer.Of(new MemberProbe.Response(states, views));
     }
 
@@ -228,7 +235,9 @@ internal sealed class InMemoryPatroni(TimeProvider clock, Func<string, string?> 
         HashSet<string> synchronous = [.. Synchronous];
         JsonObject view = new()
         {
-            ["members"] = new JsonArray([.. _members.Keys.Select(m => (JsonNode)Shown(m, synchronous.Contains(m)))]),
+            ["members"] = new JsonArray([
+                .. _members.Keys.Where(m => !record.Rejects(m)).Select(m => (JsonNode)Shown(m, synchronous.Contains(m))),
+            ]),
         };
         if (Paused)
             view["pause"] = true;
@@ -276,6 +285,8 @@ internal sealed class InMemoryPatroni(TimeProvider clock, Func<string, string?> 
 
     private MemberLife Life(string name)
     {
+        if (record.Waits(name))
+            return new(false, "connection refused by both Patroni and PostgreSQL");
         string role =
             name != Leader ? "replica"
             : IsStandby ? "standby_leader"

@@ -240,7 +240,18 @@ internal sealed class InMemoryTasks(InMemorySwarm swarm)
         return
         [
             .. (spec.TaskTemplate!.Networks ?? []).Select(
-                (_, network) => new NetworkAttachment { Addresses = [$"10.{network}.{host / 250}.{(host % 250) + 2}/16"] }
+                (attached, network) =>
+                    new NetworkAttachment
+                    {
+                        Network = new()
+                        {
+                            Spec = new()
+                            {
+                                Name = swarm.Objects.ListNetworks(null).FirstOrDefault(n => n.ID == attached.Target)?.Name ?? "",
+                            },
+                        },
+                        Addresses = [$"10.{network}.{host / 250}.{(host % 250) + 2}/16"],
+                    }
             ),
         ];
     }

@@ -28,7 +28,7 @@ public sealed class ScenarioListTests
     }
 
     [Theory]
-    [InlineData("older", "older", "UnfinishedUpgrade OneYearCertificatesExpired")]
+    [InlineData("older", "older", "UnfinishedUpgrade OneYearCertificatesExpired EtcdLostBeforeUpdate")]
     [InlineData("diskfull", "selected", "DiskFull")]
     [InlineData("AllDisksFull", "selected", "AllDisksFull")]
     [InlineData("--from AddressChanged", "selected", "AddressChanged HostReplaced")]

@@ -37,6 +37,10 @@ internal static class ScenarioList
                 new ReplicationPasswordChanged(),
                 new LoginsDisabled(),
                 new StackRemoved(),
+                new StackAndVolumesRemoved(),
+                new MembersRestartWithoutEtcdState(),
+                new OwnObjectsDropped(),
+                new OverlayBlocked(),
                 new LabelRemoved(),
                 new SecretsLost(),
                 new CaExpired(),
@@ -62,6 +66,15 @@ internal static class ScenarioList
                 new TaskWithoutName(),
                 new ImagesPrunedEverywhere(),
                 new TwoEtcdVolumesLost(),
+                new EtcdLostInMaintenance(),
+                new EtcdKeysDeleted(),
+                new StackFileDeployedWithoutEtcdState(),
+                new VolumesPrunedAfterStop(),
+                new DiskUnmounted(),
+                new OverlayMtuTooSmall(),
+                new ReplicasRejected(),
+                new ReplicaWalDeleted(),
+                new TinyTimeout(),
                 new AllDisksFull(),
                 new ReadOnlyLeader(),
                 new PendingAlterSystem(),
@@ -73,8 +86,9 @@ internal static class ScenarioList
             ]
         );
 
-    /// <summary>Each scenario needs a new cluster of a release before the previous one.</summary>
-    public static Part Older { get; } = new("older", [new UnfinishedUpgrade(), new OneYearCertificatesExpired()]);
+    /// <summary>Each scenario needs a new cluster of an earlier release.</summary>
+    public static Part Older { get; } =
+        new("older", [new UnfinishedUpgrade(), new OneYearCertificatesExpired(), new EtcdLostBeforeUpdate()]);
 
     public static Part[] Parts { get; } = [Release, Variants, Older];
 }

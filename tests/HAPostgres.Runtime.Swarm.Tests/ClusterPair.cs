@@ -25,7 +25,7 @@ internal sealed class ClusterPair : IAsyncDisposable
     /// <param name="shift">Added to each published port, so that clusters fit beside each other.</param>
     /// <param name="more">Further settings.</param>
     /// <param name="repository">Of its backups.</param>
-    public void Declare(string name, int shift, string more, string repository = """{ "host": "node2" }""") =>
+    public void Declare(string name, int shift, string more, string repository = """{ "host": "node2" }""", int connections = 100) =>
         _variants[name] = new ArtifactsVariant(
             new ManifestFile(
                 "cluster.hapg.json",
@@ -33,7 +33,8 @@ internal sealed class ClusterPair : IAsyncDisposable
                 {
                   "name": "{{name}}",
                   "hosts": ["node1", "node2"],
-                  "postgres": { "parameters": { "shared_buffers": "64MB", "min_wal_size": "128MB", "max_wal_size": "512MB", "max_connections": 100 } },
+                  "postgres": { "parameters": {
+                    "shared_buffers": "64MB", "min_wal_size": "128MB", "max_wal_size": "512MB", "max_connections": {{connections}} } },
                   "patroni": {
                     "dataDirectory": "/var/lib/{{name}}",
                     "slots": [{ "name": "standby" }],

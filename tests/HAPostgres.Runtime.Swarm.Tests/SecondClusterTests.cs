@@ -51,8 +51,12 @@ public class SecondClusterTests
 
     private static async Task CreateStandbyAsync(ClusterPair pair)
     {
-        pair.Declare("orders-dr", 10, Follows(pair, "orders", 5000));
+        // A smaller standby has the primary cluster's connection limits, which is no drift.
+        pair.Declare("orders-dr", 10, Follows(pair, "orders", 5000), connections: 80);
         (await pair.Run("orders-dr", "up", "--yes")).Succeeded();
+        (await pair.Run("orders-dr", "plan")).Succeeded();
+        pair.Declare("orders-dr", 10, Follows(pair, "orders", 5000));
+        (await pair.Run("orders-dr", "deploy", "--yes")).Succeeded();
         Assert.Equal("2000", await Sql.Scalar(pair.Leader("orders-dr"), "SELECT count(*) FROM kept"));
         PostgresException refused = await Assert.ThrowsAsync<PostgresException>(() =>
             Sql.Execute(pair.Leader("orders-dr"), "DROP TABLE kept")

@@ -1,8 +1,8 @@
 using HAPostgres.Runtime.Backups;
+using HAPostgres.Runtime.Diagnosis;
 using HAPostgres.Runtime.Planning;
 using HAPostgres.Runtime.Repositories;
 using HAPostgres.Runtime.Status;
-using HAPostgres.Runtime.Status.Doctor;
 using Xunit;
 
 namespace HAPostgres.Runtime.Tests;
@@ -66,7 +66,7 @@ public class BackupFindingsTests
             { "Warning", "20261122-010000F is bad: a file is corrupt" },
             { "Warning", "2026-11-23 11:00:00 UTC is overdue" },
             { "Warning", "2026-11-24 11:00:00 UTC contained no heartbeat" },
-            { "Problem", "took 02:00:01, which exceeds the restore time objective of 2h" },
+            { "Problem", "took 02:00:01, but the restore time objective is 2h" },
             { "Problem", "3 WAL files are waiting to be archived, the oldest for 3 min" },
             { "Problem", "backups: no route" },
             { "Problem", "backup-c: no route" },
@@ -252,8 +252,8 @@ public class BackupFindingsTests
     private static IReadOnlyList<Finding> Findings(ClusterState cluster) =>
         [
             .. Diagnosis
-                .Of(s_topology, cluster, new DoctorFacts { At = s_now, SecretNames = [.. s_topology.Secrets.Select(static s => s.Name)] })
-                .Where(static f => f.Where is not "patroni"),
+                .Findings.Of(s_topology, cluster with { At = s_now, Secrets = s_topology.Secrets.Select(static s => s.Name).ToHashSet() })
+                .Where(static f => !f.Where.StartsWith("patroni", StringComparison.Ordinal)),
         ];
 
     private static ClusterState Running(BackupSet? set = null, RepositoryFacts? facts = null) =>

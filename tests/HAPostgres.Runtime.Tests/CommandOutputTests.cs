@@ -145,7 +145,7 @@ public class CommandOutputTests
         output = Regex.Replace(output, @"HASH: \d+ bytes", "HASH: N bytes");
         // These errors come from real loopback sockets, so they depend on the machine and its load.
         output = Regex.Replace(output, @"(?m)^\[time\] (patroni|ports): .*this machine.*\n", "");
-        output = Regex.Replace(output, @"(?m)(?<=^\w:\d+ +no +)\S.*|(?<=the database: ).*(?=\. What to do)", "CONNECTION ERROR");
+        output = Regex.Replace(output, @"(?m)(?<=^\w:\d+ +no +)\S.*|(?<=this machine fail: ).*(?=\. What to do)", "CONNECTION ERROR");
         output = Regex.Replace(output, "(?m) +$", "");
         string directory = typeof(CommandOutputTests)
             .Assembly.GetCustomAttributes<AssemblyMetadataAttribute>()

@@ -74,7 +74,7 @@ internal static class CommandRun
         ExitCode code = await ClusterGuard.RunAsync(
             context,
             command.Request(parsed),
-            token => command.Work(context, parsed, token),
+            command.Request(parsed).Guard.AfterRepair(context, token => command.Work(context, parsed, token)),
             cancel
         );
         Assert.False(terminal.IsKeyAvailable(), $"A prompt is missing:\n{said}");

@@ -60,7 +60,7 @@ public class DeployWorkflowTests
             using CommandContext context = cluster.Open(cluster.Manifest);
             var nodes = await context.Swarm.NodesAsync(CancellationToken.None);
             await NodeLabels.RemoveAsync(context.Swarm, nodes[^1], NodeLabels.Names(context.Topology), CancellationToken.None);
-            cluster.Refuse("probe");
+            cluster.Refuse("facts");
             await cluster.RefusesAsync(ExitCode.PreconditionMissing, "no node is labeled", DeployCommand.Definition, "--yes");
         });
 

@@ -21,7 +21,8 @@ public class DoctorCommandTests
             string before = cluster.Picture();
             CommandAnswer answer = await cluster.RunAsync(DoctorCommand.Definition);
             Assert.Equal(ExitCode.Failed, answer.ExitCode);
-            Assert.Contains(Database, Assert.Single(Of(answer), static f => f.Severity == "problem").What, StringComparison.Ordinal);
+            var problems = Of(answer).Where(static f => f.Severity == "problem").Select(static f => f.What);
+            Assert.Equal(Enumerable.Repeat("logins from this machine fail: Connection refused", 3), problems);
             Assert.Equal(before, cluster.Picture());
         });
 
@@ -71,10 +72,10 @@ public class DoctorCommandTests
             using InMemoryCluster cluster = await CommandRun.LeaderlessAsync(clock);
             CommandAnswer answer = await cluster.RunAsync(DoctorCommand.Definition);
             Assert.Contains(Of(answer), new Found("problem", "patroni", "no leader").Matches);
-            Assert.Contains("Run 'resume'.", answer.Said, StringComparison.Ordinal);
+            Assert.Contains("Run 'resume' to leave", answer.Said, StringComparison.Ordinal);
             Assert.Contains(
                 Of(answer),
-                static f => f.Severity == "warning" && f.What.StartsWith("maintenance mode", StringComparison.Ordinal)
+                static f => f.Severity == "problem" && f.What.StartsWith("maintenance mode", StringComparison.Ordinal)
             );
         });
 

@@ -1,10 +1,11 @@
 using Docker.DotNet.Models;
 using HAPostgres.Objects;
 using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Diagnosis;
 using HAPostgres.Runtime.Planning;
 using HAPostgres.Runtime.Postgres;
+using HAPostgres.Runtime.Probes;
 using HAPostgres.Runtime.Proxies;
-using HAPostgres.Runtime.Status.Doctor;
 using Xunit;
 
 namespace HAPostgres.Runtime.Tests;
@@ -25,6 +26,8 @@ public class DoctorTests
     private static ClusterState HealthyState { get; } =
         new()
         {
+            At = s_now,
+            Secrets = Example.Topology.Secrets.Select(static s => s.Name).ToHashSet(),
             Members = Observation.Seen(s_healthy),
             Etcd = Observation.Seen<IReadOnlyList<EtcdView>>([]),
             StoredAsLearners = Observation.Seen<IReadOnlyList<string>>([]),
@@ -32,8 +35,7 @@ public class DoctorTests
             Database = Observation.Seen(Facts([new SlotState("patroni_b", true, 0)], [])),
         };
 
-    private static DoctorFacts Healthy { get; } =
-        new() { At = s_now, SecretNames = [.. Example.Topology.Secrets.Select(static s => s.Name)] };
+    private static Upkeep Healthy { get; } = new();
 
     [Theory]
     [InlineData(5, true)]
@@ -53,9 +55,9 @@ public class DoctorTests
     }
 
     private static IReadOnlyList<Finding> Seeing(Func<ClusterState, ClusterState> change) =>
-        Diagnosis.Of(Example.Topology, change(HealthyState), Healthy);
+        Findings.Of(Example.Topology, change(HealthyState));
 
-    private static IReadOnlyList<Finding> Seeing(DoctorFacts facts) => Diagnosis.Of(Example.Topology, HealthyState, facts);
+    private static IReadOnlyList<Finding> Seeing(Upkeep facts) => Seeing(c => c with { Upkeep = Observation.Seen(facts) });
 
     private static DatabaseFacts Facts(IReadOnlyList<SlotState> slots, IReadOnlyList<string> collations) =>
         new(slots, collations, new ArchiveQueue(0, TimeSpan.Zero), "1");
@@ -75,7 +77,8 @@ public class DoctorTests
 
     private static ClusterCertificate Certificate(string file, DateTimeOffset ends) => new(file, file, [], file, "authority", [], ends);
 
-    private static IReadOnlyList<Finding> Seeing(HostFacts host) => Seeing(Healthy with { Hosts = [("a", Observation.Seen(host))] });
+    private static IReadOnlyList<Finding> Seeing(HostFacts host) =>
+        Seeing(c => c with { Hosts = new() { ["a"] = Observation.Seen(host) } });
 
     [Fact]
     public void A_healthy_cluster_has_no_finding() => Assert.Empty(Seeing(Healthy));
@@ -106,7 +109,7 @@ public class DoctorTests
             Patroni = Example.Topology.Patroni with { Slots = EquatableArray.Of(new PermanentSlot { Name = "archive" }) },
         };
         ClusterState state = HealthyState with { Database = Observation.Seen(Facts([new SlotState("archive", false, 1 << 30)], [])) };
-        Finding finding = Assert.Single(Diagnosis.Of(topology, state, Healthy));
+        Finding finding = Assert.Single(Findings.Of(topology, state));
         Assert.Contains("remove it from patroni.slots", finding.Remedy, StringComparison.Ordinal);
     }
 
@@ -152,7 +155,7 @@ public class DoctorTests
             (Seeing(new PoolerState("10.0.0.3", "paused")), Severity.Problem, "queries are waiting"),
             (Seeing(new PoolerState("10.0.0.3", "resumed")), Severity.Warning, "has been resumed"),
             (Seeing(Facts([new SlotState("old", false, 1 << 30)], [])), Severity.Warning, "pg_drop_replication_slot('old')"),
-            (Seeing(Facts([new SlotState("patroni_c", false, 1 << 30)], [])), Severity.Warning, "'reinit'"),
+            (Seeing(Facts([new SlotState("patroni_c", false, 1 << 30)], [])), Severity.Warning, "Bring back"),
             (
                 Seeing(static c =>
                     c with
@@ -163,11 +166,11 @@ public class DoctorTests
                 Severity.Warning,
                 "database template1 open to every role: no"
             ),
-            (Seeing(Facts([], []) with { LacksCommitModule = true }), Severity.Warning, "does not load the module hapostgres_commit"),
+            (Seeing(Facts([], []) with { Libraries = "" }), Severity.Warning, "does not load the module hapostgres_commit"),
             (Seeing(Facts([], ["shop"])), Severity.Problem, "REFRESH COLLATION VERSION"),
-            (Seeing(Healthy with { SecretNames = [.. Healthy.SecretNames.Where(n => n != first)] }), Severity.Problem, "secret is missing"),
+            (Seeing(c => c with { Secrets = c.Secrets.Except([first]).ToHashSet() }), Severity.Problem, "secret is missing"),
             (
-                Seeing(Healthy with { SecretNames = [.. Healthy.SecretNames, "orders_superuser_password_v0"] }),
+                Seeing(static c => c with { Secrets = c.Secrets.Append("orders_superuser_password_v0").ToHashSet() }),
                 Severity.Advice,
                 "docker secret rm"
             ),
@@ -189,7 +192,11 @@ public class DoctorTests
                 Severity.Problem,
                 "could not read etcd: no answer"
             ),
-            (Seeing(Healthy with { Hosts = [("a", Observation.NotSeen<HostFacts>("no answer"))] }), Severity.Problem, "a: no answer"),
+            (
+                Seeing(static c => c with { Hosts = new() { ["a"] = Observation.NotSeen<HostFacts>("no answer") } }),
+                Severity.Problem,
+                "a: no answer"
+            ),
             (
                 Waiting("no suitable node (1 node not available for new tasks)"),
                 Severity.Problem,
@@ -214,9 +221,9 @@ public class DoctorTests
     public void A_hosts_clock_is_judged_by_when_it_was_read()
     {
         double clock = s_now.ToUnixTimeSeconds() + 10.5;
-        Assert.Equal(0, HostFindings.Skew(clock, s_now, s_now.AddSeconds(11)));
-        Assert.Equal(5.5, HostFindings.Skew(clock, s_now, s_now.AddSeconds(5)), 3);
-        Assert.Equal(-9.5, HostFindings.Skew(clock, s_now.AddSeconds(20), s_now.AddSeconds(25)), 3);
+        Assert.Equal(0, HostFacts.Skew(clock, s_now, s_now.AddSeconds(11)));
+        Assert.Equal(5.5, HostFacts.Skew(clock, s_now, s_now.AddSeconds(5)), 3);
+        Assert.Equal(-9.5, HostFacts.Skew(clock, s_now.AddSeconds(20), s_now.AddSeconds(25)), 3);
     }
 
     /// <summary>A member's task that no node has taken yet.</summary>

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using HAPostgres.Runtime.Agent;
 using HAPostgres.Runtime.Hosts;
-using HAPostgres.Runtime.Status.Doctor;
+using HAPostgres.Runtime.Probes;
 using Xunit;
 
 namespace HAPostgres.Runtime.Tests;
@@ -130,7 +130,7 @@ public sealed class HostScriptTests : IDisposable
     public async Task The_facts_contain_the_disks_of_existing_directories()
     {
         await Prepare();
-        Examination.Response facts = (await Run(new Examination.Request(["/srv/a", "/srv/b"], [], 0))).Value;
+        HostFacts.Response facts = (await Run(new HostFacts.Request(["/srv/a", "/srv/b"], [], [], 0))).Value;
         Assert.Equal("/srv/a", Assert.Single(facts.Disks).Path);
         Assert.InRange(facts.Disks[0].Space, 1, 100);
     }

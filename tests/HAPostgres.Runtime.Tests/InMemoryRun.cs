@@ -210,11 +210,15 @@ internal static class InMemoryRun
         await ClusterGuard.RunAsync(
             context,
             Request(command),
-            async token =>
-            {
-                await run(context, token);
-                return ExitCode.Success;
-            },
+            Request(command)
+                .Guard.AfterRepair(
+                    context,
+                    async token =>
+                    {
+                        await run(context, token);
+                        return ExitCode.Success;
+                    }
+                ),
             cancel
         );
     }

@@ -4,6 +4,7 @@ using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Commands;
 using HAPostgres.Runtime.Etcd;
 using HAPostgres.Runtime.Output;
+using HAPostgres.Runtime.Probes;
 using HAPostgres.Runtime.Proxies;
 using HAPostgres.Runtime.Status;
 using HAPostgres.Runtime.Swarm;
@@ -197,7 +198,7 @@ public class ObservationTests
     public async Task A_check_that_is_refused_fails_by_itself_and_ends_no_other()
     {
         Check check = Assert.Single(
-            await ClusterChecks.GroupAsync(
+            await ClientChecks.GroupAsync(
                 "etcd",
                 static () => throw new DeployException(ExitCode.Failed, "The engine is busy."),
                 TestContext.Current.CancellationToken

@@ -3,7 +3,6 @@ using HAPostgres.InMemory;
 using HAPostgres.Runtime.Cli;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Commands;
-using HAPostgres.Runtime.Workflows;
 using Xunit;
 
 namespace HAPostgres.Runtime.Tests;
@@ -46,7 +45,8 @@ public class OperationContractTests
     [Fact]
     public void The_cases_cover_every_operation_and_every_changing_command()
     {
-        Assert.Empty(Enum.GetValues<OperationKind>().Except(OperationCase.All.Values.Select(static c => c.Kind)));
+        // A repair has no steps to resume. RepairSafetyTests covers its journal.
+        Assert.Equal([OperationKind.Repair], Enum.GetValues<OperationKind>().Except(OperationCase.All.Values.Select(static c => c.Kind)));
         Assert.Empty(
             CommandLine
                 .Commands.Where(static c => c.Guard.WhileUnfinished != WhileUnfinished.Allowed)

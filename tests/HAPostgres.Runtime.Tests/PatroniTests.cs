@@ -1,9 +1,9 @@
 using System.Text.Json.Nodes;
 using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Diagnosis;
 using HAPostgres.Runtime.Output;
 using HAPostgres.Runtime.Patroni;
 using HAPostgres.Runtime.Postgres;
-using HAPostgres.Runtime.Status;
 using Xunit;
 
 namespace HAPostgres.Runtime.Tests;
@@ -17,9 +17,11 @@ public class PatroniTests
           {"name": "patroni-c", "role": "replica", "state": "streaming", "timeline": 3, "lag": 0}], "scope": "orders"}
         """;
 
+    private static IReadOnlyList<Check> Checks(string view) =>
+        Checklist.Of(Example.Topology, new() { Members = Observation.Seen(ClusterView.Parse(view)) });
+
     [Fact]
-    public void A_healthy_cluster_passes_every_check() =>
-        Assert.All(MembershipChecks.Of(Example.Topology, ClusterView.Parse(Healthy)), static c => Assert.True(c.Passed, c.Name));
+    public void A_healthy_cluster_passes_every_check() => Assert.All(Checks(Healthy), static c => Assert.True(c.Passed, c.Name));
 
     [Theory]
     [InlineData("\"role\": \"leader\"", "\"role\": \"replica\"", "leader")]
@@ -28,10 +30,7 @@ public class PatroniTests
     [InlineData("sync_standby", "replica", "synchronous")]
     [InlineData("\"lag\": 0}]", "\"lag\": \"unknown\"}]", "lag")]
     public void What_is_wrong_is_named(string good, string bad, string check) =>
-        Assert.Contains(
-            MembershipChecks.Of(Example.Topology, ClusterView.Parse(Healthy.Replace(good, bad, StringComparison.Ordinal))),
-            c => c.Name == check && !c.Passed
-        );
+        Assert.Contains(Checks(Healthy.Replace(good, bad, StringComparison.Ordinal)), c => c.Name == check && !c.Passed);
 
     [Fact]
     public void The_settings_of_every_member_are_checked_and_one_that_does_not_answer_fails()
@@ -46,7 +45,7 @@ public class PatroniTests
             new Dictionary<string, IReadOnlyDictionary<string, ServerSetting>> { ["patroni-a"] = changed, ["patroni-b"] = declared },
             new Dictionary<string, string> { ["patroni-c"] = "connection refused" }
         );
-        IReadOnlyList<Check> checks = SettingsChecks.Of(Example.Topology, settings);
+        IReadOnlyList<Check> checks = [.. Checklist.Of(Example.Topology, new() { Settings = Observation.Seen(settings) }).Take(3)];
 
         Assert.Equal(["parameters of patroni-a", "parameters of patroni-b", "parameters of patroni-c"], checks.Select(static c => c.Name));
         Assert.Equal([false, true, false], checks.Select(static c => c.Passed));

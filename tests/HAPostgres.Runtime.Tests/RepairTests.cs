@@ -4,6 +4,7 @@ using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Commands;
 using HAPostgres.Runtime.Hosts;
 using HAPostgres.Runtime.Postgres;
+using HAPostgres.Runtime.Probes;
 using HAPostgres.Runtime.Secrets;
 using HAPostgres.Runtime.Swarm;
 using HAPostgres.Runtime.Workflows.Repair;
@@ -143,11 +144,11 @@ public class RepairTests
             using InMemoryCluster cluster = await CommandRun.UpAsync(clock);
             cluster.Swarm.FailureOf = static (spec, _) => spec.Name!.StartsWith("orders-", StringComparison.Ordinal) ? "no network" : null;
             using CommandContext context = cluster.Open(cluster.Manifest);
-            ClusterRepair repair = new(context, RepairScope.All, []);
+            ClusterRepair repair = new(context, RepairScope.All);
 
             await repair.PlanAsync(CancellationToken.None);
 
-            Assert.Empty(repair.Faults);
+            Assert.Empty(repair.Steps);
         });
 
     [Theory]
@@ -161,7 +162,7 @@ public class RepairTests
     [InlineData("[ALERT]    (1) : cannot bind socket", "[ALERT]    (1) : cannot bind socket")]
     [InlineData("FATAL:  [2J", "FATAL:  \e[2J")]
     public void The_startup_error_is_the_last_fatal_message_of_the_server(string? expected, string log) =>
-        Assert.Equal(expected, StartupError.Find(log.Split('|')));
+        Assert.Equal(expected, LogError.Find(log.Split('|'))?.Text);
 
     /// <summary>Runs the command of the first finding, which must then be gone.</summary>
     /// <returns>The findings before the repair.</returns>

@@ -1,6 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
-using HAPostgres.Runtime.Status.Doctor;
+using HAPostgres.Runtime.Probes;
 using HAPostgres.Runtime.Swarm;
 using Xunit;
 

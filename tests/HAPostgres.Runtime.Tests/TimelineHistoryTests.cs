@@ -1,10 +1,10 @@
 using HAPostgres.Runtime.Backups;
+using HAPostgres.Runtime.Diagnosis;
 using HAPostgres.Runtime.Output;
 using HAPostgres.Runtime.Planning;
 using HAPostgres.Runtime.Postgres;
 using HAPostgres.Runtime.Repositories;
 using HAPostgres.Runtime.Status;
-using HAPostgres.Runtime.Status.Doctor;
 using Xunit;
 
 namespace HAPostgres.Runtime.Tests;
@@ -42,7 +42,7 @@ public class TimelineHistoryTests
         Assert.Equal(follows, history.Follows);
 
         Observation<FollowedHistory> look = Observation.Seen(history);
-        Check check = StandbyChecks.History(s_standby, look);
+        Check check = CheckOf(look);
         Assert.Equal((follows, !follows), (check.Passed, check.Detail.Contains("'demote --discard-writes'", StringComparison.Ordinal)));
         Assert.Equal(
             follows ? 0 : 1,
@@ -64,7 +64,7 @@ public class TimelineHistoryTests
     public void What_could_not_be_compared_is_not_in_order()
     {
         Observation<FollowedHistory> look = Observation.NotSeen<FollowedHistory>("timeout expired");
-        Assert.Equal(new Check("history of orders", false, "could not be read: timeout expired"), StandbyChecks.History(s_standby, look));
+        Assert.False(CheckOf(look).Passed);
         Assert.Contains(Findings(look), static f => f.What.EndsWith("history: timeout expired", StringComparison.Ordinal));
         StatusReport report = Report(look);
         Assert.False(report.Standby.IsSeen(out _, out _));
@@ -113,7 +113,10 @@ public class TimelineHistoryTests
         new() { Members = Observation.NotSeen<Cluster.ClusterView>("no answer"), History = look };
 
     private static IReadOnlyList<Finding> Findings(Observation<FollowedHistory> look) =>
-        Diagnosis.Of(s_standby, State(look), new DoctorFacts { At = DateTimeOffset.UnixEpoch });
+        [.. Diagnosis.Findings.Of(s_standby, State(look)).Where(static f => f.Cause is null)];
+
+    private static Check CheckOf(Observation<FollowedHistory> look) =>
+        Checklist.Of(s_standby, State(look)).Single(static c => c.Name == "history of orders");
 
     private static StatusReport Report(Observation<FollowedHistory> look) => StatusReport.Of(s_standby, State(look));
 }

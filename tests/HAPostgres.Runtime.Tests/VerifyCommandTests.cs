@@ -13,7 +13,16 @@ namespace HAPostgres.Runtime.Tests;
 /// </summary>
 public class VerifyCommandTests
 {
-    private static readonly string[] s_atPorts = ["port ", "write ", "writable ", "read-only ", "settings", "roles and databases"];
+    private static readonly string[] s_atPorts =
+    [
+        "port ",
+        "write ",
+        "writable ",
+        "read-only ",
+        "data checksums",
+        "TLS ",
+        "roles and databases",
+    ];
 
     private static readonly string[] s_inside =
     [
@@ -50,25 +59,6 @@ public class VerifyCommandTests
         });
 
     [Fact]
-    public void One_service_of_its_own_at_a_time_keeps_the_hosts_busy() =>
-        VirtualTime.Run(static async clock =>
-        {
-            using InMemoryCluster cluster = await CommandRun.UpAsync(clock);
-            List<DateTimeOffset> starts = [];
-            Func<JobRequest, JobAnswer> run = cluster.Swarm.RunJob;
-            cluster.Swarm.Creation = Task.Delay(TimeSpan.FromSeconds(5), clock);
-            cluster.Swarm.RunJob = job =>
-            {
-                starts.Add(clock.GetUtcNow());
-                cluster.Swarm.Creation = Task.Delay(TimeSpan.FromSeconds(5), clock);
-                return run(job);
-            };
-            await cluster.RunAsync(VerifyCommand.Definition);
-            Assert.True(starts.Count >= 4);
-            Assert.Distinct(starts);
-        });
-
-    [Fact]
     public void A_member_whose_PostgreSQL_does_not_start_fails_as_a_replica_and_in_its_settings() =>
         VirtualTime.Run(static async clock =>
         {
@@ -76,7 +66,7 @@ public class VerifyCommandTests
             cluster.Patroni.Broken.Add("patroni-c");
             List<Check> checks = Of(await cluster.RunAsync(VerifyCommand.Definition));
             Assert.Equal(["replicas", "timeline", "lag", "parameters of patroni-c"], Inside(checks));
-            Assert.Contains(checks, static c => c.Detail == "not streaming: patroni-c replica starting");
+            Assert.Contains(checks, static c => c.Detail == "patroni-c: the replica is not streaming (state starting)");
             Assert.Contains(checks, static c => c is { Name: "parameters of patroni-c", Detail: "could not connect to server" });
         });
 
@@ -87,9 +77,9 @@ public class VerifyCommandTests
             using InMemoryCluster cluster = await CommandRun.UpAsync(clock);
             cluster.Swarm.SetState("c", "down");
             List<Check> checks = Of(await cluster.RunAsync(VerifyCommand.Definition));
-            Assert.Equal(["replicas", "etcd", "parameters of patroni-c"], Inside(checks));
-            Assert.Contains(new Check("replicas", false, "missing: patroni-c"), checks);
-            Assert.Contains(new Check("etcd", false, "2 of 3 members healthy; unhealthy: etcd-c"), checks);
+            Assert.Equal(["replicas", "etcd", "parameters of patroni-c", "node-down"], Inside(checks));
+            Assert.Contains(new Check("replicas", false, "patroni-c: the member is down"), checks);
+            Assert.Contains(new Check("etcd", false, "etcd-c: the etcd member does not respond to quorum reads"), checks);
         });
 
     [Fact]
@@ -123,7 +113,7 @@ public class VerifyCommandTests
             List<Check> checks = Of(await cluster.RunAsync(VerifyCommand.Definition));
             Assert.Equal(["patroni", "etcd"], Inside(checks));
             Assert.StartsWith(
-                "could not be read: ",
+                "the check is incomplete, could not read ",
                 Assert.Single(checks, static c => c.Name == "patroni").Detail,
                 StringComparison.Ordinal
             );

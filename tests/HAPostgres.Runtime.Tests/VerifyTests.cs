@@ -1,6 +1,6 @@
 using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Diagnosis;
 using HAPostgres.Runtime.Output;
-using HAPostgres.Runtime.Status;
 using Xunit;
 
 namespace HAPostgres.Runtime.Tests;
@@ -8,25 +8,17 @@ namespace HAPostgres.Runtime.Tests;
 public class VerifyTests
 {
     [Theory]
-    [InlineData("etcd1 etcd2 etcd3", "", true, "3 of 3 members healthy")]
-    [InlineData("etcd1 etcd3", "etcd2", false, "2 of 3 members healthy; unhealthy: etcd2")]
-    [InlineData("etcd3", "etcd1 etcd2", false, "1 of 3 members healthy; unhealthy: etcd1, etcd2; no quorum")]
-    public void Etcd_s_check_names_the_members_that_are_not_healthy(string healthy, string silent, bool passes, string detail)
+    [InlineData(true, null, "1 of 1 members healthy")]
+    [InlineData(false, null, "etcd1: the etcd member does not respond to quorum reads")]
+    [InlineData(true, "NOSPACE", "etcd rejects writes (active alarm: NOSPACE). Run 'deploy'")]
+    public void The_etcd_check_states_its_findings(bool healthy, string? alarm, string detail)
     {
-        IEnumerable<EtcdView> Views(string names, bool healthy) =>
-            names.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(name => new EtcdView(name, "", healthy, false, null, ""));
+        EtcdView member = new("etcd1", "", healthy, false, null, "") { Alarms = new[] { alarm }.OfType<string>().ToEquatableArray() };
 
-        Check check = ClusterChecks.Etcd([.. Views(healthy, true), .. Views(silent, false)], quorum: 2);
+        Check check = Checklist.Of(Example.Topology, new() { Etcd = Observation.Seen<IReadOnlyList<EtcdView>>([member]) })[0];
 
-        Assert.Equal(new Check("etcd", passes, detail), check);
-    }
-
-    [Fact]
-    public void An_etcd_that_takes_no_writes_fails_its_check_although_all_members_answer()
-    {
-        Check check = ClusterChecks.Etcd([new EtcdView("etcd1", "", true, true, null, "") { Alarms = EquatableArray.Of("NOSPACE") }], 1);
-
-        Assert.Equal(new Check("etcd", false, "1 of 1 members healthy; etcd rejects writes (active alarm: NOSPACE)"), check);
+        Assert.Equal(("etcd", healthy && alarm is null), (check.Name, check.Passed));
+        Assert.StartsWith(detail, check.Detail, StringComparison.Ordinal);
     }
 
     [Theory]

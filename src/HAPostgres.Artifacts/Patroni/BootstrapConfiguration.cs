@@ -81,6 +81,8 @@ internal static class BootstrapConfiguration
             dynamic["standby_cluster"] = Standby(other);
         dynamic["slots"] = Slots(patroni.Slots);
         dynamic["ignore_slots"] = new List<object> { new YamlMap { ["name"] = $"(?!({Managed(patroni)})$).*" } };
+        // Patroni ignores this entry, but saves it in each data directory. The image reads it there if etcd has lost its data.
+        dynamic["hapostgres_members"] = patroni.Members.Select(static m => m.Name).Order(StringComparer.Ordinal).ToArray();
         return dynamic;
     }
 

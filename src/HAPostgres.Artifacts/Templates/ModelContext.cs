@@ -37,10 +37,8 @@ internal sealed class ModelContext : TemplateContext
     {
         BuiltinFunctions functions = [];
         functions.Import("haproxy_time", Spelling.HAProxyTime);
-        functions.Import("sql_name", SqlText.Name);
         functions.Import("sql_text", SqlText.Literal);
         functions.Import("shell_word", Spelling.ShellWord);
-        functions.Import("password_variable", SqlText.PasswordVariable);
         functions.IsReadOnly = true;
         return functions;
     }

@@ -14,14 +14,17 @@ internal static class ClusterAccess
     {
         PostgresTopology postgres = topology.Postgres;
         string pooler = topology.PgBouncer.AuthUser;
+        // All roles can connect to "postgres", the default database of many tools, but cannot create objects in it.
         yield return new(
-            new(ItemKey.Role, postgres.RewindUser, "login through the pool"),
-            "refused",
-            Lookup(Name(pooler), postgres.RewindUser)
-        )
-        {
-            Database = "postgres",
-        };
+            new(ItemKey.Database, "postgres", "temporary tables for every role"),
+            "no",
+            "REVOKE TEMPORARY ON DATABASE postgres FROM PUBLIC;"
+        );
+        yield return new(
+            new(ItemKey.Database, postgres.MonitorUser, "open to every role"),
+            "no",
+            $"REVOKE ALL ON DATABASE {Name(postgres.MonitorUser)} FROM PUBLIC;"
+        );
         // A session in the template blocks every CREATE DATABASE.
         yield return new(
             new(ItemKey.Database, "template1", "open to every role"),
@@ -34,24 +37,4 @@ internal static class ClusterAccess
         foreach (string role in new[] { pooler, postgres.MonitorUser })
             yield return new(new(ItemKey.Role, role, "memberOf", Reserve), Reserve, $"GRANT {Reserve} TO {Name(role)} WITH INHERIT TRUE;");
     }
-
-    /// <summary>
-    /// What the pooler may know: verifiers of roles that may log in through it. Superusers and replication never go through the pool, and
-    /// neither does the role with which a former leader reads another member's data directory.
-    /// </summary>
-    private static string Lookup(string pooler, string rewind) =>
-        $"""
-            CREATE OR REPLACE FUNCTION pgbouncer.user_lookup(asked text)
-            RETURNS TABLE (user_name text, verifier text)
-            LANGUAGE sql STABLE SECURITY DEFINER SET search_path = pg_catalog, pg_temp
-            AS $$
-              SELECT rolname::text, rolpassword
-              FROM pg_authid
-              WHERE rolname = asked AND rolcanlogin AND NOT rolsuper AND NOT rolreplication
-                AND rolname <> {Literal(rewind)}
-                AND (rolvaliduntil IS NULL OR rolvaliduntil > now())
-            $$;
-            REVOKE ALL ON FUNCTION pgbouncer.user_lookup(text) FROM PUBLIC;
-            GRANT EXECUTE ON FUNCTION pgbouncer.user_lookup(text) TO {pooler};
-            """;
 }

@@ -10,8 +10,9 @@ internal static class DeclaredItems
     {
         var budget = ConnectionBudget.Of(topology);
         PostgresTopology postgres = topology.Postgres;
-        return ClusterAccess
+        return InternalObjects
             .Of(topology)
+            .Concat(ClusterAccess.Of(topology))
             .Concat(postgres.Roles.SelectMany(r => OfRole(r, budget.LimitOf(r))))
             // A role may be a member of a later one.
             .Concat(postgres.Roles.SelectMany(r => DeclaredSettings.Of(new(ItemKey.Role, r.Name, ""), r.Settings, postgres.Version)))
@@ -89,9 +90,7 @@ internal static class DeclaredItems
                 Unset = $"ALTER ROLE {name} VALID UNTIL 'infinity';",
             };
 
-        string WithPassword(string statement) =>
-            $"\\unset role_password\n\\getenv role_password {PasswordVariable(role.PasswordTarget)}\n"
-            + $"{statement} PASSWORD :'role_password';";
+        string WithPassword(string statement) => SqlText.WithPassword(statement, role.PasswordTarget);
 
         DeclaredItem Attribute(string setting, string word) =>
             new(key with { What = setting }, "yes", $"ALTER ROLE {name} {word};") { Unset = $"ALTER ROLE {name} NO{word};" };
@@ -166,7 +165,8 @@ internal static class DeclaredItems
         // A copy may already have the table, which then belongs to the owner of the template.
         return database.Template is null
             ? create
-            : $"SELECT to_regclass('hapostgres.outcome') IS NULL AS lacks_outcomes \\gset\n\\if :lacks_outcomes\n{create}\n\\endif";
+            : "SELECT NOT EXISTS (SELECT FROM pg_class WHERE oid = to_regclass('hapostgres.outcome') "
+                + $"AND NOT pg_has_role({RoleId(database.Owner)}, relowner, 'USAGE')) AS owns \\gset\n\\if :owns\n{create}\n\\endif";
     }
 
     private static string YesNo(bool value) => value ? "yes" : "no";

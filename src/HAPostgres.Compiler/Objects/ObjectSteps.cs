@@ -23,11 +23,15 @@ internal static class ObjectSteps
                 .Select(static g => g.First())
                 .Where(i => i.Unset is not null && !keys.Contains(i.Key) && keys.Contains(i.Key.Whole) && found.ContainsKey(i.Key))
                 .Select(i => new ObjectStep(i.Key, found[i.Key], null, i.Database, i.Unset!)),
-            .. items
-                .Where(i => !i.IsFixed && Differs(i, wanted.Postgres.Version, found))
-                .Select(i => new ObjectStep(i.Key, Value(i.Key, found), Text(i.Value), i.Database, i.Set) { Extension = i.Extension }),
+            .. Of(items, wanted.Postgres.Version, found),
         ];
     }
+
+    /// <summary>The steps for the items that the server lacks or has with another value.</summary>
+    public static IEnumerable<ObjectStep> Of(IEnumerable<DeclaredItem> items, int version, IReadOnlyDictionary<ItemKey, string> found) =>
+        items
+            .Where(i => !i.IsFixed && Differs(i, version, found))
+            .Select(i => new ObjectStep(i.Key, Value(i.Key, found), Text(i.Value), i.Database, i.Set) { Extension = i.Extension });
 
     /// <summary>Where the server differs from the manifest, and no statement can change it.</summary>
     public static IReadOnlyList<ObjectStep> Fixed(ClusterTopology wanted, IReadOnlyDictionary<ItemKey, string> found) =>

@@ -11,6 +11,10 @@ public static class SqlText
     public static string PasswordVariable(string target) =>
         $"HAPG_{Names.Patterns.Create("[^a-zA-Z0-9_]").Replace(target, "_").ToUpperInvariant()}";
 
+    /// <summary>Completes a CREATE ROLE or ALTER ROLE statement with the password from a secret.</summary>
+    internal static string WithPassword(string statement, string target) =>
+        $"\\unset role_password\n\\getenv role_password {PasswordVariable(target)}\n{statement} PASSWORD :'role_password';";
+
     /// <summary>An expression for the OID of a role.</summary>
     internal static string RoleId(string role) => $"{Literal(Name(role))}::regrole";
 

@@ -12,6 +12,7 @@ internal sealed class ClusterFacts(ClusterTopology topology, IReadOnlyList<strin
     public string Superuser => topology.Postgres.Superuser;
     public string MonitorUser => topology.Postgres.MonitorUser;
     public string ReplicationUser => topology.Postgres.ReplicationUser;
+    public string RewindUser => topology.Postgres.RewindUser;
     public string RestUser { get; } = PatroniTopology.RestUser;
     public string PoolerUser => topology.PgBouncer.AuthUser;
     public Frontend Poolers => Of(ServiceNames.PgBouncer, ContainerPorts.Pool);

@@ -24,15 +24,14 @@ internal static class AuditLog
         string line,
         Func<CancellationToken, Task<T>> work,
         CancellationToken cancel
-    ) =>
-        ClusterGuard.RunAsync(
-            context,
-            request,
-            request.Guard.Locks && !context.Options.DryRun ? held => RecordedAsync(context, line, work, held) : work,
-            cancel
-        );
+    )
+    {
+        work = request.Guard.AfterRepair(context, work);
+        bool records = request.Guard.Locks && !context.Options.DryRun;
+        return ClusterGuard.RunAsync(context, request, records ? held => RecordedAsync(context, line, work, held) : work, cancel);
+    }
 
-    public static async Task<T> RecordedAsync<T>(
+    private static async Task<T> RecordedAsync<T>(
         CommandContext context,
         string line,
         Func<CancellationToken, Task<T>> work,
@@ -46,7 +45,7 @@ internal static class AuditLog
             string.Concat(line.EnumerateRunes().Take(LongestCommand)),
             ExitCode: null
         );
-        await WriteAsync(context, begun);
+        await WriteAsync(context, begun, begun);
         ExitCode code = ExitCode.Failed;
         try
         {
@@ -61,12 +60,13 @@ internal static class AuditLog
         }
         finally
         {
-            await WriteAsync(context, begun with { ExitCode = (int)code });
+            string repairs = context.Repairs.Count > 0 ? $" (repair: {string.Join(", ", context.Repairs.Distinct())})" : "";
+            await WriteAsync(context, begun, begun with { Command = begun.Command + repairs, ExitCode = (int)code });
         }
     }
 
     /// <summary>Also after Ctrl-C. A record that cannot be written keeps nobody from repairing the cluster.</summary>
-    private static async Task WriteAsync(CommandContext context, AuditRecord record)
+    private static async Task WriteAsync(CommandContext context, AuditRecord begun, AuditRecord record)
     {
         using CancellationTokenSource limit = new(s_limit, context.Clock);
         if (!(await Observation.OfAsync(StoreAsync, CancellationToken.None)).IsSeen(out _, out string? reason))
@@ -77,8 +77,7 @@ internal static class AuditLog
             // The records belong to the stack: 'remove' leaves nothing behind.
             if ((await context.Swarm.ServicesAsync(context.Topology.Name, limit.Token)).Count == 0)
                 return false;
-            await Stored(context)
-                .ChangeAsync(all => all.Where(r => r != record with { ExitCode = null }).Append(record).TakeLast(Kept), limit.Token);
+            await Stored(context).ChangeAsync(all => all.Where(r => r != begun).Append(record).TakeLast(Kept), limit.Token);
             return true;
         }
     }

@@ -6,16 +6,14 @@ using HAPostgres.Runtime.Patroni;
 using HAPostgres.Runtime.Planning;
 using HAPostgres.Runtime.Proxies;
 using HAPostgres.Runtime.Swarm;
-using HAPostgres.Runtime.Workflows;
 using HAPostgres.Runtime.Workflows.Deploy;
 using HAPostgres.Runtime.Workflows.Import;
-using HAPostgres.Runtime.Workflows.Repair;
 
 namespace HAPostgres.Runtime.Cli;
 
 /// <summary>
-/// The checks before a command changes anything: the cluster's lock, leftovers of a killed command, an unfinished operation, faults that
-/// the command repairs, maintenance mode, and service updates in progress. The command's token is canceled if the lock is lost.
+/// The checks before a command changes anything: the cluster's lock, leftovers of a killed command, an unfinished operation,
+/// maintenance mode, and service updates in progress. The command's token is canceled if the lock is lost.
 /// </summary>
 internal static class ClusterGuard
 {
@@ -92,14 +90,9 @@ internal static class ClusterGuard
                 () => new ImportService(context).RemoveUnusedCredentialsAsync(cancel)
             );
         bool online = await CheckAsync(context, request, cancel);
-        // A switchover that was killed may have left poolers paused. What is refused in maintenance mode needs a cluster that works.
-        bool killed = left > 0 || previousOwner is not null;
-        if (
-            killed
-            && request.Guard.Maintenance != InMaintenance.Allowed
-            && online
-            && await Poolers.ResumeAsync(context, cancel) is > 0 and var resumed
-        )
+        // A killed switchover may have left poolers paused. Commands that maintenance mode rejects need a working cluster.
+        bool resumes = (left > 0 || previousOwner is not null) && online && request.Guard.Maintenance != InMaintenance.Allowed;
+        if (resumes && await Poolers.ResumeAsync(context, cancel) is > 0 and var resumed)
             context.Report.Warn("poolers", $"resumed {Plural.Of(resumed, "pooler")} that an interrupted command had left paused");
     }
 
@@ -114,45 +107,13 @@ internal static class ClusterGuard
                 $"Run 'start', then '{request.Command}' again."
             );
         await UseRevisionsAsync(context, request, cancel);
-        if (services.Count > 0 && request.Guard.Operation is not null)
-            await RepairAsync(context, request, cancel);
         // Members that an operation has stopped cannot report maintenance mode.
         if (request.Guard.Maintenance != InMaintenance.Allowed && !offline)
-            Refuse(
-                context,
-                request,
-                await MaintenanceMode.LookAsync(
-                    context,
-                    services,
-                    worksWhenDown: request.Guard.Maintenance == InMaintenance.RefusedWhenSeen,
-                    cancel
-                )
-            );
+            Refuse(context, request, await MaintenanceMode.LookAsync(context, request, services, cancel));
         // The service updates of an unfinished operation must not keep it from resuming.
         if (request.Guard.RefusedInRollout && !(offline && request.Guard.Operation is not null))
             await RefuseInRolloutAsync(context, request, cancel);
         return services.Count > 0 && !offline;
-    }
-
-    private static async Task RepairAsync(CommandContext context, GuardRequest request, CancellationToken cancel)
-    {
-        context.Repairs = [];
-        IReadOnlyList<UnfinishedOperation> unfinished = await UnfinishedOperation.ReadAsync(context, cancel);
-        if (request.Guard.Repairs == RepairScope.None && unfinished.All(o => o.Kind != request.Guard.Operation))
-            return;
-        ClusterRepair repair = new(context, request.Guard.Repairs, unfinished);
-        await repair.PlanAsync(cancel);
-        repair.RequireCertificates();
-        if (repair.Steps.Count == 0)
-            return;
-        string line = $"{request.Command} (repair: {string.Join(", ", repair.Steps.Select(static s => s.Title))})";
-        await (context.Options.DryRun ? RunAsync(cancel) : AuditLog.RecordedAsync(context, line, RunAsync, cancel));
-
-        async Task<ExitCode> RunAsync(CancellationToken token)
-        {
-            await repair.RunAsync(token);
-            return ExitCode.Success;
-        }
     }
 
     /// <returns>Whether an unfinished operation may have stopped the members.</returns>

@@ -13,13 +13,36 @@ internal sealed record CommandGuard(bool Locks, InMaintenance Maintenance, bool 
     /// <summary>Whether it works on a cluster that 'stop' has stopped.</summary>
     public bool WorksStopped { get; init; }
 
-    /// <summary>The operation that the command runs. <see cref="Workflows.Conflicts"/> decides whether it may start.</summary>
+    /// <summary>The operation that the command runs. <see cref="Conflicts"/> decides whether it may start.</summary>
     public OperationKind? Operation { get; init; }
 
     public WhileUnfinished WhileUnfinished { get; init; }
 
     /// <summary>What the command repairs first. A command that resumes an operation always repairs the infrastructure.</summary>
     public RepairScope Repairs { get; init; }
+
+    /// <summary>Whether the command repairs the cluster, or resumes an operation.</summary>
+    public async Task<bool> RepairsAsync(CommandContext context, CancellationToken cancel) =>
+        Locks
+        && Operation is { } kind
+        && (Repairs != RepairScope.None || await UnfinishedOperation.FindAsync(context, kind, cancel) is not null);
+
+    /// <summary>Puts the repair before a command's work. A deployment has the complete repair in its own plan.</summary>
+    public Func<CancellationToken, Task<T>> AfterRepair<T>(CommandContext context, Func<CancellationToken, Task<T>> work) =>
+        async cancel =>
+        {
+            context.Repairs = [];
+            try
+            {
+                if (Repairs != RepairScope.All && await RepairsAsync(context, cancel))
+                    await new ClusterRepair(context, Repairs).RunAsync(new(context), [], cancel);
+                return await work(cancel);
+            }
+            catch (DeployException e) when (context.Repairs.Count > 0)
+            {
+                throw new DeployException(e.ExitCode, $"A repair was applied. In the remaining steps: {e.Message}", e.Remedy, e);
+            }
+        };
 
     /// <summary>Of whatever only looks.</summary>
     public static CommandGuard Reads { get; } =

@@ -1,6 +1,8 @@
 using Docker.DotNet.Models;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Hosts;
+using HAPostgres.Runtime.Planning;
+using HAPostgres.Runtime.Workflows;
 
 namespace HAPostgres.Runtime.Cli;
 
@@ -17,34 +19,30 @@ internal static class MaintenanceMode
     /// whoever finishes a deployment that was cut short comes while they do.
     /// </summary>
     /// <param name="services">Of the cluster's stack.</param>
-    /// <param name="worksWhenDown">Whether the command may continue if no member serves and none reports maintenance mode.</param>
     /// <exception cref="DeployException">A proxy refuses the password, or the files of setup are missing here.</exception>
     public static async Task<Observation<bool>> LookAsync(
         CommandContext context,
+        GuardRequest request,
         IReadOnlyList<SwarmService> services,
-        bool worksWhenDown,
         CancellationToken cancel
     )
     {
-        IReadOnlyList<DeployedMember> members =
-        [
-            .. MemberServices
-                .Of(context.Topology, services)
-                .Where(static m => m.Kind == MemberKind.Patroni && !StoppedService.Is(m.Service)),
-        ];
+        var all = MemberServices.Of(context.Topology, services);
+        List<DeployedMember> members = [.. all.Where(static m => m.Kind == MemberKind.Patroni && !StoppedService.Is(m.Service))];
         if (members.Count == 0)
             return Observation.Seen(false);
         Observation<ClusterView> look = await context.Observer.LookAsync(cancel);
-        if (
-            worksWhenDown
-            && look is Observation<ClusterView>.NotSeen
-            && (await MemberProbe.AskAsync(context, cancel)).IsSeen(out MemberAnswers? answers, out _)
-        )
+        bool deploys = request.Guard.Maintenance == InMaintenance.RefusedWhenSeen;
+        if (look.Known is null && (deploys || await request.Guard.RepairsAsync(context, cancel)))
         {
             // Without etcd, a member reports the mode that it read last.
-            MemberLife?[] lives = [.. answers.Members.Values.Select(static m => m.IsSeen(out MemberLife? life, out _) ? life : null)];
-            if (lives.All(static l => l is not null) || lives.Any(static l => l is { Leads: true }))
-                return Observation.Seen(lives.Any(static l => l is { Paused: true }));
+            var lives = (await MemberProbe.AskAsync(context, cancel)).Known?.Members.Values.Select(static m => m.Known).ToList() ?? [null];
+            if (!lives.Contains(null) || lives.Exists(static l => l is { Leads: true }))
+                return Observation.Seen(lives.Exists(static l => l is { Paused: true }));
+            // No member responds if the certificates have expired, but each has saved the mode in its directory.
+            ClusterState state = request.MaintenanceUnseen ? new() : await new Examination(context, StateParts.Hosts).RunAsync(cancel);
+            if (state.KnownHosts.Any(static h => h.Directories.Any(static d => d.Paused is not null)))
+                return Observation.Seen(state.IsPaused);
         }
         if (look is Observation<ClusterView>.NotSeen && await AnyStartsAsync(context, members, cancel))
         {

@@ -114,7 +114,7 @@ public sealed class ClusterClient : IDisposable
     /// <returns>Every check, those that failed included.</returns>
     /// <exception cref="DeployException">The swarm cannot be read.</exception>
     public Task<IReadOnlyList<Check>> VerifyAsync(CancellationToken cancel = default) =>
-        RunAsync(VerifyCommand.Definition, token => new ClusterChecks(Context).RunAsync(token), cancel);
+        RunAsync(VerifyCommand.Definition, token => VerifyCommand.CheckAsync(Context, token), cancel);
 
     /// <summary>Hands the leader's role to a replica, and waits until all members stream again.</summary>
     /// <param name="request">Null for the best replica, with paused poolers where their mode allows it.</param>

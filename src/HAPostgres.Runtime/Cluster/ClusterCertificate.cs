@@ -22,6 +22,9 @@ internal sealed record ClusterCertificate(
 {
     public const string Authority = "ca.crt";
 
+    /// <summary>The members need these to reach each other.</summary>
+    public static IReadOnlyList<string> Vital { get; } = [Authority, "etcd.crt", "internal-client.crt", "patroni.crt", "postgresql.crt"];
+
     /// <summary>The identifier of its key.</summary>
     public string Key { get; init; } = "";
 
@@ -71,13 +74,16 @@ internal sealed record ClusterCertificate(
             ? string.Create(CultureInfo.InvariantCulture, $"expired on {Ends.UtcDateTime:yyyy-MM-dd HH:mm:ss} UTC")
             : string.Create(CultureInfo.InvariantCulture, $"expires on {Ends.UtcDateTime:yyyy-MM-dd}, in {(Ends - now).Days} days");
 
-    /// <param name="topology">Says which certificates come from elsewhere.</param>
+    /// <returns>Null if the certificate belongs to an external server.</returns>
+    public Invocation? Renewal(ClusterTopology topology) =>
+        File == Authority ? new("certs rotate-ca")
+        : topology.Secrets.Any(s => s.Key == File && s.Given) ? null
+        : new("certs renew");
+
     public string Remedy(ClusterTopology topology) =>
-        File == Authority ? "Run 'certs rotate-ca' to replace the CA and the certificates that it signed (docs/certificates.md)."
-        : topology.Secrets.Any(s => s.Key == File && s.Given)
-            ? "Get a new certificate from the server's operator, and set a new Swarm secret name for it in secrets.names "
-                + "(docs/certificates.md)."
-        : "Run 'certs renew' to replace the certificate (docs/certificates.md).";
+        Renewal(topology) is { } command
+            ? $"Run '{command}' to replace the {(File == Authority ? "CA and all certificates" : "certificate")} (docs/certificates.md)."
+            : "Get a new certificate from the server's operator, and name a new Swarm secret in secrets.names (docs/certificates.md).";
 
     /// <returns>What to say to a person; null where it is valid for longer.</returns>
     public string? Due(ClusterTopology topology, DateTimeOffset now) => IsDue(now) ? $"{End(now)}. {Remedy(topology)}" : null;

@@ -21,10 +21,12 @@ internal sealed record ClusterView(IReadOnlyList<MemberView> Members, bool Pause
     public static ClusterView Parse(string json)
     {
         JsonElement root = JsonElement.Parse(json);
-        List<MemberView> members = [];
-        if (root.TryGetProperty("members", out JsonElement list))
-            members.AddRange(list.EnumerateArray().Select(MemberView.From).OrderBy(static m => m.Name, StringComparer.Ordinal));
-        return new ClusterView(members, root.IsTrue("pause"));
+        JsonElement[] all = root.TryGetProperty("members", out JsonElement list) ? [.. list.EnumerateArray()] : [];
+        bool isStandby = all.Any(static m => MemberView.From(m, false).Role == MemberView.StandbyLeader);
+        return new(
+            [.. all.Select(m => MemberView.From(m, isStandby)).OrderBy(static m => m.Name, StringComparer.Ordinal)],
+            root.IsTrue("pause")
+        );
     }
 }
 
@@ -57,14 +59,14 @@ internal sealed record MemberView(string Name, string Role, string State, long? 
 
     private static bool LeadsAs(string role) => role is "leader" or StandbyLeader or "master";
 
-    public static MemberView From(JsonElement member) =>
+    public static MemberView From(JsonElement member, bool isStandby) =>
         new(
             Text(member, "name"),
             Text(member, "role"),
             Text(member, "state"),
             member.Number("timeline"),
             member.Number("lag"),
-            member.IsTrue("pending_restart")
+            member.IsTrue("pending_restart") && !(isStandby && InheritsLimits(member))
         );
 
     public override string ToString() =>
@@ -72,6 +74,13 @@ internal sealed record MemberView(string Name, string Role, string State, long? 
             CultureInfo.InvariantCulture,
             $"{Name} {Role} {State}{(Timeline is null ? "" : $" timeline {Timeline}")}{(Lag is > 0 ? $" lag {Lag} B" : "")}"
         );
+
+    /// <summary>No restart can lower a limit below that of the primary cluster.</summary>
+    private static bool InheritsLimits(JsonElement member) =>
+        member.TryGetProperty("pending_restart_reason", out JsonElement reasons)
+        && reasons
+            .EnumerateObject()
+            .All(static p => PrimaryLimits.IsInherited(p.Name, Text(p.Value, "old_value"), Text(p.Value, "new_value")));
 
     private static string Text(JsonElement element, string name) =>
         element.TryGetProperty(name, out JsonElement value) ? value.ToString() : "";

@@ -18,6 +18,7 @@ internal enum OperationKind
     Upgrade,
     Import,
     DatabaseRestore,
+    Repair,
 }
 
 /// <summary>An operation as recorded in the swarm, from before its first step until after its last.</summary>
@@ -39,6 +40,9 @@ internal sealed record UnfinishedOperation(
 
     /// <summary>Whether an operation that stopped the members has started them again.</summary>
     public bool Serves { get; init; }
+
+    /// <summary>The command that finishes it; null if the operator must decide, or if an earlier release wrote the record.</summary>
+    public Invocation? Command { get; init; }
 
     /// <summary>The kind in JSON output and metrics, such as "database-restore".</summary>
     [JsonIgnore]

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Globalization;
 using HAPostgres.Runtime.Cli;
 using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Diagnosis;
 using HAPostgres.Runtime.Workflows.Repair;
 using HAPostgres.Runtime.Workflows.Rotation;
 
@@ -72,7 +73,7 @@ internal static class CertsCommand
             await ClusterRecovery.WaitAsync(context, "The cluster is repaired", cancel);
         // A rolling restart would only repeat the repair.
         if (
-            context.Repairs.Contains(action == Renew ? CertificateFaults.Renewal : CertificateFaults.CaReplacement)
+            context.Repairs.Contains(action == Renew ? RepairStep.Renewal : RepairStep.CaReplacement)
             && await UnfinishedOperation.FindAsync(context, OperationKind.Rotation, cancel) is null
         )
             return OperationOutput.Write(

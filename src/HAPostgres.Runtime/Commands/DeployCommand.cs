@@ -31,8 +31,8 @@ internal static class DeployCommand
     private static readonly Option<string[]> s_confirm = new("--confirm")
     {
         Description =
-            "Confirm without a prompt: the member name for --delete-data, the role or database name for --drop, or the cluster "
-            + "name for --unchecked, a major upgrade and an import. Repeatable.",
+            "Confirm without a prompt: the member name for --delete-data or a rebuild, the role or database name for --drop, or the "
+            + "cluster name for --unchecked, a major upgrade and an import. Repeatable.",
         HelpName = "name",
         AllowMultipleArgumentsPerToken = false,
     };

@@ -1,8 +1,11 @@
 using System.CommandLine;
 using HAPostgres.Runtime.Cli;
 using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Diagnosis;
 using HAPostgres.Runtime.Hosts;
-using HAPostgres.Runtime.Status.Doctor;
+using HAPostgres.Runtime.Planning;
+using HAPostgres.Runtime.Proxies;
+using HAPostgres.Runtime.Workflows;
 
 namespace HAPostgres.Runtime.Commands;
 
@@ -28,11 +31,10 @@ internal static class DoctorCommand
             Options = [s_updates],
             ReportUnreachable = static (run, report, failure) =>
                 new DoctorOutput(report, run).Write([
-                    Finding.Problem("swarm", failure.Message.TrimEnd('.'), failure.Remedy) with
-                    {
-                        Command = failure.Command,
-                        NeedsPerson = true,
-                    },
+                    Finding
+                        .Problem("swarm-locked", "swarm", failure.Message.TrimEnd('.'))
+                        .First(failure.Remedy)
+                        .Advise("", failure.Command),
                 ]),
             ExitCodes = "doctor: 1 if there are problems; 0 if there are only warnings or advice.",
             Examples =
@@ -48,9 +50,28 @@ internal static class DoctorCommand
         IReadOnlyList<string> unseen = updates
             ? await context.Report.StepAsync("security updates", () => SecurityUpdates.AskAsync(context, cancel))
             : [];
-        var (state, facts) = await context.Report.StepAsync("examine", () => new Examination(context).TakeAsync(cancel));
-        IReadOnlyList<Finding> findings = Diagnosis.Of(context.Topology, state, facts with { UnseenUpdates = unseen });
+        Examination examination = new(context, Examination.ForDoctor) { Hurries = true };
+        ClusterState state = await context.Report.StepAsync("examine", () => examination.RunAsync(cancel));
+        // Without a leader, the poolers are paused so that clients wait for the next one.
+        if (state is { Members.Known.Leader: not null, Poolers.Known: { } poolers } && poolers.Any(static p => p.State == "paused"))
+            state = state with { Poolers = await Observation.OfAsync(() => ResumeAsync(context, poolers, cancel), cancel) };
+        List<Finding> findings = [.. Findings.Of(context.Topology, state), .. ReadRules.Unread(unseen)];
+        Finding partial = Finding.Advice("partial", "doctor", "etcd, poolers and backups were not checked");
+        if (!state.Poolers.IsAsked)
+            findings.Add(partial.Advise("After the repair, run 'doctor' again."));
         new DoctorOutput(context.Report, context.Options).Write(findings);
         return findings.Any(static f => f.Severity == Severity.Problem) ? ExitCode.Failed : ExitCode.Success;
+    }
+
+    private static async Task<IReadOnlyList<PoolerState>> ResumeAsync(
+        CommandContext context,
+        IReadOnlyList<PoolerState> all,
+        CancellationToken cancel
+    )
+    {
+        // A command that holds the lock may have paused them itself.
+        await using ClusterLock? held = await ClusterLock.TryTakeAsync(context, "doctor", cancel);
+        bool resumed = held is not null && await Poolers.ResumeAsync(context, held.Held) > 0;
+        return [.. all.Select(p => resumed && p.State == "paused" ? p with { State = "resumed" } : p)];
     }
 }

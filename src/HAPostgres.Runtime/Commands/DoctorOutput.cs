@@ -1,6 +1,6 @@
 using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Diagnosis;
 using HAPostgres.Runtime.Output;
-using HAPostgres.Runtime.Status.Doctor;
 
 namespace HAPostgres.Runtime.Commands;
 
@@ -18,10 +18,18 @@ internal sealed class DoctorOutput(Reporter report, RunOptions options)
                 f.Remedy,
                 Command = CommandOf(f),
                 f.NeedsPerson,
-                Cause = f.Cause is null ? null : new { f.Cause.Where, f.Cause.What },
+                Cause = f.Cause is null
+                    ? null
+                    : new
+                    {
+                        f.Cause.Where,
+                        f.Cause.What,
+                        f.Cause.Id,
+                    },
+                f.Id,
             })
         );
-        ILookup<bool, Finding> explained = Diagnosis.Grouped(findings).ToLookup(static f => f.Cause is not null);
+        ILookup<bool, Finding> explained = Findings.Grouped(findings).ToLookup(static f => f.Cause is not null);
         foreach ((int index, Finding finding) in explained[false].Index())
         {
             Action<string, string> write = finding.Severity switch
@@ -50,18 +58,17 @@ internal sealed class DoctorOutput(Reporter report, RunOptions options)
     {
         if (finding.Command is not { } command)
             return null;
-        if (command.Split(' ', 2) is ["docker", var rest])
-            return $"docker{Option("--host", options.Host)} {rest}";
-        string[] parts = command.Split(" -- ", 2);
+        if (command.IsDocker)
+            return $"docker{Option("--host", options.Host)} {command.Arguments}";
         // A development cluster has other commands, and may need two of them.
-        string arguments = report.Translate($"'{parts[0]}'").Trim('\'');
+        string arguments = report.Translate($"'{command.Arguments}'").Trim('\'');
         if (arguments.Contains('\'', StringComparison.Ordinal))
             return null;
         return $"{Program()} {arguments}{(report.Interactive ? "" : " --yes")}"
             + Option("--host", options.Host)
             + Option("--artifacts", options.Artifacts)
             + Option("--secrets", options.Secrets)
-            + (parts is [_, var passed] ? $" -- {passed}" : "");
+            + (command.Sql is null ? "" : $" -- -c '{command.Sql}'");
     }
 
     private static string Program()

@@ -2,6 +2,8 @@ using System.CommandLine;
 using HAPostgres.Runtime.Cli;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Patroni;
+using HAPostgres.Runtime.Planning;
+using HAPostgres.Runtime.Workflows.Repair;
 
 namespace HAPostgres.Runtime.Commands;
 
@@ -34,7 +36,9 @@ internal static class FailoverCommand
 
     private static async Task<ExitCode> RunAsync(CommandContext context, ParseResult parsed, CancellationToken cancel)
     {
-        string leader = await Failover.RunAsync(context, parsed.GetValue(s_to), parsed.GetValue(s_confirm), cancel);
+        (string? to, string? confirm) = (parsed.GetValue(s_to), parsed.GetValue(s_confirm));
+        Election election = new(context, await new StateReader(context).StackAsync(cancel));
+        string leader = await election.ForceAsync(to, confirm, cancel) ?? await Failover.RunAsync(context, to, confirm, cancel);
         context.Report.Good("failover", $"{leader} is the leader");
         context.Report.Json(new { Leader = leader });
         return ExitCode.Success;

@@ -1,7 +1,6 @@
 using HAPostgres.Runtime.Cli;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Patroni;
-using HAPostgres.Runtime.Workflows;
 using HAPostgres.Runtime.Workflows.Repair;
 
 namespace HAPostgres.Runtime.Commands;
@@ -22,6 +21,9 @@ internal static class PauseCommand
 
     public static async Task<ExitCode> SetAsync(CommandContext context, bool paused, CancellationToken cancel)
     {
+        // 'deploy' is rejected in maintenance mode, so this command repairs what keeps it from reaching Patroni.
+        if (!paused && (await context.Observer.LookAsync(cancel)).Known is null)
+            await new ClusterRepair(context, RepairScope.All).RunAsync(new(context), [], cancel);
         // An unfinished operation decides itself when its members start.
         bool startsMembers =
             !paused

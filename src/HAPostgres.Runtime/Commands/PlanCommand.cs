@@ -52,9 +52,7 @@ internal static class PlanCommand
 
     private static async Task<(Plan Plan, IReadOnlyList<Step> Steps)> WithRepairsAsync(CommandContext context, CancellationToken cancel)
     {
-        if (!(await UnfinishedOperation.LookAsync(context, cancel)).IsSeen(out IReadOnlyList<UnfinishedOperation>? unfinished, out _))
-            return await ChangesAsync(context, cancel);
-        ClusterRepair repair = new(context, RepairScope.All, unfinished);
+        ClusterRepair repair = new(context, RepairScope.All);
         await repair.PlanAsync(cancel);
         (Plan plan, IReadOnlyList<Step> steps) = repair is { Steps.Count: > 0, SeesLeader: false }
             ? (new Plan([], [], [], ["other changes: they are planned after the repair"]), [])

@@ -171,7 +171,8 @@ internal static class RestoreCommand
         if (parsed.GetValue(s_to) is not { } to)
             return await RunOnAsync(context, null, cancel);
         using CommandContext other = OtherCluster.Open(context, to, parsed.GetValue(s_toSecrets));
-        return await ClusterGuard.RunAsync(other, GuardOptions.Read(s_guard, Name, parsed), t => RunOnAsync(other, context, t), cancel);
+        var work = s_guard.AfterRepair(other, held => RunOnAsync(other, context, held));
+        return await ClusterGuard.RunAsync(other, GuardOptions.Read(s_guard, Name, parsed), work, cancel);
 
         Task<ExitCode> RunOnAsync(CommandContext target, CommandContext? origin, CancellationToken token) =>
             parsed.GetValue(s_abandon)

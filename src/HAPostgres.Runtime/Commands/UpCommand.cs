@@ -2,6 +2,7 @@ using System.CommandLine;
 using HAPostgres.Runtime.Cli;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Workflows;
+using HAPostgres.Runtime.Workflows.Deploy;
 using HAPostgres.Runtime.Workflows.Repair;
 using HAPostgres.Runtime.Workflows.Restore;
 using HAPostgres.Runtime.Workflows.Setup;
@@ -12,7 +13,7 @@ internal static class UpCommand
 {
     private static readonly Option<string[]> s_confirm = new("--confirm")
     {
-        Description = "Confirm --delete-data with the member name instead of a prompt. Repeatable.",
+        Description = "Confirm --delete-data or a rebuild with the member name instead of a prompt. Repeatable.",
         HelpName = "name",
         AllowMultipleArgumentsPerToken = false,
     };
@@ -52,8 +53,13 @@ internal static class UpCommand
                         { } conflict
                     )
                         throw conflict.Rejection("up");
-                    await ClusterSetup.RunAsync(context, parsed.GetValue(SetupCommand.TakeData) ?? [], cancel);
-                    await DeployCommand.RunAsync(context, DeployCommand.Read(parsed, s_confirm), cancel);
+                    using DeploySequence deploy = new(context, DeployCommand.Read(parsed, s_confirm), cancel)
+                    {
+                        Setup = () => ClusterSetup.RunAsync(context, parsed.GetValue(SetupCommand.TakeData) ?? [], cancel),
+                        Repairs = restore is null,
+                    };
+                    await deploy.RunAsync(rebuild: false);
+                    context.Report.Good(deploy.Result.Subject, deploy.Result.Text);
                 }
                 if (restore is not null)
                     await new WorkflowRunner(context).RunAsync(new RestoreWorkflow(context, new(restore)), cancel);

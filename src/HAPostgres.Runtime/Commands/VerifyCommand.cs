@@ -1,7 +1,9 @@
 using HAPostgres.Runtime.Cli;
 using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Diagnosis;
 using HAPostgres.Runtime.Output;
-using HAPostgres.Runtime.Status;
+using HAPostgres.Runtime.Planning;
+using HAPostgres.Runtime.Workflows;
 
 namespace HAPostgres.Runtime.Commands;
 
@@ -25,7 +27,7 @@ internal static class VerifyCommand
 
     public static async Task<ExitCode> RunAsync(CommandContext context, CancellationToken cancel)
     {
-        IReadOnlyList<Check> checks = await context.Report.StepAsync("verify", () => new ClusterChecks(context).RunAsync(cancel), Passed);
+        IReadOnlyList<Check> checks = await context.Report.StepAsync("verify", () => CheckAsync(context, cancel), Passed);
         bool passed = Passed(checks);
         if (context.Options.Json)
             context.Report.Json(
@@ -40,7 +42,7 @@ internal static class VerifyCommand
             context.Report.Table(
                 $"Checks for {context.Topology.Name}",
                 ["check", "result", "details"],
-                CheckGroups.Of(checks).Select(static c => new[] { c.Name, c.Passed ? "pass" : "FAIL", c.Detail })
+                Checklist.Grouped(checks).Select(static c => new[] { c.Name, c.Passed ? "pass" : "FAIL", c.Detail })
             );
         if (passed)
             context.Report.Good("verify", $"all {checks.Count} checks passed");
@@ -51,6 +53,13 @@ internal static class VerifyCommand
                     + $"{string.Join(", ", checks.Where(static c => !c.Passed).Select(static c => c.Name))}"
             );
         return passed ? ExitCode.Success : ExitCode.Failed;
+    }
+
+    public static async Task<IReadOnlyList<Check>> CheckAsync(CommandContext context, CancellationToken cancel)
+    {
+        ClusterState state = await new Examination(context, Examination.ForVerify).RunAsync(cancel);
+        CertificateProbe.Warn(context.Report, context.Topology, state.Certificates.Known ?? []);
+        return Checklist.Of(context.Topology, state);
     }
 
     private static bool Passed(IReadOnlyList<Check> checks) => checks.All(static c => c.Passed);

@@ -13,7 +13,10 @@ internal sealed class EtcdAdministration(CommandContext context)
 
     private ClusterTopology Topology => context.Topology;
 
-    private string[] Members => [.. Topology.Etcd.Members.Select(static m => m.Name)];
+    /// <summary>The start of Patroni's keys.</summary>
+    public string Prefix => $"{Topology.Patroni.Namespace}/{Topology.Patroni.Scope}";
+
+    public string[] Members => [.. Topology.Etcd.Members.Select(static m => m.Name)];
 
     private double ChangePatience => Math.Min(Patience, context.Options.Timeout.TotalSeconds);
 
@@ -73,13 +76,9 @@ internal sealed class EtcdAdministration(CommandContext context)
         (await Job.RunAsync(new WriteKey(Members, key, change(value), Patience), cancel)).Need(failure, Remedy);
     }
 
-    /// <summary>Reads a key without waiting for a quorum. The value is empty if the key does not exist.</summary>
-    public async Task<string> GetAsync(string key, CancellationToken cancel) =>
-        (await Job.RunAsync(new ReadKey(Members, key, 0), cancel)).Need($"Could not read etcd key {key}", Remedy);
-
     public async Task ClearPatroniStateAsync(CancellationToken cancel)
     {
-        ClearKeys request = new(Members, $"{Topology.Patroni.Namespace}/{Topology.Patroni.Scope}", ChangePatience);
+        ClearKeys request = new(Members, Prefix, ChangePatience);
         (await Job.RunAsync(request, cancel)).Need("Could not clear Patroni's state in etcd", Remedy);
     }
 

@@ -42,7 +42,7 @@ internal static class HostProbe
             state = await RunAsync(context, topology, host, node, cancel);
         }
         catch (DeployException e)
-            when (ImageCheck.IsMissing(e)
+            when (e.MissingImages.Count > 0
                 && context.PlannedImages.Contains(topology.Patroni.Image)
                 && NodeLabels.Missing(topology, host, node).Count > 0
             )
@@ -119,6 +119,12 @@ internal sealed record DirectoryState(string Path, string Content, string Versio
 
     /// <summary>The parameters in postgresql.auto.conf.</summary>
     public IReadOnlyList<string> Altered { get; init; } = [];
+
+    /// <summary>The maintenance mode that Patroni has saved; null if it has saved none.</summary>
+    public bool? Paused { get; init; }
+
+    /// <summary>Whether it is missing although its parent is a mounted data disk.</summary>
+    public bool Deleted { get; init; }
 
     public bool IsEmpty => Content is "missing" or "empty";
 

@@ -6,10 +6,6 @@ namespace HAPostgres.Runtime.Hosts;
 /// <summary>Reports images that are missing on a host or cannot run there.</summary>
 internal static class ImageCheck
 {
-    private const string Prefix = "Images are missing and cannot be pulled";
-
-    public static bool IsMissing(DeployException failure) => failure.Message.StartsWith(Prefix, StringComparison.Ordinal);
-
     public static DeployException Missing(IReadOnlyCollection<(string Image, string Node)> missing)
     {
         IEnumerable<string> images = missing
@@ -17,12 +13,15 @@ internal static class ImageCheck
             .Select(static image => $"{image.Key} on {string.Join(", ", image.Order(StringComparer.Ordinal))}");
         return new(
             ExitCode.PreconditionMissing,
-            $"{Prefix}: {string.Join("; ", images)}.",
+            $"Images are missing and cannot be pulled: {string.Join("; ", images)}.",
             "'setup' and 'deploy' build and distribute the default images if you use --host ssh://USER@MANAGER, or if the manager can "
                 + "query images.registry. Otherwise, build them with artifacts/<cluster>/images/build.sh, and push them or copy them to "
                 + "each host: docker save IMAGE | ssh HOST docker load."
                 + (missing.Select(static m => m.Image).FirstOrDefault(OwnImages.IsLocal) is { } local ? LocalNames(local) : "")
-        );
+        )
+        {
+            MissingImages = [.. missing.Select(static m => m.Image)],
+        };
     }
 
     public static void CheckPlatforms(IReadOnlyDictionary<string, SwarmNode> hosts, IReadOnlyDictionary<string, HostState> states) =>

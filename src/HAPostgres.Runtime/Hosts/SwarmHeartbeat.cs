@@ -18,6 +18,8 @@ internal static class SwarmHeartbeat
     /// </summary>
     private static readonly TimeSpan s_proposed = TimeSpan.FromSeconds(30);
 
+    public static Invocation Command { get; } = Invocation.Docker($"swarm update --dispatcher-heartbeat {Text(s_proposed)}");
+
     /// <summary>What is wrong with a swarm's heartbeat, and what to do about it; null where nothing is.</summary>
     public static (string What, string Remedy)? Advice(TimeSpan heartbeat)
     {
@@ -26,7 +28,7 @@ internal static class SwarmHeartbeat
         return (
             $"the dispatcher heartbeat is {Text(heartbeat)}. If a host is disconnected for longer than {Text((Missed - 1) * heartbeat)} "
                 + $"to {Text(Missed * heartbeat)}, Swarm restarts its members, including a leader, when it reconnects",
-            $"Run 'docker swarm update --dispatcher-heartbeat {Text(s_proposed)}' to tolerate {Text((Missed - 1) * s_proposed)} to "
+            $"Run '{Command}' to tolerate {Text((Missed - 1) * s_proposed)} to "
                 + $"{Text(Missed * s_proposed)}. The setting applies to the whole swarm, so it also delays rescheduling the tasks of "
                 + "other stacks after a host failure."
         );

@@ -15,7 +15,7 @@ namespace HAPostgres.Runtime.Planning;
 /// whoever has to know what became of it looks again. Without a manager that answers there is no picture; a part that nobody
 /// asked for is not seen.
 /// </summary>
-internal sealed record ClusterState
+internal sealed partial record ClusterState
 {
     public IReadOnlyList<SwarmNode> Nodes { get; init; } = [];
 
@@ -64,7 +64,7 @@ internal sealed record ClusterState
     public Observation<IReadOnlyList<ClusterCertificate>> Certificates { get; init; } =
         Observation.NotYet<IReadOnlyList<ClusterCertificate>>();
 
-    // The following parts are read only for a plan, starting with StackReader.
+    // The following parts are read for a plan or a diagnosis, starting with StateReader.StackAsync.
 
     /// <summary>The specifications of <see cref="Services"/>, with networks and secrets by name.</summary>
     public IReadOnlyList<ServiceSpec> Specs { get; init; } = [];
@@ -89,6 +89,9 @@ internal sealed record ClusterState
 
     /// <summary>Of the last deployment, finished or not.</summary>
     public DeploymentRecord? LastRecord { get; init; }
+
+    /// <summary>Whether any deployment has been completed.</summary>
+    public bool HasRun { get; init; }
 
     /// <summary>What was deployed last; null while that is unfinished: what differs from it then is not somebody's hand.</summary>
     public DesiredState? Deployed => LastRecord is { Done: true } last ? last.State : null;

@@ -32,6 +32,9 @@ internal sealed record DesiredState
     /// <summary>Patroni's dynamic configuration.</summary>
     public required JsonObject Dynamic { get; init; }
 
+    /// <summary>Whether the first deployment is unfinished, so that the members may still need the files for the bootstrap.</summary>
+    public bool Bootstraps { get; init; }
+
     /// <summary>What is written down of it: all but the contents of configs, which the swarm keeps under their names.</summary>
     public JsonObject Recorded() =>
         new()

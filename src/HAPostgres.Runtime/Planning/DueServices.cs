@@ -26,7 +26,7 @@ internal static class DueServices
         Dictionary<string, DueService> due = [];
         foreach (ServiceSpec wanted in desired.Services.Where(s => now.ContainsKey(s.Name!)))
         {
-            if (ServiceChanges.Differences(now[wanted.Name!], wanted) is { Count: > 0 } differences)
+            if (ServiceChanges.Differences(now[wanted.Name!], wanted, desired.Bootstraps) is { Count: > 0 } differences)
                 due[ServiceKinds.KeyOf(topology, wanted.Name!)] = new DueService(
                     wanted,
                     differences.Any(static d => ServiceChanges.RestartsTasks(d.Path)),

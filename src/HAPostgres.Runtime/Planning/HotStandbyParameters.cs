@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.Json.Nodes;
 using HAPostgres.Parameters;
+using HAPostgres.Runtime.Cluster;
 
 namespace HAPostgres.Runtime.Planning;
 
@@ -11,15 +12,6 @@ namespace HAPostgres.Runtime.Planning;
 /// </summary>
 internal static class HotStandbyParameters
 {
-    private static readonly string[] s_names =
-    [
-        "max_connections",
-        "max_locks_per_transaction",
-        "max_prepared_transactions",
-        "max_wal_senders",
-        "max_worker_processes",
-    ];
-
     /// <summary>
     /// Whether the leader goes first. Where others grow at the same time the standbys do, and what shrinks waits for a second round.
     /// </summary>
@@ -42,7 +34,7 @@ internal static class HotStandbyParameters
         int version
     )
     {
-        foreach (string name in s_names)
+        foreach (string name in PrimaryLimits.Names)
         {
             string builtIn = ParameterCatalog.Of(version)?.Find(name)?.BuiltIn ?? "0";
             if (Number(cluster.OfLeader(name) ?? Text(current, name), builtIn) is { } from && Number(Text(wanted, name), builtIn) is { } to)

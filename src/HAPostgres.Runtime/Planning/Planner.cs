@@ -84,7 +84,11 @@ internal static class Planner
 
     /// <summary>The services that are created or updated.</summary>
     public static IReadOnlyList<ServiceSpec> Applied(DesiredState desired, ClusterState basis) =>
-        [.. desired.Services.Where(w => basis.Spec(w.Name!) is not { } there || ServiceChanges.Differences(there, w).Count > 0)];
+        [
+            .. desired.Services.Where(w =>
+                basis.Spec(w.Name!) is not { } there || ServiceChanges.Differences(there, w, desired.Bootstraps).Count > 0
+            ),
+        ];
 
     private static IEnumerable<Change> Networks(ClusterTopology topology, DesiredState desired, ClusterState basis)
     {
@@ -199,7 +203,7 @@ internal static class Planner
         Func<string?, Effect> restart
     )
     {
-        ServiceChanges changes = new(topology, restart);
+        ServiceChanges changes = new(topology, restart, desired.Bootstraps);
         foreach (ServiceSpec wanted in desired.Services.OrderBy(static s => s.Name, StringComparer.Ordinal))
         {
             if (basis.Spec(wanted.Name!) is not { } there)

@@ -5,14 +5,16 @@ namespace HAPostgres.Runtime.Planning;
 
 /// <summary>What an edit of a service's specification means to those who use the cluster.</summary>
 /// <param name="restart">What the restart of a member of Patroni causes.</param>
-internal sealed class ServiceChanges(ClusterTopology topology, Func<string?, Effect> restart)
+internal sealed class ServiceChanges(ClusterTopology topology, Func<string?, Effect> restart, bool bootstraps)
 {
+    private const string InitialCluster = "TaskTemplate.ContainerSpec.Env[ETCD_INITIAL_CLUSTER]";
+
     /// <summary>What is read once, when the cluster is made. A member takes a new one along when it restarts for another reason.</summary>
     private static readonly string[] s_bootstrapOnly =
     [
         "TaskTemplate.ContainerSpec.Configs[/etc/patroni/10-bootstrap.yml]",
         "TaskTemplate.ContainerSpec.Configs[/etc/hapostgres/post-bootstrap.sql]",
-        "TaskTemplate.ContainerSpec.Env[ETCD_INITIAL_CLUSTER]",
+        InitialCluster,
     ];
 
     /// <summary>
@@ -29,7 +31,7 @@ internal sealed class ServiceChanges(ClusterTopology topology, Func<string?, Eff
     /// <returns>Nothing where nothing differs but what a running member never reads again.</returns>
     public IReadOnlyList<Change> Of(ServiceSpec existing, ServiceSpec wanted)
     {
-        IReadOnlyList<SpecDifference> differences = Differences(existing, wanted);
+        IReadOnlyList<SpecDifference> differences = Differences(existing, wanted, bootstraps);
         return
         [
             .. differences.Select(d => new Change(
@@ -46,12 +48,9 @@ internal sealed class ServiceChanges(ClusterTopology topology, Func<string?, Eff
         ];
     }
 
-    /// <summary>All differences, or none where nothing differs but what only a bootstrap reads.</summary>
-    public static IReadOnlyList<SpecDifference> Differences(ServiceSpec existing, ServiceSpec wanted)
-    {
-        IReadOnlyList<SpecDifference> all = SpecComparer.Differences(existing, wanted);
-        return [.. all.Where(static d => !IsBootstrapOnly(d))];
-    }
+    /// <param name="bootstraps">Whether the files that only a bootstrap reads count too.</param>
+    public static IReadOnlyList<SpecDifference> Differences(ServiceSpec existing, ServiceSpec wanted, bool bootstraps = false) =>
+        [.. SpecComparer.Differences(existing, wanted).Where(d => !IsBootstrapOnly(d) || (bootstraps && d.Path != InitialCluster))];
 
     /// <summary>Whether Swarm starts new tasks for it.</summary>
     public static bool RestartsTasks(string path) =>

@@ -1,111 +1,140 @@
-using System.Text.Json.Nodes;
+using Docker.DotNet.Models;
 using HAPostgres.Runtime.Backups;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Etcd;
+using HAPostgres.Runtime.Hosts;
 using HAPostgres.Runtime.Patroni;
 using HAPostgres.Runtime.Postgres;
+using HAPostgres.Runtime.Probes;
 using HAPostgres.Runtime.Proxies;
+using HAPostgres.Runtime.Swarm;
 
 namespace HAPostgres.Runtime.Planning;
 
-/// <summary>What of a running cluster to ask for.</summary>
-[Flags]
-internal enum StateParts
-{
-    Members = 1,
-    Etcd = 2,
-    EtcdSteps = 4,
-    Learners = 8,
-    Dynamic = 16,
-    Settings = 32,
-    Database = 64,
-    Poolers = 128,
-    Backups = 256,
-    History = 512,
-    Objects = 1024,
-    Certificates = 2048,
-}
+/// <summary>Adds a part that has been read.</summary>
+internal delegate ClusterState StateUpdate(ClusterState state);
 
-/// <summary>Takes the picture: first what the managers know, then what the cluster says of itself.</summary>
-internal sealed class StateReader(CommandContext context)
+/// <summary>Reads <see cref="ClusterState"/>: first from the managers, then from the cluster and its hosts.</summary>
+internal sealed partial class StateReader(CommandContext context)
 {
-    /// <summary>The time after which the parts of <see cref="WithClusterAsync"/> count as failed reads.</summary>
-    public TimeSpan Limit { get; init; } = Timeout.InfiniteTimeSpan;
+    /// <summary>Makes the pending reads of <see cref="Start"/> fail.</summary>
+    public CancellationToken Deadline { get; init; }
 
     /// <summary>Whether the repositories' facts may be a few minutes old.</summary>
     public bool UsesRecordedFacts { get; init; }
 
-    /// <summary>Called before <see cref="WithClusterAsync"/> waits for the other parts.</summary>
+    /// <summary>Called as soon as the members have been read.</summary>
     public Action<Observation<ClusterView>>? MembersRead { get; init; }
 
-    /// <summary>Three calls of a manager, cheap enough for a loop.</summary>
-    public async Task<ClusterState> SwarmAsync(CancellationToken cancel) =>
-        new()
-        {
-            Nodes = await context.Swarm.NodesAsync(cancel),
-            Services = await context.Swarm.ServicesAsync(context.Topology.Name, cancel),
-            Tasks = await context.Swarm.StackTasksAsync(context.Topology.Name, cancel),
-        };
+    /// <param name="patience">How long a failed read is repeated, for a member that has just started.</param>
+    public async Task<ClusterState> WithClusterAsync(ClusterState swarm, StateParts parts, TimeSpan patience, CancellationToken cancel) =>
+        (await Task.WhenAll(Start(swarm, parts, patience, cancel))).Aggregate(swarm, static (state, update) => update(state));
 
-    /// <summary>The same picture with what the cluster says of itself, all parts asked for at once.</summary>
-    /// <param name="patience">A member that has just started answers within it; what is still silent then is not seen.</param>
-    public async Task<ClusterState> WithClusterAsync(ClusterState swarm, StateParts parts, TimeSpan patience, CancellationToken caller)
+    /// <summary>Starts to read all parts at once. The database's facts and the tests need a state that has the members.</summary>
+    public List<Task<StateUpdate>> Start(ClusterState state, StateParts parts, TimeSpan patience, CancellationToken cancel)
     {
-        using CancellationTokenSource limit = new(Limit, context.Clock);
-        using CancellationTokenSource either = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, caller);
-        CancellationToken cancel = either.Token;
-        Task<Observation<ClusterView>> members = LookAsync(StateParts.Members, () => context.Observer.LookAsync(cancel));
-        Task<Observation<IReadOnlyList<EtcdView>>> etcd = AskAsync(StateParts.Etcd, () => EtcdProbe.LookAsync(context, cancel));
-        EtcdMembership list = new(context);
-        Task<Observation<IReadOnlyList<EtcdStep>>> steps = AskAsync(StateParts.EtcdSteps, () => list.PlanAsync(remove: true, cancel));
-        Task<Observation<IReadOnlyList<string>>> learners = AskAsync(StateParts.Learners, () => list.StoredAsLearnersAsync(cancel));
-        Task<Observation<JsonObject>> dynamic = AskAsync(StateParts.Dynamic, () => DynamicConfiguration.ReadAsync(context, cancel));
-        // One member that does not answer is a gap, and no reason to have seen none of them. A fenced member is not waited for.
-        Task<Observation<ServerSettings>> settings = AskAsync(
-            StateParts.Settings,
-            () => ServerSettings.ReadAsync(context, cancel),
-            s => s.Unseen.Keys.All(name => MemberServices.Of(context.Topology, swarm.Services).Any(m => m.Name == name && m.IsFenced))
+        List<Task<StateUpdate>> reads = [];
+        ClusterTopology deployed = state.Running(context.Topology);
+        EtcdMembership etcd = new(context);
+        var roles = parts.HasFlag(StateParts.Applications) ? RolePassword.All(deployed) : RolePassword.Own(deployed);
+        var scanned = parts.HasFlag(StateParts.OpenPorts) ? state.Nodes : [];
+        var members = parts.HasFlag(StateParts.Members) ? MembersAsync() : Task.FromResult(state.Members);
+        Add(StateParts.Members, () => members, static (s, o) => s with { Members = o });
+        Add(StateParts.History, () => LookAsync(HistoryAsync), static (s, o) => s with { History = o });
+        Add(StateParts.Settings, () => LookAsync(SettingsAsync, IsComplete), static (s, o) => s with { Settings = o });
+        Read(StateParts.Etcd, c => EtcdProbe.LookAsync(context, c), static (s, o) => s with { Etcd = o });
+        Read(StateParts.EtcdSteps, c => etcd.PlanAsync(remove: true, c), static (s, o) => s with { EtcdSteps = o });
+        Read(StateParts.Learners, etcd.StoredAsLearnersAsync, static (s, o) => s with { StoredAsLearners = o });
+        Read(StateParts.Dynamic, c => DynamicConfiguration.ReadAsync(context, c), static (s, o) => s with { Dynamic = o });
+        Read(StateParts.Database, c => DatabaseFacts.ReadAsync(context, state.Members.Known, c), static (s, o) => s with { Database = o });
+        Read(StateParts.Poolers, c => Poolers.LookAsync(context, c), static (s, o) => s with { Poolers = o });
+        if (context.Topology.Backup is not null)
+            Read(StateParts.Backups, c => BackupProbe.ReadAsync(context, c, UsesRecordedFacts), static (s, o) => s with { Backups = o });
+        Read(StateParts.Objects, c => DeclaredObjects.ReadAsync(context, c), static (s, o) => s with { Objects = o });
+        Read(StateParts.Certificates, c => CertificateProbe.ReadAsync(context, c), static (s, o) => s with { Certificates = o });
+        Read(StateParts.Access, c => ServerAccess.ReadAsync(context, deployed, roles, c), static (s, o) => s with { Access = o });
+        Read(StateParts.Record, c => ClusterRecord.ReadAsync(context, c), static (s, o) => s with { Record = o });
+        Read(StateParts.Errors, c => ErrorsAsync(state, c), static (s, o) => s with { Errors = o });
+        Read(StateParts.PoolerLogins, c => PoolerLogins.FailuresAsync(context, c), static (s, o) => s with { PoolerLogins = o });
+        Read(StateParts.Upkeep, c => Upkeep.ReadAsync(context, scanned, c), static (s, o) => s with { Upkeep = o });
+        Add(StateParts.Upkeep, () => SecurityUpdates.KnownAsync(context, cancel), static (s, o) => s with { Updates = o });
+        Add(StateParts.Hosts, () => OnHostsAsync(HostAsync), static (s, o) => s with { Hosts = o });
+        Add(
+            StateParts.Overlay,
+            () => OnHostsAsync((_, n, c) => OverlayProbe.RunAsync(context, n, c)),
+            static (s, o) => s with { Overlay = o }
         );
-        Task<Observation<DatabaseFacts>> database = AskAsync(
-            StateParts.Database,
-            () => DatabaseFacts.ReadAsync(context, swarm.Nodes, cancel)
-        );
-        Task<Observation<IReadOnlyList<PoolerState>>> poolers = AskAsync(StateParts.Poolers, () => Poolers.LookAsync(context, cancel));
-        Task<Observation<BackupReport>> backups = context.Topology.Backup is null
-            ? Task.FromResult(Observation.NotYet<BackupReport>())
-            : AskAsync(StateParts.Backups, () => BackupProbe.ReadAsync(context, cancel, UsesRecordedFacts));
-        Task<Observation<FollowedHistory>> history = LookAsync(
-            StateParts.History,
-            async () => await FollowedHistory.LookAsync(context, await members, cancel)
-        );
-        Task<Observation<DeclaredObjects>> objects = AskAsync(StateParts.Objects, () => DeclaredObjects.ReadAsync(context, cancel));
-        Task<Observation<IReadOnlyList<ClusterCertificate>>> certificates = AskAsync(
-            StateParts.Certificates,
-            () => CertificateProbe.ReadAsync(context, cancel)
-        );
-        MembersRead?.Invoke(await members);
-        return swarm with
+        bool isStandby = state.Members.Known is { IsStandby: true };
+        Add(StateParts.Tests, () => new ClientChecks(context, cancel).RunAsync(isStandby), static (s, o) => s with { Tests = o });
+        return reads;
+
+        async Task<Observation<ClusterView>> MembersAsync()
         {
-            Members = await members,
-            History = await history,
-            Etcd = await etcd,
-            EtcdSteps = await steps,
-            StoredAsLearners = await learners,
-            Dynamic = await dynamic,
-            Settings = await settings,
-            Database = await database,
-            Poolers = await poolers,
-            Backups = await backups,
-            Objects = await objects,
-            Certificates = await certificates,
-        };
+            Observation<ClusterView> view = await LookAsync(c => context.Observer.LookAsync(c));
+            MembersRead?.Invoke(view);
+            return view;
+        }
 
-        Task<Observation<T>> AskAsync<T>(StateParts part, Func<Task<T>> ask, Func<T, bool>? enough = null) =>
-            LookAsync(part, async () => Observation.Seen(await ask()), enough);
+        async Task<Observation<FollowedHistory>> HistoryAsync(CancellationToken c) =>
+            await FollowedHistory.LookAsync(context, await members, c);
 
-        Task<Observation<T>> LookAsync<T>(StateParts part, Func<Task<Observation<T>>> look, Func<T, bool>? enough = null) =>
-            parts.HasFlag(part)
-                ? Observation.PatientlyAsync(context.Clock, patience, () => Observation.TryAsync(look, caller), caller, enough)
-                : Task.FromResult(Observation.NotYet<T>());
+        async Task<Observation<ServerSettings>> SettingsAsync(CancellationToken c) =>
+            Observation.Seen(await ServerSettings.ReadAsync(context, c));
+
+        // A fenced member is not waited for.
+        bool IsComplete(ServerSettings settings) =>
+            settings.Unseen.Keys.All(name => MemberServices.Of(deployed, state.Services).Any(m => m.Name == name && m.IsFenced));
+
+        Task<HostFacts> HostAsync(string host, SwarmNode node, CancellationToken c) =>
+            HostFacts.ReadAsync(context, deployed, host, node, c);
+
+        async Task<Dictionary<string, Observation<T>>> OnHostsAsync<T>(Func<string, SwarmNode, CancellationToken, Task<T>> read)
+        {
+            var hosts = deployed.Hosts.Select(h => (h.Name, Node: state.NodeOf(deployed, h.Name)));
+            var usable = hosts.Where(static h => h.Node is { UnreachableAt: null, Availability: "active" });
+            return (await Task.WhenAll(usable.Select(async h => (h.Name, await AskAsync(c => read(h.Name, h.Node!, c)))))).ToDictionary();
+        }
+
+        void Read<T>(StateParts part, Func<CancellationToken, Task<T>> read, Func<ClusterState, Observation<T>, ClusterState> store) =>
+            Add(part, () => AskAsync(read), store);
+
+        void Add<T>(StateParts part, Func<Task<T>> read, Func<ClusterState, T, ClusterState> store)
+        {
+            if (parts.HasFlag(part))
+                reads.Add(StoreAsync(read(), store));
+        }
+
+        Task<Observation<T>> AskAsync<T>(Func<CancellationToken, Task<T>> read) => LookAsync(async c => Observation.Seen(await read(c)));
+
+        async Task<Observation<T>> LookAsync<T>(Func<CancellationToken, Task<Observation<T>>> look, Func<T, bool>? enough = null)
+        {
+            using var either = CancellationTokenSource.CreateLinkedTokenSource(Deadline, cancel);
+            Task<Observation<T>> OnceAsync() => Observation.TryAsync(() => look(either.Token), cancel);
+            return await Observation.PatientlyAsync(context.Clock, patience, OnceAsync, cancel, enough);
+        }
+    }
+
+    private static async Task<StateUpdate> StoreAsync<T>(Task<T> read, Func<ClusterState, T, ClusterState> store)
+    {
+        T value = await read;
+        return state => store(state, value);
+    }
+
+    /// <summary>Reads the logs of all members, and of failed tasks that have not been replaced.</summary>
+    private async Task<Dictionary<string, LogError>> ErrorsAsync(ClusterState state, CancellationToken cancel)
+    {
+        List<SwarmService> members = [.. state.Active(context.Topology).Select(static m => m.Service)];
+        var tasks =
+            from service in members.Union(state.Incomplete)
+            from task in state
+                .Nodes.Where(static n => n.Ready)
+                .Select(n => state.LastTask(service, n, TaskState.Running))
+                .OfType<TaskResponse>()
+            where TaskFailure.HasFailed(task) || (task.Status!.State == TaskState.Running && members.Contains(service))
+            group task by ServiceKinds.KeyOf(context.Topology, service.Spec!.Name!);
+        var errors = await Task.WhenAll(
+            tasks.Select(async t => (t.Key, Error: await LogError.ReadAsync(context.Swarm, t.First(), cancel)))
+        );
+        return errors.Where(static e => e.Error is not null).ToDictionary(static e => e.Key, static e => e.Error!);
     }
 }

@@ -2,7 +2,6 @@ using System.Text.Json;
 using HAPostgres.Objects;
 using HAPostgres.Runtime.Agent;
 using HAPostgres.Runtime.Cluster;
-using HAPostgres.Runtime.Output;
 
 namespace HAPostgres.Runtime.Postgres;
 
@@ -94,24 +93,15 @@ internal sealed record DeclaredObjects(IReadOnlyDictionary<ItemKey, string> Foun
             );
     }
 
-    /// <summary>All that is not as the manifest says, each with what to do.</summary>
-    public IEnumerable<(string What, string Remedy)> Drift(ClusterTopology wanted) =>
-        Steps(wanted, []) is { Count: > 0 } steps
-            ? Fixed(wanted)
-                .Prepend(
-                    (
-                        $"drift from the manifest: {ObjectStep.Summary(steps)}",
-                        Follows
-                            ? "Deploy the change to the primary cluster, from which this standby cluster replicates"
-                            : "Run 'deploy' to apply the manifest"
-                    )
-                )
-            : Fixed(wanted);
+    /// <summary>On a standby cluster, only a missing role or database counts, because the primary cluster owns their properties.</summary>
+    /// <returns>A summary of the differences; empty if there are none.</returns>
+    public string Drift(ClusterTopology wanted) => ObjectStep.Summary(Steps(wanted, []).Where(s => !Follows || s.Key == s.Key.Whole));
 
     /// <summary>Databases that are not as the manifest says, and never can be.</summary>
     public IEnumerable<(string What, string Remedy)> Fixed(ClusterTopology wanted) =>
         ObjectSteps
             .Fixed(wanted, Found)
+            .Where(_ => !Follows)
             .Select(static s =>
                 (
                     $"the {s.Key.What} of database {s.Key.Name} is {s.From} and cannot be changed to {s.To}",
@@ -135,19 +125,6 @@ internal sealed record DeclaredObjects(IReadOnlyDictionary<ItemKey, string> Foun
             orderby names.Key descending
             select $"{names.Key}s that are not in the manifest are left unchanged: {string.Join(", ", names.Take(Listed))}"
                 + (names.Count() > Listed ? $" and {names.Count() - Listed} more" : "");
-    }
-
-    public static async Task<Check> CheckAsync(CommandContext context, CancellationToken cancel)
-    {
-        string[] drift = [.. (await ReadAsync(context, cancel)).Drift(context.Topology).Select(static d => $"{d.What}. {d.Remedy}")];
-        PostgresTopology wanted = context.Topology.Postgres;
-        return drift.Length == 0
-            ? new(
-                Name,
-                true,
-                $"{Plural.Of(wanted.Roles.Count, "role")} and {Plural.Of(wanted.Databases.Count, "database")} match the manifest"
-            )
-            : new(Name, false, string.Join("; ", drift));
     }
 
     [AgentJob("catalogue", "postgres.objects.read", Reads = true)]

@@ -13,11 +13,11 @@ internal sealed record ServerAccess(string Name)
 
     public bool Primary { get; init; }
 
-    /// <summary>The end of a replica's WAL.</summary>
-    public long Position { get; init; }
+    /// <summary>Parameters in the configuration files that make writes or nearly all statements fail.</summary>
+    public IReadOnlyList<string> Blocking { get; init; } = [];
 
-    /// <summary>Whether a configuration file enables default_transaction_read_only.</summary>
-    public bool ReadOnly { get; init; }
+    /// <summary>The internal objects of a primary.</summary>
+    public DeclaredObjects.Item[] Objects { get; init; } = [];
 
     /// <summary>Whether commits require a synchronous replica and none is connected.</summary>
     public bool CommitsWait { get; init; }
@@ -29,6 +29,12 @@ internal sealed record ServerAccess(string Name)
     public IReadOnlyList<string> WrongPasswords { get; init; } = [];
 
     public IReadOnlyList<AccessBarrier> Barriers { get; init; } = [];
+
+    /// <returns>A blocking parameter that the manifest does not set, or null.</returns>
+    public string? Blocks(ClusterTopology deployed) => Blocking.FirstOrDefault(name => deployed.Postgres.FindParameter(name) is null);
+
+    public bool IsImpaired(ClusterTopology deployed) =>
+        this is { Error: not null, WrongPasswords: [] } || CommitsWait || Blocks(deployed) is not null;
 
     /// <param name="deployed">Supplies the databases, which the manifest may be about to change.</param>
     public static async Task<ServerAccess[]> ReadAsync(
@@ -52,7 +58,10 @@ internal sealed record ServerAccess(string Name)
 }
 
 /// <summary>An attribute of a role or database that prevents logins or writes.</summary>
-internal sealed record AccessBarrier(BarrierKind Kind, string? Role, string? Database);
+internal sealed record AccessBarrier(BarrierKind Kind, string? Role, string? Database, string? Setting = null)
+{
+    public static string Rejected(string setting) => setting == "default_transaction_read_only" ? "writes" : "statements";
+}
 
 [JsonConverter(typeof(JsonStringEnumConverter<BarrierKind>))]
 internal enum BarrierKind
@@ -61,5 +70,5 @@ internal enum BarrierKind
     Disabled,
     Expired,
     Limit,
-    ReadOnly,
+    Setting,
 }

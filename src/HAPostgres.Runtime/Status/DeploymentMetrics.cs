@@ -26,7 +26,7 @@ internal static class DeploymentMetrics
     public static async Task<string> ReadAsync(CommandContext context, CancellationToken cancel)
     {
         StringBuilder text = new();
-        ClusterState basis = await new StackReader(context).ReadSwarmAsync(cancel);
+        ClusterState basis = await new StateReader(context).StackAsync(cancel);
         if (basis.LastRecord is { } last)
         {
             long begun = new DateTimeOffset(last.Begun.Ticks, TimeSpan.Zero).ToUnixTimeSeconds();

@@ -49,15 +49,7 @@ internal sealed class StatusCollector(CommandContext context)
         if (unfinished.IsSeen(out IReadOnlyList<OperationStatus>? all, out _) && all.Any(static o => o.Operation == "import"))
         {
             Observation<ImportProgress> import = await ImportProgress.LookAsync(context, cancel);
-            report = import.IsSeen(out ImportProgress? progress, out _)
-                ? report with
-                {
-                    Import = progress,
-                }
-                : report with
-                {
-                    Gaps = [.. report.Gaps, .. import.Unseen(ImportProgress.Subject)],
-                };
+            report = report with { Import = import.Known, Gaps = [.. report.Gaps, .. import.Unseen(ImportProgress.Subject)] };
         }
         return report with { Unfinished = unfinished, Gaps = [.. report.Gaps, .. unfinished.Unseen(UnfinishedOperation.Subject)] };
     }
@@ -68,22 +60,10 @@ internal sealed class StatusCollector(CommandContext context)
         if (state.Services.All(StoppedService.Is))
             return StatusReport.Of(Topology, state);
         Task<ClusterState> whole = read();
-        Task<Observation<IReadOnlyList<PoolStatus>>> pools = Observation.OfAsync(
-            () => PoolProbe.RunAsync(context, state, Miss, cancel),
-            cancel
-        );
-        Task<Observation<IReadOnlyList<ConnectionStatus>>> connections = Observation.OfAsync(
-            () => ConnectionsAsync(state.Nodes, cancel),
-            cancel
-        );
-        Task<Observation<IReadOnlyList<ContainerUse>>> use = Observation.OfAsync(
-            () => ResourceProbe.RunAsync(context, state, Miss, cancel),
-            cancel
-        );
-        Task<Observation<IReadOnlyList<DrillStatus>>> drills = Observation.OfAsync(
-            async () => DrillStatus.Of(Topology, await new DrillHistory(context).ReadAsync(cancel)),
-            cancel
-        );
+        var pools = Observation.OfAsync(() => PoolProbe.RunAsync(context, state, Miss, cancel), cancel);
+        var connections = Observation.OfAsync(() => ConnectionsAsync(state.Nodes, cancel), cancel);
+        var use = Observation.OfAsync(() => ResourceProbe.RunAsync(context, state, Miss, cancel), cancel);
+        var drills = Observation.OfAsync(async () => DrillStatus.Of(Topology, await new DrillHistory(context).ReadAsync(cancel)), cancel);
         StatusReport report = StatusReport.Of(Topology, await whole) with
         {
             Pools = await pools,

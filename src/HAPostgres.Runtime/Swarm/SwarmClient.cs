@@ -251,7 +251,7 @@ internal sealed class SwarmClient(IDockerClient api, string endpoint, TimeProvid
                     + "exist."
             )
             {
-                Command = "docker swarm unlock",
+                Command = Invocation.Docker("swarm unlock"),
             };
         }
         if (info.Swarm?.LocalNodeState is { } node && (state is "pending" or "error" || !string.IsNullOrEmpty(info.Swarm.Error)))

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Globalization;
 using System.Net;
 using System.Security.Cryptography;
@@ -36,6 +37,9 @@ internal sealed class SwarmJobRunner(SwarmClient swarm, string cluster)
 
     /// <summary>Unique to this runner, and on all of its services.</summary>
     public string Owner { get; } = Guid.NewGuid().ToString("N");
+
+    /// <summary>The images for lack of which a job could not run.</summary>
+    public ConcurrentBag<string> MissingImages { get; } = [];
 
     public Task<SwarmJobResult> RunAsync(SwarmJob job, CancellationToken cancel) =>
         job.Limit > s_longJob
@@ -87,6 +91,7 @@ internal sealed class SwarmJobRunner(SwarmClient swarm, string cluster)
                 return result;
             missing ??= result;
         }
+        MissingImages.Add(job.Image);
         return missing!;
     }
 

@@ -45,6 +45,11 @@ internal sealed record Confirmation(string Text, string? Name = null, string? Gi
 /// <summary>The parts of an <see cref="UnfinishedOperation"/> that the operation supplies.</summary>
 internal sealed record Checkpoint(string Name, string Remedy, object? Data = null)
 {
+    public Invocation? Command { get; init; }
+
+    public static Checkpoint Of(string name, string command, string purpose = "to finish it", object? data = null) =>
+        new(name, $"Run '{command}' {purpose}.", data) { Command = new(command) };
+
     /// <summary>
     /// Describes a state in which the cluster serves clients, and in which the operation stays unfinished after its last step.
     /// </summary>

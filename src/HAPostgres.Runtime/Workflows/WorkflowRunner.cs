@@ -175,6 +175,7 @@ internal sealed class WorkflowRunner(CommandContext context)
         Checkpoint checkpoint = workflow.Checkpoint(state);
         return new(workflow.Kind, checkpoint.Name, checkpoint.Remedy, started, step, JsonSerializer.SerializeToElement(checkpoint.Data))
         {
+            Command = checkpoint.Command,
             Serves = checkpoint.Standing is not null,
         };
     }

@@ -145,10 +145,12 @@ process = multiprocessing.get_context('spawn').Process(target=subprocess.check_c
 process.start(); process.join(); sys.exit(process.exitcode)" \
  && HAPG_LOCK_DESCRIPTOR=9 python3 -c "$program" 9</var/lib/postgresql
 
-# Jobs bring their own code. Scheduled verifications run without hapg, and need this part of it.
+# Jobs bring their own code. Elections and scheduled verifications run without hapg, and need this part of it.
 COPY agent/hapg_agent/common/*.py /usr/lib/python3/dist-packages/hapg_agent/common/
 COPY patroni/start-upgrade.py /usr/local/lib/upgrade/__main__.py
-RUN chmod 0644 /usr/lib/python3/dist-packages/hapg_agent/common/* /usr/local/lib/upgrade/*
+COPY patroni/election.py /usr/local/bin/election
+COPY patroni/election.yml /etc/patroni/06-election.yml
+RUN chmod 0644 /usr/lib/python3/dist-packages/hapg_agent/common/* /usr/local/lib/upgrade/* /usr/local/bin/election /etc/patroni/*
 
 # Python cannot cache bytecode on a read-only file system. It validates these files by hash, so a derived image can replace a module.
 RUN cd /usr/lib/python3/dist-packages \

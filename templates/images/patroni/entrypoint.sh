@@ -51,6 +51,11 @@ if [[ -e $home/upgrade/settings.json ]]; then
   rm /tmp/upgrading
 fi
 
+# If etcd has no record of the cluster, the member with the newest data must start first.
+trap 'exit 143' TERM INT
+python3 /usr/local/bin/election wait &
+wait $!
+
 # Without the passwords, which are in this shell's environment by now, and without the lock: it writes nothing but a file of its own.
 env -i PATH="$PATH" python3 /usr/local/bin/watch-postmaster "$home/data" {HAPG_LOCK_DESCRIPTOR}<&- &
 

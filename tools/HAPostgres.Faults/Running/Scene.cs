@@ -38,7 +38,7 @@ internal sealed class Scene
 
     public static async Task<Scene> LookAsync(Lab lab, LabCluster cluster, Func<string[], Task<ShellResult>> program, Func<Task> deployEdit)
     {
-        MemberView[] members = [.. (await cluster.Members()).EnumerateArray().Select(MemberView.From)];
+        MemberView[] members = [.. (await cluster.Members()).EnumerateArray().Select(static m => MemberView.From(m, isStandby: false))];
         string leader = HostOf(static m => m.IsLeader),
             synchronous = HostOf(static m => m.IsSynchronous);
         Scene scene = new(lab, cluster, program)

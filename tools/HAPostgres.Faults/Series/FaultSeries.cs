@@ -93,7 +93,7 @@ internal sealed class FaultSeries(FaultCluster cluster, SeriesResult series)
     {
         MemberView? leader = (await cluster.Whole.Members())
             .EnumerateArray()
-            .Select(MemberView.From)
+            .Select(static m => MemberView.From(m, isStandby: false))
             .FirstOrDefault(static m => m.IsLeader);
         return cluster.Topology.Patroni.Members.SingleOrDefault(m => m.Name == leader?.Name)?.Host;
     }

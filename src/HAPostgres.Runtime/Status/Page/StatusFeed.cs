@@ -1,8 +1,7 @@
 using System.Runtime.CompilerServices;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Planning;
-using HAPostgres.Runtime.Status.Doctor;
-using Examined = (HAPostgres.Runtime.Planning.ClusterState State, HAPostgres.Runtime.Status.Doctor.DoctorFacts Facts);
+using HAPostgres.Runtime.Workflows;
 
 namespace HAPostgres.Runtime.Status.Page;
 
@@ -11,7 +10,7 @@ namespace HAPostgres.Runtime.Status.Page;
 /// What managers and Patroni say at once is looked at every second; what takes one-shot services, after an event and every five
 /// minutes. Findings are worked out again from both after each look.
 /// </remarks>
-/// <param name="inSwarm">As of <see cref="Examination"/>.</param>
+/// <param name="inSwarm">Whether this runs in a container of the swarm, which reaches the swarm's own ports as a host does.</param>
 internal sealed class StatusFeed(CommandContext context, bool inSwarm = false)
 {
     private const int EventsKept = 50;
@@ -38,7 +37,7 @@ internal sealed class StatusFeed(CommandContext context, bool inSwarm = false)
     private readonly Lock _lock = new();
     private readonly StateReader _reader = new(context);
     private TaskCompletionSource _changed = NewChange();
-    private Observation<Examined> _examined = Observation.NotYet<Examined>();
+    private Observation<ClusterState> _examined = Observation.NotYet<ClusterState>();
     private int _browsers;
 
     public ClusterTopology Topology => context.Topology;
@@ -78,7 +77,7 @@ internal sealed class StatusFeed(CommandContext context, bool inSwarm = false)
             await Wait.UntilAsync(context.Clock, TimeSpan.MaxValue, () => Task.FromResult(HasBrowsers), cancel);
             await Wait.FirstAsync(cancel, WatchAsync, ExamineAsync, UntilNobodyLooksAsync);
             lock (_lock)
-                (State, _examined) = (Empty(context), Observation.NotYet<Examined>());
+                (State, _examined) = (Empty(context), Observation.NotYet<ClusterState>());
         }
     }
 
@@ -137,7 +136,7 @@ internal sealed class StatusFeed(CommandContext context, bool inSwarm = false)
             Failures = last.Failures.Next(Observation.Seen(report.Failures), at),
             Members = last.Members.Next(report.Members, at),
             Findings = last.Findings.Next(
-                _examined.IsSeen(out Examined examined, out string? reason)
+                _examined.IsSeen(out ClusterState? examined, out string? reason)
                     ? Observation.Seen<IReadOnlyList<PageFinding>>([.. Findings(examined, state)])
                     : Observation.NotSeen<IReadOnlyList<PageFinding>>(_examined.IsAsked ? reason : PagePart<PageFinding>.NotYet.Unseen!),
                 at
@@ -156,11 +155,11 @@ internal sealed class StatusFeed(CommandContext context, bool inSwarm = false)
         };
 
     /// <param name="state">Newer than the examination, without what only that read.</param>
-    private IEnumerable<PageFinding> Findings(Examined examined, ClusterState state)
+    private IEnumerable<PageFinding> Findings(ClusterState examined, ClusterState state)
     {
-        ClusterState merged = state.IsAsked ? examined.State.WithSwarmOf(state) with { Members = state.Members } : state;
+        ClusterState merged = examined.WithSwarmOf(state) with { Members = state.Members };
         return Diagnosis
-            .Grouped(Diagnosis.Of(Topology, merged, examined.Facts))
+            .Findings.Grouped(Diagnosis.Findings.Of(Topology, merged))
             .Select(static f => new PageFinding(f.SeverityName, f.Where, f.What, f.Remedy));
     }
 
@@ -171,18 +170,18 @@ internal sealed class StatusFeed(CommandContext context, bool inSwarm = false)
         {
             DateTimeOffset began = context.Clock.GetUtcNow();
             StatusCollector collector = new(context);
-            Observation<Examined> examined = await Observation.OfAsync(
-                () => new Examination(context, forPage: true, inSwarm).TakeAsync(cancel),
+            Observation<ClusterState> examined = await Observation.OfAsync(
+                () => new Examination(context, Examination.ForPage | (inSwarm ? 0 : StateParts.OpenPorts)).RunAsync(cancel),
                 cancel
             );
-            Observation<StatusReport> measured = examined.IsSeen(out Examined result, out string? reason)
-                ? await Observation.OfAsync(() => collector.CollectAsync(result.State, () => Task.FromResult(result.State), cancel), cancel)
+            Observation<StatusReport> measured = examined.IsSeen(out ClusterState? result, out string? reason)
+                ? await Observation.OfAsync(() => collector.CollectAsync(result, () => Task.FromResult(result), cancel), cancel)
                 : Observation.NotSeen<StatusReport>(reason);
             Publish(
                 (last, at) =>
                 {
                     _examined = examined;
-                    return Measured(last, measured, collector.Unseen, result.State, at);
+                    return Measured(last, measured, collector.Unseen, result, at);
                 }
             );
             await Task.Delay(s_pauseOfExamination, context.Clock, cancel);

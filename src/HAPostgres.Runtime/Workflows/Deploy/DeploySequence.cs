@@ -3,6 +3,7 @@ using HAPostgres.Runtime.Output;
 using HAPostgres.Runtime.Rollout;
 using HAPostgres.Runtime.Workflows.Images;
 using HAPostgres.Runtime.Workflows.Import;
+using HAPostgres.Runtime.Workflows.Repair;
 using HAPostgres.Runtime.Workflows.Upgrade;
 using Stage = System.Func<System.Threading.Tasks.Task<HAPostgres.Runtime.Workflows.PlannedOperation[]>>;
 
@@ -19,11 +20,20 @@ internal sealed class DeploySequence(CommandContext context, DeployOptions optio
     /// <summary>The last line of the command.</summary>
     public (string Subject, string Text) Result { get; private set; }
 
+    /// <summary>Runs after the repair, because it would create a missing data directory without a confirmation.</summary>
+    public Func<Task> Setup { get; init; } = static () => Task.CompletedTask;
+
+    /// <summary>False if a restore follows, which replaces all data.</summary>
+    public bool Repairs { get; init; } = true;
+
     private string Cluster => context.Topology.Name;
 
     /// <returns>The steps that were executed or, in a dry run, planned.</returns>
     public async Task<IReadOnlyList<Step>> RunAsync(bool rebuild)
     {
+        if (Repairs)
+            await new ClusterRepair(context, RepairScope.All).RunAsync(_runner, options.Data.Typed, cancel);
+        await Setup();
         string? confirm = options.Data.Typed.FirstOrDefault(name => name.Trim() == Cluster);
         using UpgradeRollback rollback = new(context, confirm);
         if (await new DatabaseImport(context).EndingAsync(options, cancel) is { } ending)
@@ -121,8 +131,8 @@ internal sealed class DeploySequence(CommandContext context, DeployOptions optio
                 return await stage();
             }
             catch (DeployException e)
-                when ((options.Finish && _runner.Steps.Count == 0)
-                    || context.PlannedImages.Any(i => e.Message.Contains(i, StringComparison.Ordinal))
+                when ((options.Finish && _runner.Steps.Count == context.Repairs.Count)
+                    || context.PlannedImages.Intersect(e.MissingImages.Concat(context.Jobs.MissingImages)).Any()
                 )
             {
                 context.Report.Warn("plan", $"the remaining changes are planned after the listed steps: {e.Message}");

@@ -101,15 +101,15 @@ internal sealed class DeployWorkflow(CommandContext command, DeployOptions optio
     public Checkpoint Checkpoint(Deployment state)
     {
         if (command.Topology.IsDevelopment)
-            return new($"a deployment of {Cluster}", "Run 'dev up' to finish it.");
+            return Workflows.Checkpoint.Of($"a deployment of {Cluster}", "dev up");
         string flags =
             (options.RemoveMembers ? " --remove-members" : "")
             + (options.Data.Wanted ? " --delete-data" : "")
             + (options.Drop ? " --drop" : "");
         string revert = _record is { Done: false, Number: > 1 } ? ", or 'deploy --rollback' to revert it" : "";
         return options.Rollback
-            ? new($"a rollback of {Cluster}", "Run 'deploy --rollback' to finish it.", _record?.Number)
-            : new($"a deployment of {Cluster}", $"Run 'deploy{flags}' to finish it{revert}.");
+            ? Workflows.Checkpoint.Of($"a rollback of {Cluster}", "deploy --rollback", data: _record?.Number)
+            : Workflows.Checkpoint.Of($"a deployment of {Cluster}", $"deploy{flags}", $"to finish it{revert}");
     }
 
     public async Task<Deployment> RefreshAsync(Deployment state, Step? finished, CancellationToken cancel)

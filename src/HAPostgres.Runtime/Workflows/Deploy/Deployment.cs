@@ -37,10 +37,11 @@ internal sealed record Deployment(
     )
     {
         ClusterTopology topology = context.Topology;
-        ClusterState before = await new StackReader(context).ReadAsync(cancel);
+        ClusterState before = await new StateReader(context).ForPlanAsync(cancel);
         before = options.Finish ? await AfterFinishAsync(context, before, cancel) : before;
         before = options.Rollback ? before with { KeepsObjects = true } : await DueCertificates.AddToAsync(context, before, cancel);
         desired = desired.WithHostNames(topology, setup?.Labeled(topology, before.Nodes) ?? before.Nodes);
+        desired = desired with { Bootstraps = !before.HasRun && before.Members.Known?.ServingLeader is null };
         Plan plan = Planner.Make(topology, desired, setup is null ? before : before with { SetupCommand = "deploy" });
         List<Step> preparation = [.. setup?.Steps(context) ?? [], .. NewImages.Steps(context, plan, options.Rollback)];
         if (before.Renewals.IsSeen(out IReadOnlyList<Change>? due, out _) && due.Count > 0)
@@ -94,7 +95,7 @@ internal sealed record Deployment(
             images = await ImageSupply.PlanAsync(context, hosts: null, cancel);
             setup = await EditSetup.PlanAsync(context, cancel);
         }
-        catch (DeployException e) when (images.Count > 0 && ImageCheck.IsMissing(e))
+        catch (DeployException e) when (images.Count > 0 && e.MissingImages.Count > 0)
         {
             unseen = ["the setup of new hosts: they can be inspected only after they have received the images"];
         }

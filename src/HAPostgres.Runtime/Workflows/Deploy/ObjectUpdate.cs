@@ -19,13 +19,12 @@ internal static class ObjectUpdate
         // The plan has no blocker for this if it could not read the objects.
         if (there.DeferredRemoval(context.Topology, deployed) is { } error)
             throw error;
-        string pending = there.Steps(context.Topology, deployed) is { Count: > 0 } steps ? ObjectStep.Summary(steps) : "";
-        if (there.Follows && pending.Length > 0)
+        if (there.Follows && there.Drift(context.Topology) is { Length: > 0 } missing)
             context.Report.Warn(
                 DeclaredObjects.Name,
-                $"skipped, because a standby cluster replicates them from its primary cluster: {pending}"
+                $"skipped, because a standby cluster replicates them from its primary cluster: {missing}"
             );
-        return there.Follows ? "" : pending;
+        return there.Follows ? "" : ObjectStep.Summary(there.Steps(context.Topology, deployed));
     }
 
     private static async Task<DeclaredObjects> ReadAsync(CommandContext context, CancellationToken cancel) =>
@@ -53,7 +52,8 @@ internal static class ObjectUpdate
         ILookup<bool, ObjectStep> kinds = steps.ToLookup(static s => DatabaseFiles.IsFile(s.Key));
         foreach (ObjectStep[] some in kinds[false].Chunk(AtOnce))
         {
-            Observation<DeclaredObjects> changed = await Observation.OfAsync(() => ChangeAsync(context, some, cancel), cancel);
+            (string sql, string[] secrets) = Script(topology, some);
+            var changed = await Observation.OfAsync(() => DeclaredObjects.ChangeAsync(context, sql, secrets, cancel), cancel);
             if (!changed.IsSeen(out there!, out string? reason))
                 throw DeployException.Failed(
                     $"The stack is deployed, but some roles or databases could not be updated: {reason}.",
@@ -76,17 +76,14 @@ internal static class ObjectUpdate
             context.Report.Warn("poolers", $"{stale}. Run 'restart --poolers' to replace the pooled connections.");
     }
 
-    private static Task<DeclaredObjects> ChangeAsync(CommandContext context, IReadOnlyList<ObjectStep> steps, CancellationToken cancel)
+    /// <returns>The script, and the secrets with the passwords of its roles.</returns>
+    public static (string Sql, string[] Secrets) Script(ClusterTopology topology, IReadOnlyList<ObjectStep> steps)
     {
         ObjectScript script = new(isFirstStart: false);
-        string sql = script.Begin + script.Of(steps);
-        return DeclaredObjects.ChangeAsync(
-            context,
-            sql,
-            context
-                .Topology.Postgres.Roles.Select(static r => r.PasswordTarget)
-                .Where(t => sql.Contains($"\\getenv role_password {SqlText.PasswordVariable(t)}\n", StringComparison.Ordinal)),
-            cancel
+        var roles = steps.Where(static s => s.Key is { Kind: ItemKey.Role, What: "" or "password" }).Select(static s => s.Key.Name);
+        return (
+            script.Begin + script.Of(steps),
+            [.. RolePassword.All(topology).IntersectBy(roles, static r => r.Role).Select(static r => r.Target)]
         );
     }
 }

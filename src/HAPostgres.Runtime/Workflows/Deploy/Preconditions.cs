@@ -47,14 +47,10 @@ internal static class Preconditions
             );
         IReadOnlyList<SwarmService> all = await context.Swarm.AllServicesAsync(cancel);
         CheckPorts(topology, nodes, all);
+        var deployed = all.Select(static s => s.Spec?.Name ?? "").Where(n => n.StartsWith(topology.Name + "_", StringComparison.Ordinal));
         // A development cluster has no directories, and its gateway already holds the ports.
-        if (!topology.IsDevelopment && !all.Any(s => s.Spec?.Name == $"{topology.Name}_{ServiceNames.PgBouncer}"))
-            await CheckHostsAsync(
-                context,
-                nodes,
-                [.. all.Select(static s => s.Spec?.Name ?? "").Where(n => n.StartsWith(topology.Name + "_", StringComparison.Ordinal))],
-                cancel
-            );
+        if (!topology.IsDevelopment && !deployed.Contains($"{topology.Name}_{ServiceNames.PgBouncer}"))
+            await CheckHostsAsync(context, nodes, [.. deployed], cancel);
     }
 
     // Older ones forget a health check's start_interval, and then differ from the manifest for ever.
@@ -103,26 +99,18 @@ internal static class Preconditions
     private static void CheckPorts(ClusterTopology topology, IReadOnlyList<SwarmNode> nodes, IReadOnlyList<SwarmService> services)
     {
         HashSet<int> wanted = [.. topology.Hosts.SelectMany(h => HostNeeds.Ports(topology, h.Name)).Select(static p => p.Port)];
-        foreach (SwarmService other in services)
-        {
-            if (
-                other.Spec is not { } spec
-                || spec.Labels?.TryGetValue(StackLabels.Namespace, out string? stack) == true && stack == topology.Name
-            )
-                continue;
-            foreach (
-                PortConfig port in (spec.EndpointSpec?.Ports ?? []).Where(p =>
-                    p.PublishedPort is > 0 && wanted.Contains((int)p.PublishedPort)
-                )
-            )
-            {
-                throw DeployException.PreconditionMissing(
-                    $"Port {port.PublishedPort} is already published by service {spec.Name} ({port.PublishMode} mode), so it is not "
-                        + $"available on {string.Join(", ", nodes.Select(static n => n.Hostname))}.",
-                    $"Choose another port in the manifest, or remove that service: docker service rm {spec.Name}"
-                );
-            }
-        }
+        var taken =
+            from spec in services.Select(static s => s.Spec).OfType<ServiceSpec>()
+            where spec.Labels?.Contains(new(StackLabels.Namespace, topology.Name)) != true
+            from port in spec.EndpointSpec?.Ports ?? []
+            where port.PublishedPort is > 0 && wanted.Contains((int)port.PublishedPort)
+            select (spec.Name, port.PublishedPort, port.PublishMode);
+        if (taken.FirstOrDefault() is ({ } service, var number, var mode))
+            throw DeployException.PreconditionMissing(
+                $"Port {number} is already published by service {service} ({mode} mode), so it is not "
+                    + $"available on {string.Join(", ", nodes.Select(static n => n.Hostname))}.",
+                $"Choose another port in the manifest, or remove that service: docker service rm {service}"
+            );
     }
 
     // What no manager knows: directories, images, and ports held by something that is no service.
@@ -149,7 +137,7 @@ internal static class Preconditions
         if (directories.Count > 0)
             throw DeployException.PreconditionMissing(
                 $"Data directories are missing or not owned by uid 999 with mode 0700: {string.Join("; ", directories)}.",
-                "Run 'setup' first."
+                "Run 'setup' first. If a data disk is only unmounted, mount it instead."
             );
         List<string> taken =
         [

@@ -5,6 +5,7 @@ using HAPostgres.Runtime.Patroni;
 using HAPostgres.Runtime.Planning;
 using HAPostgres.Runtime.Proxies;
 using HAPostgres.Runtime.Swarm;
+using HAPostgres.Runtime.Workflows.Repair;
 
 namespace HAPostgres.Runtime.Workflows.Deploy;
 
@@ -17,6 +18,7 @@ internal sealed class ReadinessWatch(CommandContext context, DesiredState desire
     private const string Again = "Fix the cause, then run 'deploy' again.";
 
     private readonly StateReader _reader = new(context);
+    private readonly ElectionWatch _election = new(context);
     private readonly Dictionary<string, string> _said = [];
 
     private ClusterTopology Topology => context.Topology;
@@ -63,6 +65,7 @@ internal sealed class ReadinessWatch(CommandContext context, DesiredState desire
                     context.Report.Warn("ports", Readiness.OfPorts(state.Ports).Lines[0].Text);
                 return;
             }
+            await _election.CheckAsync(state.Members.Known, cancel);
             progress.Report(awaited.Missing);
             if (context.Clock.GetElapsedTime(begin) > context.Options.Timeout)
                 throw new ServiceFailure(
@@ -145,7 +148,9 @@ internal sealed class ReadinessWatch(CommandContext context, DesiredState desire
             async () =>
             {
                 await SwarmAsync(cancel);
-                return await context.Observer.LookAsync(cancel);
+                Observation<ClusterView> view = await context.Observer.LookAsync(cancel);
+                await _election.CheckAsync(view.Known, cancel);
+                return view;
             },
             look => Readiness.OfMembers(Topology, look).Lines,
             look => ClusterHealth.Missing(Topology, look, due),

@@ -57,7 +57,7 @@ internal sealed class RollingUpdate(
     {
         _tasks = await TaskWatch.BeginAsync(context, desired, cancel);
         _readiness = new(context, desired, _tasks);
-        await _applier.PrepareAsync(desired, await new StackReader(context).ReadSwarmAsync(cancel), cancel);
+        await _applier.PrepareAsync(desired, await new StateReader(context).StackAsync(cancel), cancel);
     }
 
     /// <summary>Updates a service outside the usual order.</summary>
@@ -89,7 +89,7 @@ internal sealed class RollingUpdate(
             // Each observation may change the next step, which may need another observation.
             do
             {
-                _state = _state.With(Topology, desired, await StackReader.ServicesAsync(context, cancel), _updated);
+                _state = _state.With(Topology, desired, await StateReader.ServicesAsync(context, cancel), _updated);
                 if (!listed && (_last?.OfEtcd is not null || Next is { OfEtcd: not null, Phase: not RolloutPhase.Serving }))
                     (_state, listed) = (
                         _state with
@@ -113,7 +113,7 @@ internal sealed class RollingUpdate(
 
     /// <summary>Removes the configs and networks that no service and no rollback needs.</summary>
     public async Task RemoveUnusedAsync(CancellationToken cancel) =>
-        await _applier.RemoveUnusedAsync(Planner.Unused(Topology, desired, await new StackReader(context).ReadSwarmAsync(cancel)), cancel);
+        await _applier.RemoveUnusedAsync(Planner.Unused(Topology, desired, await new StateReader(context).StackAsync(cancel)), cancel);
 
     private Step ToStep(RolloutStep step, string key)
     {
@@ -202,8 +202,8 @@ internal sealed class RollingUpdate(
         )
             return false;
         string? after = _last is { Effect: >= Effect.RestartOfReplica } ? $"the step '{_last.Title}'" : null;
-        HashSet<string> due = [.. DueOf(ServiceKind.Patroni).Where(static d => d.Value.Restarts).Select(static d => d.Key)];
-        _state = _state with { Members = await _readiness.WaitForMembersAsync(after, due, cancel) };
+        var due = DueOf(ServiceKind.Patroni).Where(d => d.Value.Restarts || _before.Service(NameOf(d.Key)).Desired == 0);
+        _state = _state with { Members = await _readiness.WaitForMembersAsync(after, due.Select(static d => d.Key).ToHashSet(), cancel) };
         return _membersSeen = true;
     }
 
@@ -233,7 +233,7 @@ internal sealed class RollingUpdate(
 
     private async Task<ClusterState> ReadAgainAsync(CancellationToken cancel)
     {
-        ClusterState now = await new StackReader(context).ReadAsync(cancel);
+        ClusterState now = await new StateReader(context).ForPlanAsync(cancel);
         return now.UnseenForOrder.Count == 0
             ? now
             : throw DeployException.Failed(

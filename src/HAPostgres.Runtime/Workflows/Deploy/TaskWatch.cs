@@ -86,7 +86,7 @@ internal sealed class TaskWatch
                     name,
                     ExitCode.PreconditionMissing,
                     $"The data directory of {name} is missing on its host: {error}",
-                    "Run 'setup' to create the directory, then run 'deploy' again."
+                    "If its disk is not mounted, mount it. Otherwise, run 'setup' to create the directory. Then run 'deploy' again."
                 );
         }
         if (failed.Count > 0 && _failures.CountOf(service.ID ?? "") is > FailuresTolerated and var count)

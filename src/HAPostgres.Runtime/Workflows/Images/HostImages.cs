@@ -75,7 +75,7 @@ internal sealed record HostImages(
         {
             return (await HostProbe.RunAsync(context, context.Topology, host, node, cancel)).MissingImages;
         }
-        catch (DeployException e) when (ImageCheck.IsMissing(e))
+        catch (DeployException e) when (e.MissingImages.Count > 0)
         {
             // The probe itself needs an image.
             return HostNeeds.Images(context.Topology, host);

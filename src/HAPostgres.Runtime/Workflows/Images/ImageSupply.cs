@@ -43,13 +43,12 @@ internal sealed class ImageSupply(CommandContext context, ImageEngines engines, 
 
     /// <returns>False unless the registry answers that it lacks the image, so that a push never replaces an image.</returns>
     public static async Task<bool> RegistryLacksAsync(CommandContext context, string image, CancellationToken cancel) =>
-        !(await context.Swarm.DigestOfAsync(image, cancel)).IsSeen(out _, out string? reason)
+        await context.Swarm.DigestOfAsync(image, cancel) is Observation<string>.NotSeen { Rejected: true, Reason: var reason }
         && (
             Array.Exists(["manifest unknown", "name unknown", "not found"], w => reason.Contains(w, StringComparison.OrdinalIgnoreCase))
             // Docker Hub denies access to a repository that does not exist. A user who cannot read a repository cannot push to it.
             || (OwnImages.IsOnHub(image) && reason.Contains("requested access to the resource is denied", StringComparison.Ordinal))
-        )
-        && reason.StartsWith(Observation.Rejected, StringComparison.Ordinal);
+        );
 
     public async Task<IReadOnlyList<Step>> StepsAsync(CancellationToken cancel)
     {

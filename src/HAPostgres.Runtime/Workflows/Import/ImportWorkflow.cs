@@ -42,20 +42,21 @@ internal abstract class ImportWorkflow(CommandContext context, ImportState obser
 
     public Checkpoint Checkpoint(ImportState state)
     {
-        (string remedy, string? standing) = state.Record.Stage switch
+        (string command, string purpose, string? standing) = state.Record.Stage switch
         {
-            ImportStage.Copying => ("Run 'deploy' to continue, or 'deploy --rollback' to abandon the import.", "the copy was requested"),
-            ImportStage.Ready => ("Run 'promote' to cut over, or 'deploy --rollback' to abandon the import.", "before the cutover"),
+            ImportStage.Copying => ("deploy", "to continue, or 'deploy --rollback' to abandon the import", "the copy was requested"),
+            ImportStage.Ready => ("promote", "to cut over, or 'deploy --rollback' to abandon the import", "before the cutover"),
             ImportStage.Promoting => (
-                "Run 'promote' to continue, or 'deploy --rollback' to abandon the import or undo the cutover.",
+                "promote",
+                "to continue, or 'deploy --rollback' to abandon the import or undo the cutover",
                 "at the cutover"
             ),
-            ImportStage.Promoted => ("Run 'deploy --finish' to end the import and clean up the source.", "after the cutover"),
-            ImportStage.Returning => ("Run 'deploy --rollback' to continue the return to the source.", "at the rollback"),
-            ImportStage.Finishing => ("Run 'deploy --finish' to continue.", null),
-            _ => ("Run 'deploy --rollback' to continue.", null),
+            ImportStage.Promoted => ("deploy --finish", "to end the import and clean up the source", "after the cutover"),
+            ImportStage.Returning => ("deploy --rollback", "to continue the return to the source", "at the rollback"),
+            ImportStage.Finishing => ("deploy --finish", "to continue", null),
+            _ => ("deploy --rollback", "to continue", null),
         };
-        return new($"an import of {state.Record.Source}", remedy, state.Record) { Standing = standing };
+        return Workflows.Checkpoint.Of($"an import of {state.Record.Source}", command, purpose, state.Record) with { Standing = standing };
     }
 
     /// <summary>Throws if the operation does not suit the state of the service.</summary>

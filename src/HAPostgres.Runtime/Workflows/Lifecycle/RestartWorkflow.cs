@@ -57,7 +57,7 @@ internal sealed class RestartWorkflow(CommandContext context, RestartRequest req
         ];
 
     public Checkpoint Checkpoint(RestartState state) =>
-        new($"a restart of {context.Topology.Name}", $"Run '{request.CommandLine}' to finish it.", state);
+        Workflows.Checkpoint.Of($"a restart of {context.Topology.Name}", request.CommandLine, data: state);
 
     public async Task<RestartState> RefreshAsync(RestartState state, Step? finished, CancellationToken cancel)
     {

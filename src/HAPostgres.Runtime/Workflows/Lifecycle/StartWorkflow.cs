@@ -5,6 +5,7 @@ using HAPostgres.Runtime.Hosts;
 using HAPostgres.Runtime.Planning;
 using HAPostgres.Runtime.Swarm;
 using HAPostgres.Runtime.Workflows.Deploy;
+using HAPostgres.Runtime.Workflows.Repair;
 
 namespace HAPostgres.Runtime.Workflows.Lifecycle;
 
@@ -12,6 +13,8 @@ namespace HAPostgres.Runtime.Workflows.Lifecycle;
 internal sealed class StartWorkflow(CommandContext context) : IWorkflow<ILookup<StopOrder, SwarmService>>
 {
     private const string Diagnose = "Run 'doctor' to find the cause and its repair.";
+
+    private ElectionWatch? _election;
 
     public OperationKind Kind => OperationKind.Start;
 
@@ -32,7 +35,7 @@ internal sealed class StartWorkflow(CommandContext context) : IWorkflow<ILookup<
             if (group.Key == StopOrder.Etcd)
                 yield return new("wait", "etcd", "wait for the etcd quorum", Effect.Nothing, WaitForQuorumAsync);
             else if (group.Key == StopOrder.Leader && MemberServices.Of(context.Topology, group.First())!.Name is var leader)
-                yield return UnlessRejected(shared.WaitForLeader(leader, Diagnose), group);
+                yield return UnlessRejected(IfRecorded(shared.WaitForLeader(leader, Diagnose)), group);
             else if (group.Key == StopOrder.Replicas)
                 yield return UnlessRejected(shared.WaitForReplicas(), group.Concat(state[StopOrder.Leader]));
             else if (group.Key == StopOrder.Connections)
@@ -43,7 +46,20 @@ internal sealed class StartWorkflow(CommandContext context) : IWorkflow<ILookup<
     public IEnumerable<Confirmation> Confirmations(ILookup<StopOrder, SwarmService> state) => [];
 
     public Checkpoint Checkpoint(ILookup<StopOrder, SwarmService> state) =>
-        new($"a start of {context.Topology.Name}", "Run 'start' to finish it.");
+        Workflows.Checkpoint.Of($"a start of {context.Topology.Name}", "start");
+
+    /// <summary>If etcd has lost its data, no member leads before all have started.</summary>
+    private Step IfRecorded(Step wait)
+    {
+        return wait with { Run = RunAsync };
+
+        async Task RunAsync(CancellationToken cancel)
+        {
+            ClusterRecord? record = (await Observation.OfAsync(() => ClusterRecord.ReadAsync(context, cancel), cancel)).Known;
+            _election = record is { Lost: true } ? new(context) : null;
+            await (_election is null ? wait.Run(cancel) : Wait.FirstAsync(cancel, wait.Run, _election.WaitForReportAsync));
+        }
+    }
 
     /// <summary>Ends a wait if a host lacks the image of one of the services, so that the other hosts can serve clients.</summary>
     private Step UnlessRejected(Step wait, IEnumerable<SwarmService> services)
@@ -56,6 +72,7 @@ internal sealed class StartWorkflow(CommandContext context) : IWorkflow<ILookup<
             while (true)
             {
                 await Task.Delay(TimeSpan.FromSeconds(2), context.Clock, cancel);
+                await (_election?.CheckAsync(view: null, cancel) ?? Task.CompletedTask);
                 foreach (SwarmService service in services)
                 {
                     if (

@@ -47,5 +47,5 @@ internal sealed class StopWorkflow(CommandContext context, string? confirm) : IW
         ];
 
     public Checkpoint Checkpoint(ILookup<StopOrder, SwarmService> state) =>
-        new($"a shutdown of {Cluster}", "Run 'stop' to finish it, or 'start' to start the cluster again.");
+        Workflows.Checkpoint.Of($"a shutdown of {Cluster}", "stop", "to finish it, or 'start' to start the cluster again");
 }

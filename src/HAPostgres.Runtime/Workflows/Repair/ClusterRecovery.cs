@@ -1,5 +1,4 @@
 using HAPostgres.Runtime.Cluster;
-using HAPostgres.Runtime.Hosts;
 using HAPostgres.Runtime.Patroni;
 using HAPostgres.Runtime.Planning;
 using HAPostgres.Runtime.Proxies;
@@ -14,18 +13,13 @@ internal static class ClusterRecovery
     public static async Task WaitAsync(CommandContext context, string achieved, CancellationToken cancel)
     {
         ClusterState swarm = await new StateReader(context).SwarmAsync(cancel);
-        HashSet<string> away =
-        [
-            .. context
-                .Topology.Patroni.Members.Where(m =>
-                    swarm.Service($"{context.Topology.Name}_{m.Name}").Desired == 0
-                    || !NodeLabels.ActiveHosts(context.Topology, swarm.Nodes).Any(n => NodeLabels.IsHost(context.Topology, m.Host, n))
-                )
-                .Select(static m => m.Name),
-        ];
+        var present = swarm.Active(context.Topology).Where(m => m.Service.ServiceStatus?.DesiredTasks > 0 && IsActive(m.Host));
+        HashSet<string> away = [.. context.Topology.Patroni.Members.Select(static m => m.Name).Except(present.Select(static m => m.Name))];
         context.Report.Step("Waiting for the cluster to be ready");
         // A new leader reports the previous timeline until it is promoted, and only then do the ports respond.
         await new PublishedPorts(context).WaitAsync(achieved, cancel);
         await ClusterHealth.WaitAsync(context, away, cancel);
+
+        bool IsActive(string host) => swarm.NodeOf(context.Topology, host) is { Availability: "active" };
     }
 }

@@ -1,128 +1,142 @@
 using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Diagnosis;
 using HAPostgres.Runtime.Planning;
 using HAPostgres.Runtime.Workflows.Images;
 
 namespace HAPostgres.Runtime.Workflows.Repair;
 
 /// <summary>
-/// Repairs the faults that would keep a command from reading the cluster. It restores the deployed state and applies no edit of the
-/// manifest. It needs no progress record, because the next run finds the remaining faults again.
+/// The first stage of a command: the steps of the findings. It restores the deployed state and applies no edit of the manifest. It needs
+/// no progress record, because the next run finds the remaining faults again.
 /// </summary>
-internal sealed class ClusterRepair(CommandContext context, RepairScope scope, IReadOnlyList<UnfinishedOperation> unfinished)
+internal sealed class ClusterRepair(CommandContext context, RepairScope scope)
 {
     /// <summary>After this time the command continues, because its own steps may be the rest of the repair.</summary>
-    private static readonly TimeSpan s_leaderLimit = TimeSpan.FromMinutes(2);
+    public static readonly TimeSpan LeaderLimit = TimeSpan.FromMinutes(2);
 
-    private IReadOnlyList<Step> _images = [];
-    private Evidence _evidence = null!;
+    private readonly HashSet<string> _done = [];
+    private IReadOnlyList<Finding> _findings = [];
+    private List<(Finding Finding, RepairStep Step)> _repairs = [];
+    private ClusterState _state = new();
 
-    public IReadOnlyList<Fault> Faults { get; private set; } = [];
+    public IReadOnlyList<Step> Steps { get; private set; } = [];
 
-    public IReadOnlyList<Step> Steps => _images.Count > 0 ? _images : [.. Faults.SelectMany(static f => f.Steps)];
+    public bool SeesLeader => _state.Members.Known?.ServingLeader is not null;
 
-    public bool SeesLeader => _evidence.View?.ServingLeader is not null;
+    private IEnumerable<(string Where, string Text)> Warnings =>
+        _repairs.DistinctBy(static r => r.Finding).Select(static r => (r.Finding.Where, $"{r.Finding.What}. {r.Step.Warning}".TrimEnd()));
 
     public async Task PlanAsync(CancellationToken cancel)
     {
-        await ReadAsync(cancel);
-        // A stopped cluster has no tasks whose errors would show that images are missing.
-        bool mayLackImages = ServiceFaults.HostsWithoutImages(_evidence).Length > 0 || _evidence.State.IsStopped;
-        if (
-            mayLackImages
-            && _evidence.State.Specs.Any(s => s.TaskTemplate?.ContainerSpec?.Image?.Split('@')[0] == context.Topology.Patroni.Image)
-        )
-        {
-            if (
-                (await Observation.OfAsync(() => ImageSupply.PlanAsync(context, hosts: null, cancel), cancel)).IsSeen(
-                    out var steps,
-                    out string? reason
-                )
-            )
-                _images = steps;
-            else
-                context.Report.Warn("images", $"could not check the hosts for missing images: {reason}");
-        }
+        StateParts parts =
+            scope == RepairScope.All ? Examination.ForRepair
+            : scope == RepairScope.None || context.Topology.IsDevelopment ? StateParts.None
+            : StateParts.Certificates;
+        _state = await new Examination(context, parts) { MayReplaceCa = scope == RepairScope.NewCa }.RunAsync(cancel);
+        // An unfinished operation may have caused any of the faults on purpose.
+        bool waits = _state.Services.Count == 0 || _state.Unfinished.Known is null || _state.Members.Known is { Paused: true };
+        _findings = waits ? [] : Findings.Of(context.Topology, _state);
+        // The probes need the images too, so the other faults are found afterward.
+        Step[] images = waits ? [] : [.. (await ImagesAsync(cancel)).Where(s => !_done.Contains(s.Key))];
+        RepairActions actions = new(context, _state);
+        _repairs =
+        [
+            .. from finding in _findings
+            from step in finding.Steps
+            where images is [] && !_done.Contains(actions.Of(step).Key)
+            select (finding, step),
+        ];
+        Steps = [.. images, .. _repairs.Select(r => actions.Of(r.Step))];
     }
 
     /// <summary>The plan of a readable cluster lists missing labels itself.</summary>
-    public Plan AddTo(Plan plan) =>
-        plan with
-        {
-            Changes =
-            [
-                .. Steps
-                    .Where(s => !SeesLeader || s.Kind != HostFaults.Labeling)
-                    .Select(static s => new Change(Subject.Service, s.Subject, s.Title, null, null, s.Effect)),
-                .. plan.Changes,
-            ],
-            Notes = [.. Faults.Where(static f => f.Steps.Count > 0).Select(static f => $"{f.Where}: {f.What}"), .. plan.Notes],
-        };
-
-    public async Task RunAsync(CancellationToken cancel)
+    public Plan AddTo(Plan plan)
     {
-        if (_images.Count > 0)
+        var changes =
+            from step in Steps
+            where !SeesLeader || step.Kind != RepairStep.Labeling
+            select new Change(Subject.Service, step.Subject, step.Title, null, null, step.Effect);
+        return plan with
         {
-            await ExecuteAsync(cancel);
-            _images = [];
-            // The probes need the images too.
-            await ReadAsync(cancel);
+            Changes = [.. changes, .. plan.Changes],
+            Notes = [.. Warnings.Select(static w => $"{w.Where}: {w.Text}"), .. plan.Notes],
+        };
+    }
+
+    /// <summary>Repeats the diagnosis after its steps, because one fault can hide another. Each step runs once.</summary>
+    /// <param name="typed">The values of <c>--confirm</c>.</param>
+    public async Task RunAsync(WorkflowRunner runner, IReadOnlyList<string> typed, CancellationToken cancel)
+    {
+        await PlanAsync(cancel);
+        RequireCertificates();
+        while (Steps.Count > 0)
+        {
+            // A missing confirmation must not prevent the other repairs.
+            if (_repairs.Exists(static r => !r.Step.IsTyped) && _repairs.RemoveAll(static r => r.Step.IsTyped) > 0)
+                Steps = [.. _repairs.Select(r => new RepairActions(context, _state).Of(r.Step))];
+            foreach ((string where, string text) in Warnings)
+                context.Report.Warn(where, text);
+            // 'start' has no prompt, and no client is connected.
+            PlannedOperation operation = runner.PlanUnrecorded(Steps, _state.IsStopped ? null : "Repair the cluster?", cancel);
+            var names =
+                from step in _repairs.Select(static r => r.Step)
+                where step.IsTyped
+                select new Confirmation(step.Warning!, step.Subject, typed.FirstOrDefault(t => t.Trim() == step.Subject));
+            operation = operation with { Confirmations = [.. names, .. operation.Confirmations] };
+            await runner.RunAsync(() => Task.FromResult<PlannedOperation[]>([operation]));
+            if (context.Options.DryRun)
+                throw new DeployException(
+                    ExitCode.ChangesPending,
+                    "The remaining steps can be planned only after this repair. Nothing was changed.",
+                    "Run the command without --dry-run."
+                );
+            _done.UnionWith(Steps.Select(static s => s.Key));
+            context.Repairs = [.. context.Repairs, .. Steps.Select(static s => s.Kind)];
+            // An election waits for its own leader, and an image may be only the first of several faults.
+            if (!_state.IsOffline && _repairs.Exists(static r => r.Step is not RepairStep.Rejoin))
+                await context.Report.StepAsync("leader", "Waiting for a leader", () => WaitForLeaderAsync(cancel));
+            // The observer remembers that the status ports have failed.
+            context.ReloadSecrets();
+            await PlanAsync(cancel);
+            RequireCertificates();
         }
-        foreach (Fault fault in Faults.Where(static f => f.Steps.Count > 0))
-            context.Report.Warn(fault.Where, $"{fault.What}. {fault.Note}".TrimEnd());
-        await ExecuteAsync(cancel);
-        if (!_evidence.IsOffline)
-            await context.Report.StepAsync("leader", "Waiting for a leader", () => WaitForLeaderAsync(cancel));
+        foreach (Finding cause in _findings.Where(static f => f is { Role: FindingRole.Cause, NeedsPerson: true }))
+            context.Report.Warn(cause.Where, $"{cause.What}. {cause.Remedy}");
     }
 
     /// <exception cref="DeployException">The certificates have expired, and this machine cannot replace them.</exception>
-    public void RequireCertificates()
+    private void RequireCertificates()
     {
         // A manifest that names other secrets supplies the replacements itself.
-        bool supplied = _evidence.Deployed.Secrets.Any(old =>
-            old.Kind == SecretKind.Certificate && context.Topology.Secrets.All(s => s.Name != old.Name)
-        );
-        if (!supplied && CertificateFaults.StopsCluster(_evidence) && Faults is [{ Steps: [] } fault, ..])
-            throw DeployException.PreconditionMissing(
-                $"{fault.What}. Nothing was changed.",
-                $"{fault.Manual} Then run the command again. {fault.Note}"
-            );
+        var replaced = _state
+            .Running(context.Topology)
+            .Secrets.ExceptBy(context.Topology.Secrets.Select(static s => s.Name), static s => s.Name);
+        bool blocks = _state.IsTlsDown && replaced.All(static s => s.Kind != SecretKind.Certificate);
+        if (blocks && _findings.FirstOrDefault(static f => f.Id == SecretRules.CaKeyMissing) is { } finding)
+            throw DeployException.PreconditionMissing($"{finding.What}. Nothing was changed.", finding.Remedy);
     }
 
-    private async Task ReadAsync(CancellationToken cancel)
+    private async Task<IReadOnlyList<Step>> ImagesAsync(CancellationToken cancel)
     {
-        _evidence = await new EvidenceReader(context)
-        {
-            AlwaysReadsCertificates = scope is RepairScope.Infrastructure or RepairScope.NewCa && !context.Topology.IsDevelopment,
-        }.ReadAsync(members: scope == RepairScope.All, unfinished, cancel);
-        Faults = Fault.All(context, _evidence, mayReplaceCa: scope == RepairScope.NewCa);
-    }
-
-    private async Task ExecuteAsync(CancellationToken cancel)
-    {
-        // 'start' has no prompt, and no client is connected.
-        await new WorkflowRunner(context).RunUnrecordedAsync(Steps, _evidence.State.IsStopped ? null : "Repair the cluster?", cancel);
-        if (context.Options.DryRun)
-            throw new DeployException(
-                ExitCode.ChangesPending,
-                "The remaining steps can be planned only after this repair. Nothing was changed.",
-                "Run the command without --dry-run."
-            );
-        context.Repairs = [.. context.Repairs, .. Steps.Select(static s => s.Kind)];
+        bool isCurrent = _state.Specs.Any(s => s.TaskTemplate?.ContainerSpec?.Image?.Split('@')[0] == context.Topology.Patroni.Image);
+        // A stopped cluster has no tasks whose errors would show that images are missing.
+        if (!isCurrent || _done.Count > 0 || !(_state.HostsWithoutImages.Any() || _state.IsStopped))
+            return [];
+        var steps = await Observation.OfAsync(() => ImageSupply.PlanAsync(context, hosts: null, cancel), cancel);
+        foreach (string failure in steps.Failed("could not check the hosts for missing images"))
+            context.Report.Warn("images", failure);
+        return steps.Known ?? [];
     }
 
     private async Task WaitForLeaderAsync(CancellationToken cancel)
     {
         WaitProgress progress = new(context.Report, context.Clock);
-        if (!await Wait.UntilAsync(context.Clock, s_leaderLimit, HasLeaderAsync, cancel))
-            context.Report.Warn("repair", $"no leader was found within {s_leaderLimit.TotalSeconds:0} s");
-        // The observer remembers that the status ports have failed.
-        context.ReloadSecrets();
+        if (!await Wait.UntilAsync(context.Clock, LeaderLimit, HasLeaderAsync, cancel))
+            context.Report.Warn("repair", $"no leader was found within {LeaderLimit.TotalSeconds:0} s");
 
         async Task<bool> HasLeaderAsync()
         {
-            bool found =
-                (await context.Observer.LookAsync(cancel)).IsSeen(out ClusterView? view, out _)
-                && (view.ServingLeader is not null || view.Paused);
+            bool found = (await context.Observer.LookAsync(cancel)).Known is { ServingLeader: not null } or { Paused: true };
             progress.Report(found ? null : "no leader was found yet");
             return found;
         }

@@ -42,7 +42,10 @@ internal sealed record UnfinishedRestore(
     public static UnfinishedRestore? Of(UnfinishedOperation? operation) => operation?.Data.Deserialize<UnfinishedRestore>();
 
     public Checkpoint Checkpoint(string cluster) =>
-        new($"a restore of {cluster} to {Target.Text}{(From == cluster ? "" : $" of {From}")}", Remedy(cluster), this);
+        new($"a restore of {cluster} to {Target.Text}{(From == cluster ? "" : $" of {From}")}", Remedy(cluster), this)
+        {
+            Command = Stage == RestoreStage.Abandoning ? new("restore --abandon") : null,
+        };
 
     /// <summary>How to finish or abandon it.</summary>
     private string Remedy(string cluster) =>

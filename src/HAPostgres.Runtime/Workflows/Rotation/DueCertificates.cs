@@ -1,9 +1,9 @@
 using System.Security.Cryptography.X509Certificates;
 using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Diagnosis;
 using HAPostgres.Runtime.Hosts;
 using HAPostgres.Runtime.Planning;
 using HAPostgres.Runtime.Swarm;
-using HAPostgres.Runtime.Workflows.Repair;
 using HAPostgres.Runtime.Workflows.Setup;
 
 namespace HAPostgres.Runtime.Workflows.Rotation;
@@ -24,7 +24,7 @@ internal static class DueCertificates
             return begun.TrueForAll(own.Contains) ? With(begun.Where(IsCertificate).Select(static s => (s, "is partly renewed"))) : basis;
         DateTimeOffset now = DateTimeOffset.UtcNow;
         // A host that needed its labels again may have rejoined the swarm with a new address.
-        IEnumerable<SwarmNode> hosts = context.Repairs.Contains(HostFaults.Labeling)
+        IEnumerable<SwarmNode> hosts = context.Repairs.Contains(RepairStep.Labeling)
             ? NodeLabels.ActiveHosts(context.Topology, basis.Nodes)
             : [];
         CertificateNames names = new(context.Topology, basis.DeployedTopologies, hosts.Select(static h => h.Address));

@@ -52,7 +52,7 @@ internal abstract class RotationWorkflow(CommandContext context) : IWorkflow<Rot
         ClusterState before = await context.Report.StepAsync(
             "plan",
             "Comparing the cluster with the desired state",
-            () => new StackReader(context).ReadAsync(cancel)
+            () => new StateReader(context).ForPlanAsync(cancel)
         );
         DesiredState desired = DesiredState.Of(Topology, context.Swarm.SwarmId).WithHostNames(Topology, before.Nodes);
         bool repairs = standby || (_begun && rounds[0].Restarts);
@@ -94,7 +94,7 @@ internal abstract class RotationWorkflow(CommandContext context) : IWorkflow<Rot
                 ? ("password rotation", $"secrets rotate{(change.Rollback ? " --rollback" : "")}{Names(PasswordChoice.Of(Topology, []))}")
             : this is CaRotation ? ("CA rotation", "certs rotate-ca")
             : ("certificate renewal", $"certs renew{Names(CertificateChoice.Own(Topology))}");
-        return new($"a {name} of {Topology.Name}", $"Run '{command}' to finish it.", change);
+        return Workflows.Checkpoint.Of($"a {name} of {Topology.Name}", command, data: change);
 
         string Names(IEnumerable<SecretFile> defaults) =>
             secrets.SequenceEqual(defaults)
@@ -120,7 +120,7 @@ internal abstract class RotationWorkflow(CommandContext context) : IWorkflow<Rot
         {
             // The members' settings can be read only while the roles have the published passwords.
             { Update: { } update, Before.Count: 1 } => await update.StartAsync(
-                await new StackReader(context).ReadAsync(cancel) with
+                await new StateReader(context).ForPlanAsync(cancel) with
                 {
                     KeepsObjects = true,
                 },

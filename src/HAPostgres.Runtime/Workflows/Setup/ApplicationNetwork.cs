@@ -25,7 +25,7 @@ internal static class ApplicationNetwork
     {
         NetworksCreateParameters network = DesiredState.ApplicationNetwork(topology.Networks);
         network.Labels = new Dictionary<string, string> { [StackLabels.Cluster] = topology.Name };
-        if (NetworkAddresses.Conflict(network, await StackReader.NetworksAsync(swarm, cancel)) is { } conflict)
+        if (NetworkAddresses.Conflict(network, await StateReader.NetworksAsync(swarm, cancel)) is { } conflict)
             throw DeployException.PreconditionMissing(conflict, NetworkAddresses.Remedy);
         await swarm.Api.Networks.CreateNetworkAsync(network, cancel);
     }

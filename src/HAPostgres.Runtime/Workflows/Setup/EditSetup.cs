@@ -18,7 +18,7 @@ internal static class EditSetup
     public static async Task<SetupPlan?> PlanAsync(CommandContext context, CancellationToken cancel)
     {
         ClusterTopology topology = context.Topology;
-        ClusterState swarm = await new StackReader(context).ReadSwarmAsync(cancel);
+        ClusterState swarm = await new StateReader(context).StackAsync(cancel);
         IReadOnlyList<ClusterTopology> deployed = swarm.DeployedTopologies;
         SecretFile[] missing = [.. topology.Secrets.Where(s => !swarm.Secrets.Contains(s.Name))];
         SecretFile[] secrets = [.. missing.Where(static s => !SecretFiles.IsCreatedByDeploy(s))];

@@ -35,10 +35,10 @@ internal sealed record Demotion(DemotionMethod Method, string? Leader, TimelineH
     public static Demotion? Of(UnfinishedOperation? operation) => operation?.Data.Deserialize<Demotion>(s_json);
 
     public Checkpoint Checkpoint(string cluster) =>
-        new(
+        Workflows.Checkpoint.Of(
             $"a demotion of {cluster}",
-            $"Run 'demote{(Method == DemotionMethod.HandOver ? "" : " --discard-writes")}' to finish it, or 'demote --abandon' to start "
-                + "the members without finishing it.",
+            Method == DemotionMethod.HandOver ? "demote" : "demote --discard-writes",
+            "to finish it, or 'demote --abandon' to start the members without finishing it",
             JsonSerializer.SerializeToElement(this, s_json)
         );
 }

@@ -75,7 +75,7 @@ internal sealed class PromoteWorkflow(CommandContext context, string? confirm) :
     public IEnumerable<Confirmation> Confirmations(PromoteState state) => state.Warning is null ? [] : [new(state.Warning, Other, confirm)];
 
     public Checkpoint Checkpoint(PromoteState state) =>
-        new($"a promotion of {context.Topology.Name}", "Run 'promote' to finish it, or 'demote' to remain a standby.");
+        Workflows.Checkpoint.Of($"a promotion of {context.Topology.Name}", "promote", "to finish it, or 'demote' to remain a standby");
 
     public async Task<PromoteState> RefreshAsync(PromoteState state, Step? finished, CancellationToken cancel) =>
         finished?.Subject == "replicas" && (await context.Observer.LookAsync(cancel)).IsSeen(out ClusterView? view, out _)

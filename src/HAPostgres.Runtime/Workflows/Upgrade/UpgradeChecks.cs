@@ -22,14 +22,14 @@ internal sealed class UpgradeChecks(CommandContext context)
 
     /// <summary>Whether the manifest raises the major version of a deployed cluster.</summary>
     public static async Task<bool> IsWantedAsync(CommandContext context, CancellationToken cancel) =>
-        await new StackReader(context).ReadSwarmAsync(cancel) is { Specs.Count: > 0 } swarm
+        await new StateReader(context).StackAsync(cancel) is { Specs.Count: > 0 } swarm
         && swarm.DeployedTopologies.Any(t => t.Postgres.Version < context.Topology.Postgres.Version);
 
     /// <param name="hasImages">Whether the hosts can run the new image, which the trial requires.</param>
     /// <returns>The state is null if the plan is blocked before the members have been assigned their roles.</returns>
     public async Task<(Plan Plan, UpgradeState? State)> RunAsync(bool hasImages, CancellationToken cancel)
     {
-        ClusterState before = await new StackReader(context).ReadAsync(cancel);
+        ClusterState before = await new StateReader(context).ForPlanAsync(cancel);
         DesiredState desired = DesiredState.Of(Topology, context.Swarm.SwarmId).WithHostNames(Topology, before.Nodes);
         Plan plan = Planner.Make(Topology, desired, before);
         ClusterTopology deployed = before.DeployedTopologies.MinBy(static t => t.Postgres.Version)!;

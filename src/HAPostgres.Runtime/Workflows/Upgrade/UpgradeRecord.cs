@@ -54,16 +54,18 @@ internal sealed record UpgradeRecord
 
     public Checkpoint Checkpoint(string cluster)
     {
-        string remedy = Stage switch
+        (string command, string purpose) = Stage switch
         {
-            UpgradeStage.Finishing => "Run 'deploy --finish' to continue.",
-            UpgradeStage.RollingBack => "Run 'deploy --rollback' to continue the rollback.",
-            UpgradeStage.Serving when Pending.Count == 0 =>
-                $"Run 'deploy --finish' to keep version {To}, or 'deploy --rollback' to return to version {From} without the later writes.",
-            _ => $"Run 'deploy' to continue, or 'deploy --rollback' to return to version {From}.",
+            UpgradeStage.Finishing => ("deploy --finish", "to continue"),
+            UpgradeStage.RollingBack => ("deploy --rollback", "to continue the rollback"),
+            UpgradeStage.Serving when Pending.Count == 0 => (
+                "deploy --finish",
+                $"to keep version {To}, or 'deploy --rollback' to return to version {From} without the later writes"
+            ),
+            _ => ("deploy", $"to continue, or 'deploy --rollback' to return to version {From}"),
         };
         string pending = Pending.Count > 0 ? $"; not updated yet: {string.Join(", ", Pending)}" : "";
-        return new($"an upgrade of {cluster} from PostgreSQL {From} to {To}", remedy, this)
+        return Workflows.Checkpoint.Of($"an upgrade of {cluster} from PostgreSQL {From} to {To}", command, purpose, this) with
         {
             Standing =
                 Stage == UpgradeStage.Serving ? $"{Kept} is stopped and keeps version {From}, so redundancy is reduced{pending}" : null,

@@ -27,7 +27,7 @@ internal sealed class UpgradeSteps(CommandContext context, UpgradeState state)
         CancellationToken cancel
     )
     {
-        ClusterState swarm = await new StackReader(context).ReadSwarmAsync(cancel);
+        ClusterState swarm = await new StateReader(context).StackAsync(cancel);
         StackApplier applier = new(context);
         await applier.PrepareAsync(version, swarm, cancel);
         ServiceSpec[] due = [.. Due(version, swarm, members)];
@@ -85,7 +85,7 @@ internal sealed class UpgradeSteps(CommandContext context, UpgradeState state)
         EquatableArray<BackupRepository> repositories = state.Deployed.Backup!.Repositories;
         RollingUpdate update = Update(version);
         await update.PrepareAsync(cancel);
-        ClusterState swarm = await new StackReader(context).ReadSwarmAsync(cancel);
+        ClusterState swarm = await new StateReader(context).StackAsync(cancel);
         foreach (ServiceSpec service in Due(version, swarm, repositories.Select(static r => r.Name)))
             await update.UpdateAsync(service, cancel);
         // Concurrently, because the first scheduled backup would lock out the other repositories.

@@ -3,10 +3,12 @@ import dataclasses
 from pathlib import Path
 
 from hapg_agent.common import sql
-from hapg_agent.common.system import SECRETS, secret
+from hapg_agent.common.system import SECRETS, Failure, secret
 
 # DDL that waits for a lock blocks all later queries on the same object.
 LOCK_TIMEOUT = 'lock_timeout=5s'
+# A library that cannot be loaded makes every login fail.
+NO_LIBRARIES = 'session_preload_libraries='
 
 
 def login(host: str, port: int, user: str, password: str) -> sql.Endpoint:
@@ -36,6 +38,7 @@ class Cluster:
     superuser: str
     monitor_user: str
     replication_user: str
+    rewind_user: str
     rest_user: str
     pooler_user: str
     poolers: Frontend
@@ -53,7 +56,18 @@ class Cluster:
         options = sql.options(version, 'client_encoding=SQL_ASCII', 'lc_messages=C', 'client_min_messages=warning', LOCK_TIMEOUT)
         return login(','.join(map(self.host, members)), self.port, self.superuser, 'superuser_password').replace(options=options)
 
+    def open(self, member: str) -> sql.Endpoint:
+        """Tests a login for diagnosis and repair. It uses template1 if the database postgres was closed or dropped."""
+        server = self.as_superuser(member).with_options(NO_LIBRARIES)
+        try:
+            server.psql('', timeout=15)
+        except Failure as failure:
+            if 'FATAL:  database "postgres"' not in str(failure):
+                raise
+            return server.replace(dbname='template1')
+        return server
+
     def leader(self, role: str = 'read-write') -> sql.Endpoint:
         """Selects one host, because libpq would try a replica first, which may not have a new database yet."""
         server = self.as_superuser(*self.members).replace(target_session_attrs=role)
-        return server.replace(host=server.value(r'\echo :HOST'))
+        return server.replace(host=server.with_options(NO_LIBRARIES).value(r'\echo :HOST'))

@@ -10,12 +10,15 @@ from hapg_agent.database import live
 from hapg_agent.etcd import health, membership
 from hapg_agent.host import usage
 from hapg_agent.importer import client
-from hapg_agent.patroni import api
+from hapg_agent.patroni import api, record
 from hapg_agent.pooler import control
-from hapg_agent.postgres import access, objects, replication, settings
+from hapg_agent.postgres import access, facts, objects, replication, settings
 
 # These imports determine which modules hapg sends.
-__all__ = ['access', 'api', 'catalog', 'client', 'control', 'health', 'live', 'membership', 'objects', 'replication', 'settings', 'usage']
+__all__ = [
+    'access', 'api', 'catalog', 'client', 'control', 'facts', 'health', 'live', 'membership', 'objects', 'record', 'replication',
+    'settings', 'usage',
+]
 
 
 def main() -> None:

@@ -159,3 +159,23 @@ internal sealed class AddressChanged()
         await Sql.Execute(cluster.View.ConnectionString(cluster.Topology.PgBouncer.Port, "node13"), "SELECT 1");
     }
 }
+
+internal sealed class DiskUnmounted() : Outage("A replica's data disk is not mounted", first: "Mount the disk.")
+{
+    public override async Task Run(LiveCluster cluster)
+    {
+        // An empty mount point remains, as after a boot without the disk.
+        string output = await cluster.Bash(
+            """
+            host=$(other $leader)
+            on $host sh -c "cd /var/lib/patroni; mv $host unmounted; mkdir $host"
+            on $host docker kill $(container $host)
+            await '! member $leader patronictl list | grep $host'
+            fails hapg up --yes
+            [[ -z $(on $host ls -A /var/lib/patroni/$host) ]]
+            """
+        );
+        Assert.Contains("--yes is not sufficient", output, StringComparison.Ordinal);
+        await Repair(cluster, "data directory .* is missing", "on $(other $leader) mv -T /var/lib/patroni/{unmounted,$(other $leader)}");
+    }
+}

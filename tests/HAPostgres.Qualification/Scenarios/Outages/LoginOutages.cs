@@ -69,3 +69,24 @@ internal sealed class SecretsLost() : Outage("The secrets directory is lost", "h
         await cluster.Bash("cmp {$work/lost,$HAPOSTGRES_SECRETS}/tls/ca.crt; cp $work/lost/tls/*.* $HAPOSTGRES_SECRETS/tls");
     }
 }
+
+internal sealed class OwnObjectsDropped() : Outage("Internal roles, schemas or databases were dropped or changed")
+{
+    public override async Task Run(LiveCluster cluster)
+    {
+        await cluster.Psql("postgres", "DROP SCHEMA pgbouncer CASCADE");
+        Assert.Matches("pooler on .*schema \"pgbouncer\" does not exist", await cluster.Bash("fails hapg doctor"));
+
+        await cluster.Psql(
+            "postgres",
+            """
+            DROP DATABASE hapostgres WITH (FORCE);
+            DROP OWNED BY rewind;
+            DROP ROLE hapostgres, rewind;
+            ALTER ROLE replicator NOREPLICATION;
+            SELECT pg_terminate_backend(pid) FROM pg_stat_replication;
+            """
+        );
+        await Repair(cluster, "own objects are missing.*role replicator attributes.*role rewind.*database hapostgres.*user_lookup");
+    }
+}

@@ -93,3 +93,13 @@ internal sealed class LabelRemoved() : Outage("A node label was removed")
         await Repair(cluster, "missing the labels orders.patroni=");
     }
 }
+
+internal sealed class TinyTimeout() : Outage("`ALTER ROLE ALL` has set a timeout of 1 ms", "hapg psql …")
+{
+    public override async Task Run(LiveCluster cluster)
+    {
+        await cluster.Psql("postgres", "ALTER ROLE ALL SET statement_timeout = 1");
+        Assert.DoesNotContain("could not read", await cluster.Bash("fails hapg doctor"), StringComparison.Ordinal);
+        await Repair(cluster, "all roles: statement_timeout makes statements fail", shell: "COMMAND; hapg restart --poolers --yes");
+    }
+}

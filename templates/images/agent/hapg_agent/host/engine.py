@@ -12,6 +12,7 @@ from hapg_agent.cluster import Cluster
 from hapg_agent.common.system import Failure, Json, read_each, retry
 
 KILL_POSTMASTER = ['bash', '-c', 'kill -KILL $(head -n 1 /var/lib/postgresql/data/postmaster.pid)']
+KILL_PATRONI = ['bash', '-c', 'grep -lsx patroni /proc/[0-9]*/comm | cut -d / -f 3 | while read -r pid; do kill -KILL $pid; done']
 
 
 def on_host(path: str) -> Path:
@@ -90,10 +91,20 @@ def kill(service: str, only_postgres: bool) -> None:
     if not only_postgres:
         call('POST', f'{container}/kill', signal='KILL')
         return
-    process = call('POST', f'{container}/exec', {'AttachStdout': True, 'AttachStderr': True, 'User': '999:999', 'Cmd': KILL_POSTMASTER})
+    execute(container, KILL_POSTMASTER, 'the postmaster could not be killed')
+
+
+def restart_patroni(service: str) -> None:
+    """The entrypoint starts Patroni again, and PostgreSQL keeps running."""
+    for found in containers(f'swarm.service.name={service}', 'running'):
+        execute(f"/containers/{found['Id']}", KILL_PATRONI, 'Patroni could not be killed')
+
+
+def execute(container: str, command: list[str], failure: str) -> None:
+    process = call('POST', f'{container}/exec', {'AttachStdout': True, 'AttachStderr': True, 'User': '999:999', 'Cmd': command})
     call('POST', f"/exec/{process['Id']}/start", {'Detach': False})
     if call('GET', f"/exec/{process['Id']}/json")['ExitCode'] != 0:
-        raise Failure('the postmaster could not be killed')
+        raise Failure(failure)
 
 
 def remove_volume(stack: str, volume: str) -> bool:

@@ -8,19 +8,26 @@ import time
 from pathlib import Path
 
 from hapg_agent import network
-from hapg_agent.common import disk, server
+from hapg_agent.common import disk, history, server
 from hapg_agent.common.system import Failure, Json, describe
 from hapg_agent.host import engine, storage
+
+
+def is_data_disk(path: Path) -> bool:
+    """Whether a file system is mounted here that holds neither the operating system nor Docker's data."""
+    others = [other.stat().st_dev for other in map(engine.on_host, ('/', '/var/lib/docker')) if other.exists()]
+    return path.is_mount() and path.stat().st_dev not in others
 
 
 def directory(name: str) -> Json:
     path = engine.on_host(name)
     found: Json = {'path': name, 'version': '', 'cluster': '', 'system': '', 'owner': '', 'mark': None, 'others': [], 'altered': []}
+    found |= {'paused': None, 'deleted': False}
     # Unlike Path.exists, this fails if access is denied.
     try:
         entries = storage.contents(path)
     except (FileNotFoundError, NotADirectoryError):
-        return found | {'content': 'file' if path.exists() else 'missing'}
+        return found | {'content': 'file' if path.exists() else 'missing', 'deleted': is_data_disk(path.parent)}
     if (marker := path / storage.MARKER).is_file():
         found['mark'] = {'cluster': '', 'member': ''} | dict(re.findall('(?m)^(cluster|member)=(.*)', disk.read(marker)))
     # While Patroni replaces the data, the other copy has a name with the same start.
@@ -30,6 +37,8 @@ def directory(name: str) -> Json:
         found |= {'content': 'postgres', 'version': disk.read(version).strip()}
         found['cluster'] = ''.join(re.findall("(?m)^cluster_name *= *'(.*)'", disk.read(path / 'data/postgresql.conf'))[-1:])
         found['altered'] = re.findall(r'(?m)^[ \t]*([^\W\d][\w.]*)', disk.read(path / 'data/postgresql.auto.conf'))
+        if (saved := history.saved_configuration(path / 'data')) is not None:
+            found['paused'] = bool(saved.get('pause'))
         with contextlib.suppress(Failure, FileNotFoundError):
             found['system'] = server.control(path / 'data').get(server.SYSTEM_ID, '')
     return found
@@ -69,12 +78,13 @@ def usage(path: str) -> Json:
     return {'path': path, 'space': math.ceil(100 * space.used / (space.used + space.free)), 'inodes': inodes}
 
 
-def facts(directories: list[str], peers: list[str], port: int) -> Json:
+def facts(disks: list[str], directories: list[str], peers: list[str], port: int) -> Json:
     kernel = {f'vm.{name}': disk.read(Path('/proc/sys/vm', name)).strip() for name in ('overcommit_memory', 'swappiness')}
     kernel['transparent_hugepage'] = ''.join(re.findall(r'\[(.*)\]', disk.read(Path('/sys/kernel/mm/transparent_hugepage/enabled'))))
     return {
-        'disks': [usage(path) for path in ['/var/lib/docker', *directories] if engine.on_host(path).is_dir()], 'kernel': kernel,
+        'disks': [usage(path) for path in ['/var/lib/docker', *disks] if engine.on_host(path).is_dir()], 'kernel': kernel,
         'silent_peers': [peer for peer in peers if network.connection_error(peer, port, 3)], 'clock': time.time(),
+        'directories': list(map(directory, directories)),
     }
 
 

@@ -2,6 +2,7 @@
 import json
 
 from hapg_agent.cluster import Cluster
+from hapg_agent.common.election import DECISION
 from hapg_agent.common.system import Json, retry
 from hapg_agent.etcd.client import Client, encode, put
 
@@ -25,7 +26,9 @@ class Keys:
     def forget(self, *more: str) -> list[Json]:
         """Patroni does not promote a member that is behind the position in 'status', or is missing from 'failsafe'."""
         keys = ('leader', 'status', 'failover', 'failsafe', *more)
-        return [{'request_delete_range': {'key': encode(f'{self._prefix}/{key}')}} for key in keys]
+        deletions = [{'request_delete_range': {'key': encode(f'{self._prefix}/{key}')}} for key in keys]
+        # The operation selects the leader, so the members must not compare their data.
+        return [*deletions, put(f'{self._prefix}/{DECISION}', '')]
 
     def hand_over(self, system_id: str, leader: str) -> list[Json]:
         """Makes Patroni reject data with any other system identifier, and elect the given member."""

@@ -1,8 +1,9 @@
 """Reads and changes the roles and databases of the manifest."""
 import re
 
-from hapg_agent.cluster import Cluster
+from hapg_agent.cluster import NO_LIBRARIES, Cluster
 from hapg_agent.common.system import Json, secret
+from hapg_agent.postgres import internal
 
 SHARED = '''
 SELECT 'role', rolname, what, detail, value
@@ -61,10 +62,6 @@ FROM (
     WHEN EXISTS (SELECT FROM aclexplode(coalesce(datacl, acldefault('d', datdba))) WHERE grantee = 0) THEN 'yes' ELSE 'no' END AS value
   FROM pg_database WHERE datname = 'template1'
   UNION
-  SELECT 'role', (regexp_match(prosrc, $$rolname <> '([^']+)'$$))[1], 'login through the pool', '', 'refused'
-  FROM pg_proc JOIN pg_namespace n ON n.oid = pronamespace
-  WHERE nspname = 'pgbouncer' AND proname = 'user_lookup' AND prosrc ~ $$rolname <> '[^']+'$$
-  UNION
   SELECT 'role', pg_get_userbyid(member)::text, 'memberOf', rolname::text, rolname::text
   FROM pg_auth_members JOIN pg_roles g ON g.oid = roleid
   WHERE rolname = 'pg_use_reserved_connections' AND pg_has_role(member, roleid, 'USAGE')
@@ -93,7 +90,15 @@ FROM (
   FROM pg_extension JOIN pg_namespace n ON n.oid = extnamespace,
     LATERAL (VALUES ('', ''), (' version', extversion), (' schema', nspname::text)) AS parts (part, value)
   UNION
-  SELECT 'table hapostgres.outcome', '', '' WHERE to_regclass('hapostgres.outcome') IS NOT NULL
+  SELECT 'table hapostgres.outcome', '', CASE
+    WHEN to_regclass('hapostgres.outcome_at') IS NOT NULL AND has_schema_privilege('public', relnamespace, 'USAGE')
+      AND has_table_privilege('public', oid, 'SELECT') AND has_table_privilege('public', oid, 'INSERT')
+      AND has_any_column_privilege('public', oid, 'UPDATE')
+      AND has_function_privilege('public', to_regprocedure('hapostgres.forget_outcomes()'), 'EXECUTE')
+    -- The statements run as the database's owner, who cannot change the table of another role.
+    OR NOT pg_has_role((SELECT datdba FROM pg_database WHERE datname = current_database()), relowner, 'USAGE')
+    THEN '' ELSE 'incomplete' END
+  FROM pg_class WHERE oid = to_regclass('hapostgres.outcome')
   UNION
   SELECT 'schema ' || nspname, '', pg_get_userbyid(nspowner) FROM pg_namespace WHERE nspname !~ '^pg_'
   UNION
@@ -124,14 +129,14 @@ COPY hapostgres.sql_file (file, sha256) TO STDOUT;
 
 def read(cluster: Cluster, roles: list[str], databases: list[str], standby: bool) -> list[Json]:
     """Returns an item for each property that a manifest can declare."""
-    server = cluster.leader('any' if standby else 'read-write')
+    server = cluster.leader('any' if standby else 'read-write').with_options(NO_LIBRARIES)
     rows = server.rows(SHARED, roles=roles, databases=databases)
     for name in [name for kind, name, what, _, _ in rows if (kind, what) == ('database', '')]:
         database = server.replace(dbname=name)
         rows += database.rows(DATABASE)
         files = re.findall(r'(?m)^([a-zA-Z0-9_./-]+)\t([0-9a-f]{64})$', database.psql(FILES))
         rows += [['database', name, f'file {file}', '', digest] for file, digest in files]
-    return [dict(zip(('kind', 'name', 'what', 'detail', 'value'), row)) for row in rows]
+    return internal.items(rows) + internal.read(cluster, server)
 
 
 def change(cluster: Cluster, roles: list[str], databases: list[str], script: str, passwords: dict[str, str]) -> list[Json]:

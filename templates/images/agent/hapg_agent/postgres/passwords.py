@@ -44,8 +44,12 @@ def change(cluster: Cluster, leader: str | None, roles: dict[str, str], waits: b
             retry(lambda: cluster.as_superuser(member).replace(password='').psql('SELECT 1'), 60, 0.5)
         except Failure as failure:
             raise Failure(f'{member} does not accept certificate authentication for the superuser: {failure}') from None
-    server = cluster.leader().with_options(*UNLOGGED)
+    # A repair names the leader. Its commits wait for no replica, because the replicas may be locked out.
+    server = (cluster.open(leader).with_options('synchronous_commit=local') if leader else cluster.leader()).with_options(*UNLOGGED)
     server.psql(LOOKUP_ROLES, second=second, lookup=cluster.pooler_user, drop=dropped)
+    if leader and cluster.superuser in roles:
+        # An expired password is rejected like a wrong one.
+        server.psql("ALTER ROLE CURRENT_USER VALID UNTIL 'infinity'")
     for role, file in roles.items():
         try:
             # The server receives only a verifier: the given one, or the one that psql computes.

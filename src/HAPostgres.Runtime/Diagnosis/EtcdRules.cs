@@ -1,0 +1,72 @@
+using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Etcd;
+using HAPostgres.Runtime.Planning;
+using static HAPostgres.Runtime.Diagnosis.Finding;
+using static HAPostgres.Runtime.Invocation;
+
+namespace HAPostgres.Runtime.Diagnosis;
+
+/// <summary>etcd needs a quorum, free space and its record of the cluster.</summary>
+internal sealed class EtcdRules(ClusterTopology manifest, ClusterState state) : Rules(manifest, state)
+{
+    private const double NearQuota = 0.8;
+
+    public override IEnumerable<Finding> Find() => [.. Volumes(), .. Record(), .. Health()];
+
+    private IEnumerable<Finding> Volumes()
+    {
+        DeployedMember[] all = State.Active(Deployed, MemberKind.Etcd),
+            empty = Array.FindAll(all, m => EtcdMembership.Refuses(m.Service.UpdatedAt, State.TasksOf(m.Service)));
+        if (empty.Length == 0)
+            yield break;
+        // No other member has data, so no second quorum can exist.
+        bool forces = all.Length == empty.Length + 1 && State is { IsAsked: true, Deployed: not null };
+        string names = List(empty.Select(static m => m.Name));
+        Finding lost = Outage("etcd-volume-lost", names, "the etcd member has lost its volume or its membership");
+        yield return Repair(lost, forces ? [new RepairStep.ForceQuorum(all.Except(empty).Single())] : []);
+    }
+
+    private IEnumerable<Finding> Record()
+    {
+        DeployedMember[] members = State.Active(Deployed);
+        // A cluster whose bootstrap has failed has no record either.
+        var readable = members.Where(m => State.Directory(m.Host, m.Data) is { HoldsDatabase: true }).Select(static m => m.Name);
+        bool hasData = readable.Any() || members.Any(m => State.Server(m.Name) is { Error: null });
+        if (State.Record.Known is not { Lost: true } record || !hasData)
+            yield break;
+        RepairStep.Rejoin step = new(members.Where(m => State.Server(m.Name) is { Primary: true }).ToList() is [var one] ? one.Name : null);
+        // The repair examines each member that has not reported its data, if its directory can be read.
+        record = record.Without(readable.Except(record.Waiting));
+        yield return step.Primary is not null || record.Obstacles.Count == 0
+            ? Repair(Outage("etcd-record-lost", "etcd", "etcd has lost the cluster's state, so no failover is possible"), step)
+            : Repair(Outage("election-blocked", "etcd", record.Reason).First(ClusterRecord.BringBack), step)
+                .Advise(ClusterRecord.AcceptLoss);
+    }
+
+    private IEnumerable<Finding> Health()
+    {
+        IReadOnlyList<EtcdView> members = State.Etcd.Known ?? [];
+        foreach (EtcdView member in members.Where(static m => !m.Healthy))
+            yield return Symptom("etcd-unhealthy", member.Name, "the etcd member does not respond to quorum reads")
+                .SeeLog("member")
+                .Fails("etcd");
+        if (EtcdHealth.Alarm(members) is { } text && Outage("etcd-alarm", "etcd", text).Fails("etcd") is var alarm)
+            yield return members.Any(static m => m.Alarms.Contains("NOSPACE"))
+                ? alarm.Run(Hapg("deploy"), "to compact and defragment etcd").Advise("If the alarm returns, raise etcd.quotaBackend.")
+                : alarm.Advise("Check the member's 'logs' and the etcd documentation.");
+        // etcd 3.5.1 to 3.5.19 does not persist a promotion.
+        foreach (string member in State.StoredAsLearners.Known ?? [])
+            yield return Warning("etcd-learner", member, "the voting member is recorded as a learner and would lose its vote with etcd 3.6")
+                .Advise("When all etcd members are healthy, run 'deploy' to remove and re-add the member.")
+                .Advise("Alternatively, update etcd to 3.5.26 or later, which repairs the record.");
+        ByteSize quota = Manifest.Etcd.QuotaBackend;
+        foreach (EtcdView member in members.Where(m => m.DatabaseSize?.Bytes > NearQuota * quota.Bytes))
+            yield return Warning("etcd-size", member.Name, $"the database size is {member.DatabaseSize}, near the quota of {quota}")
+                .For("member", Defragment);
+
+        Finding Defragment(Finding finding, string name) =>
+            finding
+                .Advise($"Run this on its host: docker exec $(docker ps -qf name={Manifest.Name}_{name}) entrypoint etcdctl defrag.")
+                .Advise("History is compacted every hour. If the database does not shrink, raise etcd.quotaBackend.");
+    }
+}

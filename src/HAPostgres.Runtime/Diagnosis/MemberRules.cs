@@ -1,0 +1,121 @@
+using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Planning;
+using HAPostgres.Runtime.Postgres;
+using HAPostgres.Runtime.Probes;
+using static HAPostgres.Runtime.Diagnosis.Finding;
+using static HAPostgres.Runtime.Invocation;
+
+namespace HAPostgres.Runtime.Diagnosis;
+
+/// <summary>One member must lead, and all others must stream from it.</summary>
+internal sealed class MemberRules(ClusterTopology manifest, ClusterState state) : Rules(manifest, state)
+{
+    public const string Fenced = "Do not start the member manually. Run 'status' to see how to complete the unfinished operation.";
+
+    public override IEnumerable<Finding> Find() => [.. Errors(), .. View is { } view ? Leader(view).Concat(Replicas(view)) : []];
+
+    private IEnumerable<Finding> Errors()
+    {
+        if (State.History.Known is { Follows: false } history)
+            yield return Outage("history-diverged", Manifest.Name, $"{history}")
+                .Advise(FollowedHistory.Remedy(Manifest))
+                .Fails($"history of {Manifest.StandbyOf!.Cluster}");
+        foreach ((string service, LogError error) in (State.Errors.Known ?? []).Where(e => !State.Serves(Deployed, e.Key)))
+        {
+            bool isReplica = View is { ServingLeader: not null } && View.Replicas.Any(r => r.Name == service);
+            bool isDown = error.Kind != LogErrorKind.Replication && State.Server(service) is not { Error: null };
+            string effect = isReplica ? "the replica does not stream" : "the service fails";
+            if (error.Kind == LogErrorKind.Unread)
+                yield return ReadRules.Unread([$"the log of {service}: {error.Text}"]).Single();
+            // The data of a standby cluster may conflict with its primary cluster instead.
+            else if (isReplica && error.Kind == LogErrorKind.Data && (!View!.IsStandby || State.History.Known is { Follows: true }))
+                yield return Problem("replica-data", service, $"the replica cannot continue with its data: {error.Text}")
+                    .For("member", static (f, member) => f.Run(Hapg($"reinit {member}"), "to replace its data with the leader's"))
+                    .As(FindingRole.Suspect);
+            else if (isReplica || isDown || Deployed.StandbyOf is not null)
+                yield return Problem("service-error", service, $"{effect}: {error.Text}")
+                    .For("service", (f, name) => Repair(f.First($"Fix this error. 'logs {name}' shows its context.")))
+                    .As(FindingRole.Suspect);
+        }
+        foreach (ServerAccess server in State.Access.Known ?? [])
+        {
+            if (server.CommitsWait)
+                yield return Symptom("commits-wait", server.Name, "commits wait, because no synchronous replica is connected")
+                    .Advise("Bring back a replica.");
+            if (server.Primary && server.Blocks(Deployed) is { } setting)
+                yield return Repair(Symptom("blocking-setting", server.Name, $"{setting} makes {AccessBarrier.Rejected(setting)} fail"));
+        }
+    }
+
+    private IEnumerable<Finding> Leader(ClusterView view)
+    {
+        const string Paused = "maintenance mode is on, so Patroni does not fail over or start a stopped PostgreSQL server";
+        bool isDown = view.ServingLeader is null || view.Members.Any(static m => m.State == "stopped");
+        if (view.Paused)
+            yield return (isDown ? Outage("maintenance", "patroni", Paused) : Warning("maintenance", "patroni", Paused))
+                .Run(Hapg("resume"), "to leave maintenance mode")
+                .Fails("pause");
+        if (view.Leader is not { } leader)
+            yield return Symptom("no-leader", "patroni", "the cluster has no leader and cannot accept writes")
+                .Advise("Check the members' 'logs' for the cause.")
+                .Advise("Only if the member with the latest commits is permanently lost, run 'failover --to <member>'.")
+                .Advise("That command can lose commits.")
+                .Advise(Manifest.StandbyOf is { } other ? $"If {other.Cluster} has been restored, run 'demote --discard-writes'." : "")
+                .Fails("leader");
+        else if (view.ServingLeader is null)
+            yield return Symptom("leader-down", leader.Name, $"PostgreSQL is not running on the leader (state {leader.State})")
+                .SeeLog("member")
+                .Advise("If the leader does not recover and a replica is eligible, run 'failover --to <member>'.")
+                .Fails("leader");
+        foreach (MemberView waiting in view.Members.Where(static m => m.PendingRestart))
+            yield return Advice("pending-restart", waiting.Name, "changed settings require a restart")
+                .Run(Hapg("restart --pending"), "for a rolling restart")
+                .Fails("pending restart");
+        int actual = view.Members.Count(static m => m.IsSynchronous),
+            wanted = view.IsStandby ? 0 : Manifest.Patroni.SynchronousReplicas;
+        string some = $"{actual} of {wanted} replicas";
+        if (actual < wanted)
+            yield return Warning("synchronous", "patroni", $"{some} are synchronous, so a failover could lose commits")
+                .Advise("No action is needed once the replicas stream again.")
+                .As(FindingRole.Symptom)
+                .Fails("synchronous");
+        else if (actual > 0 && wanted == 0)
+            yield return Repair(Warning("synchronous", "patroni", "replication is synchronous, unlike in the manifest"))
+                .Fails("synchronous");
+    }
+
+    private IEnumerable<Finding> Replicas(ClusterView view)
+    {
+        foreach (string name in Manifest.Patroni.Members.Select(static m => m.Name).Except(view.Members.Select(static m => m.Name)))
+            yield return Absent(name, view).Fails("replicas");
+        // With a higher lag, a replica is not promoted or, in synchronous mode, serves no reads.
+        ByteSize limit = Manifest.Patroni.MaximumLagOnFailover ?? Manifest.HAProxy.ReplicasMaximumLag;
+        foreach ((string name, MemberView replica) in view.Replicas.Select(static r => (r.Name, r)))
+        {
+            if (!replica.Streams(Manifest.Postgres.Version))
+                yield return Symptom("not-streaming", name, $"the replica is not streaming (state {replica.State})")
+                    .SeeLog("member")
+                    .Fails("replicas", "timeline", "lag");
+            else if (replica.Timeline != view.Leader?.Timeline)
+                yield return Symptom("timeline", name, $"the replica is on timeline {replica.Timeline}, unlike the leader")
+                    .SeeLog("member")
+                    .Fails("timeline", "lag");
+            else if (replica.Lag is null || replica.Lag > limit.Bytes)
+                yield return Warning("lag", name, $"replication lag is {(replica.Lag is null ? "unknown" : $"{replica.Lag} bytes")}")
+                    .Advise("Watch the lag with 'status'. If the replica does not catch up, check its disk and network.")
+                    .Fails("lag");
+        }
+    }
+
+    private Finding Absent(string name, ClusterView view) =>
+        MemberServices.Of(Deployed, State.Services).FirstOrDefault(m => m.Name == name) switch
+        {
+            { IsFenced: true } => Warning("member-fenced", name, "an unfinished operation keeps the member stopped").Advise(Fenced),
+            { } member when view.ServingLeader is not null && State.Server(name) is { Error: null, Primary: false } => Repair(
+                Problem("member-unregistered", name, "PostgreSQL is running, but Patroni is not registered in etcd")
+                    .As(FindingRole.Suspect),
+                new RepairStep.Register(member)
+            ),
+            _ => Symptom("member-down", name, "the member is down").SeeLog("member"),
+        };
+}

@@ -1,0 +1,45 @@
+using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Planning;
+using HAPostgres.Runtime.Postgres;
+using static HAPostgres.Runtime.Diagnosis.Finding;
+
+namespace HAPostgres.Runtime.Diagnosis;
+
+/// <summary>Each read and each test must succeed.</summary>
+internal sealed class ReadRules(ClusterTopology manifest, ClusterState state) : Rules(manifest, state)
+{
+    public override IEnumerable<Finding> Find() =>
+        [
+            .. State.Tests.Where(static c => !c.Passed).Select(static c => Symptom("test-failed", c.Name, c.Detail).Fails(c.Name)),
+            .. Unread(State.Members.Failed("Patroni members"), "patroni"),
+            .. Unread(State.Etcd.Failed("etcd"), "etcd"),
+            .. Unread(State.Settings.Failed("the settings"), "parameters"),
+            .. Unread(State.Objects.Failed(DeclaredObjects.Name), DeclaredObjects.Name),
+            .. Unread(State.Certificates.Failed("certificates"), "certificates"),
+            .. Unread(State.History.Failed("the primary cluster's timeline history"), $"history of {Manifest.StandbyOf?.Cluster}"),
+            .. Unread([
+                .. State.StoredAsLearners.Failed("etcd databases"),
+                .. State.Record.Failed("the cluster's record in etcd"),
+                .. State.Poolers.Failed("poolers"),
+                .. State.PoolerLogins.Failed("the database through the poolers"),
+                .. State.Database.Failed("the database"),
+                .. State.Dynamic.Failed("the dynamic configuration"),
+                .. State.Backups.Known?.Unseen ?? State.Backups.Failed("backups"),
+                .. State.Hosts.SelectMany(static h => h.Value.Failed(h.Key)),
+                .. State.Overlay.SelectMany(static h => h.Value.Failed($"the overlay network on {h.Key}")),
+                .. State.Access.Failed("logins"),
+                .. from server in State.Access.Known ?? []
+                where server.Error is not null && State.Serves(Deployed, server.Name)
+                select $"logins on {server.Name}: {server.Error}",
+                .. State.Errors.Failed("the logs"),
+                .. State.Upkeep.Failed("the swarm's settings"),
+                .. State.Updates.Failed("security updates"),
+                .. State.Unfinished.Failed(UnfinishedOperation.Subject),
+            ]),
+        ];
+
+    public static IEnumerable<Finding> Unread(IEnumerable<string> reasons, params string[] checks) =>
+        from reason in reasons
+        let finding = Symptom("unread", "doctor", $"the check is incomplete, could not read {reason}")
+        select finding.Advise("Fix the cause, then run 'doctor' again.").Fails(checks);
+}

@@ -1,0 +1,37 @@
+using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Planning;
+using static HAPostgres.Runtime.Invocation;
+
+namespace HAPostgres.Runtime.Diagnosis;
+
+/// <summary>Pure functions from the state to findings. A part that was not read, or could not be read, shows no fault.</summary>
+internal abstract class Rules(ClusterTopology manifest, ClusterState state)
+{
+    protected ClusterTopology Manifest => manifest;
+
+    protected ClusterState State => state;
+
+    protected ClusterTopology Deployed { get; } = state.Running(manifest);
+
+    protected ClusterView? View => state.Members.Known;
+
+    protected IReadOnlyList<UnfinishedOperation> Unfinished => state.Unfinished.Known ?? [];
+
+    /// <returns>Each cause before those that it can cause.</returns>
+    public abstract IEnumerable<Finding> Find();
+
+    protected static string List(IEnumerable<string> names) => string.Join(", ", names);
+
+    protected bool During(params OperationKind[] kinds) => Unfinished.Any(o => kinds.Contains(o.Kind));
+
+    /// <summary>Recommends 'deploy' or, if that would be rejected, the command that may run instead.</summary>
+    protected Finding Repair(Finding finding, params RepairStep[] steps)
+    {
+        finding = finding with { Steps = steps };
+        return state.IsStopped ? finding.Run(Hapg("start"))
+            : Unfinished.LastOrDefault(static o => !Conflicts.Allows(o.Kind, OperationKind.Deploy)) is { } other
+                ? finding.Advise(other.Remedy, other.Command)
+            : state.IsPaused && !state.IsOffline ? finding.Run(Hapg("resume"), "when the maintenance is complete, and then 'deploy'")
+            : finding.Run(Hapg("deploy"));
+    }
+}

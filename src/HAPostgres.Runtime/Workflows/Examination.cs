@@ -1,0 +1,133 @@
+using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Diagnosis;
+using HAPostgres.Runtime.Hosts;
+using HAPostgres.Runtime.Planning;
+using HAPostgres.Runtime.Probes;
+using HAPostgres.Runtime.Secrets;
+using HAPostgres.Runtime.Workflows.Rotation;
+
+namespace HAPostgres.Runtime.Workflows;
+
+/// <summary>Selects the parts that a diagnosis reads. It looks for causes only if something fails, and never waits for a leader.</summary>
+/// <param name="parts">The parts to read even if the cluster is healthy.</param>
+internal sealed class Examination(CommandContext context, StateParts parts)
+{
+    public const StateParts ForRepair = StateParts.Members | StateParts.Access;
+    public const StateParts ForVerify = Common | StateParts.Settings | StateParts.Tests;
+    public const StateParts ForPage =
+        Common | Services | StateParts.Applications | StateParts.Hosts | StateParts.PoolerLogins | StateParts.Upkeep;
+    public const StateParts ForDoctor = ForPage | StateParts.Overlay | StateParts.OpenPorts;
+
+    private const StateParts Common = ForRepair | StateParts.Etcd | StateParts.History | StateParts.Objects | StateParts.Certificates;
+    private const StateParts Services =
+        StateParts.Dynamic | StateParts.Learners | StateParts.Poolers | StateParts.Database | StateParts.Backups;
+    private const StateParts First = ForRepair | StateParts.Applications | StateParts.Hosts | StateParts.Overlay;
+    private const StateParts Causes =
+        StateParts.Hosts | StateParts.Overlay | StateParts.Errors | StateParts.Record | StateParts.Certificates;
+
+    /// <summary>These are read when no job is running.</summary>
+    private const StateParts Last = StateParts.PoolerLogins | StateParts.Upkeep | StateParts.OpenPorts | StateParts.Tests;
+
+    private static readonly TimeSpan s_outageLimit = TimeSpan.FromSeconds(22);
+    private static readonly TimeSpan s_grace = TimeSpan.FromSeconds(3);
+
+    /// <summary>Whether to skip and abandon reads once the cause of an outage is known.</summary>
+    public bool Hurries { get; init; }
+
+    /// <summary>See <see cref="LocalFacts"/>.</summary>
+    public bool MayReplaceCa { get; init; }
+
+    public async Task<ClusterState> RunAsync(CancellationToken cancel)
+    {
+        long begin = context.Clock.GetTimestamp();
+        using CancellationTokenSource deadline = new(Timeout.InfiniteTimeSpan, context.Clock);
+        StateReader reader = new(context) { Deadline = deadline.Token };
+        ClusterState state = await reader.StackAsync(cancel);
+        state = state with { Unfinished = await UnfinishedOperation.LookAsync(context, cancel), Local = ReadLocal(state) };
+        StateParts started = state.Services.Count > 0 && MayHaveExpired(state) ? StateParts.Certificates : StateParts.None;
+        state = await reader.WithClusterAsync(state, started, TimeSpan.Zero, cancel);
+        List<Task<StateUpdate>> pending = [];
+        do
+        {
+            Finding? cause = Hurries ? Findings.Of(context.Topology, state).FirstOrDefault(static f => f.IsCause) : null;
+            // A suspect may have a deeper cause, which the first reads would show.
+            if (cause is not null && (cause.Role == FindingRole.Cause || pending.Count == 0))
+                deadline.CancelAfter(new[] { s_outageLimit - context.Clock.GetElapsedTime(begin), s_grace }.Max());
+            StateParts next = Urgent(state) & ~started;
+            if (next == StateParts.None && pending.Count == 0 && !deadline.IsCancellationRequested)
+                next = Remaining(state, cause) & ~started;
+            started |= next;
+            pending.AddRange(reader.Start(state, next, TimeSpan.Zero, cancel));
+        } while (await ReceiveAsync());
+        // The poolers of a standby cluster have no server.
+        bool logsIn = state.Members.Known is { IsStandby: false, ServingLeader: not null } && !deadline.IsCancellationRequested;
+        StateParts last = parts & Last & ~(logsIn ? StateParts.None : StateParts.PoolerLogins);
+        return await new StateReader(context).WithClusterAsync(state, last, TimeSpan.Zero, cancel);
+
+        async Task<bool> ReceiveAsync()
+        {
+            if (pending.Count == 0)
+                return false;
+            Task<StateUpdate> read = await Task.WhenAny(pending);
+            // The other reads must remove their jobs before an exception ends the command.
+            if (!read.IsCompletedSuccessfully)
+                await Task.WhenAll(pending);
+            state = (await read)(state);
+            return pending.Remove(read);
+        }
+    }
+
+    private static bool IsReadable(ClusterState state) =>
+        state is { Services.Count: > 0, IsOffline: false, IsTlsDown: false, Local.Missing: [] } && !state.HostsWithoutImages.Any();
+
+    private StateParts Urgent(ClusterState state)
+    {
+        ClusterTopology deployed = state.Running(context.Topology);
+        if (!IsReadable(state) || !parts.HasFlag(ForRepair))
+            return parts & StateParts.Hosts;
+        bool runs = state.MembersRun(deployed);
+        StateParts wanted = (parts & First) | (!runs || state.Incomplete.Any() || state.Active(deployed).Any(Fails) ? Causes : 0);
+        return wanted & ~(runs ? 0 : StateParts.Access) & ~(state.IsEtcdDown(deployed) ? StateParts.Record : 0);
+
+        bool Fails(DeployedMember member) =>
+            (state.Access.IsAsked && state.Server(member.Name)?.IsImpaired(deployed) != false)
+            || (state.Members.IsAsked && !state.Serves(deployed, member.Name));
+    }
+
+    private StateParts Remaining(ClusterState state, Finding? cause)
+    {
+        // 'verify' must report each part, even if its read is certain to fail.
+        if (parts.HasFlag(StateParts.Tests))
+            return parts & ~Last;
+        bool skips = cause is { Role: FindingRole.Cause } && (state.Members.Known?.ServingLeader is null || cause.Steps.Count > 0);
+        return state.Services.Count == 0 ? 0
+            : skips || state.Services.All(StoppedService.Is) ? parts & StateParts.Certificates
+            : parts & ~Last & ~First;
+    }
+
+    /// <summary>An interrupted repair has replaced the local copies, but not all mounted ones.</summary>
+    private bool MayHaveExpired(ClusterState state) =>
+        ClusterCertificate.Vital.Any(f => DueCertificates.ReadLocal(context, f)?.HasEnded(state.At) == true)
+        || state
+            .Specs.SelectMany(static s => s.TaskTemplate?.ContainerSpec?.Secrets ?? [])
+            .Any(m => m.File?.Name?.EndsWith(".crt", StringComparison.Ordinal) == true && !state.Secrets.Contains(m.SecretName!));
+
+    private LocalFacts ReadLocal(ClusterState state)
+    {
+        EnvFile env = context.ReadEnv();
+        // The servers' own certificates are never read on this machine.
+        var missing =
+            from secret in context.Topology.Secrets
+            where state.Secrets.Contains(secret.Name) && secret.Kind != SecretKind.Configuration
+            where
+                secret.Variable.Length > 0
+                    ? env[secret.Variable] is null
+                    : (secret.Given || InternalJob.ClientCertificate.Contains(secret.Key))
+                        && !File.Exists(context.Secrets.TlsFile(secret.Key))
+            select secret.Key;
+        List<SecretFile> own = [.. CertificateChoice.Own(context.Topology).Where(s => state.Secrets.Contains(s.Name))];
+        string[] lost = missing.Intersect(SecretFetch.Defaults).Any() ? [.. missing] : [];
+        (bool rotates, bool ssh) = (new NewSecrets(context).Started is not null, context.Engines?.UsesSsh == true);
+        return new(context.Secrets, lost, own, DueCertificates.CanSign(context, own), rotates, ssh, MayReplaceCa);
+    }
+}

@@ -1,0 +1,75 @@
+"""Reads how far a data directory's history goes, from its files alone."""
+import fcntl
+import json
+import os
+import re
+import struct
+from pathlib import Path
+
+from hapg_agent.common import disk, server, sql
+from hapg_agent.common.system import Failure, Json, describe, run
+
+# A member with one of these files was copying from a leader, so another member has all its commits.
+INCOMPLETE = ('backup_label', 'hapostgres.rewinding')
+
+
+def saved_configuration(data: Path) -> Json | None:
+    """Returns the dynamic configuration that Patroni read last."""
+    try:
+        return json.loads((data / 'patroni.dynamic.json').read_bytes())
+    except (OSError, ValueError):
+        return None
+
+
+def is_written(segment: Path, size: int) -> bool:
+    """A recycled or preallocated segment has another address in its header than in its name."""
+    with segment.open('rb') as file:
+        return file.read(16)[8:] == struct.pack('=Q', (int(segment.name[8:16], 16) << 32) + int(segment.name[16:], 16) * size)
+
+
+def last_record(wal: Path, segment_size: int) -> tuple[int, int]:
+    """Returns the timeline and the position. The control file lacks everything since the last checkpoint."""
+    ends: dict[str, str] = {}
+    for segment in sorted(wal.iterdir(), reverse=True):
+        if re.fullmatch('[0-9A-F]{24}', segment.name) and is_written(segment, segment_size):
+            end = ends.setdefault(segment.name[:8], segment.name)
+            # pg_waldump reports the end of the WAL with status 1. A restore point's name can contain line breaks.
+            dump = 'pg_waldump "$@" | grep --text ^rmgr: | tail -n 1; ((PIPESTATUS <= 1))'
+            if found := re.search(r'lsn: (\w+/\w+)', run('bash', '-c', dump, 'bash', '--path', wal, segment.name, end)):
+                return int(segment.name[:8], 16), sql.position(found[1])
+    return 0, 0
+
+
+def is_running(data: Path) -> bool:
+    """A member's container locks the directory, and then deletes the PID file of any earlier server."""
+    descriptor = os.open(data.parent, os.O_RDONLY)
+    try:
+        fcntl.flock(descriptor, fcntl.LOCK_SH | fcntl.LOCK_NB)
+        return False
+    except BlockingIOError:
+        return (data / 'postmaster.pid').exists()
+    finally:
+        os.close(descriptor)
+
+
+def read(data: Path) -> Json:
+    """If 'error' is not empty, nothing is known about the history."""
+    found: Json = {'empty': False, 'error': '', 'system': '', 'timeline': 0, 'position': 0, 'forks': [], 'primary': False}
+    try:
+        if not data.exists() or not any(data.iterdir()):
+            return found | {'empty': True}
+        if any((data / name).exists() for name in INCOMPLETE):
+            return found
+        control = server.control(data)
+        timeline, position = last_record(data / 'pg_wal', int(control['Bytes per WAL segment']))
+        if position < sql.position(control[server.CHECKPOINT]):
+            raise Failure('its WAL ends before its last checkpoint')
+        primary = not (data / 'standby.signal').exists()
+        # A running primary stays ahead of a replica that is examined later.
+        position = 1 << 64 if primary and is_running(data) else position
+        return found | {
+            'system': control[server.SYSTEM_ID], 'timeline': timeline, 'position': position, 'primary': primary,
+            'forks': re.findall(r'(?m)^\d+\t\w+/\w+', disk.read(data / f'pg_wal/{timeline:08X}.history')),
+        }
+    except (Failure, OSError) as error:
+        return found | {'error': describe(error)}

@@ -1,0 +1,52 @@
+"""Tests the overlay network from this host with ICMP echo requests, which the kernel of any running container answers."""
+import contextlib
+import socket
+
+from hapg_agent import network
+from hapg_agent.common.system import Json, in_parallel, wait_until, within
+
+# The size of the IP header, and the smallest packet that every network must carry.
+HEADER = 20
+SMALL = 68
+# From linux/in.h.
+IP_MTU = 14
+# Seconds in which the other hosts learn the address of this new container.
+PATIENCE = 5
+
+
+def echo(address: str) -> socket.socket:
+    connection = socket.socket(socket.AF_INET, socket.SOCK_DGRAM, socket.IPPROTO_ICMP)
+    connection.settimeout(0.3)
+    connection.connect((address, 0))
+    return connection
+
+
+def returns(address: str, size: int) -> bool:
+    with echo(address) as connection, contextlib.suppress(OSError):
+        connection.send(b'\x08'.ljust(size - HEADER, b'\0'))
+        return bool(connection.recv(1))
+    return False
+
+
+def resolves(name: str) -> bool:
+    with contextlib.suppress(TimeoutError):
+        return bool(within(2, lambda: network.addresses(name)))
+    return False
+
+
+def measure(name: str, address: str) -> Json:
+    """'largest' is the size of the largest packet that returns, or 0."""
+    with echo(address) as connection:
+        mtu = connection.getsockopt(socket.IPPROTO_IP, IP_MTU)
+    if not wait_until(lambda: returns(address, SMALL), PATIENCE):
+        return {'mtu': mtu, 'largest': 0, 'known': resolves(name)}
+    low, high = mtu if wait_until(lambda: returns(address, mtu), 2) else SMALL, mtu
+    while high - low > 1:
+        middle = (low + high) // 2
+        low, high = (middle, high) if returns(address, middle) or returns(address, middle) else (low, middle)
+    return {'mtu': mtu, 'largest': low, 'known': True}
+
+
+def probe(targets: dict[str, str]) -> Json:
+    """The targets are addresses by DNS name."""
+    return dict(zip(targets, in_parallel(lambda name: measure(name, targets[name]), targets, 32)))

@@ -1,0 +1,34 @@
+"""The leader's slots, collations, archive queue and connections."""
+from hapg_agent.cluster import Cluster
+from hapg_agent.common.system import Json
+
+# One row for the server, and one for each role and database that has a limit and at least one connection.
+CONNECTIONS = '''
+WITH clients AS (SELECT usesysid, datid FROM pg_stat_activity WHERE backend_type = 'client backend')
+SELECT 'server' AS scope, '' AS name, count(*) AS used, current_setting('max_connections')::int AS limit,
+  current_setting('superuser_reserved_connections')::int + coalesce(current_setting('reserved_connections', true)::int, 0) AS reserved
+FROM clients
+UNION ALL
+SELECT 'role', rolname::text, count(*), rolconnlimit, 0
+FROM clients JOIN pg_roles r ON r.oid = usesysid WHERE rolconnlimit > 0 AND NOT rolsuper GROUP BY rolname, rolconnlimit
+UNION ALL
+SELECT 'database', datname::text, count(*), datconnlimit, 0
+FROM clients JOIN pg_database d ON d.oid = datid WHERE datconnlimit > 0 GROUP BY datname, datconnlimit
+'''
+FACTS = f'''
+SELECT (SELECT system_identifier::text FROM pg_control_system()) AS system_id,
+  ARRAY(SELECT to_json(c) FROM ({CONNECTIONS}) c) AS connections,
+  ARRAY(SELECT json_build_object('name', slot_name, 'active', active, 'retained_bytes',
+    greatest(CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_lsn() END - restart_lsn, 0))
+    FROM pg_replication_slots) AS slots,
+  ARRAY(SELECT datname FROM pg_database WHERE datallowconn AND datcollversion IS DISTINCT FROM pg_database_collation_actual_version(oid))
+    AS collation_mismatches,
+  (SELECT json_build_object('files', count(*), 'oldest', to_char(greatest(clock_timestamp() - min(modification), '0'), 'DD.HH24:MI:SS'))
+    FROM pg_ls_archive_statusdir() WHERE name LIKE '%.ready') AS archive,
+  -- This session overrides the parameter.
+  coalesce((SELECT setting FROM pg_file_settings WHERE name = 'local_preload_libraries' ORDER BY seqno DESC LIMIT 1), '') AS libraries
+'''
+
+
+def read(cluster: Cluster, leader: str) -> Json:
+    return cluster.open(leader).records(FACTS, timeout=15)[0]

@@ -1,0 +1,2 @@
+postgresql:
+  pre_promote: python3 /usr/local/bin/election check
