@@ -31,7 +31,8 @@ public class InternalObjectsTests
                 """,
             """
                 ALTER ROLE replicator NOREPLICATION VALID UNTIL '2020-01-01'; ALTER ROLE pgbouncer NOLOGIN SUPERUSER;
-                ALTER ROLE hapostgres CONNECTION LIMIT 0; REVOKE pg_monitor FROM hapostgres; REVOKE USAGE ON SCHEMA pgbouncer FROM pgbouncer;
+                ALTER ROLE hapostgres CONNECTION LIMIT 0; REVOKE pg_monitor FROM hapostgres;
+                REVOKE USAGE ON SCHEMA pgbouncer FROM pgbouncer;
                 ALTER DATABASE hapostgres OWNER TO app; ALTER DATABASE hapostgres ALLOW_CONNECTIONS false;
                 GRANT TEMPORARY ON DATABASE postgres, hapostgres TO PUBLIC; REVOKE ALL ON FUNCTION pg_read_binary_file(text) FROM rewind;
                 \connect shop
@@ -49,7 +50,7 @@ public class InternalObjectsTests
         Assert.Empty(await Changes(server));
         foreach (string damage in damages)
         {
-            Assert.Equal("", await server.Query(damage));
+            Assert.Equal("", await server.Query($"SET client_min_messages = warning;\n{damage}"));
 
             (string sql, string[] secrets) = ObjectUpdate.Script(s_topology, await Changes(server));
             Assert.Equal(

@@ -15,11 +15,12 @@ internal static class ClusterAccess
         PostgresTopology postgres = topology.Postgres;
         string pooler = topology.PgBouncer.AuthUser;
         // All roles can connect to "postgres", the default database of many tools, but cannot create objects in it.
-        yield return new(
-            new(ItemKey.Database, "postgres", "temporary tables for every role"),
-            "no",
-            "REVOKE TEMPORARY ON DATABASE postgres FROM PUBLIC;"
-        );
+        foreach (string database in new[] { "postgres", postgres.MonitorUser })
+            yield return new(
+                new(ItemKey.Database, database, "temporary tables for every role"),
+                "no",
+                $"REVOKE TEMPORARY ON DATABASE {Name(database)} FROM PUBLIC;"
+            );
         yield return new(
             new(ItemKey.Database, postgres.MonitorUser, "open to every role"),
             "no",

@@ -62,7 +62,7 @@ class Cluster:
         try:
             server.psql('', timeout=15)
         except Failure as failure:
-            if 'FATAL:  database "postgres"' not in str(failure):
+            if 'FATAL: database "postgres"' not in str(failure):
                 raise
             return server.replace(dbname='template1')
         return server

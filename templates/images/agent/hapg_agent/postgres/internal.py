@@ -3,6 +3,7 @@ from hapg_agent.cluster import Cluster
 from hapg_agent.common.sql import Endpoint
 from hapg_agent.common.system import Json, secret
 
+# A superuser passes every privilege test, but the repair removes that attribute.
 OBJECTS = r'''
 WITH own AS (SELECT * FROM pg_roles WHERE rolname = ANY (:'own'::text[]))
 SELECT 'role', rolname::text, what, detail, value
@@ -16,7 +17,7 @@ FROM own r, LATERAL (
   SELECT 'memberOf', 'pg_monitor', 'pg_monitor' WHERE pg_has_role(r.oid, 'pg_monitor', 'USAGE') AND NOT rolsuper
   UNION ALL
   SELECT 'privileges', 'postgres', 'CONNECT' FROM pg_database
-  WHERE datname = 'postgres' AND has_database_privilege(r.oid, pg_database.oid, 'CONNECT')
+  WHERE datname = 'postgres' AND has_database_privilege(r.oid, pg_database.oid, 'CONNECT') AND NOT rolsuper
   UNION ALL
   SELECT 'privileges', p.oid::regprocedure::text, 'EXECUTE' FROM pg_proc p, aclexplode(proacl)
   WHERE proname IN ('pg_ls_dir', 'pg_stat_file', 'pg_read_binary_file') AND grantee = r.oid
@@ -35,7 +36,7 @@ SELECT 'database', current_database(), 'function pgbouncer.user_lookup', regexp_
 FROM pg_proc p JOIN pg_namespace n ON n.oid = pronamespace JOIN pg_roles o ON o.oid = proowner, own pooler
 WHERE nspname = 'pgbouncer' AND proname = 'user_lookup' AND pooler.rolname = :'pooler' AND prosecdef AND o.rolsuper
   AND proconfig = ARRAY['search_path=pg_catalog, pg_temp'] AND NOT has_function_privilege('public', p.oid, 'EXECUTE')
-  AND has_function_privilege(pooler.oid, p.oid, 'EXECUTE') AND has_schema_privilege(pooler.oid, n.oid, 'USAGE')
+  AND has_function_privilege(pooler.oid, p.oid, 'EXECUTE') AND has_schema_privilege(pooler.oid, n.oid, 'USAGE') AND NOT pooler.rolsuper
 '''
 
 
