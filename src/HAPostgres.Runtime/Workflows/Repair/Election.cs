@@ -10,7 +10,7 @@ using HAPostgres.Runtime.Workflows.Members;
 namespace HAPostgres.Runtime.Workflows.Repair;
 
 /// <summary>
-/// Completes an election after etcd has lost its data. Members that start elect a leader by themselves. A Patroni that is already running
+/// Completes an election after etcd has lost its data. Members that start elect a leader automatically. A Patroni that is already running
 /// rejects an etcd whose Raft term has gone back, so it must be examined and restarted from outside.
 /// </summary>
 internal sealed class Election(CommandContext context, ClusterState state)

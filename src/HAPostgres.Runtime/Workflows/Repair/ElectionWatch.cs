@@ -28,7 +28,7 @@ internal sealed class ElectionWatch(CommandContext context)
         _checked = context.Clock.GetTimestamp();
     }
 
-    /// <summary>A member that was running before the election does not join the new leader by itself.</summary>
+    /// <summary>A Patroni process that started before the election must restart to register in the new etcd.</summary>
     private async Task RegisterAsync(ClusterState state, CancellationToken cancel)
     {
         var absent = state.Active(context.Topology).ExceptBy(state.Members.Known!.Members.Select(static m => m.Name), static m => m.Name);
