@@ -21,6 +21,9 @@ public sealed class DeployException(ExitCode exitCode, string message, string re
     /// <summary>The images whose absence on a host is the cause.</summary>
     internal IReadOnlyList<string> MissingImages { get; init; } = [];
 
+    /// <summary>All lines that a failed program has printed.</summary>
+    internal IReadOnlyList<string> Output { get; init; } = [];
+
     internal static DeployException Failed(string message, string remedy = "", Exception? cause = null) =>
         new(ExitCode.Failed, message, remedy, cause);
 

@@ -125,14 +125,24 @@ $(tail -n 8 "$log")
 This requires the .NET 10 SDK and a NuGet source that has Microsoft.NETCore.App.Runtime.$runtime."
 }
 
+# BuildKit numbers the lines of each step, and ends its output with an excerpt of the Dockerfile.
+failed_step() {
+  local step
+  step=$(awk '/^#[0-9]+ ERROR/ { print $1; exit }' "$log")
+  grep -a "^${step:+$step }" "$log" | cut -c 1-300
+}
+
 docker_build() { # SUBJECT NAME ARGUMENT...
+  local kept
   if ! docker build --no-cache="$no_cache" --platform "$platform" --network "$network" --file "$here/$2/Dockerfile" \
-    --build-arg "DEBIAN=$(suite_of "$2")" "${@:3}" >"$log" 2>&1; then
+    --build-arg "DEBIAN=$(suite_of "$2")" ${buildkit:+--load --progress=plain} "${@:3}" >"$log" 2>&1; then
     ! grep -q 'exec format error' "$log" ||
       fail "$1 could not be built, because the Docker Engine cannot run $platform programs." \
         "Install qemu-user-static on its host, or set DOCKER_HOST to a $platform engine."
-    fail "$1 could not be built. Last lines of the docker output:
-$(tail -n 20 "$log")"
+    kept=$(mktemp "${TMPDIR:-/tmp}/hapg-build.XXXXXX")
+    cat "$log" >"$kept"
+    fail "$1 could not be built. The full log is in $kept. Last lines of the docker output:
+$(failed_step | tail -n 20)"
   fi
 }
 
@@ -254,6 +264,9 @@ for name in "${names[@]}"; do
   if [[ $only_updates == yes ]]; then updates "$name"; else base_image "$(suite_of "$name")"; fi
 done
 if [[ $only_updates == no ]]; then
+  base_image trixie
+  # Without --load, another builder than the engine's own keeps the image in its cache. The classic builder rejects the option.
+  buildkit=$(docker build --help 2>&1 | grep -e --load) || true
   build_shared_layers
   build_in_parallel "${names[@]}" 3>&1
 fi

@@ -43,6 +43,22 @@ public class PatroniPatchTests
     }
 
     [LongFact]
+    public async Task The_build_for_Debian_12_knows_the_snapshot_archive()
+    {
+        await ToolImage.Find(BackupContainer.Image(15));
+        const string Script = """
+            image=$(docker build -q --network host --build-arg DEBIAN=bookworm --target patroni-package -f "$0/patroni/Dockerfile" "$0")
+            docker run --rm --network none "$image" apt-config dump Acquire::Snapshots::URI::Origin::Debian
+            """;
+
+        Assert.Contains(
+            "@SNAPSHOTID@",
+            (await ToolImage.Command("bash", ["-ec", Script, $"{Example.Root}/templates/images"])).Output,
+            StringComparison.Ordinal
+        );
+    }
+
+    [LongFact]
     public async Task The_snapshot_archive_supplies_a_superseded_package_if_its_checksum_matches()
     {
         (int code, string output) = await RunWithApt(

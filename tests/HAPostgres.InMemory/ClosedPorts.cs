@@ -10,6 +10,8 @@ internal sealed class ClosedPorts : IPortTransport
 {
     public bool IsLocal(string address) => false;
 
+    public string? SourceFor(string address) => "127.77.0.200";
+
     public Task<Stream> ConnectAsync(string address, int port, CancellationToken cancel) => Fail<Stream>(Refused(), cancel);
 
     public HttpMessageHandler CreateHandler(SslClientAuthenticationOptions tls, TimeSpan connectTimeout) => new Handler();

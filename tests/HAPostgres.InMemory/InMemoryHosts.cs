@@ -33,6 +33,9 @@ internal sealed class InMemoryHosts(InMemorySwarm swarm, Func<ClusterTopology> t
     /// <summary>The result of each overlay test from or to a host, if it is not a success.</summary>
     public Dictionary<string, OverlayProbe.Echo> Overlay { get; } = [];
 
+    /// <summary>The network configuration of every host.</summary>
+    public HostNetwork Network { get; set; } = new();
+
     public bool HasDirectory(string member) => _owners.ContainsValue(member);
 
     public void RemoveDirectory(string member) => _owners.Remove(_owners.Single(o => o.Value == member).Key);
@@ -41,10 +44,7 @@ internal sealed class InMemoryHosts(InMemorySwarm swarm, Func<ClusterTopology> t
     {
         OverlayProbe.Echo? own = Overlay.GetValueOrDefault(swarm.InspectNode(node).Description!.Hostname!);
         return JobAnswer.Of(
-            request.Targets.ToDictionary(
-                static t => t.Key,
-                t => own ?? Overlay.GetValueOrDefault(t.Key.Split('-', '.')[1], new(1450, 1450, true))
-            )
+            request.Targets.ToDictionary(static t => t.Key, t => own ?? Overlay.GetValueOrDefault(HostOf(t.Value), new(1450, 1450, true)))
         );
     }
 
@@ -53,6 +53,9 @@ internal sealed class InMemoryHosts(InMemorySwarm swarm, Func<ClusterTopology> t
     public JobAnswer Probe(string node, HostProbe.Request request) =>
         Findings(
             new(true, [.. request.Images.Where(i => i == MissingImage)], [], [.. request.Directories.Select(d => State(node, d))], [])
+            {
+                Network = Network,
+            }
         );
 
     public JobAnswer Prepare(string node, HostPreparation request)
@@ -87,7 +90,8 @@ internal sealed class InMemoryHosts(InMemorySwarm swarm, Func<ClusterTopology> t
                 [.. request.Directories.Select(d => State(node, d))],
                 kernel,
                 [],
-                clock
+                clock,
+                Network
             )
         );
     }
@@ -124,6 +128,12 @@ internal sealed class InMemoryHosts(InMemorySwarm swarm, Func<ClusterTopology> t
                         .Select(static t => new ResourceProbe.UsageRecord(t.Name, 10, 100 << 20))
             )
         );
+    }
+
+    private string HostOf(string address)
+    {
+        TaskResponse task = swarm.ListTasks(new()).Single(t => t.NetworksAttachments!.Any(a => a.Addresses![0] == $"{address}/16"));
+        return swarm.InspectNode(task.NodeID!).Description!.Hostname!;
     }
 
     private DirectoryState State(string node, string path)

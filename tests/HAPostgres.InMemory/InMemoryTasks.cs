@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.Json;
 using Docker.DotNet;
 using Docker.DotNet.Models;
+using HAPostgres.Runtime.Probes;
 using HAPostgres.Runtime.Swarm;
 using SwarmTaskStatus = Docker.DotNet.Models.TaskStatus;
 
@@ -164,7 +165,7 @@ internal sealed class InMemoryTasks(InMemorySwarm swarm)
             Timestamp = swarm.Now() + (IsJob(spec) ? TimeSpan.Zero : swarm.StartTime),
             ContainerStatus = new ContainerStatus { ContainerID = $"container-{task.ID}" },
         };
-        if (IsJob(spec))
+        if (IsJob(spec) && spec.TaskTemplate!.ContainerSpec!.Labels![StackLabels.JobPurpose] != OverlayTest.Purpose)
             RunToItsEnd(service, task, node);
         else
             BecomeHealthy();

@@ -16,6 +16,8 @@ internal static class ScenarioList
                 new LeaderProcessKilled(),
                 new LeaderContainerKilled(),
                 new LeaderHostLost(),
+                new EngineRestart(),
+                new EngineRestartWithSlowCheckpoint(),
                 new LeaderPartitioned(),
                 new EtcdLeaderYields(),
                 new ManualFailover(),

@@ -40,7 +40,7 @@ public class SpecificationTests(DeployedCluster cluster)
 
         SortedDictionary<string, string> docker = await ServicesAsync();
         await cluster.WaitUntilHealthy(TimeSpan.FromMinutes(5));
-        // Docker says neither in which swarm it is, by which a repository knows whose its archive is, nor which version deploys.
+        // A stack file cannot state the swarm's ID, the deploying version or the mode of /dev/shm.
         (await cluster.Swarm.Deploy("deploy", "--yes")).Succeeded();
         ShellResult plan = await cluster.Swarm.Deploy("plan");
 
@@ -50,7 +50,7 @@ public class SpecificationTests(DeployedCluster cluster)
 
     private static string WithoutOrigin(KeyValuePair<string, string> service) =>
         $"{service.Key} "
-        + $"{Regex.Replace(service.Value, $"{ServiceNames.SwarmVariable}=[a-z0-9]*|,\"{StackLabels.Version}\":\"[^\"]*\"", "")}";
+        + Regex.Replace(service.Value, $"{ServiceNames.SwarmVariable}=[a-z0-9]*|,\"{StackLabels.Version}\":\"[^\"]*\"|,\"Mode\":1023", "");
 
     /// <summary>Without tasks: only what is asked for is compared with what is there.</summary>
     [LongFact]

@@ -23,8 +23,8 @@ public sealed class ClusterSnapshotTests
                 await cluster.DeployAsync(InMemoryRun.RestartsTasks);
                 trace.AddRange(State(cluster));
             });
-            // Job names, digests of secrets and the identifiers of runs are random.
-            return trace.ConvertAll(static line => Regex.Replace(line, "[0-9a-f]{8,}", "*"));
+            // Job names, subnets, digests of secrets and the identifiers of runs are random.
+            return trace.ConvertAll(static line => Regex.Replace(line, @"[0-9a-f]{8,}|\d+\.\d+\.0/24", "*"));
         }
     }
 

@@ -37,7 +37,8 @@ internal sealed class InMemoryImages(InMemoryCluster cluster) : ILocalPrograms
         (string engine, string[] line) = Parse(program);
         switch (line)
         {
-            case ["docker", "build", "--platform", var platform, .., "--tag", var image, _]:
+            // Like a remote builder, this one stores no image without --load.
+            case ["docker", "build", "--platform", var platform, .. var options, "--tag", var image, _] when options.Contains("--load"):
                 Built.Add(ImageBuild.KindOf(image));
                 Images[(engine, image)] = new(platform, Versions.GetValueOrDefault(Built[^1], "1"));
                 break;
@@ -54,6 +55,7 @@ internal sealed class InMemoryImages(InMemoryCluster cluster) : ILocalPrograms
         return Task.FromResult<string[]>(
             line switch
             {
+                ["docker", "build", "--help"] => ["--load"],
                 ["docker", "info", _, "{{.Driver}}"] => ["overlay2"],
                 ["docker", "info", ..] => [cluster.Swarm.Nodes.Single(n => n.Description!.Hostname == engine).ID],
                 ["docker", "image", "ls", ..] => [.. Images.Keys.Where(k => k.Engine == engine).Select(static k => k.Image)],

@@ -32,7 +32,7 @@ public class NetworkTests
             IList<NetworkResponse> networks = cluster.Swarm.Objects.ListNetworks(null);
             Assert.Equal(("172.28.0.0/24", "1400", true), Of("orders-network"));
             Assert.Equal(("172.28.1.0/24", "1400", false), Of("orders_patroni-internal"));
-            Assert.Equal((null, "1400", false), Of("orders_pgbouncer-backend"));
+            Assert.True(Of("orders_pgbouncer-backend") is (not null, "1400", false));
             List<string> changes = cluster.Record();
             await cluster.DeployAsync(Stated);
             Assert.DoesNotContain(changes, static c => c.Contains("network", StringComparison.Ordinal));
@@ -74,7 +74,7 @@ public class NetworkTests
                 cluster
                     .Swarm.Objects.ListNetworks(null)
                     .Select(static n => n.IPAM?.Config?.Single().Subnet)
-                    .OfType<string>()
+                    .Where(static s => s?.StartsWith("172.", StringComparison.Ordinal) == true)
                     .Order(StringComparer.Ordinal)
             );
         });

@@ -17,6 +17,7 @@
 #
 # HAPG_LAB_DISK=SIZE (such as 4G) gives /var/lib/patroni of each host a disk of its own, for `up` and `start-engine`.
 # HAPG_LAB_SUITE=forky gives the hosts Docker Engine 28 with the containerd image store, for `up`.
+# HAPG_LAB_POOLS=CIDR,... sets the swarm's address pools, for `up`.
 # HAPG_LAB=NAME is another lab beside the first one. It takes a free /24 of the ranges for documentation and benchmarks, or
 # the one of HAPG_LAB_SUBNET=A.B.C.
 set -euo pipefail
@@ -25,7 +26,8 @@ here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 build=$here/../../build
 # In a host: the engine and its client; iproute2 and iptables for its networks; apparmor where the kernel has it; procps, curl for
 # people; dnsmasq-base for the lab's name server; libfaketime for a container whose clock is off; openssh-server for `ssh`.
-host_packages=(docker.io docker-cli iproute2 iptables apparmor tini procps curl ca-certificates dnsmasq-base libfaketime openssh-server)
+host_packages=(docker.io docker-cli iproute2 iptables apparmor tini procps curl ca-certificates dnsmasq-base libfaketime openssh-server
+  nftables ufw)
 
 lab=${HAPG_LAB:-lab}
 # Every lab's directory begins with "lab", so that engine.sh never takes a lab host for a building engine.
@@ -35,7 +37,6 @@ run=/run/hapostgres/$id
 state=$run/state
 data=/var/lib/hapostgres/$id
 stores=$data.images
-cache=/var/cache/hapostgres
 cgroup=/hapostgres-$id
 outer_link=hapg-$lab
 suite=${HAPG_LAB_SUITE:-trixie}
@@ -182,37 +183,9 @@ plug_in() { # HOST
 
 # --- hosts -------------------------------------------------------------------------------------------------------------
 
-# The file system that all hosts share as their lower layer. Its name changes with the list of packages.
+# The file system that all hosts share as their lower layer.
 make_root() {
-  local tarball new
-  lower=$cache/host-$suite-$(printf '%s ' "${host_packages[@]}" | sha256sum | cut -c 1-12)
-  [[ -e $lower ]] && return
-  tarball=$("$build/debian-root.sh" "$suite")
-  exec 8>"$cache/host-root.lock"
-  flock 8
-  [[ -e $lower ]] && return
-  say "creating the hosts' Debian system (first run only) with: ${host_packages[*]}"
-  new=$(mktemp -d "$cache/host.XXXXXX")
-  chmod 755 "$new"
-  tar -C "$new" --numeric-owner -xf "$tarball"
-  cp /etc/resolv.conf "$new/etc/resolv.conf"
-  # shellcheck disable=SC2016 # expanded by the inner shell
-  if ! unshare --mount --propagation private bash -euc '
-    mount -t proc proc "$1/proc"; mount --rbind /dev "$1/dev"; root=$1; shift
-    export DEBIAN_FRONTEND=noninteractive PATH=/usr/sbin:/usr/bin:/sbin:/bin
-    chroot "$root" apt-get update
-    chroot "$root" apt-get install --yes --no-install-recommends "$@"' bash "$new" "${host_packages[@]}" >"$cache/host-root.log" 2>&1; then
-    rm -rf --one-file-system "$new"
-    tail -n 10 "$cache/host-root.log" >&2
-    die "could not create the hosts' Debian system. The full log is in $cache/host-root.log"
-  fi
-  rm -rf "$new"/var/lib/apt/lists/* "$new/etc/resolv.conf" "$new"/etc/ssh/ssh_host_*
-  if [[ $suite == forky ]]; then
-    mkdir -p "$new/etc/docker"
-    echo '{ "features": { "containerd-snapshotter": true } }' >"$new/etc/docker/daemon.json"
-  fi
-  mv "$new" "$lower"
-  exec 8>&-
+  lower=$("$here/system.sh" "$suite" "${host_packages[@]}")
 }
 
 # A pid namespace per host: killing its first process ends engine, shims and containers in one stroke, and none can be left behind.
@@ -273,7 +246,7 @@ join() { # HOST TOKEN
 make_swarm() {
   local count manager worker token host
   count=$(hosts | wc -l)
-  on node1 swarm init --advertise-addr "$(address node1)" >/dev/null
+  on node1 swarm init --advertise-addr "$(address node1)" ${HAPG_LAB_POOLS:+"--default-addr-pool=$HAPG_LAB_POOLS"} >/dev/null
   manager=$(on node1 swarm join-token --quiet manager)
   worker=$(on node1 swarm join-token --quiet worker)
   for host in $(hosts | tail -n +2); do

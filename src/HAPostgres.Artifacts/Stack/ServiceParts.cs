@@ -1,4 +1,5 @@
 using HAPostgres.Compose;
+using HAPostgres.Estimates;
 
 namespace HAPostgres.Artifacts.Stack;
 
@@ -102,6 +103,19 @@ internal static class ServiceParts
     /// <summary>Of what only watches the cluster: the engine spends more on a check every 10 s than the exporters on their work.</summary>
     public static ComposeHealthcheck RareHealthcheck(Duration start) =>
         Healthcheck(patience: Duration.FromSeconds(60), start, interval: Duration.FromSeconds(30));
+
+    /// <summary>Multiplies the limits of the health check and of the image's own programs.</summary>
+    public static ComposeService ForSlowHosts(ComposeService service, int scale) =>
+        service with
+        {
+            Environment = new(service.Environment ?? []) { [TimeScale.Variable] = FormattableString.Invariant($"{scale}") },
+            Healthcheck = service.Healthcheck with
+            {
+                Timeout = service.Healthcheck.Timeout * scale,
+                StartPeriod = service.Healthcheck.StartPeriod * scale,
+                StartInterval = service.Healthcheck.StartInterval * scale,
+            },
+        };
 
     private static ComposeHealthcheck Healthcheck(Duration patience, Duration start, Duration interval) =>
         new()

@@ -1,6 +1,7 @@
 using System.Globalization;
 using HAPostgres.Compose;
 using HAPostgres.Compose.Yaml;
+using HAPostgres.Estimates;
 
 namespace HAPostgres.Artifacts.Stack;
 
@@ -18,19 +19,22 @@ internal static class StackFile
         new()
         {
             Origin = new() { Topology = TopologyDigest.Of(topology), Version = ProductVersion.Full },
-            Services = Ordered([
-                .. topology.Etcd.Members.Select(m => (m.Name, EtcdService.Of(topology, m))),
-                .. topology.Patroni.Members.Select(m => (m.Name, PatroniService.Of(topology, m, configs))),
-                (ServiceNames.PgBouncer, PgBouncerService.Of(topology, configs)),
-                (ServiceNames.HAProxy, HAProxyService.Of(topology, configs)),
-                .. Monitoring(topology, configs),
-                .. topology.Backup is { } backup
-                    ? backup.Repositories.Select(r => (r.Name, BackupService.Of(topology, backup, r, configs)))
-                    : [],
-                .. topology.StandbyOf?.Repository is { } upstream
-                    ? [(upstream.Source.Name, UpstreamService.Of(topology, upstream, configs.Upstream!))]
-                    : Array.Empty<(string, ComposeService)>(),
-            ]),
+            Services = Scaled(
+                TimeScale.Of(topology),
+                [
+                    .. topology.Etcd.Members.Select(m => (m.Name, EtcdService.Of(topology, m))),
+                    .. topology.Patroni.Members.Select(m => (m.Name, PatroniService.Of(topology, m, configs))),
+                    (ServiceNames.PgBouncer, PgBouncerService.Of(topology, configs)),
+                    (ServiceNames.HAProxy, HAProxyService.Of(topology, configs)),
+                    .. Monitoring(topology, configs),
+                    .. topology.Backup is { } backup
+                        ? backup.Repositories.Select(r => (r.Name, BackupService.Of(topology, backup, r, configs)))
+                        : [],
+                    .. topology.StandbyOf?.Repository is { } upstream
+                        ? [(upstream.Source.Name, UpstreamService.Of(topology, upstream, configs.Upstream!))]
+                        : Array.Empty<(string, ComposeService)>(),
+                ]
+            ),
             Networks = Ordered([
                 (topology.Networks.Application, new ComposeNetwork { Name = topology.Networks.Application, External = true }),
                 (topology.Networks.Internal, Inside(topology, topology.Networks.InternalSubnet, topology.Networks.InternalAttachable)),
@@ -67,6 +71,9 @@ internal static class StackFile
             ),
             Secrets = Ordered(topology.Secrets.Select(static s => (s.Key, new ComposeSecret { Name = s.Name, External = true }))),
         };
+
+    private static OrderedDictionary<string, ComposeService> Scaled(int scale, IEnumerable<(string Key, ComposeService Value)> services) =>
+        Ordered(services.Select(s => (s.Key, scale == 1 ? s.Value : ServiceParts.ForSlowHosts(s.Value, scale))));
 
     private static IEnumerable<(string, ComposeService)> Monitoring(ClusterTopology topology, ConfigFiles configs)
     {

@@ -43,5 +43,5 @@ internal sealed class InnerNetworkChangesRule : ChangeRule
 
     private static string Text(bool value) => value ? "true" : "false";
 
-    private static string Text(int? mtu) => mtu?.ToString(CultureInfo.InvariantCulture) ?? "Docker's default of 1500";
+    private static string Text(int? mtu) => mtu?.ToString(CultureInfo.InvariantCulture) ?? "automatic selection";
 }

@@ -28,9 +28,9 @@ internal sealed class NetworkSettings
     public SubnetSettings StatusEgress { get; set; } = new();
 
     [Setting(
-        "The MTU of the network between the hosts. Set it if it is not 1500, for example in a VPN. Docker subtracts the VXLAN and "
+        "The MTU of the network between the hosts. Docker subtracts the VXLAN and "
             + "encryption overhead for containers on the overlay networks.",
-        Derived = "1500 (Docker's default)",
+        Derived = "measured between the hosts, at most 1500",
         Min = "576",
         Max = "65535"
     )]
@@ -49,7 +49,7 @@ internal class SubnetSettings
     [Setting(
         "The network's address range. It must not overlap a network of the hosts or of any client, because containers cannot respond to "
             + "outside addresses in this range.",
-        Derived = "assigned by Docker from the swarm's address pool (10.0.0.0/8 by default)",
+        Derived = "a free subnet that overlaps no address or route of the hosts",
         Pattern = NamePatterns.Subnet,
         PatternText = NamePatterns.SubnetText
     )]

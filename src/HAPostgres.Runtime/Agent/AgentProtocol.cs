@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using HAPostgres.Artifacts.Shared;
+using HAPostgres.Estimates;
 using HAPostgres.Runtime.Swarm;
 
 namespace HAPostgres.Runtime.Agent;
@@ -56,7 +57,11 @@ internal static class AgentProtocol
         var parts = Write(request, cluster)
             .Chunk(PartLength)
             .Select(static (part, index) => KeyValuePair.Create($"{RequestVariable}{index}", new string(part)));
-        return new(parts) { ["HAPG_AGENT"] = AgentBundle.For(AgentJobAttribute.Of(request).Function) };
+        return new(parts)
+        {
+            ["HAPG_AGENT"] = AgentBundle.For(AgentJobAttribute.Of(request).Function),
+            [TimeScale.Variable] = $"{cluster.ResponseScale}",
+        };
     }
 
     /// <summary>The JSON request in a service's environment; empty if it has none.</summary>

@@ -1,3 +1,5 @@
+using HAPostgres.Estimates;
+
 namespace HAPostgres.Runtime.Agent;
 
 /// <summary>The names and ports that every request contains. The counterpart is hapg_agent/cluster.py.</summary>
@@ -17,6 +19,9 @@ internal sealed class ClusterFacts(ClusterTopology topology, IReadOnlyList<strin
     public string PoolerUser => topology.PgBouncer.AuthUser;
     public Frontend Poolers => Of(ServiceNames.PgBouncer, ContainerPorts.Pool);
     public Frontend Proxies => Of(ServiceNames.HAProxy, ContainerPorts.Primary);
+
+    /// <summary>The agent reads it from its environment, as it does in a member's container.</summary>
+    internal int ResponseScale => TimeScale.Of(topology);
 
     private Frontend Of(string service, int port) => new($"tasks.{Name}_{service}", $"{service}.{Domain}", port);
 

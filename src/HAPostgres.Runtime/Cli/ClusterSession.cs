@@ -39,14 +39,14 @@ internal static class ClusterSession
             artifacts.FullPath,
             Environment.GetEnvironmentVariable
         );
-        SwarmClient swarm = await SwarmClient.ConnectAsync(run.Host, cancel);
+        SwarmClient swarm = await SwarmClient.ConnectAsync(run.Host, cancel, run.ScaleFor(topology));
         try
         {
             if (ofThisSwarm)
                 new SecretsOwner(topology.Name, swarm.SwarmId).Check(secrets.FullPath);
             return new CommandContext(topology, artifacts, secrets, swarm, report, run)
             {
-                Engines = new(new LocalPrograms(), swarm.Endpoint, swarm.NodeId),
+                Engines = new(new LocalPrograms(swarm.Scale), swarm.Endpoint, swarm.NodeId, swarm.Scale),
             };
         }
         catch

@@ -34,7 +34,9 @@ internal static class GlobalOptions
     };
     private static readonly Option<TimeSpan?> s_timeout = new("--timeout")
     {
-        Description = "Time limit for each wait on the cluster, such as 90s. Default: 10min.",
+        Description =
+            "Time limit for each wait on the cluster, such as 90s. Default: 10min. A multiple of the default also "
+            + "multiplies the limits of jobs and of connections to Docker Engine.",
         HelpName = "duration",
         Recursive = true,
         CustomParser = static r => DurationText.Parse(r),

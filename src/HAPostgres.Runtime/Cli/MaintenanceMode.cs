@@ -49,7 +49,7 @@ internal static class MaintenanceMode
             context.Report.Line("maintenance", "members are starting; waiting for a member to report the cluster state");
             await Wait.UntilAsync(
                 context.Clock,
-                s_starting,
+                s_starting * context.Swarm.Scale,
                 async () =>
                 {
                     // Asked first: members that have started since then may answer the look.

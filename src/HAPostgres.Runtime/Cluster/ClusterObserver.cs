@@ -41,7 +41,13 @@ internal sealed class ClusterObserver : IDisposable
             );
         }
         HAProxyTopology proxy = context.Topology.HAProxy;
-        _port = new StatusPort(context.Swarm.Transport, context.Secrets.CaPath, proxy.StatsUser, passwords, s_limit);
+        _port = new StatusPort(
+            context.Swarm.Transport,
+            context.Secrets.CaPath,
+            proxy.StatsUser,
+            passwords,
+            s_limit * context.ResponseScale
+        );
     }
 
     /// <summary>Whether the last look at the status ports brought nothing, so that the view comes from inside.</summary>
@@ -58,7 +64,7 @@ internal sealed class ClusterObserver : IDisposable
     /// <summary>The view that a status port shows; where none does, the members' own, asked from inside the cluster's network.</summary>
     public async Task<Observation<ClusterView>> LookAsync(CancellationToken cancel)
     {
-        bool asked = _failed is not { } failed || _context.Clock.GetElapsedTime(failed) > s_unreachable;
+        bool asked = _failed is not { } failed || _context.Clock.GetElapsedTime(failed) > s_unreachable * _context.ResponseScale;
         Observation<ClusterView> ports = asked
             ? await LookAtPortsAsync(cancel)
             : Observation.NotSeen<ClusterView>("skipped after a recent failure");

@@ -1,3 +1,4 @@
+using HAPostgres.Estimates;
 using HAPostgres.Runtime.Output;
 using HAPostgres.Runtime.Secrets;
 using HAPostgres.Runtime.Swarm;
@@ -50,6 +51,9 @@ internal sealed record CommandContext(
 
     /// <summary>What all waits for the cluster go by.</summary>
     public TimeProvider Clock => Swarm.Clock;
+
+    /// <summary>The factor for the time in which the cluster's services must respond.</summary>
+    public int ResponseScale => TimeScale.Of(Compiled);
 
     /// <summary>Unique to this run of the program: marks its lock and its one-shot services.</summary>
     public string RunId => Jobs.Owner;

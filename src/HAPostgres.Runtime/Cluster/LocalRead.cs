@@ -28,7 +28,10 @@ internal sealed class LocalRead(CommandContext context) : IDisposable
             return null;
         AgentSession session = SessionIn(container);
         string json = AgentProtocol.Write(request, await new AgentClient(context).FactsAsync(cancel));
-        var read = await Observation.OfAsync(() => session.AskAsync(json).WaitAsync(s_timeout, context.Clock, cancel), cancel);
+        var read = await Observation.OfAsync(
+            () => session.AskAsync(json).WaitAsync(s_timeout * context.ResponseScale, context.Clock, cancel),
+            cancel
+        );
         return read.IsSeen(out string? output, out _) ? AgentProtocol.Read<T>(new(true, 0, output, "")) : null;
     }
 

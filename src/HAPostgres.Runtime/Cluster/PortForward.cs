@@ -62,6 +62,12 @@ internal sealed class PortForward(CommandContext context) : IDisposable
         }
     }
 
+    /// <summary>The source address of the connections to published ports; null if it is unknown.</summary>
+    public string? Source(IReadOnlyList<SwarmNode> nodes) =>
+        SshHost.HasScheme(context.Swarm.Endpoint)
+            ? nodes.FirstOrDefault(n => n.Id == context.Swarm.NodeId)?.Address
+            : nodes.Select(n => context.Swarm.Transport.SourceFor(n.Address)).FirstOrDefault();
+
     public void Dispose()
     {
         if (_end.IsCancellationRequested)
@@ -87,7 +93,7 @@ internal sealed class PortForward(CommandContext context) : IDisposable
             int[] ports = [Topology.PgBouncer.Port, proxy.PrimaryPort, proxy.ReplicasPort, proxy.StatsPort];
             IReadOnlyList<SwarmNode> nodes = await context.ReadyNodesAsync(ServiceNames.HAProxy, cancel);
             DnsEndPoint[] targets = [target, .. nodes.SelectMany(n => ports.Select(p => new DnsEndPoint(n.Address, p)))];
-            SshHost manager = SshHost.Parse(context.Swarm.Endpoint);
+            SshHost manager = SshHost.Parse(context.Swarm.Endpoint) with { Scale = context.Swarm.Scale };
             _tunnels.Add(
                 await context.Swarm.Retries.SendAsync(() => SshTunnel.OpenAsync(manager, targets, WarnProhibited, cancel), cancel)
             );

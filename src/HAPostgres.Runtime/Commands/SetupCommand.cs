@@ -20,8 +20,8 @@ internal static class SetupCommand
     public static CommandDefinition Definition { get; } =
         new(
             "setup",
-            "Prepare the swarm: label nodes and create missing images, directories, secrets, certificates and the application "
-                + "network. Also checks the Swarm heartbeat period.",
+            "Prepare the swarm: label nodes and create missing images, directories, secrets, certificates and networks. "
+                + "Also tests the overlay network between new hosts.",
             static async (context, parsed, cancel) =>
             {
                 await ClusterSetup.RunAsync(context, parsed.GetValue(TakeData) ?? [], cancel);

@@ -43,7 +43,7 @@ internal static class StatusServiceCommand
         ArtifactsDirectory mounted = new(Path.GetDirectoryName(StatusCollectorService.Topology)!);
         ClusterTopology topology = TopologyJson.Read(await File.ReadAllTextAsync(StatusCollectorService.Topology, cancel), known: null);
         var secrets = SecretsDirectory.Find(null, topology.Name, mounted.FullPath, Environment.GetEnvironmentVariable);
-        using SwarmClient swarm = await SwarmClient.ConnectAsync(null, cancel);
+        using SwarmClient swarm = await SwarmClient.ConnectAsync(null, cancel, run.ScaleFor(topology));
         using CommandContext context = new(topology, mounted, secrets, swarm, report, run);
         // Without what it logs in with it would show nothing but gaps.
         _ = context.Observer;

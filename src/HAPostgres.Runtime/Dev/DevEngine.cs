@@ -23,9 +23,9 @@ internal sealed class DevEngine(SwarmClient swarm, string id)
 
     private IDockerClient Api => swarm.Api;
 
-    public static async Task<DevEngine> ConnectAsync(string? host, CancellationToken cancel)
+    public static async Task<DevEngine> ConnectAsync(string? host, int scale, CancellationToken cancel)
     {
-        SwarmClient swarm = SwarmClient.Open(host);
+        SwarmClient swarm = SwarmClient.Open(host, scale);
         try
         {
             if (swarm.Endpoint.Split(':')[0] is not ("unix" or "npipe"))

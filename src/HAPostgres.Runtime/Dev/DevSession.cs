@@ -29,7 +29,7 @@ internal sealed record DevSession(ClusterTopology Source, DevEngine Engine, RunO
 
     public static async Task<DevSession> OpenAsync(ClusterTopology source, RunOptions options, Reporter report, CancellationToken cancel) =>
         options is { Secrets: null, Artifacts: null, Map.Count: 0 }
-            ? new(source, await DevEngine.ConnectAsync(options.Host, cancel), options, report)
+            ? new(source, await DevEngine.ConnectAsync(options.Host, options.ScaleFor(source), cancel), options, report)
             : throw DeployException.BadUsage(
                 "A development cluster has its own secrets, artifacts and host.",
                 "Omit --secrets, --artifacts and --map."

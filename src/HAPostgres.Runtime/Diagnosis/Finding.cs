@@ -40,6 +40,9 @@ internal sealed record Finding(string Id, Severity Severity, string Where, strin
 
     public static Finding Advice(string id, string where, string what) => new(id, Severity.Advice, where, what);
 
+    /// <summary>The error of a command that cannot succeed while this finding holds.</summary>
+    public DeployException Rejection() => DeployException.PreconditionMissing($"{Where}: {What}.", Remedy);
+
     public Finding As(FindingRole role) => this with { Role = role };
 
     public Finding Fails(params string[] checks) => this with { Checks = checks };

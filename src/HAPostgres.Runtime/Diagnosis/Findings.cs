@@ -14,6 +14,7 @@ internal static class Findings
             new HostRules(manifest, state),
             new SecretRules(manifest, state),
             new NodeRules(manifest, state),
+            new HostNetworkRules(manifest, state),
             new NetworkRules(manifest, state),
             new DirectoryRules(manifest, state),
             new ServiceRules(manifest, state),

@@ -7,21 +7,16 @@ namespace HAPostgres.Runtime.Diagnosis;
 /// <summary>The hosts must reach each other, and other machines must not reach the swarm's ports.</summary>
 internal sealed class NetworkRules(ClusterTopology manifest, ClusterState state) : Rules(manifest, state)
 {
+    public const string Blocked = "overlay-blocked";
+    public const string MtuTooSmall = "overlay-mtu";
+
     /// <summary>The bytes that VXLAN adds to each packet.</summary>
     private const int Encapsulation = 50;
 
     public override IEnumerable<Finding> Find()
     {
-        // Each test is a round trip, so one that succeeds clears both hosts. A host that ran no test may simply be down.
-        var pairs =
-            from source in State.Overlay
-            from path in source.Value.Known ?? []
-            where State.Overlay.GetValueOrDefault(path.Host)?.Known is not null
-            group path.Echo by string.Join(" and ", new[] { source.Key, path.Host }.Order(StringComparer.Ordinal)) into pair
-            orderby pair.Key
-            select (Hosts: pair.Key, Best: pair.MaxBy(static e => (e.Largest, e.Known))!);
-        foreach (var fault in pairs.Where(static p => p.Best.Largest < p.Best.Mtu).GroupBy(static p => p.Best, static p => p.Hosts))
-            yield return Repair(Overlay($"between {string.Join(", between ", fault)}", fault.Key));
+        foreach (Finding fault in Overlay(Deployed, OverlayProbe.Faults(State.Overlay)))
+            yield return Repair(fault);
 
         foreach (HostFacts host in State.KnownHosts.Where(static h => h.SilentPeers.Count > 0))
             yield return Warning("etcd-port-blocked", host.Node, $"cannot reach {Deployed.Etcd.HostPort}/tcp on {List(host.SilentPeers)}")
@@ -35,16 +30,28 @@ internal sealed class NetworkRules(ClusterTopology manifest, ClusterState state)
                 .Advise("On each host, allow this port and all Swarm ports (2377, 7946, 4789) only from swarm hosts (docs/networking.md).");
     }
 
-    private Finding Overlay(string hosts, OverlayProbe.Echo echo)
+    public static IEnumerable<Finding> Overlay(ClusterTopology topology, IEnumerable<OverlayProbe.Fault> faults) =>
+        faults.GroupBy(
+            static f => f.Echo,
+            static f => $"between {f.First} and {f.Second}",
+            (echo, hosts) => Overlay(topology, List(hosts), echo)
+        );
+
+    /// <summary>The repair for a network whose subnet or MTU must change.</summary>
+    public static string Recreation(ClusterTopology topology) =>
+        $"To recreate the networks, run 'remove', 'docker network rm {topology.Networks.Application}' and 'up'. This keeps the data, "
+        + "but requires downtime (docs/networking.md).";
+
+    private static Finding Overlay(ClusterTopology topology, string hosts, OverlayProbe.Echo echo)
     {
         const string Where = "overlay network";
         (int actual, int needed) = (echo.Largest + Encapsulation, echo.Mtu + Encapsulation);
-        string traffic = Deployed.Networks.Encrypted ? "4789/udp or ESP (IP protocol 50)" : "4789/udp";
+        string traffic = topology.Networks.Encrypted ? "4789/udp or ESP (IP protocol 50)" : "4789/udp";
         if (echo.Largest > 0)
-            return Outage("overlay-mtu", Where, $"large packets are lost {hosts}: the MTU is {actual}, but the network needs {needed}")
-                .First($"Raise the MTU of that path, or recreate the networks with networks.mtu set to {actual} (docs/networking.md).");
+            return Outage(MtuTooSmall, Where, $"large packets are lost {hosts}: the MTU is {actual}, but the network needs {needed}")
+                .First($"Raise the MTU of that path, or recreate the networks without networks.mtu. {Recreation(topology)}");
         return echo.Known
-            ? Outage("overlay-blocked", Where, $"no packets pass {hosts}, so {traffic} is probably blocked")
+            ? Outage(Blocked, Where, $"no packets pass {hosts}, so {traffic} is probably blocked")
                 .First("Allow this traffic in both directions, in the firewalls of the hosts and of their provider (docs/networking.md).")
             : Outage("overlay-discovery", Where, $"Swarm does not exchange the containers' addresses {hosts} on port 7946")
                 .First("Allow 7946/tcp, 7946/udp and 4789/udp between the hosts. If they are open, see docs/troubleshooting.md.");

@@ -245,7 +245,7 @@ internal sealed class EtcdMembership(CommandContext context)
         bool refuses = false;
         await Wait.UntilAsync(
             context.Clock,
-            s_startup,
+            s_startup * context.Swarm.Scale,
             async () =>
             {
                 IReadOnlyList<TaskResponse> tasks = await context.Swarm.TasksAsync(member.Service.ID!, cancel);

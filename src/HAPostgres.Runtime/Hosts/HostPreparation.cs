@@ -12,7 +12,8 @@ internal sealed record HostPreparation(IReadOnlyList<MemberDirectory> Directorie
 {
     public async Task RunAsync(CommandContext context, SwarmNode node, CancellationToken cancel)
     {
-        var result = await new AgentClient(context).RunAsync(this, HostJob.On(node, readOnly: false), cancel);
+        SwarmJob job = HostJob.On(node, readOnly: false) with { LeastLimit = context.Options.Timeout };
+        var result = await new AgentClient(context).RunAsync(this, job, cancel);
         result.Need($"Could not prepare node {node.Hostname}", "Run 'setup' again to resume.");
     }
 }

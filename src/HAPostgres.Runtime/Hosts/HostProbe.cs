@@ -68,7 +68,8 @@ internal static class HostProbe
         string image = topology.Patroni.Image;
         string[] directories = [.. HostNeeds.Directories(topology, host).Select(static d => d.Path)];
         Request request = new(HostNeeds.Images(topology, host), HostNeeds.Volumes(topology, topology.Name, host), directories);
-        var result = await new AgentClient(context).RunAsync(request, HostJob.On(node) with { Image = image, Networks = ["host"] }, cancel);
+        SwarmJob job = HostJob.Inspection(node, image) with { LeastLimit = context.Options.Timeout };
+        var result = await new AgentClient(context).RunAsync(request, job, cancel);
         if (result.Succeeded)
             return result.Value;
         throw TaskFailure.IsImageMissing(result.Error)
@@ -78,7 +79,7 @@ internal static class HostProbe
                 result.Code == "confined"
                     ? SELinuxRemedy
                     : $"The inspection job runs {image} as root with the host's file system mounted. Run 'docker node ps {node.Hostname}' "
-                        + "for details."
+                        + "for details. If the host is slow, increase --timeout."
             );
     }
 
@@ -102,6 +103,8 @@ internal sealed record HostState(
     public bool Confined { get; init; }
 
     public Dictionary<string, string> Platforms { get; init; } = [];
+
+    public HostNetwork Network { get; init; } = new();
 }
 
 /// <param name="Content">"missing", "file" (no directory at all), "empty", "used" or "postgres" (a database cluster).</param>

@@ -84,6 +84,7 @@ internal sealed record ImageContents(IReadOnlyList<string> Lacks, IReadOnlyList<
             Script = EmbeddedFile.Read("inspect-image.sh"),
             Environment = Needs(context.Topology, kind),
             NodeId = node,
+            LeastLimit = context.Options.Timeout,
         };
         return await Observation.TryAsync(
             async () => AgentProtocol.Read<ImageContents>(await context.Jobs.RunAsync(job, cancel)).Observed,

@@ -22,7 +22,7 @@ internal static class ServiceScale
     /// <summary>Waits until no container of the service runs on a host that can be reached.</summary>
     public static async Task EndedAsync(CommandContext context, string service, CancellationToken cancel)
     {
-        TimeSpan limit = context.Topology.Patroni.StopGracePeriod.TimeSpan + TimeSpan.FromMinutes(1);
+        TimeSpan limit = context.Topology.Patroni.StopGracePeriod.TimeSpan + TimeSpan.FromMinutes(context.Swarm.Scale);
         bool ended = await Wait.UntilAsync(
             context.Clock,
             limit,

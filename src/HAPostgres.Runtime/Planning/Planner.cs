@@ -251,7 +251,7 @@ internal static class Planner
                 null
             );
         foreach (Change change in changes.Where(static c => c is { Effect: Effect.DataAtRisk, Subject: Subject.Network }))
-            yield return new Blocker($"Cannot change network {change.Name} ({change.What}) while services use it.", null);
+            yield return new Blocker($"Cannot change network {change.Name} ({change.What}) while it exists. See docs/networking.md.", null);
         foreach (NetworksCreateParameters missing in desired.Networks.Values.Where(n => !basis.Networks.ContainsKey(n.Name!)))
         {
             if (NetworkAddresses.Conflict(missing, basis.Networks.Values) is { } conflict)

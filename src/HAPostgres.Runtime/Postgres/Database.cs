@@ -101,8 +101,8 @@ internal sealed class Database
             RootCertificate = _context.Secrets.CaPath,
             Pooling = false,
             GssEncryptionMode = GssEncryptionMode.Disable,
-            Timeout = ConnectSeconds,
-            CommandTimeout = CommandSeconds,
+            Timeout = ConnectSeconds * _context.ResponseScale,
+            CommandTimeout = CommandSeconds * _context.ResponseScale,
             ApplicationName = "hapostgres",
         };
         return _context.Swarm.Transport.OpenAsync(settings, cancel);

@@ -12,7 +12,7 @@ namespace HAPostgres.Runtime.Probes;
 /// <summary>Tests the cluster as a client. Every test runs, whatever the others find.</summary>
 internal sealed class ClientChecks(CommandContext context, CancellationToken cancel)
 {
-    private static readonly TimeSpan s_replication = TimeSpan.FromSeconds(15);
+    private readonly TimeSpan _replication = TimeSpan.FromSeconds(15 * context.ResponseScale);
 
     /// <summary>A standby cluster polls the repository every 5 s, and then replays all new WAL files.</summary>
     private static readonly TimeSpan s_archive = TimeSpan.FromMinutes(1);
@@ -97,12 +97,12 @@ internal sealed class ClientChecks(CommandContext context, CancellationToken can
             retried = oldFailure ? " (the first login returned a cached error)" : "";
         clock.Restart();
         bool arrived =
-            await UntilAsync(read, $"to_regclass('{Table}') IS NOT NULL", s_replication)
-            && await UntilAsync(read, $"EXISTS (SELECT FROM {Table} WHERE id = '{id}')", s_replication);
+            await UntilAsync(read, $"to_regclass('{Table}') IS NOT NULL", _replication)
+            && await UntilAsync(read, $"EXISTS (SELECT FROM {Table} WHERE id = '{id}')", _replication);
         await Database.ExecuteAsync(write, $"DELETE FROM {Table} WHERE id = '{id}' OR written < now() - interval '1 day'", cancel);
         return arrived
             ? (true, $"{written}, read back after {Reporter.Seconds(clock.Elapsed)}{retried}")
-            : (false, $"the row did not reach the replica within {s_replication.TotalSeconds:0} s");
+            : (false, $"the row did not reach the replica within {_replication.TotalSeconds:0} s");
     }
 
     private async Task<(bool, string)> FollowsAsync(NpgsqlConnection leader)

@@ -14,6 +14,8 @@ internal sealed record HostFacts(string Node, IReadOnlyList<DiskUse> Disks, IRea
 
     public IReadOnlyList<DirectoryState> Directories { get; init; } = [];
 
+    public HostNetwork Network { get; init; } = new();
+
     /// <param name="host">The node's name in the deployed manifest.</param>
     public static async Task<HostFacts> ReadAsync(
         CommandContext context,
@@ -30,13 +32,14 @@ internal sealed record HostFacts(string Node, IReadOnlyList<DiskUse> Disks, IRea
         string[] directories = [.. HostNeeds.Directories(deployed, host).Select(static d => d.Path)],
             disks = [.. deployed.Patroni.Members.Where(m => m.Host == host).Select(static m => m.DataDirectory)];
         Request request = new(disks, directories, [.. peers.Select(static n => n.Address)], deployed.Etcd.HostPort ?? 0);
-        SwarmJob job = HostJob.On(node) with { Image = deployed.Patroni.Image, Networks = ["host"] };
+        SwarmJob job = HostJob.Inspection(node, deployed.Patroni.Image);
         DateTimeOffset began = DateTimeOffset.UtcNow;
         Response found = (await new AgentClient(context).RunAsync(request, job, cancel)).Value;
         return new(node.Hostname, found.Disks, found.Kernel, Skew(found.Clock, began, DateTimeOffset.UtcNow))
         {
             SilentPeers = [.. peers.IntersectBy(found.SilentPeers, static n => n.Address).Select(static n => n.Hostname)],
             Directories = found.Directories,
+            Network = found.Network,
         };
 
         bool HasEtcd(SwarmNode other) =>
@@ -55,7 +58,8 @@ internal sealed record HostFacts(string Node, IReadOnlyList<DiskUse> Disks, IRea
         DirectoryState[] Directories,
         Dictionary<string, string> Kernel,
         string[] SilentPeers,
-        double Clock
+        double Clock,
+        HostNetwork Network
     );
 }
 

@@ -15,4 +15,8 @@ internal sealed record LocalFacts(
     bool Rotates,
     bool UsesSsh,
     bool MayReplaceCa
-);
+)
+{
+    /// <summary>The source address of its connections to published ports; null if it is unknown.</summary>
+    public string? Address { get; init; }
+}

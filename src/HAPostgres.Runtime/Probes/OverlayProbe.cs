@@ -23,12 +23,36 @@ internal static class OverlayProbe
             where node.Ready && node.Id != source.Id && task is { Status.State: TaskState.Running, DesiredState: TaskState.Running }
             from network in task.NetworksAttachments ?? []
             where network.Network?.Spec?.Name == job.Networks[0]
-            select (Name: $"{member.Name}.{topology.Domain}", Address: network.Addresses![0].Split('/')[0], member.Host);
-        if (running.DistinctBy(static t => t.Name).ToList() is not { Count: > 0 } targets)
-            return [];
-        var echoes = (await job.RunAsync(new Request(targets.ToDictionary(static t => t.Name, static t => t.Address)), cancel)).Value;
+            select new Target($"{member.Name}.{topology.Domain}", network.Addresses![0].Split('/')[0], member.Host);
+        return await SendAsync([.. running.DistinctBy(static t => t.Name)], request => job.RunAsync(request, cancel));
+    }
+
+    public static async Task<Path[]> SendAsync(List<Target> targets, Func<Request, Task<AgentResult<Dictionary<string, Echo>>>> run)
+    {
+        var echoes = targets is [] ? [] : (await run(new(targets.ToDictionary(static t => t.Name, static t => t.Address)))).Value;
         return [.. targets.Select(t => new Path(t.Host, echoes[t.Name]))];
     }
+
+    /// <summary>Each test is a round trip, so one that succeeds clears both hosts. A host that ran no test may simply be down.</summary>
+    public static List<Fault> Faults(Dictionary<string, Observation<Path[]>> bySource) =>
+        [
+            .. from source in bySource
+            from path in source.Value.Known ?? []
+            where bySource.GetValueOrDefault(path.Host)?.Known is not null
+            group path.Echo by string.CompareOrdinal(source.Key, path.Host) < 0
+                ? (source.Key, path.Host)
+                : (path.Host, source.Key) into pair
+            let best = pair.MaxBy(static e => (e.Largest, e.Known))!
+            where best.Largest < best.Mtu
+            orderby pair.Key
+            select new Fault(pair.Key.Item1, pair.Key.Item2, best),
+        ];
+
+    /// <param name="Name">The container's name in Swarm's DNS.</param>
+    internal sealed record Target(string Name, string Address, string Host);
+
+    /// <summary>Two hosts between which packets are lost.</summary>
+    internal sealed record Fault(string First, string Second, Echo Echo);
 
     internal sealed record Path(string Host, Echo Echo);
 

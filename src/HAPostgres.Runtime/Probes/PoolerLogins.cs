@@ -17,7 +17,7 @@ internal static partial class PoolerLogins
     {
         Database database = new(context);
         using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        limit.CancelAfter(s_limit);
+        limit.CancelAfter(s_limit * context.ResponseScale);
         var all = await Task.WhenAll((await context.ReadyNodesAsync(ServiceNames.PgBouncer, cancel)).Select(FailureAsync));
         return all.Where(static f => f.Error.Length > 0).DistinctBy(static f => f.Node).ToDictionary();
 

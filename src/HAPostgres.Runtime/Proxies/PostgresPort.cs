@@ -1,5 +1,5 @@
 using System.Net.Sockets;
-using HAPostgres.Runtime.Swarm;
+using HAPostgres.Runtime.Cluster;
 
 namespace HAPostgres.Runtime.Proxies;
 
@@ -14,13 +14,13 @@ internal static class PostgresPort
     private static readonly byte[] s_request = [0, 0, 0, 8, 4, 210, 22, 47];
 
     /// <returns>Null where it answers; otherwise why it does not.</returns>
-    public static async Task<string?> SilenceAsync(IPortTransport transport, string address, int port, CancellationToken cancel)
+    public static async Task<string?> SilenceAsync(CommandContext context, string address, int port, CancellationToken cancel)
     {
         using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        limit.CancelAfter(s_limit);
+        limit.CancelAfter(s_limit * context.ResponseScale);
         try
         {
-            using Stream stream = await transport.ConnectAsync(address, port, limit.Token);
+            using Stream stream = await context.Swarm.Transport.ConnectAsync(address, port, limit.Token);
             await stream.WriteAsync(s_request, limit.Token);
             byte[] answer = new byte[1];
             return await stream.ReadAsync(answer, limit.Token) == 1 && answer[0] is (byte)'S' or (byte)'N'
@@ -30,7 +30,7 @@ internal static class PostgresPort
         catch (Exception e) when (!cancel.IsCancellationRequested && e is SocketException or IOException or OperationCanceledException)
         {
             return e is OperationCanceledException
-                ? $"no response within {s_limit.TotalSeconds:0} s"
+                ? $"no response within {s_limit.TotalSeconds * context.ResponseScale:0} s"
                 : e.GetBaseException().Message.TrimEnd('.');
         }
     }

@@ -25,11 +25,7 @@ internal static class PsqlSession
             ways.Add(await context.Ports.ToAsync(host.Address, port, cancel));
         // A forwarded port accepts connections even if its target is down, and psql then does not try the next host.
         bool forwarded = ways[0] != (hosts[0].Address, port);
-        while (
-            forwarded
-            && ways.Count > 1
-            && await PostgresPort.SilenceAsync(context.Swarm.Transport, ways[0].Host, ways[0].Port, cancel) is not null
-        )
+        while (forwarded && ways.Count > 1 && await PostgresPort.SilenceAsync(context, ways[0].Host, ways[0].Port, cancel) is not null)
             ways.RemoveAt(0);
         // On standard error, because standard output belongs to psql.
         if (Caution(topology, user, database) is { } caution)

@@ -111,7 +111,7 @@ internal sealed class PublishedPorts(CommandContext context)
         if (purpose == "status")
             return (await context.Observer.LookAtAsync(address, cancel)).IsSeen(out _, out string? reason) ? null : reason;
         (address, port) = await context.Ports.ToAsync(address, port, cancel);
-        return await PostgresPort.SilenceAsync(context.Swarm.Transport, address, port, cancel);
+        return await PostgresPort.SilenceAsync(context, address, port, cancel);
     }
 
     [AgentJob("ports", "network.answering_ports", Reads = true)]

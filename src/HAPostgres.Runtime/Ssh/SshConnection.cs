@@ -44,7 +44,7 @@ internal sealed class SshConnection : DuplexStream
         try
         {
             return await SshLogin.StartAsync(
-                [.. options, .. host.Login],
+                [.. options, .. SshLogin.Timeouts(20, host.Scale), .. host.Login],
                 host.Command,
                 async ssh =>
                 {

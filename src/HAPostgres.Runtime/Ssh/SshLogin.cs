@@ -24,12 +24,14 @@ internal static class SshLogin
     [
         "-T",
         "-oBatchMode=yes",
-        "-oConnectTimeout=20",
-        "-oServerAliveInterval=10",
         "-oRemoteCommand=none",
         "-oPermitLocalCommand=no",
         "-oClearAllForwardings=yes",
     ];
+
+    /// <summary>The options that limit the wait for a server that does not respond.</summary>
+    public static string[] Timeouts(int connectSeconds, int scale) =>
+        [$"-oConnectTimeout={connectSeconds * scale}", $"-oServerAliveInterval={10 * scale}"];
 
     /// <summary>Returns when the remote command starts or ssh exits. The output of the user's shell startup files is discarded.</summary>
     /// <param name="arguments">Options, "--", the host, and the words of a shell command.</param>

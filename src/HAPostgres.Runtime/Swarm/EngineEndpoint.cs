@@ -18,7 +18,7 @@ internal static class EngineEndpoint
     private static string Default => OperatingSystem.IsWindows() ? "npipe:////./pipe/docker_engine" : "unix:///var/run/docker.sock";
 
     /// <param name="registry">Credentials for what the engine asks a registry itself; the client library has no parameter for them.</param>
-    public static (IDockerClient Api, string Endpoint) Open(string? host, AuthConfig? registry = null)
+    public static (IDockerClient Api, string Endpoint) Open(string? host, AuthConfig? registry = null, int scale = 1)
     {
         Dictionary<string, string> headers = registry is null ? [] : new() { ["X-Registry-Auth"] = RegistryCredentials.Header(registry) };
         host ??= Environment.GetEnvironmentVariable("DOCKER_HOST") is { Length: > 0 } variable ? variable : null;
@@ -29,20 +29,20 @@ internal static class EngineEndpoint
 
         if (PipeAddress.TryParse(host) is { } pipe)
             return OperatingSystem.IsWindows()
-                ? (new DockerClientBuilder().WithHeaders(headers).WithEndpoint(pipe.ForClient).Build(), pipe.ForDocker)
+                ? (Builder(headers, scale).WithEndpoint(pipe.ForClient).Build(), pipe.ForDocker)
                 : throw DeployException.BadUsage(
                     $"'{host}' is a named pipe, which is only supported on Windows.",
                     "Use --host unix:///var/run/docker.sock or --host tcp://manager:2376."
                 );
         if (SshHost.HasScheme(host))
-            return (OverSsh(SshHost.Parse(host), headers), host);
+            return (OverSsh(SshHost.Parse(host) with { Scale = scale }, headers), host);
         if (!Uri.TryCreate(host, UriKind.Absolute, out Uri? uri) || !s_schemes.Contains(uri.Scheme))
             throw DeployException.BadUsage(
                 $"'{host}' is not a valid Docker Engine address.",
                 $"Use --host ssh://user@manager, --host {Default} or --host tcp://manager:2376."
             );
 
-        DockerClientBuilder builder = new DockerClientBuilder().WithHeaders(headers).WithEndpoint(uri);
+        DockerClientBuilder builder = Builder(headers, scale).WithEndpoint(uri);
         if (uri.Scheme == "tcp" && certificates is not null)
             return (
                 builder
@@ -55,11 +55,10 @@ internal static class EngineEndpoint
     }
 
     internal static DockerClient OverSsh(SshHost host, Dictionary<string, string> headers) =>
-        new DockerClientBuilder()
-            .WithHeaders(headers)
-            .WithEndpoint(SshTransport.Endpoint)
-            .WithTransportOptions(new SshTransport(), host)
-            .Build();
+        Builder(headers, host.Scale).WithEndpoint(SshTransport.Endpoint).WithTransportOptions(new SshTransport(), host).Build();
+
+    private static DockerClientBuilder Builder(Dictionary<string, string> headers, int scale) =>
+        new DockerClientBuilder().WithHeaders(headers).WithTimeout(TimeSpan.FromSeconds(100 * scale));
 
     private static string CertificateDirectory() =>
         Environment.GetEnvironmentVariable("DOCKER_CERT_PATH") is { Length: > 0 } path

@@ -9,6 +9,9 @@ internal interface IPortTransport
     /// <summary>Returns whether an IP address belongs to this machine.</summary>
     bool IsLocal(string address);
 
+    /// <summary>Returns this machine's address on the route to an IPv4 address, or null if there is no route.</summary>
+    string? SourceFor(string address);
+
     /// <summary>Opens a TCP connection.</summary>
     Task<Stream> ConnectAsync(string address, int port, CancellationToken cancel);
 

@@ -6,7 +6,7 @@ namespace HAPostgres.Runtime.Swarm;
 
 /// <summary>Finds the engine that builds images, and the engines of the nodes.</summary>
 /// <param name="manager">The address of the manager's engine.</param>
-internal sealed class ImageEngines(ILocalPrograms programs, string manager, string? managerId)
+internal sealed class ImageEngines(ILocalPrograms programs, string manager, string? managerId, int scale = 1)
 {
     private const string DockerHost = LocalPrograms.DockerHost;
 
@@ -98,7 +98,7 @@ internal sealed class ImageEngines(ILocalPrograms programs, string manager, stri
         return new(
             programs,
             node.Hostname,
-            line => new("ssh", ["-oConnectTimeout=10", .. login, .. environment.Concat(line).Select(SshLogin.Quote)])
+            line => new("ssh", [.. SshLogin.Timeouts(10, scale), .. login, .. environment.Concat(line).Select(SshLogin.Quote)])
         );
     }
 

@@ -20,7 +20,8 @@ internal interface ILocalPrograms
 }
 
 /// <summary>All SSH logins go through <see cref="SshLogin"/>, including those for a docker command with an ssh:// address.</summary>
-internal sealed class LocalPrograms : ILocalPrograms
+/// <param name="scale">See <see cref="SwarmClient.Scale"/>.</param>
+internal sealed class LocalPrograms(int scale = 1) : ILocalPrograms
 {
     public const string DockerHost = "DOCKER_HOST";
 
@@ -35,7 +36,7 @@ internal sealed class LocalPrograms : ILocalPrograms
         RunAsync(program, process => write(process.StandardInput.BaseStream), cancel);
 
     /// <param name="binary">Whether to discard the output that <paramref name="transfer"/> does not read.</param>
-    private static async Task<string[]> RunAsync(
+    private async Task<string[]> RunAsync(
         ProcessStartInfo program,
         Action<Process>? transfer,
         CancellationToken cancel,
@@ -59,11 +60,11 @@ internal sealed class LocalPrograms : ILocalPrograms
                 return broken is null ? output : throw DeployException.Failed(broken.Message, cause: broken);
 
             // The program's own message explains a broken pipe or a truncated stream. Builds print their errors to either stream.
+            output = [.. output, .. Lines(await errors.WaitAsync(cancel))];
             IEnumerable<string> message = output
-                .Concat(Lines(await errors.WaitAsync(cancel)))
                 .TakeLast(ErrorLines)
                 .DefaultIfEmpty($"{program.FileName} exited with code {process.ExitCode}");
-            throw DeployException.Failed(relay?.Failure ?? string.Join('\n', message), cause: broken);
+            throw new DeployException(ExitCode.Failed, relay?.Failure ?? string.Join('\n', message), cause: broken) { Output = output };
         }
         finally
         {
@@ -80,7 +81,7 @@ internal sealed class LocalPrograms : ILocalPrograms
 
     private static bool IsLogin(ProcessStartInfo program) => program is { FileName: "ssh", ArgumentList: not ["-G", ..] };
 
-    private static SshRelay? RelayFor(ProcessStartInfo program)
+    private SshRelay? RelayFor(ProcessStartInfo program)
     {
         if (
             program.FileName != "docker"
@@ -88,7 +89,7 @@ internal sealed class LocalPrograms : ILocalPrograms
             || !SshHost.HasScheme(host ?? "")
         )
             return null;
-        SshRelay relay = new(SshHost.Parse(host!));
+        SshRelay relay = new(SshHost.Parse(host!) with { Scale = scale });
         program.Environment[DockerHost] = relay.Address;
         return relay;
     }

@@ -12,6 +12,10 @@ internal static class NetworkAddresses
     /// <returns>Null where Docker chooses, or has chosen none.</returns>
     public static string? SubnetOf(IPAM? addresses) => addresses?.Config?.FirstOrDefault()?.Subnet;
 
+    /// <summary>The IPv4 subnets.</summary>
+    public static IEnumerable<Subnet> Ranges(IPAM? addresses) =>
+        (addresses?.Config ?? []).Select(static c => c.Subnet).Where(static s => s?.Contains('.') == true).Select(Subnet.Parse);
+
     /// <summary>What to do about a conflict.</summary>
     public const string Remedy = "Choose a free subnet in the manifest.";
 
@@ -23,11 +27,7 @@ internal static class NetworkAddresses
     {
         if (SubnetOf(wanted.IPAM) is not { } subnet)
             return null;
-        NetworkResponse? other = there.FirstOrDefault(n =>
-            (n.IPAM?.Config ?? []).Any(c =>
-                c.Subnet is { } taken && !taken.Contains(':') && Subnet.Parse(taken).Overlaps(Subnet.Parse(subnet))
-            )
-        );
+        NetworkResponse? other = there.FirstOrDefault(n => Ranges(n.IPAM).Any(Subnet.Parse(subnet).Overlaps));
         return other is null
             ? null
             : $"Subnet {subnet} of network {wanted.Name} overlaps subnet {SubnetOf(other.IPAM)} of network {other.Name}.";

@@ -10,6 +10,12 @@ namespace HAPostgres.Runtime.Swarm;
 /// </summary>
 internal sealed class ServiceTranslator(StackNames names, SwarmIds ids)
 {
+    /// <summary>
+    /// Mode 1777. A tmpfs inherits the mode of the image's directory, but /dev/shm has none, so runc 1.2.8 and 1.3.3 use 0755
+    /// (runc issue 4971). A stack file cannot set the mode.
+    /// </summary>
+    private const uint WritableByAll = 0b1_111_111_111;
+
     public ServiceSpec Translate(string key, ComposeService service)
     {
         ComposeDeploy deploy = service.Deploy;
@@ -119,7 +125,9 @@ internal sealed class ServiceTranslator(StackNames names, SwarmIds ids)
             {
                 Type = "tmpfs",
                 Target = mount.Target,
-                TmpfsOptions = mount.Tmpfs is { Size: > 0 } tmpfs ? new TmpfsOptions { SizeBytes = tmpfs.Size } : null,
+                TmpfsOptions = mount.Tmpfs is { Size: > 0 } tmpfs
+                    ? new TmpfsOptions { SizeBytes = tmpfs.Size, Mode = mount.Target == "/dev/shm" ? WritableByAll : null }
+                    : null,
             },
             string other => throw new NotSupportedException($"Mount type {other} is not supported."),
         };

@@ -36,6 +36,23 @@ internal sealed class SocketTransport : IPortTransport
         }
     }
 
+    /// <remarks>Connecting a datagram socket sends no packet.</remarks>
+    public string? SourceFor(string address)
+    {
+        if (!IPAddress.TryParse(address, out IPAddress? parsed) || parsed.AddressFamily != AddressFamily.InterNetwork)
+            return null;
+        try
+        {
+            using Socket socket = new(parsed.AddressFamily, SocketType.Dgram, ProtocolType.Udp);
+            socket.Connect(parsed, IPEndPoint.MaxPort);
+            return ((IPEndPoint)socket.LocalEndPoint!).Address.ToString();
+        }
+        catch (SocketException)
+        {
+            return null;
+        }
+    }
+
     public async Task<Stream> ConnectAsync(string address, int port, CancellationToken cancel)
     {
         Socket socket = new(SocketType.Stream, ProtocolType.Tcp);

@@ -19,6 +19,9 @@ internal sealed class SwarmClient(IDockerClient api, string endpoint, TimeProvid
 
     public IDockerClient Api { get; } = api;
 
+    /// <summary>The factor for the limits of jobs, SSH logins and requests to the engine.</summary>
+    public int Scale { get; set; } = 1;
+
     public RequestRetries Retries { get; } = new(clock);
 
     public SharedReads Shared { get; } = new();
@@ -46,9 +49,9 @@ internal sealed class SwarmClient(IDockerClient api, string endpoint, TimeProvid
 
     /// <param name="host">"ssh://…", "unix://…" or "tcp://…"; null for DOCKER_HOST, the docker context or the default socket.</param>
     /// <exception cref="DeployException">The engine does not answer, has no swarm, or is a worker.</exception>
-    public static async Task<SwarmClient> ConnectAsync(string? host, CancellationToken cancel)
+    public static async Task<SwarmClient> ConnectAsync(string? host, CancellationToken cancel, int scale = 1)
     {
-        SwarmClient client = Open(host);
+        SwarmClient client = Open(host, scale);
         try
         {
             await client.CheckManagerAsync(cancel);
@@ -62,10 +65,10 @@ internal sealed class SwarmClient(IDockerClient api, string endpoint, TimeProvid
     }
 
     /// <summary>Selects the engine without connecting to it.</summary>
-    public static SwarmClient Open(string? host)
+    public static SwarmClient Open(string? host, int scale = 1)
     {
-        (IDockerClient api, string endpoint) = EngineEndpoint.Open(host);
-        return new(api, endpoint, TimeProvider.System) { Host = host };
+        (IDockerClient api, string endpoint) = EngineEndpoint.Open(host, scale: scale);
+        return new(api, endpoint, TimeProvider.System) { Host = host, Scale = scale };
     }
 
     /// <param name="subject">Identifies the list in <see cref="Shared"/>.</param>
@@ -138,7 +141,10 @@ internal sealed class SwarmClient(IDockerClient api, string endpoint, TimeProvid
         if (await RegistryCredentials.OfAsync(ImageOf(service), ConfigDirectory, cancel) is { } credentials)
             create.RegistryAuth = credentials;
         await Retries.ChangeAsync(
-            () => Api.Swarm.CreateServiceAsync(create, CancellationToken.None).WaitAsync(s_creationTimeout, Clock, CancellationToken.None),
+            () =>
+                Api
+                    .Swarm.CreateServiceAsync(create, CancellationToken.None)
+                    .WaitAsync(s_creationTimeout * Scale, Clock, CancellationToken.None),
             HttpStatusCode.Conflict,
             cancel
         );
@@ -184,7 +190,7 @@ internal sealed class SwarmClient(IDockerClient api, string endpoint, TimeProvid
                 using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
                 limit.CancelAfter(s_registryTimeout);
                 AuthConfig? credentials = await RegistryCredentials.OfAsync(image, ConfigDirectory, limit.Token);
-                using IDockerClient? own = credentials is null ? null : EngineEndpoint.Open(Host, credentials).Api;
+                using IDockerClient? own = credentials is null ? null : EngineEndpoint.Open(Host, credentials, Scale).Api;
                 return (await (own ?? Api).Distribution.InspectAsync(image, limit.Token)).Descriptor?.Digest is { Length: > 0 } digest
                     ? Observation.Seen(digest)
                     : Observation.NotSeen<string>("the registry returned no digest");
@@ -207,7 +213,7 @@ internal sealed class SwarmClient(IDockerClient api, string endpoint, TimeProvid
     public async Task<SystemInfoResponse> InfoAsync(CancellationToken cancel)
     {
         using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        limit.CancelAfter(s_connectTimeout);
+        limit.CancelAfter(s_connectTimeout * Scale);
         try
         {
             return await Api.System.GetSystemInfoAsync(limit.Token);
@@ -216,7 +222,7 @@ internal sealed class SwarmClient(IDockerClient api, string endpoint, TimeProvid
         {
             string reason =
                 e is OperationCanceledException
-                    ? $"no response within {s_connectTimeout.TotalSeconds.ToString(CultureInfo.InvariantCulture)} s"
+                    ? $"no response within {(s_connectTimeout * Scale).TotalSeconds.ToString(CultureInfo.InvariantCulture)} s"
                     : EngineFailure.Reason(e, Endpoint);
             throw new DeployException(
                 ExitCode.EngineUnreachable,

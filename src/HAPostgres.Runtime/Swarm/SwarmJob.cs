@@ -29,6 +29,9 @@ internal sealed record SwarmJob
 
     public string User { get; init; } = "999:999";
 
+    /// <summary>In addition to Docker's defaults.</summary>
+    public string[] Capabilities { get; init; } = [];
+
     public IReadOnlyList<Mount> Mounts { get; init; } = [];
 
     /// <summary>Ids of the networks to join.</summary>
@@ -38,8 +41,11 @@ internal sealed record SwarmJob
 
     public IReadOnlyList<SwarmConfigReference> Configs { get; init; } = [];
 
-    /// <summary>From creation to end, the pull of an image included.</summary>
+    /// <summary>From creation to end, including the pull of an image. It is multiplied by <see cref="SwarmClient.Scale"/>.</summary>
     public TimeSpan Limit { get; init; } = TimeSpan.FromMinutes(2);
+
+    /// <summary>The command's timeout, if the command cannot continue without this job on this node.</summary>
+    public TimeSpan LeastLimit { get; init; }
 
     /// <summary>What the script has, after SIGTERM, to put back what it changed: when it is removed before its end.</summary>
     public TimeSpan StopGracePeriod { get; init; } = TimeSpan.FromSeconds(1);

@@ -51,17 +51,11 @@ internal sealed record SwarmJobLog(string Output, string Error, int? ExitCode)
     /// <param name="hasEnd">Whether the script is known to have come to its end.</param>
     public static async Task<Observation<SwarmJobLog>> ReadAsync(SwarmClient swarm, string service, bool hasEnd, CancellationToken cancel)
     {
-        TimeSpan patience = hasEnd ? s_patience : s_shortPatience;
+        TimeSpan patience = (hasEnd ? s_patience : s_shortPatience) * swarm.Scale;
         long since = swarm.Clock.GetTimestamp();
         while (true)
         {
-            Observation<SwarmJobLog> log = await FollowAsync(
-                swarm,
-                service,
-                patience < s_connection ? patience : s_connection,
-                "all",
-                cancel
-            );
+            Observation<SwarmJobLog> log = await FollowAsync(swarm, service, hasEnd ? s_connection * swarm.Scale : patience, "all", cancel);
             if (log.IsSeen(out SwarmJobLog? seen, out _) && seen.ExitCode is not null || swarm.Clock.GetElapsedTime(since) >= patience)
                 return log;
             await Task.Delay(s_pause, swarm.Clock, cancel);

@@ -21,7 +21,7 @@ internal sealed class SwarmJobRunner(SwarmClient swarm, string cluster)
 
     private static readonly TimeSpan s_hostPause = TimeSpan.FromSeconds(10);
 
-    /// <summary>A job with a higher limit survives an outage of the manager.</summary>
+    /// <summary>A job with a higher limit survives an outage of the manager, and its limit is not scaled.</summary>
     private static readonly TimeSpan s_longJob = TimeSpan.FromMinutes(30);
 
     private static readonly TimeSpan s_removalLimit = TimeSpan.FromSeconds(15);
@@ -44,7 +44,7 @@ internal sealed class SwarmJobRunner(SwarmClient swarm, string cluster)
     public Task<SwarmJobResult> RunAsync(SwarmJob job, CancellationToken cancel) =>
         job.Limit > s_longJob
             ? swarm.Retries.DuringAsync(() => RunOnAnyNodeAsync(job, cancel), null, cancel)
-            : RunOnAnyNodeAsync(job, cancel);
+            : RunOnAnyNodeAsync(job with { Limit = new[] { job.Limit * swarm.Scale, job.LeastLimit }.Max() }, cancel);
 
     /// <summary>Swarm may choose a node that lacks the image or disk space. A job for any node then tries each node.</summary>
     private async Task<SwarmJobResult> RunOnAnyNodeAsync(SwarmJob job, CancellationToken cancel)
@@ -294,6 +294,7 @@ internal sealed class SwarmJobRunner(SwarmClient swarm, string cluster)
                 {
                     Image = job.Image,
                     User = job.User,
+                    CapabilityAdd = job.Capabilities,
                     Command = ["/bin/bash", "-c", SwarmJobLog.Framed(job.Script)],
                     Env = [.. job.Environment.Select(static e => $"{e.Key}={GoTemplate.Literal(e.Value)}")],
                     // A script's files, with passwords among them, are in memory only.
@@ -318,13 +319,15 @@ internal sealed class SwarmJobRunner(SwarmClient swarm, string cluster)
         };
 
     /// <summary>Whether a job with this purpose has a running task.</summary>
-    public async Task<bool> StartedAsync(string purpose, CancellationToken cancel) =>
+    public async Task<bool> StartedAsync(string purpose, CancellationToken cancel) => (await RunningTasksAsync(purpose, cancel)).Any();
+
+    public async Task<IEnumerable<TaskResponse>> RunningTasksAsync(string purpose, CancellationToken cancel) =>
         (
             await swarm.Api.Tasks.ListAsync(
                 new TasksListParameters { Filters = Filters.Of("label", $"{StackLabels.SwarmJob}={cluster}") },
                 cancel
             )
-        ).Any(t =>
+        ).Where(t =>
             t.Status?.State == TaskState.Running
             && t.Spec?.ContainerSpec?.Labels?.TryGetValue(StackLabels.JobPurpose, out string? found) == true
             && found == purpose

@@ -22,6 +22,8 @@ internal static class TaskFailure
         text.Contains("No such image", StringComparison.OrdinalIgnoreCase)
         // Newer engines report the failed pull instead of the missing image.
         || text.Contains($"dial tcp {OwnImages.NoRegistry}:", StringComparison.Ordinal)
+        || text.Contains("failed to resolve reference", StringComparison.Ordinal)
+        || text.Contains("no matching manifest", StringComparison.Ordinal)
         || text.Contains("pull access denied", StringComparison.OrdinalIgnoreCase)
         || text.Contains("manifest unknown", StringComparison.OrdinalIgnoreCase)
         || text.Contains("not found: manifest", StringComparison.OrdinalIgnoreCase);

@@ -52,7 +52,7 @@ internal sealed class Examination(CommandContext context, StateParts parts)
             Finding? cause = Hurries ? Findings.Of(context.Topology, state).FirstOrDefault(static f => f.IsCause) : null;
             // A suspect may have a deeper cause, which the first reads would show.
             if (cause is not null && (cause.Role == FindingRole.Cause || pending.Count == 0))
-                deadline.CancelAfter(new[] { s_outageLimit - context.Clock.GetElapsedTime(begin), s_grace }.Max());
+                deadline.CancelAfter(new[] { (s_outageLimit * context.Swarm.Scale) - context.Clock.GetElapsedTime(begin), s_grace }.Max());
             StateParts next = Urgent(state) & ~started;
             if (next == StateParts.None && pending.Count == 0 && !deadline.IsCancellationRequested)
                 next = Remaining(state, cause) & ~started;
@@ -128,6 +128,9 @@ internal sealed class Examination(CommandContext context, StateParts parts)
         List<SecretFile> own = [.. CertificateChoice.Own(context.Topology).Where(s => state.Secrets.Contains(s.Name))];
         string[] lost = missing.Intersect(SecretFetch.Defaults).Any() ? [.. missing] : [];
         (bool rotates, bool ssh) = (new NewSecrets(context).Started is not null, context.Engines?.UsesSsh == true);
-        return new(context.Secrets, lost, own, DueCertificates.CanSign(context, own), rotates, ssh, MayReplaceCa);
+        return new(context.Secrets, lost, own, DueCertificates.CanSign(context, own), rotates, ssh, MayReplaceCa)
+        {
+            Address = context.Ports.Source(state.Nodes),
+        };
     }
 }

@@ -30,11 +30,11 @@ stop() {
 members_of() { # PEER-URL: the peer's list as JSON; 2: nobody is there; 1: somebody is, but gave no answer
   local host=${1#*://} options=() status=0
   host=${host%:*}
-  timeout 2 getent ahosts "$host" >/dev/null || return 2
+  timeout $((2 * ${HAPG_TIME_SCALE-1})) getent ahosts "$host" >/dev/null || return 2
   [[ -z ${ETCD_PEER_TRUSTED_CA_FILE-} ]] || options+=(--cacert "$ETCD_PEER_TRUSTED_CA_FILE")
   [[ -z ${ETCD_PEER_CERT_FILE-} ]] || options+=(--cert "$ETCD_PEER_CERT_FILE" --key "$ETCD_PEER_KEY_FILE")
   # etcd's peer port says that it speaks HTTP/2, and then hangs up on it.
-  curl --silent --fail --http1.1 --noproxy '*' --max-time 2 "${options[@]}" "$1/members" || status=$?
+  curl --silent --fail --http1.1 --noproxy '*' --max-time $((2 * ${HAPG_TIME_SCALE-1})) "${options[@]}" "$1/members" || status=$?
   case $status in
     0) ;;
     6 | 7) return 2 ;; # no name, no listener

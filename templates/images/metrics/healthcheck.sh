@@ -6,7 +6,7 @@ set -euo pipefail
 
 exec 3<>/dev/tcp/127.0.0.1/7001
 printf 'GET /health HTTP/1.0\r\n\r\n' >&3
-read -r -t 3 _ status _ <&3
+read -r -t $((3 * ${HAPG_TIME_SCALE-1})) _ status _ <&3
 [[ $status == 200 ]]
 
 record-usage metrics 2>/dev/null || true

@@ -13,6 +13,11 @@ RUN apt-get update \
  && DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends perl \
  && rm -rf /var/lib/apt/lists/* /var/cache/debconf/*-old /var/cache/ldconfig/aux-cache /var/log/apt /var/log/*.log
 
+# Debian 12 does not know the archive of superseded packages, so every PostgreSQL version downloads Patroni with Debian 13.
+FROM debian:trixie-slim AS patroni-package
+COPY patroni/patches/fetch-patroni.sh /tmp/
+RUN apt-get update && bash /tmp/fetch-patroni.sh /tmp/patroni
+
 FROM with-perl AS base
 ARG PG_MAJOR=17
 
@@ -69,10 +74,11 @@ RUN . /etc/os-release \
 
 # Debian 12 has no python3-ydiff, and patronictl also works with python3-cdiff. The sample files would be read as configuration.
 COPY patroni/patches/*.py /usr/lib/python3/dist-packages/
-COPY patroni/patches/*.sh patroni/patches/*.patch /tmp/patches/
+COPY patroni/patches/patch-patroni.sh patroni/patches/*.patch /tmp/patches/
+COPY --from=patroni-package /tmp/patroni.deb /tmp/
 RUN chmod 0644 /usr/lib/python3/dist-packages/hapostgres_*.py \
  && apt-get update \
- && bash /tmp/patches/fetch-patroni.sh /tmp/patroni \
+ && dpkg-deb --raw-extract /tmp/patroni.deb /tmp/patroni \
  && sed --in-place '/^Depends:/s/ python3-ydiff,//' /tmp/patroni/DEBIAN/control \
  && dpkg-deb --build /tmp/patroni \
  && DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends patch /tmp/patroni.deb \

@@ -19,7 +19,7 @@ import psutil  # type: ignore[import]
 import yaml  # type: ignore[import]
 from hapg_agent.common import history
 from hapg_agent.common.election import DECISION, MEMBERS, Election, Verdict
-from hapg_agent.common.system import Json, background, describe
+from hapg_agent.common.system import TIME_SCALE, Json, background, describe
 
 # While this file exists, the health check does not expect Patroni to run.
 WAITING = Path('/tmp/electing')
@@ -69,7 +69,7 @@ class Member:
         tls.load_verify_locations(self.etcd['cacert'])
         tls.load_cert_chain(self.etcd['cert'], self.etcd['key'])
         with contextlib.closing(http.client.HTTPConnection(host, int(port))) as connection:
-            connection.sock = tls.wrap_socket(socket.create_connection((address, int(port)), 5), server_hostname=host)
+            connection.sock = tls.wrap_socket(socket.create_connection((address, int(port)), 5 * TIME_SCALE), server_hostname=host)
             connection.sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
             connection.request('POST', f'/v3/{method}', json.dumps(request))
             response = connection.getresponse()

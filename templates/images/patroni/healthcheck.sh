@@ -6,10 +6,10 @@ set -euo pipefail
 
 if [[ -e /run/secrets/backup.crt ]]; then
   # Not by the name localhost, whose first address may be ::1: pgBackRest 2.45, which comes with PostgreSQL 15, tries no second one.
-  pgbackrest --no-config --tls-server-port=8432 --io-timeout=3 server-ping 127.0.0.1
+  pgbackrest --no-config --tls-server-port=8432 --io-timeout=$((3 * ${HAPG_TIME_SCALE-1})) server-ping 127.0.0.1
 elif [[ ! -e /tmp/upgrading && ! -e /tmp/electing ]]; then
   # The certificate is not verified: a restart cannot repair an expired one.
-  curl --silent --fail --output /dev/null --max-time 3 --insecure https://localhost:8008/liveness
+  curl --silent --fail --output /dev/null --max-time $((3 * ${HAPG_TIME_SCALE-1})) --insecure https://localhost:8008/liveness
 fi
 
 record-usage "$HOSTNAME" 2>/dev/null || true

@@ -52,7 +52,7 @@ class Session:
                     raise Refusal(error)
                 return rows
             if kind == b'E':
-                error = b' '.join(field[1:] for field in body.split(b'\0') if field[:1] == b'M').decode()
+                error = b' '.join(field[1:] for field in body.split(b'\0') if field[:1] == b'M').decode(errors='replace')
             elif kind == b'T':
                 names = columns(body)
             elif kind == b'D':

@@ -3,8 +3,8 @@
 set -euo pipefail
 
 # The certificate is not verified: a restart cannot repair an expired one.
-curl --config /tmp/curl --insecure --silent --fail --fail-early --max-time 4 --output /dev/null --output /dev/null \
-  https://localhost:9090/prometheus/-/healthy https://localhost:9093/alertmanager/-/healthy
+curl --config /tmp/curl --insecure --silent --fail --fail-early --max-time $((4 * ${HAPG_TIME_SCALE-1})) \
+  --output /dev/null https://localhost:9090/prometheus/-/healthy --output /dev/null https://localhost:9093/alertmanager/-/healthy
 
 record-usage prometheus 2>/dev/null || true
 

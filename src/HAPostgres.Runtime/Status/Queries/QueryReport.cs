@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Postgres;
 using HAPostgres.Runtime.Swarm;
@@ -14,21 +15,25 @@ internal sealed record QueryReport(Statement[]? Statements, IReadOnlyList<Sessio
     /// <summary>Process 0 stands for a prepared transaction, as in pg_blocking_pids.</summary>
     private const string SessionQuery = """
         SELECT pid, datname AS database, usename AS role, application_name AS application, coalesce(state, backend_type) AS state,
-          extract(epoch FROM clock_timestamp() - xact_start) AS transactionSeconds, left(coalesce(query, ''), 1000) AS query,
+          extract(epoch FROM clock_timestamp() - xact_start) AS transactionSeconds, '' AS query,
+          encode(substr(textsend(coalesce(query, '')), 1, 1000), 'base64') AS bytes,
+          (SELECT pg_encoding_to_char(encoding) FROM pg_database WHERE oid = datid) AS encoding,
           CASE WHEN wait_event_type = 'Lock' THEN pg_blocking_pids(pid) ELSE '{}' END AS blockedBy
         FROM pg_stat_activity WHERE pid <> pg_backend_pid() AND leader_pid IS NULL
         UNION ALL
-        SELECT 0, database, owner, '', 'prepared', extract(epoch FROM clock_timestamp() - prepared), '', '{}' FROM pg_prepared_xacts
+        SELECT 0, database, owner, '', 'prepared', extract(epoch FROM clock_timestamp() - prepared), '', '', NULL, '{}'
+        FROM pg_prepared_xacts
         """;
 
     /// <summary>Omits the cluster's own monitoring and management.</summary>
-    private const string StatementQuery = """
-        SELECT datname AS database, rolname AS role, calls, rows, total_exec_time AS totalMilliseconds, mean_exec_time AS meanMilliseconds,
-          left(coalesce(query, ''), 1000) AS query
-        FROM public.pg_stat_statements JOIN pg_database d ON d.oid = dbid JOIN pg_roles r ON r.oid = userid
-        WHERE toplevel AND rolname <> current_user AND datname <> current_database() AND NOT (rolsuper AND datname = 'postgres')
-        ORDER BY total_exec_time DESC LIMIT 10
-        """;
+    private static string StatementQuery(bool withText) =>
+        $"""
+            SELECT datname AS database, rolname AS role, calls, rows, total_exec_time AS totalMilliseconds,
+              mean_exec_time AS meanMilliseconds, left(coalesce(query, ''), 1000) AS query
+            FROM public.pg_stat_statements({withText}) JOIN pg_database d ON d.oid = dbid JOIN pg_roles r ON r.oid = userid
+            WHERE toplevel AND rolname <> current_user AND datname <> current_database() AND NOT (rolsuper AND datname = 'postgres')
+            ORDER BY total_exec_time DESC LIMIT 10
+            """;
 
     /// <summary>Bypasses the poolers, which may be exhausted or paused.</summary>
     public static async Task<QueryReport> ReadAsync(CommandContext context, CancellationToken cancel)
@@ -83,32 +88,44 @@ internal sealed record QueryReport(Statement[]? Statements, IReadOnlyList<Sessio
         }
     }
 
-    private static async Task<QueryReport> ReadAsync(NpgsqlConnection connection, PostgresTopology postgres, CancellationToken cancel)
+    public static async Task<QueryReport> ReadAsync(NpgsqlConnection connection, PostgresTopology postgres, CancellationToken cancel)
     {
+        ServerText text = new(connection, cancel);
         Session[] sessions = [.. (await RowsAsync<Session>(SessionQuery)).OrderByDescending(static s => s.TransactionSeconds)];
+        List<Session> blocking = [];
+        foreach (Session session in Chains(sessions))
+            blocking.Add(await DecodeAsync(session));
         // Autovacuum has no role, and does not keep other sessions from removing rows.
-        QueryReport report = new(
-            null,
-            Chains(sessions),
-            Array.Find(sessions, static s => s is { TransactionSeconds: not null, Role: not null }),
-            []
-        );
+        Session? oldest = Array.Find(sessions, static s => s is { TransactionSeconds: not null, Role: not null });
+        QueryReport report = new(null, blocking, oldest is null ? null : await DecodeAsync(oldest), []);
         try
         {
-            return report with { Statements = await RowsAsync<Statement>(StatementQuery) };
+            return report with { Statements = await RowsAsync<Statement>(StatementQuery(withText: true)) };
+        }
+        catch (PostgresException e) when (ServerText.IsConversionError(e) && e.Position == 0)
+        {
+            // pg_stat_statements fails if it cannot convert any one of its texts. Errors in this query itself have a position.
+            Statement[] figures = await RowsAsync<Statement>(StatementQuery(withText: false));
+            return report with { Statements = figures, Gaps = [$"the text of the statements: {e.MessageText}."] };
         }
         catch (PostgresException e)
         {
             string remedy =
-                e.SqlState is not (PostgresErrorCodes.UndefinedTable or PostgresErrorCodes.ObjectNotInPrerequisiteState) ? ""
+                e.SqlState is not (PostgresErrorCodes.UndefinedFunction or PostgresErrorCodes.ObjectNotInPrerequisiteState) ? ""
                 : Parameters.StatementStatistics.IsLoaded(postgres) ? " Run 'deploy'."
                 : " Add pg_stat_statements to shared_preload_libraries in postgres.parameters, and run 'deploy'.";
             return report with { Gaps = [$"statements: {e.MessageText}.{remedy}"] };
         }
 
+        async Task<Session> DecodeAsync(Session session) =>
+            session with
+            {
+                Query = QueryText.Redact(await text.DecodeAsync(session.Bytes, session.Encoding)),
+            };
+
         async Task<T[]> RowsAsync<T>(string query) =>
             JsonSerializer.Deserialize<T[]>(
-                await Database.ScalarAsync<string>(connection, $"SELECT coalesce(json_agg(r), '[]')::text FROM ({query}) r", cancel),
+                await text.ReadAsync($"SELECT coalesce(json_agg(r), '[]')::text FROM ({query}) r"),
                 JsonSerializerOptions.Web
             )!;
     }
@@ -139,7 +156,14 @@ internal sealed record Session(
     string Query
 )
 {
-    public string Query { get; } = QueryText.Redact(Query);
+    public string Query { get; init; } = QueryText.Redact(Query);
+
+    /// <summary>The statement in the encoding of its database. It is not redacted.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWriting)]
+    public byte[] Bytes { get; init; } = [];
+
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWriting)]
+    public string? Encoding { get; init; }
 
     /// <summary>The number of sessions before this one in its chain.</summary>
     public int Depth { get; init; }

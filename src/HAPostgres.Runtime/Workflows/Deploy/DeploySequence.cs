@@ -32,7 +32,11 @@ internal sealed class DeploySequence(CommandContext context, DeployOptions optio
     public async Task<IReadOnlyList<Step>> RunAsync(bool rebuild)
     {
         if (Repairs)
-            await new ClusterRepair(context, RepairScope.All).RunAsync(_runner, options.Data.Typed, cancel);
+        {
+            ClusterRepair repair = new(context, RepairScope.All);
+            await repair.RunAsync(_runner, options.Data.Typed, cancel);
+            await repair.RequireNetworkAsync(cancel);
+        }
         await Setup();
         string? confirm = options.Data.Typed.FirstOrDefault(name => name.Trim() == Cluster);
         using UpgradeRollback rollback = new(context, confirm);

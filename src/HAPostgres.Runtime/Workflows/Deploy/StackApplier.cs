@@ -4,6 +4,7 @@ using Docker.DotNet.Models;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Planning;
 using HAPostgres.Runtime.Swarm;
+using HAPostgres.Runtime.Workflows.Setup;
 
 namespace HAPostgres.Runtime.Workflows.Deploy;
 
@@ -20,11 +21,8 @@ internal sealed class StackApplier(CommandContext context)
     /// <summary>Creates missing networks, and the configs that services will mount; learns the ids of all that services refer to.</summary>
     public async Task PrepareAsync(DesiredState desired, ClusterState before, CancellationToken cancel)
     {
-        foreach ((string name, NetworksCreateParameters network) in desired.Networks.Where(n => !before.Networks.ContainsKey(n.Key)))
-        {
-            await Swarm.Api.Networks.CreateNetworkAsync(network, cancel);
-            context.Report.Detail("network", $"{name} created");
-        }
+        if (desired.Networks.Values.Where(n => !before.Networks.ContainsKey(n.Name)).ToList() is { Count: > 0 } missing)
+            await NetworkCreation.RunAsync(context, missing, cancel);
         HashSet<string> needed = [.. desired.ConfigsFor(Planner.Applied(desired, before))];
         needed.ExceptWith((await ConfigsAsync(cancel)).Keys);
         foreach ((string name, byte[] data) in desired.Configs.Where(c => needed.Contains(c.Key)))

@@ -12,6 +12,8 @@ internal sealed class ImageBuild(CommandContext context, ILocalPrograms programs
     /// <summary>The last stage that the Dockerfiles have in common.</summary>
     private const string SharedStage = "with-perl";
 
+    private string[] _builderOptions = [];
+
     private string Sources => context.Artifacts.File("images");
 
     /// <summary>Whether a build produces this name. A custom image or an image of another release must never be replaced.</summary>
@@ -52,8 +54,15 @@ internal sealed class ImageBuild(CommandContext context, ILocalPrograms programs
 
     private async Task PrepareAsync(IReadOnlyList<string> images, bool cached, CancellationToken cancel)
     {
-        // Docker's classic builder does not replace a local base image of another platform.
-        string[] bases = [.. images.Select(i => $"debian:{OwnImages.SuiteOf(context.Topology, KindOf(i))}-slim").Distinct()];
+        // Without --load, another builder than the engine's own keeps the image in its cache. The classic builder rejects the option.
+        if ((await engine.DockerAsync(["build", "--help"], cancel)).Any(static l => l.StartsWith("--load", StringComparison.Ordinal)))
+            _builderOptions = ["--load", "--progress=plain"];
+
+        // Docker's classic builder does not replace a local base image of another platform. Every version downloads Patroni with trixie.
+        string[] bases =
+        [
+            .. images.Select(i => $"debian:{OwnImages.SuiteOf(context.Topology, KindOf(i))}-slim").Union(["debian:trixie-slim"]),
+        ];
         Dictionary<string, StoredImage> stored = await engine.FindAsync(bases, cancel);
         foreach (string image in bases.Where(b => stored.GetValueOrDefault(b)?.Platform != platform))
             await engine.DockerAsync(["pull", "--quiet", "--platform", platform, image], cancel);
@@ -77,7 +86,7 @@ internal sealed class ImageBuild(CommandContext context, ILocalPrograms programs
     {
         // On the host's network, a build also works without a bridge or behind a VPN.
         string network = Environment.GetEnvironmentVariable("HAPG_BUILD_NETWORK") is { Length: > 0 } configured ? configured : "host";
-        string[] options = ["--platform", platform, "--network", network, "--file", Dockerfile(kind)];
+        string[] options = ["--platform", platform, "--network", network, "--file", Dockerfile(kind), .. _builderOptions];
         return engine.DockerAsync(
             ["build", .. options, "--build-arg", $"DEBIAN={OwnImages.SuiteOf(context.Topology, kind)}", .. arguments],
             cancel
@@ -94,11 +103,14 @@ internal sealed class ImageBuild(CommandContext context, ILocalPrograms programs
         }
         catch (Exception e) when (e is DeployException || EngineFailure.IsFile(e))
         {
-            throw DeployException.Failed(
-                $"Could not build {Kinds(images)} for {platform} on {engine.Name}: {Observation.Reason(e)}.",
-                e.Message.Contains("exec format error", StringComparison.Ordinal)
+            BuildLog? log = e is DeployException { Output: [_, ..] output } ? new(output) : null;
+            string cause = log?.FailedStep() ?? Observation.Reason(e),
+                remedy = cause.Contains("exec format error", StringComparison.Ordinal)
                     ? $"Install qemu-user-static on the host of that engine, or set DOCKER_HOST to a {platform} engine."
-                    : "Fix the cause, then run the command again."
+                    : "Fix the cause, then run the command again.";
+            throw DeployException.Failed(
+                $"Could not build {Kinds(images)} for {platform} on {engine.Name}: {cause}. {log?.Save()}".TrimEnd(),
+                remedy
             );
         }
     }

@@ -114,7 +114,7 @@ internal sealed class ClusterRemoval(CommandContext context)
             await IgnoreMissing(context.Swarm.Api.Swarm.RemoveServiceAsync(service.ID!, cancel));
             context.Report.Detail("service", $"{service.Spec!.Name} removed");
         }
-        TimeSpan limit = context.Topology.Patroni.StopGracePeriod.TimeSpan + TimeSpan.FromMinutes(1);
+        TimeSpan limit = context.Topology.Patroni.StopGracePeriod.TimeSpan + TimeSpan.FromMinutes(context.Swarm.Scale);
         IReadOnlyList<TaskResponse> left = [];
         bool gone = await Wait.UntilAsync(
             context.Clock,
@@ -148,7 +148,7 @@ internal sealed class ClusterRemoval(CommandContext context)
     }
 
     // The last container's address is given back a moment after it is gone.
-    private async Task RemoveNetworkAsync(string id, string name, CancellationToken cancel)
+    public async Task RemoveNetworkAsync(string id, string name, CancellationToken cancel)
     {
         string reason = "";
         bool gone = await Wait.UntilAsync(

@@ -104,6 +104,28 @@ internal sealed class ClusterRepair(CommandContext context, RepairScope scope)
             context.Report.Warn(cause.Where, $"{cause.What}. {cause.Remedy}");
     }
 
+    /// <exception cref="DeployException">A fault of the hosts' network would make a deployment wait until its timeout.</exception>
+    public async Task RequireNetworkAsync(CancellationToken cancel)
+    {
+        // The deployment may remove or replace the host that has the fault.
+        var leaving = _state
+            .Running(context.Topology)
+            .Hosts.ExceptBy(context.Topology.Hosts.Select(static h => h.Name), static h => h.Name);
+        if (leaving.Any() || context.Options.Map.Count > 0 || !_findings.Any(Blocks))
+            return;
+        // Packets are also lost for a short time after a host or a container has restarted.
+        ClusterState again = await new StateReader(context).WithClusterAsync(_state, StateParts.Overlay, TimeSpan.Zero, cancel);
+        if (Findings.Of(context.Topology, again).FirstOrDefault(Blocks) is { } fault)
+            throw fault.Rejection();
+
+        static bool Blocks(Finding finding) =>
+            finding
+                is {
+                    IsCause: true,
+                    Id: NetworkRules.Blocked or NetworkRules.MtuTooSmall or HostNetworkRules.Overlap or HostNetworkRules.Flushed
+                };
+    }
+
     /// <exception cref="DeployException">The certificates have expired, and this machine cannot replace them.</exception>
     private void RequireCertificates()
     {

@@ -22,7 +22,14 @@ internal static class ServiceRestart
         foreach (string name in left)
             await context.Swarm.UpdateServiceAsync(name, Restarted, cancel);
         WaitProgress progress = new(context.Report, context.Clock);
-        if (!await Wait.UntilAsync(context.Clock, context.Topology.Patroni.StopGracePeriod.TimeSpan + s_startLimit, IsDoneAsync, cancel))
+        if (
+            !await Wait.UntilAsync(
+                context.Clock,
+                context.Topology.Patroni.StopGracePeriod.TimeSpan + (s_startLimit * context.Swarm.Scale),
+                IsDoneAsync,
+                cancel
+            )
+        )
             context.Report.Warn("repair", $"not running yet: {string.Join(", ", left)}");
 
         ServiceSpec Restarted(ServiceSpec spec)

@@ -21,12 +21,10 @@ internal static class ApplicationNetwork
             );
     }
 
-    public static async Task CreateAsync(SwarmClient swarm, ClusterTopology topology, CancellationToken cancel)
+    public static NetworksCreateParameters Of(ClusterTopology topology)
     {
         NetworksCreateParameters network = DesiredState.ApplicationNetwork(topology.Networks);
         network.Labels = new Dictionary<string, string> { [StackLabels.Cluster] = topology.Name };
-        if (NetworkAddresses.Conflict(network, await StateReader.NetworksAsync(swarm, cancel)) is { } conflict)
-            throw DeployException.PreconditionMissing(conflict, NetworkAddresses.Remedy);
-        await swarm.Api.Networks.CreateNetworkAsync(network, cancel);
+        return network;
     }
 }

@@ -19,6 +19,7 @@ internal static class ClusterSetup
         );
         await ImageSupply.RunAsync(context, hosts, cancel);
         SetupPlan plan = await InspectAsync(context, hosts, taken, cancel);
+        plan.Networks.Check();
         plan = plan with { Inherited = InheritedSecrets.Missing(context) };
         foreach (string gap in plan.Gaps)
             context.Report.Warn(
@@ -40,6 +41,7 @@ internal static class ClusterSetup
             context.Report.Confirm("Apply these changes?", context.Options.Yes);
             await context.Report.StepAsync("apply", "Applying the changes", () => plan.ApplyAsync(context, cancel));
         }
+        await plan.Networks.TestUnusedAsync(cancel);
         // Only now every host has them.
         await context.Report.StepAsync(
             "check images",

@@ -17,8 +17,7 @@ internal sealed record SetupPlan
 
     public required IReadOnlyList<SecretFile> MissingSecrets { get; init; }
 
-    /// <summary>The application network's name where it has to be made.</summary>
-    public required string? Network { get; init; }
+    public required NetworkSetup Networks { get; init; }
 
     /// <summary>Values that only the swarm has.</summary>
     public required IReadOnlyList<string> Gaps { get; init; }
@@ -29,7 +28,7 @@ internal sealed record SetupPlan
     public InheritedSecrets? Inherited { get; init; }
 
     public bool IsEmpty =>
-        Upkeep.IsEmpty && Inherited is null && Hosts.All(static h => h.IsEmpty) && MissingSecrets.Count == 0 && Network is null;
+        Upkeep.IsEmpty && Inherited is null && Hosts.All(static h => h.IsEmpty) && MissingSecrets.Count == 0 && Networks.Missing.Count == 0;
 
     public static async Task<SetupPlan> MakeAsync(
         CommandContext context,
@@ -59,9 +58,7 @@ internal sealed record SetupPlan
             ],
             SecretsInSwarm = inSwarm,
             MissingSecrets = secrets.Missing(inSwarm),
-            Network = await ApplicationNetwork.ExistsAsync(context.Swarm, topology.Networks.Application, cancel)
-                ? null
-                : topology.Networks.Application,
+            Networks = await NetworkSetup.PlanAsync(context, hosts, states, cancel),
             Gaps = secrets.LocalGaps(inSwarm),
             Upkeep = new SecretsUpkeep(context.Secrets, new SecretsOwner(topology.Name, context.Swarm.SwarmId)),
         };
@@ -90,8 +87,9 @@ internal sealed record SetupPlan
         if (MissingSecrets.Count > 0)
             yield return $"create {Plural.Of(MissingSecrets.Count, "Swarm secret")}, generating missing passwords and certificates: "
                 + $"{string.Join(", ", MissingSecrets.Select(static s => s.Key))}";
-        if (Network is not null)
-            yield return $"create the overlay network {Network}";
+        if (Networks.Missing.Count > 0)
+            yield return $"create {Plural.Of(Networks.Missing.Count, "overlay network")}: "
+                + string.Join(", ", Networks.Missing.Select(static n => n.Name));
     }
 
     public async Task ApplyAsync(CommandContext context, CancellationToken cancel)
@@ -100,11 +98,7 @@ internal sealed record SetupPlan
         Inherited?.Apply(context.Secrets, new SecretsOwner(context.Topology.Name, context.Swarm.SwarmId), context.Report);
         foreach (Step step in Steps(context))
             await step.Run(cancel);
-        if (Network is not null)
-        {
-            await ApplicationNetwork.CreateAsync(context.Swarm, context.Topology, cancel);
-            context.Report.Detail("network", Network);
-        }
+        await Networks.CreateAsync(cancel);
     }
 
     /// <summary>The part that a deployment also performs.</summary>
@@ -129,8 +123,12 @@ internal sealed record SetupPlan
 
         Task PullAsync(CancellationToken cancel) => ImagePull.RunAsync(context, Hosts.Select(static h => (h.Node, h.Images)), cancel);
 
-        Task MakeAsync(CancellationToken cancel) =>
-            Task.WhenAll(Hosts.Where(static h => h.Directories.Count > 0).Select(h => PrepareAsync(context, h, cancel)));
+        async Task MakeAsync(CancellationToken cancel)
+        {
+            List<HostWork> unprepared = [.. Hosts.Where(static h => h.Directories.Count > 0)];
+            await Networks.TestAddedHostsAsync([.. unprepared.Where(static h => h.Labels.Count > 0).Select(static h => h.Host)], cancel);
+            await Task.WhenAll(unprepared.Select(h => PrepareAsync(context, h, cancel)));
+        }
     }
 
     /// <summary>The nodes with the labels that this plan adds.</summary>

@@ -3,7 +3,7 @@ import dataclasses
 from pathlib import Path
 
 from hapg_agent.common import sql
-from hapg_agent.common.system import SECRETS, Failure, secret
+from hapg_agent.common.system import SECRETS, TIME_SCALE, Failure, secret
 
 # DDL that waits for a lock blocks all later queries on the same object.
 LOCK_TIMEOUT = 'lock_timeout=5s'
@@ -14,7 +14,7 @@ NO_LIBRARIES = 'session_preload_libraries='
 def login(host: str, port: int, user: str, password: str) -> sql.Endpoint:
     """The password is the name of a secret. libpq ignores the client certificate if the job does not mount it."""
     return sql.Endpoint(
-        host=host, port=str(port), user=user, password=secret(password), connect_timeout='5', sslmode='verify-full',
+        host=host, port=str(port), user=user, password=secret(password), connect_timeout=str(5 * TIME_SCALE), sslmode='verify-full',
         sslrootcert=f'{SECRETS}/ca.crt', sslcert=f'{SECRETS}/internal-client.crt', sslkey=f'{SECRETS}/internal-client.key',
     )
 

@@ -57,7 +57,7 @@ def respond(request: Json) -> Json:
         return {'version': VERSION, 'error': {'code': failure.code, 'message': str(failure)}}
     except Exception as error:
         # Only some jobs require psycopg2, so its errors are recognized without importing it.
-        if not isinstance(error, OSError) and not hasattr(error, 'pgcode'):
+        if not isinstance(error, (OSError, UnicodeError)) and not hasattr(error, 'pgcode'):
             raise
         return {'version': VERSION, 'error': {'code': 'failed', 'message': describe(error)}}
 

@@ -7,7 +7,7 @@ import ssl
 import urllib.parse
 from collections.abc import Iterator
 
-from hapg_agent.common.system import SECRETS, describe, within
+from hapg_agent.common.system import SECRETS, TIME_SCALE, describe, within
 
 
 class Unreachable(OSError):
@@ -33,14 +33,14 @@ def keep_alive(connection: socket.socket) -> None:
 def stream(method: str, url: str, body: str, timeout: float | None, **headers: str) -> Iterator[http.client.HTTPResponse]:
     """Raises only OSError."""
     parts = urllib.parse.urlsplit(url)
-    with contextlib.closing(http.client.HTTPSConnection(parts.netloc, timeout=5, context=tls())) as connection:
+    with contextlib.closing(http.client.HTTPSConnection(parts.netloc, timeout=5 * TIME_SCALE, context=tls())) as connection:
         try:
             # A socket's timeout does not cover the name lookup.
             within(min(timeout or 5, 5), connection.connect)
         except OSError as error:
             raise Unreachable(f'could not connect to {parts.netloc}: {describe(error)}') from error
         keep_alive(connection.sock)
-        connection.sock.settimeout(timeout)
+        connection.sock.settimeout(timeout and timeout * TIME_SCALE)
         try:
             connection.request(method, url.partition(parts.netloc)[2], body.encode() or None, headers)
             yield connection.getresponse()
@@ -55,7 +55,7 @@ def request(method: str, url: str, body: str = '', timeout: float | None = 5, **
 
 def connection_error(host: str, port: int, timeout: float = 5) -> OSError | None:
     try:
-        return within(timeout, lambda: socket.create_connection((host, port), timeout).close())
+        return within(timeout, lambda: socket.create_connection((host, port), timeout * TIME_SCALE).close())
     except OSError as error:
         return error
 
@@ -76,7 +76,7 @@ def answering_ports(postgres: list[str], https: list[str]) -> list[str]:
     """Returns each ADDRESS:PORT that answers in its protocol. A proxy without a server accepts the connection, but does not answer."""
     def answers(endpoint: str) -> bool:
         address, _, port = endpoint.rpartition(':')
-        with contextlib.suppress(OSError), socket.create_connection((address, int(port)), 8) as connection:
+        with contextlib.suppress(OSError), socket.create_connection((address, int(port)), 8 * TIME_SCALE) as connection:
             if endpoint in postgres:
                 # An SSLRequest message.
                 connection.sendall(bytes.fromhex('0000000804d2162f'))

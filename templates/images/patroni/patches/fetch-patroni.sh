@@ -10,11 +10,11 @@ readonly sha1=fdad3b3d2e07379281ca0cac7a7a85928b7e0f4a
 archive=$(apt-config dump --format '%v%n' Acquire::Snapshots::URI::Origin::Debian | cut -d / -f 3)
 
 mirrors=$(apt-get indextargets --format "\$(REPO_URI)pool/main/p/patroni/$file" 'Label: Debian' | sort --unique)
-for url in $mirrors ${archive:+http://$archive/file/$sha1}; do
+for url in $mirrors "http://$archive/file/$sha1"; do
   rm -f "$1.deb"
   if /usr/lib/apt/apt-helper download-file "$url" "$1.deb" "SHA256:$sha256"; then
     exec dpkg-deb --raw-extract "$1.deb" "$1"
   fi
 done
-echo "fetch-patroni.sh: could not download $file. Update HAPostgres${archive:+, or allow access to $archive}." >&2
+echo "fetch-patroni.sh: could not download $file. Update HAPostgres, or allow access to $archive." >&2
 exit 1

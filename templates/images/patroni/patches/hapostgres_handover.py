@@ -1,11 +1,17 @@
 """How a leader hands over to the next one: Patroni sleeps for fixed times where this looks whether it may go on."""
 import contextlib
 import itertools
+import logging
 import os
+import threading
 import time
+from typing import Any
 
 import psutil
 import urllib3
+
+# Docker Engine kills its containers 10 s after it begins to stop. The rest of that time is needed to release the lock.
+CHECKPOINT_SECONDS = 5
 
 
 def shut_down(patroni):
@@ -19,9 +25,22 @@ def shut_down(patroni):
     patroni.api.check_access = lambda request, **_: request.send_error(503, 'This member is being stopped')
     led = patroni.ha.is_leader()
     end = time.monotonic() + float(os.environ.get('HAPG_PROXY_NOTICE', 0))
+    if led and patroni.ha.primary_stop_timeout() and not patroni.ha.is_paused():
+        threading.Thread(target=abort_slow_checkpoint, args=[patroni.ha], daemon=True).start()
     patroni.ha.shutdown()
     if led:
         time.sleep(max(0, end - time.monotonic()))
+
+
+def abort_slow_checkpoint(ha: Any) -> None:
+    """Kills a leader that stops slowly if a synchronous replica can take over. Patroni then releases the lock."""
+    time.sleep(CHECKPOINT_SECONDS)
+    postgresql = ha.state_handler
+    if not (postmaster := postgresql.is_running()) or not ha.is_failover_possible():
+        return
+    if postgresql.controldata().get('Database cluster state') in ('in production', 'shutting down'):
+        logging.warning('The shutdown checkpoint takes more than %d s. Killing PostgreSQL to release the leader lock.', CHECKPOINT_SECONDS)
+        postmaster.signal_kill()
 
 
 def patience(ha, member):

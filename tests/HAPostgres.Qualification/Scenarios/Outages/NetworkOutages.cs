@@ -16,7 +16,7 @@ internal sealed class OverlayBlocked() : Outage("A firewall blocks the overlay n
 }
 
 internal sealed class OverlayMtuTooSmall()
-    : Outage("The path to a host drops large packets", first: "Raise the MTU, or [set `networks.mtu`](networking.md#subnets-and-mtu).")
+    : Outage("The path to a host drops large packets", first: "Raise the MTU, or [recreate the networks](networking.md#subnets-and-mtu).")
 {
     private const string Rule = "INPUT --protocol udp --dport 4789 --match length --length 1401: --jump DROP";
 

@@ -10,6 +10,8 @@ from pathlib import Path
 from typing import Any, TypeVar
 
 SECRETS = Path('/run/secrets')
+# The factor for the time in which a connection or a response is expected. It follows patroni.ttl.
+TIME_SCALE = int(os.environ.get('HAPG_TIME_SCALE', '1'))
 
 Json = dict[str, Any]
 Item = TypeVar('Item')
@@ -49,6 +51,8 @@ def describe(error: BaseException) -> str:
 def execute(*command: str | Path, environment: dict[str, str] | None = None, input: str = '', **options: Any) -> tuple[int, str, str]:
     """Returns the exit status, the output and the error output."""
     options.setdefault('cwd', '/tmp')
+    if options.get('timeout'):
+        options['timeout'] *= TIME_SCALE
     try:
         result = subprocess.run(command, env=os.environ | (environment or {}), input=os.fsencode(input), capture_output=True, **options)
     except subprocess.TimeoutExpired as error:
@@ -117,6 +121,7 @@ def background(work: Callable[..., Result], *arguments: object) -> Future[Result
 
 
 def within(seconds: float, work: Callable[[], Result]) -> Result:
+    seconds *= TIME_SCALE
     for future in wait([background(work)], seconds).done:
         return future.result()
     raise TimeoutError(f'no response within {seconds:.0f} s')

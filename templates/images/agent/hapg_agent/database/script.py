@@ -50,7 +50,7 @@ def parse(script: str) -> list[Entry]:
 def dump(source: Endpoint, codec: str) -> tuple[list[Entry], list[Entry]]:
     """Returns the entries that precede the rows, and those that follow them."""
     def section(*options: str) -> list[Entry]:
-        return parse(os.fsencode(run('pg_restore', '--verbose', '--file=-', *options, archive)).decode(codec))
+        return parse(os.fsencode(run('pg_restore', '--verbose', '--file=-', *options, archive)).decode(codec, 'surrogateescape'))
 
     archive, encoding = ROOT / 'schema', source.parameters['client_encoding']
     options = '--format=custom', '--schema-only', '--no-subscriptions', '--no-sync', f'--encoding={encoding}', f'--file={archive}'

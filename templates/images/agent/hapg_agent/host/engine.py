@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import Any
 
 from hapg_agent.cluster import Cluster
-from hapg_agent.common.system import Failure, Json, read_each, retry
+from hapg_agent.common.system import TIME_SCALE, Failure, Json, read_each, retry
 
 KILL_POSTMASTER = ['bash', '-c', 'kill -KILL $(head -n 1 /var/lib/postgresql/data/postmaster.pid)']
 KILL_PATRONI = ['bash', '-c', 'grep -lsx patroni /proc/[0-9]*/comm | cut -d / -f 3 | while read -r pid; do kill -KILL $pid; done']
@@ -30,7 +30,7 @@ def call(method: str, path: str, body: Json | None = None, **query: str) -> Any:
         raise Failure('no Docker socket at /run/docker.sock')
     with contextlib.closing(http.client.HTTPConnection('docker')) as connection:
         connection.sock = socket.socket(socket.AF_UNIX)
-        connection.sock.settimeout(30)
+        connection.sock.settimeout(30 * TIME_SCALE)
         connection.sock.connect(str(found))
         url = f'{path}?{urllib.parse.urlencode(query)}'
         try:
@@ -44,6 +44,13 @@ def call(method: str, path: str, body: Json | None = None, **query: str) -> Any:
     if response.status == 404:
         return None
     raise Failure(f'Docker Engine returned status {response.status} for {path}: {text.strip()}')
+
+
+def directories() -> list[str]:
+    """Returns the directories of containers and images. The containerd image store is outside of Docker's data root."""
+    info = (call('GET', '/info') if address() else None) or {}
+    uses_containerd = 'io.containerd.snapshotter' in str(info.get('DriverStatus'))
+    return [info.get('DockerRootDir', '/var/lib/docker'), *['/var/lib/containerd'] * uses_containerd]
 
 
 def containers(label: str, *states: str) -> list[Json]:
@@ -75,9 +82,16 @@ def statistics(cluster: Cluster) -> Json:
     return read_each(usage, [found['Names'][0][1:] for found in containers(f'stack.namespace={cluster.name}', 'running', 'paused')])
 
 
+def may_be_pulled(image: Json) -> bool:
+    """The containerd image store gives every image a digest. It annotates a loaded image, and Engine 29 also records builds and pulls."""
+    identity, annotations = image.get('Identity') or {}, image.get('Descriptor', {}).get('annotations', {})
+    is_own = identity.get('Build') or 'io.containerd.image.name' in annotations
+    return bool(identity.get('Pull') or (image.get('RepoDigests') and not is_own))
+
+
 def tag(images: list[str], registry: str) -> list[str]:
-    """Returns the tagged images. An image with a registry digest may have been pulled from Docker Hub, so it is skipped."""
-    local = [image for image in images if (found := call('GET', f'/images/{image}/json')) and not found.get('RepoDigests')]
+    """Returns the tagged images. An image that may have been pulled from Docker Hub is skipped."""
+    local = [image for image in images if (found := call('GET', f'/images/{image}/json')) and not may_be_pulled(found)]
     for image in local:
         repository, _, version = image.rpartition(':')
         call('POST', f'/images/{image}/tag', repo=f'{registry}/{repository}', tag=version)

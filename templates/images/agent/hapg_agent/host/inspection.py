@@ -10,12 +10,12 @@ from pathlib import Path
 from hapg_agent import network
 from hapg_agent.common import disk, history, server
 from hapg_agent.common.system import Failure, Json, describe
-from hapg_agent.host import engine, storage
+from hapg_agent.host import engine, networking, storage
 
 
 def is_data_disk(path: Path) -> bool:
     """Whether a file system is mounted here that holds neither the operating system nor Docker's data."""
-    others = [other.stat().st_dev for other in map(engine.on_host, ('/', '/var/lib/docker')) if other.exists()]
+    others = [other.stat().st_dev for other in map(engine.on_host, ('/', *engine.directories())) if other.exists()]
     return path.is_mount() and path.stat().st_dev not in others
 
 
@@ -64,6 +64,7 @@ def probe(images: list[str], volumes: list[str], directories: list[str]) -> Json
             'volumes': [volume for volume in volumes if reached and engine.call('GET', f'/volumes/{volume}')],
             # The state 0A is LISTEN.
             'ports': sorted({int(fields[1].rpartition(':')[2], 16) for fields in sockets if fields[3] == '0A'}),
+            'network': networking.read(),
         }
     except OSError as error:
         raise Failure(describe(error), 'confined' if is_confined() else 'failed') from None
@@ -82,9 +83,9 @@ def facts(disks: list[str], directories: list[str], peers: list[str], port: int)
     kernel = {f'vm.{name}': disk.read(Path('/proc/sys/vm', name)).strip() for name in ('overcommit_memory', 'swappiness')}
     kernel['transparent_hugepage'] = ''.join(re.findall(r'\[(.*)\]', disk.read(Path('/sys/kernel/mm/transparent_hugepage/enabled'))))
     return {
-        'disks': [usage(path) for path in ['/var/lib/docker', *disks] if engine.on_host(path).is_dir()], 'kernel': kernel,
+        'disks': [usage(path) for path in [*engine.directories(), *disks] if engine.on_host(path).is_dir()], 'kernel': kernel,
         'silent_peers': [peer for peer in peers if network.connection_error(peer, port, 3)], 'clock': time.time(),
-        'directories': list(map(directory, directories)),
+        'directories': list(map(directory, directories)), 'network': networking.read(),
     }
 
 

@@ -3,7 +3,7 @@ import contextlib
 import socket
 
 from hapg_agent import network
-from hapg_agent.common.system import Json, in_parallel, wait_until, within
+from hapg_agent.common.system import TIME_SCALE, Json, in_parallel, wait_until, within
 
 # The size of the IP header, and the smallest packet that every network must carry.
 HEADER = 20
@@ -11,12 +11,12 @@ SMALL = 68
 # From linux/in.h.
 IP_MTU = 14
 # Seconds in which the other hosts learn the address of this new container.
-PATIENCE = 5
+PATIENCE = 5 * TIME_SCALE
 
 
 def echo(address: str) -> socket.socket:
     connection = socket.socket(socket.AF_INET, socket.SOCK_DGRAM, socket.IPPROTO_ICMP)
-    connection.settimeout(0.3)
+    connection.settimeout(0.3 * TIME_SCALE)
     connection.connect((address, 0))
     return connection
 
@@ -40,7 +40,7 @@ def measure(name: str, address: str) -> Json:
         mtu = connection.getsockopt(socket.IPPROTO_IP, IP_MTU)
     if not wait_until(lambda: returns(address, SMALL), PATIENCE):
         return {'mtu': mtu, 'largest': 0, 'known': resolves(name)}
-    low, high = mtu if wait_until(lambda: returns(address, mtu), 2) else SMALL, mtu
+    low, high = mtu if wait_until(lambda: returns(address, mtu), 2 * TIME_SCALE) else SMALL, mtu
     while high - low > 1:
         middle = (low + high) // 2
         low, high = (middle, high) if returns(address, middle) or returns(address, middle) else (low, middle)

@@ -35,7 +35,7 @@ def relations(cluster: Cluster, files: dict[str, str]) -> dict[str, str]:
         parts = file.split('/')
         tablespace = parts[1] if parts[0] == 'pg_tblspc' else '1664' if parts[0] == 'global' else '0'
         try:
-            server = cluster.as_superuser(*cluster.members).replace(dbname=database or 'postgres')
+            server = cluster.as_superuser(*cluster.members).replace(dbname=database or 'postgres').with_options('client_encoding=UTF8')
             return ''.join(server.column(RELATION, tablespace=tablespace, number=re.split(r'\D', parts[-1])[0]))
         except Failure:
             return ''

@@ -26,8 +26,16 @@ class Session:
 
     def run(self, statement: str | bytes, *arguments: object) -> list[Any]:
         with self.connection.cursor() as cursor:
-            cursor.execute(statement, arguments or None)
-            return cursor.fetchall() if cursor.description else []
+            for text_type in psycopg2.extensions.BYTES, psycopg2.extensions.BYTESARRAY:
+                psycopg2.extensions.register_type(text_type, cursor)
+            cursor.execute(statement.encode(self.codec, 'surrogateescape') if isinstance(statement, str) else statement, arguments or None)
+            return self._decode(cursor.fetchall()) if cursor.description else []
+
+    def _decode(self, value: Any) -> Any:
+        """Keeps invalid bytes. Shared catalogs mix the encodings of all databases, and Python lacks some characters that PostgreSQL has."""
+        if isinstance(value, bytes):
+            return value.decode(self.codec, 'surrogateescape')
+        return type(value)(map(self._decode, value)) if isinstance(value, (list, tuple)) else value
 
     def column(self, statement: str, *arguments: object) -> list[Any]:
         return [row[0] for row in self.run(statement, *arguments)]
