@@ -51,22 +51,22 @@ internal sealed class CommandInterceptor : DbCommandInterceptor
             return result;
         var session = ContextSession.Of(eventData.Context);
         await session.ThrowIfSessionWasLostAsync(async).ConfigureAwait(false);
+        if (eventData.CommandSource == CommandSource.Migrations)
+            await MigrationCommands.ExecutingAsync(session, command, eventData, async, cancel).ConfigureAwait(false);
+        else
+            session.Migration?.NoteOtherCommand();
         if (command.Connection is not NpgsqlConnection connection)
             return result;
-        if (eventData.CommandSource == CommandSource.Migrations)
-        {
-            MigrationTransaction.ExtendTimeout(session, command);
-            if (MigrationTransaction.Of(session, command, eventData) is { } migration)
-                await migration.ExecutingAsync(command, async, cancel).ConfigureAwait(false);
-        }
-        else if (IsBulkWrite(eventData) && !session.HasTransaction)
+        if (IsBulkWrite(eventData) && !session.HasTransaction)
         {
             await session.Database.PrepareAsync(connection, async, cancel).ConfigureAwait(false);
             session.CommandTransaction = await connection.TryBeginAsync(async).ConfigureAwait(false);
         }
         else if (IsQuery(eventData) && Operation.Current?.RepeatsQueriesOf(session) == true && !session.HasTransaction)
         {
-            // A query can write, for example through FromSql or a function. The server rejects a repetition that would write again.
+            if (await QueryEffects.ArePossibleAsync(command, connection, async, cancel).ConfigureAwait(false))
+                throw Operation.Current.QueryHasEffects();
+            // A stable function can still write through another function. The server rejects a repetition that would write again.
             session.CommandTransaction = await connection.TryBeginAsync(async).ConfigureAwait(false);
             if (session.CommandTransaction is not null)
                 await connection.ScalarAsync("SET TRANSACTION READ ONLY", async, cancel).ConfigureAwait(false);

@@ -1,18 +1,12 @@
 using System.Data.Common;
-using System.Text.RegularExpressions;
 using Microsoft.EntityFrameworkCore.Diagnostics;
-using Microsoft.EntityFrameworkCore.Infrastructure;
-using Microsoft.EntityFrameworkCore.Migrations;
 using Npgsql;
 
 namespace HAPostgres.Client;
 
 /// <summary>Ends the transaction that <see cref="CommandInterceptor"/> started, and records what a command may have committed.</summary>
-internal sealed partial class CommandResultInterceptor : DbCommandInterceptor
+internal sealed class CommandResultInterceptor : DbCommandInterceptor
 {
-    /// <summary>The provider checks for the database with this non-query, and attributes it to migrations.</summary>
-    public const string Probe = "SELECT 1";
-
     public override int NonQueryExecuted(DbCommand command, CommandExecutedEventData eventData, int result) =>
         ExecutedAsync(command, eventData, result, async: false).GetAwaiter().GetResult();
 
@@ -57,16 +51,16 @@ internal sealed partial class CommandResultInterceptor : DbCommandInterceptor
             return result;
         var session = ContextSession.Of(eventData.Context);
         Operation.Current?.NoteUse(session, saves: false);
+        if (eventData.CommandSource == CommandSource.Migrations)
+            await MigrationCommands.ExecutedAsync(session, command, eventData, async).ConfigureAwait(false);
         if (session.HasTransaction)
         {
             NoteInTransaction(session, command, eventData);
-            if (MigrationTransaction.Of(session, command, eventData) is { } migration)
-                await migration.ExecutedAsync(command, eventData.Duration, async).ConfigureAwait(false);
         }
         else if (session.CommandTransaction is null)
         {
-            session.HasChangedTypes |= IsMigration(command, eventData) && TypeChange().IsMatch(command.CommandText);
-            NoteAutocommit(command, eventData);
+            session.HasChangedTypes |= MigrationCommands.IsStatement(command, eventData) && SqlText.ChangesTypes(command.CommandText);
+            NoteAutocommit(eventData);
         }
         else if (CommandInterceptor.IsBulkWrite(eventData))
         {
@@ -92,19 +86,17 @@ internal sealed partial class CommandResultInterceptor : DbCommandInterceptor
         {
             await session.EndCommandTransactionAsync(async).ConfigureAwait(false);
         }
-        else if (!session.HasTransaction && error is not PostgresException { InvariantSeverity: "ERROR" })
+        else if (
+            !session.HasTransaction
+            && (error is not PostgresException { InvariantSeverity: "ERROR" } || SqlText.CommitsInSteps(command.CommandText))
+        )
         {
             // Only an error from the server proves that the command was rolled back.
-            if (IsMigration(command, eventData) && !IsCheckedByMigrate(command, eventData))
-                Operation.Current?.Refuse(
-                    "a migration command that runs outside a transaction may have been executed",
-                    "Check its result before you migrate again"
-                );
             // A bulk write on an NpgsqlConnection gets here only if it failed before its transaction began.
             if (!CommandInterceptor.IsBulkWrite(eventData) || command.Connection is not NpgsqlConnection)
-                NoteAutocommit(command, eventData);
+                NoteAutocommit(eventData);
         }
-        MigrationTransaction.Of(session, command, eventData)?.Failed(error);
+        session.Watch?.Failed(error);
         if (MissingMapping.Explain(error) is { } explained)
             throw explained;
     }
@@ -121,7 +113,7 @@ internal sealed partial class CommandResultInterceptor : DbCommandInterceptor
             Operation.Current?.NoteBorrowedTransaction(command.Connection);
             return;
         }
-        bool isMigration = IsMigration(command, eventData);
+        bool isMigration = MigrationCommands.IsStatement(command, eventData);
         // Any other command may have been SET TRANSACTION READ ONLY.
         if (eventData.CommandSource != CommandSource.LinqQuery)
             transaction.IsWritable =
@@ -129,40 +121,17 @@ internal sealed partial class CommandResultInterceptor : DbCommandInterceptor
         if (eventData.CommandSource == CommandSource.SaveChanges)
             transaction.SavedStatements += command.CommandText.AsSpan().Count(';');
 
-        transaction.ChangesTypes |= isMigration && TypeChange().IsMatch(command.CommandText);
+        transaction.ChangesTypes |= isMigration && SqlText.ChangesTypes(command.CommandText);
     }
 
-    private static void NoteAutocommit(DbCommand command, CommandEventData eventData)
+    private static void NoteAutocommit(CommandEventData eventData)
     {
         if (CommandInterceptor.IsQuery(eventData))
-        {
             Operation.Current?.NoteQuery();
-            return;
-        }
-        if (Attempt.Current is null)
-            return;
-        bool commits = eventData.CommandSource switch
-        {
-            CommandSource.Migrations => IsMigration(command, eventData) && !IsCheckedByMigrate(command, eventData),
-            CommandSource.ExecuteSqlRaw or CommandSource.SaveChanges => true,
-            _ => CommandInterceptor.IsBulkWrite(eventData),
-        };
-        if (commits)
+        else if (
+            eventData.CommandSource is CommandSource.ExecuteSqlRaw or CommandSource.SaveChanges
+            || CommandInterceptor.IsBulkWrite(eventData)
+        )
             Attempt.NoteCommit();
     }
-
-    public static bool IsMigration(DbCommand command, CommandEventData eventData) =>
-        eventData is { CommandSource: CommandSource.Migrations, ExecuteMethod: DbCommandMethod.ExecuteNonQuery }
-        && command.CommandText != Probe;
-
-    /// <summary>Whether the command creates the history table, which <c>Migrate</c> does only if the table is missing.</summary>
-    private static bool IsCheckedByMigrate(DbCommand command, CommandEventData eventData) =>
-        command.CommandText == eventData.Context!.GetService<IHistoryRepository>().GetCreateScript();
-
-    /// <summary>A table defines a type, too, but Npgsql does not load table types by default.</summary>
-    [GeneratedRegex(
-        @"\b(?:(?:CREATE|ALTER|DROP)\s+(?:TYPE|DOMAIN|EXTENSION)|CREATE\s+DATABASE)\b",
-        RegexOptions.IgnoreCase | RegexOptions.NonBacktracking
-    )]
-    private static partial Regex TypeChange();
 }

@@ -32,7 +32,13 @@ internal sealed class ConnectionInterceptor : DbConnectionInterceptor
 
     public override DbConnection ConnectionCreated(ConnectionCreatedEventData eventData, DbConnection result)
     {
-        result.StateChange += ContextSession.Of(eventData.Context!).DirectUse.OnStateChange;
+        // Npgsql's pool keeps the last connection object of each session, which must not keep the context.
+        WeakReference<DirectUse> weak = new(ContextSession.Of(eventData.Context!).DirectUse);
+        result.StateChange += (sender, change) =>
+        {
+            if (weak.TryGetTarget(out DirectUse? use))
+                use.OnStateChange(sender, change);
+        };
         return result;
     }
 

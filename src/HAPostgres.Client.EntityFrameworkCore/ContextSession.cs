@@ -70,8 +70,16 @@ internal sealed class ContextSession
     /// <summary>Whether a migration has changed types since they were last loaded.</summary>
     public bool HasChangedTypes { get; set; }
 
-    /// <summary>The number of rows in the history table when the running migration last held its lock.</summary>
-    public object? AppliedMigrations { get; set; }
+    /// <summary>The running migration, if the execution strategy can retry.</summary>
+    public MigrationRun? Migration { get; set; }
+
+    /// <summary>Observes the running statement of a migration, or has observed the last one that failed.</summary>
+    public LockWatch? Watch { get; set; }
+
+    /// <summary>EF Core's migrator checks that the database exists immediately before it opens the connection.</summary>
+    public bool WasClosedAtExists { get; set; }
+
+    public bool IsClosed => Connection.DbConnection.State == ConnectionState.Closed;
 
     /// <summary>The last failure that has not been inspected.</summary>
     public Exception? Failure { get; set; }
@@ -169,6 +177,12 @@ internal sealed class ContextSession
         if (_reopened is not { } connection)
             return;
         await connection.CloseAsync(async).ConfigureAwait(false);
+        if (Transaction?.Migration is not null || Migration is not null)
+        {
+            NpgsqlException lost = new("The connection was lost after a commit, and its session state is gone", new IOException());
+            Failures.MarkFinal(lost);
+            throw lost;
+        }
         throw new InvalidOperationException(
             "The previous transaction was committed, but the explicitly opened connection was lost during the commit. Its session state "
                 + "(settings, temporary tables, advisory locks) is gone. Close and open the connection, and set up the session again."

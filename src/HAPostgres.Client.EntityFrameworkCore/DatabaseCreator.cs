@@ -55,6 +55,8 @@ internal sealed class DatabaseCreator(RelationalDatabaseCreatorDependencies depe
     private async Task<bool> With(OpenMode mode, Func<Task<bool>> operation)
     {
         var session = ContextSession.Of(Dependencies.CurrentContext.Context);
+        if (session.Migration is null)
+            session.WasClosedAtExists = session.IsClosed;
         (OpenMode previous, session.OpenMode) = (session.OpenMode, mode);
         try
         {

@@ -12,7 +12,9 @@ namespace HAPostgres.Client;
 internal sealed class FailoverStrategy(ExecutionStrategyDependencies dependencies, HAPostgresDataSource database)
     : NpgsqlRetryingExecutionStrategy(dependencies, int.MaxValue, TimeSpan.FromSeconds(1), errorCodesToAdd: null)
 {
-    private (Retries? Failover, MigrationRetries? Migration) _retries;
+    private static readonly Running s_running = new();
+
+    private Retries? _retries;
 
     public override bool RetriesOnFailure => true;
 
@@ -26,11 +28,20 @@ internal sealed class FailoverStrategy(ExecutionStrategyDependencies dependencie
         (Current, _retries) = (null, default);
         try
         {
-            return base.Execute(state, operation, verifySucceeded);
+            return base.Execute(
+                state,
+                (context, s) =>
+                {
+                    Current = s_running;
+                    return operation(context, s);
+                },
+                verifySucceeded
+            );
         }
         finally
         {
             (Current, _retries) = (outer, outerRetries);
+            ExceptionsEncountered.Clear();
         }
     }
 
@@ -45,24 +56,39 @@ internal sealed class FailoverStrategy(ExecutionStrategyDependencies dependencie
         (Current, _retries) = (null, default);
         try
         {
-            return await base.ExecuteAsync(state, operation, verifySucceeded, cancellationToken).ConfigureAwait(false);
+            return await base.ExecuteAsync(
+                    state,
+                    (context, s, cancel) =>
+                    {
+                        Current = s_running;
+                        return operation(context, s, cancel);
+                    },
+                    verifySucceeded,
+                    cancellationToken
+                )
+                .ConfigureAwait(false);
         }
         finally
         {
             _retries = outerRetries;
+            ExceptionsEncountered.Clear();
         }
     }
 
     /// <summary>The limit is a time, not a number of attempts.</summary>
-    protected override TimeSpan? GetNextDelay(Exception lastException)
-    {
-        if (!MigrationRetries.Covers(lastException))
-            return (_retries.Failover ??= database.NewRetries()).Next(lastException);
-        // The leader has responded, so a later failover gets its full time.
-        _retries = (null, _retries.Migration ?? new(database.Log));
-        return _retries.Migration.Next(lastException);
-    }
+    protected override TimeSpan? GetNextDelay(Exception lastException) => (_retries ??= database.NewRetries()).Next(lastException);
 
     protected override bool ShouldRetryOn(Exception? exception) =>
-        exception is not (null or RetryLimitExceededException) && (Failures.MayPass(exception) || MigrationRetries.Covers(exception));
+        exception is not (null or RetryLimitExceededException) && Failures.MayPass(exception);
+
+    /// <summary>
+    /// Tells other strategies that this one is running. A timer or a task that an operation starts keeps the current strategy, so that
+    /// must not refer to the context.
+    /// </summary>
+    private sealed class Running() : ExecutionStrategy((ExecutionStrategyDependencies)null!, int.MaxValue, TimeSpan.Zero)
+    {
+        public override bool RetriesOnFailure => true;
+
+        protected override bool ShouldRetryOn(Exception exception) => false;
+    }
 }

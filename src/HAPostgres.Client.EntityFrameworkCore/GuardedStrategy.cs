@@ -1,5 +1,6 @@
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Infrastructure;
+using Microsoft.EntityFrameworkCore.Migrations;
 using Microsoft.EntityFrameworkCore.Storage;
 using Npgsql;
 
@@ -32,7 +33,9 @@ internal sealed class GuardedStrategy(IExecutionStrategy inner, DbContext contex
     )
     {
         Task<TResult> RunAsync(CancellationToken _) => Task.FromResult(operation(context, state));
-        if (Start(operation) is not { } running)
+        if (IsMigration(operation, out bool isMigrator))
+            return MigrateAsync(RunAsync, isMigrator, async: false, CancellationToken.None).GetAwaiter().GetResult();
+        if (Start() is not { } running)
             return OnceAsync(RunAsync, CancellationToken.None).GetAwaiter().GetResult();
         TResult Attempt(DbContext _, TState __) =>
             running.AttemptAsync(RunAsync, async: false, CancellationToken.None).GetAwaiter().GetResult();
@@ -47,7 +50,9 @@ internal sealed class GuardedStrategy(IExecutionStrategy inner, DbContext contex
     )
     {
         Task<TResult> RunAsync(CancellationToken cancel) => operation(context, state, cancel);
-        if (Start(operation) is not { } running)
+        if (IsMigration(operation, out bool isMigrator))
+            return MigrateAsync(RunAsync, isMigrator, async: true, cancellationToken);
+        if (Start() is not { } running)
             return OnceAsync(RunAsync, cancellationToken);
         Task<TResult> AttemptAsync(DbContext _, TState __, CancellationToken cancel) => running.AttemptAsync(RunAsync, async: true, cancel);
         return running.LeavesRetriesToOuter
@@ -55,20 +60,43 @@ internal sealed class GuardedStrategy(IExecutionStrategy inner, DbContext contex
             : inner.ExecuteAsync(state, AttemptAsync, verifySucceeded, cancellationToken);
     }
 
-    private Operation? Start(Delegate operation)
+    /// <param name="work">EF Core's delegate.</param>
+    /// <param name="isMigrator">Whether EF Core has opened the connection in advance. Otherwise, the work is one list of commands.</param>
+    /// <param name="async">Whether to use asynchronous I/O.</param>
+    /// <param name="cancel">Ends the work.</param>
+    public Task<T> MigrateAsync<T>(Func<CancellationToken, Task<T>> work, bool isMigrator, bool async, CancellationToken cancel)
     {
         var session = ContextSession.Of(context);
-        if (session.HasTransaction || session.OpenMode == OpenMode.NoWait)
-            return null;
-        // EF Core uses the scoped instance, and CreateExecutionStrategy returns another one.
-        if (context.GetService<IExecutionStrategy>() != this)
-            return new(session, OperationKind.Delegate, new(reused: context));
+        if (session.Migration is { } running)
+            return running.ApplyAsync(work, async, cancel);
+        if (session.Connection.CurrentTransaction is not null)
+            return OnceAsync(work, cancel);
+        return new MigrationRun(session, ownsConnection: isMigrator ? session.WasClosedAtExists : session.IsClosed).RunAsync(
+            inner,
+            work,
+            async,
+            cancel
+        );
+    }
+
+    private static bool IsMigration(Delegate operation, out bool isMigrator)
+    {
         // Delegate.Method is slow, and a lambda's target is nested in the same class.
         Type? owner = operation.Target?.GetType() ?? operation.Method.DeclaringType;
         bool isMigration = owner?.Namespace?.StartsWith("Microsoft.EntityFrameworkCore.Migrations", StringComparison.Ordinal) == true;
-        return isMigration
-            ? new(session, OperationKind.Migration, new(reused: context))
-            : new(session, OperationKind.Single, new(reused: null));
+        isMigrator = isMigration && typeof(IMigrator).IsAssignableFrom(owner!.DeclaringType ?? owner);
+        return isMigration;
+    }
+
+    private Operation? Start()
+    {
+        var session = ContextSession.Of(context);
+        if (session.HasTransaction || session.OpenMode == OpenMode.NoWait || session.Migration is not null)
+            return null;
+        // EF Core uses the scoped instance, and CreateExecutionStrategy returns another one.
+        return context.GetService<IExecutionStrategy>() == this
+            ? new(session, OperationKind.Single, new(reused: null))
+            : new(session, OperationKind.Delegate, new(reused: context));
     }
 
     /// <summary>Unless an outer strategy may retry, a transient failure has the same exception type as with <c>UseNpgsql</c>.</summary>

@@ -1,5 +1,6 @@
 using Microsoft.EntityFrameworkCore.Diagnostics;
 using Microsoft.EntityFrameworkCore.Infrastructure;
+using Microsoft.EntityFrameworkCore.Migrations;
 using Microsoft.EntityFrameworkCore.Storage;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
@@ -23,6 +24,8 @@ internal sealed class HAPostgresOptionsExtension(HAPostgresDataSource database) 
             services,
             static (provider, creator) => new DatabaseCreator(provider.GetRequiredService<RelationalDatabaseCreatorDependencies>(), creator)
         );
+        if (RetryingExecutor.IsNeeded)
+            Decorate<IMigrationCommandExecutor>(services, static (_, executor) => RetryingExecutor.Around(executor));
         Decorate<IRelationalConnection>(
             services,
             static (provider, connection) =>
@@ -62,7 +65,7 @@ internal sealed class HAPostgresOptionsExtension(HAPostgresDataSource database) 
         ServiceDescriptor original = services.Last(static s => s.ServiceType == typeof(T));
         ObjectFactory? construct = original.ImplementationType is { } type ? ActivatorUtilities.CreateFactory(type, []) : null;
         Func<IServiceProvider, object> create = original.ImplementationFactory ?? (provider => construct!(provider, null));
-        services.Replace(ServiceDescriptor.Scoped(provider => decorate(provider, (T)create(provider))));
+        services.Replace(new(typeof(T), provider => decorate(provider, (T)create(provider)), original.Lifetime));
     }
 
     private sealed class ExtensionInfo(IDbContextOptionsExtension extension) : DbContextOptionsExtensionInfo(extension)

@@ -10,9 +10,6 @@ internal enum OperationKind
     /// <summary>A query, <c>SaveChanges</c> or another single operation of EF Core, which cleans up the change tracker after a failure.</summary>
     Single,
 
-    /// <summary>A migration of EF Core 9 or later, which opens the connection in advance and resumes after the last commit.</summary>
-    Migration,
-
     /// <summary>A delegate that the application has passed to an execution strategy.</summary>
     Delegate,
 
@@ -23,7 +20,7 @@ internal enum OperationKind
 /// <summary>The attempts of one operation on one context. It reports what they do to a <see cref="RetryGuard"/>.</summary>
 internal sealed class Operation
 {
-    private static readonly AsyncLocal<Operation?> s_current = new();
+    private static readonly AsyncLocal<Scope?> s_current = new();
 
     private readonly ContextSession _session;
     private readonly OperationKind _kind;
@@ -42,7 +39,7 @@ internal sealed class Operation
         guard.RepeatsQueries |= _outer?._guard.RepeatsQueries == true;
     }
 
-    public static Operation? Current => s_current.Value;
+    public static Operation? Current => s_current.Value?.Innermost;
 
     public OperationKind Kind => _kind;
 
@@ -50,8 +47,7 @@ internal sealed class Operation
     public Exception? ExpiredWait { get; set; }
 
     /// <summary>Whether an outer operation may have opened the connection. Only its repetition can set up the session again.</summary>
-    public bool LeavesRetriesToOuter =>
-        _wasOpen && _outer?._session == _session && (_kind != OperationKind.Migration || _outer._kind == _kind);
+    public bool LeavesRetriesToOuter => _wasOpen && _outer?._session == _session;
 
     /// <summary>Whether an earlier attempt may have executed, outside a transaction, the query that the session is about to send.</summary>
     public bool RepeatsQueriesOf(ContextSession session) => _guard.RepeatsQueries && _kind == OperationKind.Single && _session == session;
@@ -88,7 +84,7 @@ internal sealed class Operation
     }
 
     /// <summary>Records that this operation and the outer ones may have committed.</summary>
-    public void Refuse(string reason, string advice)
+    private void Refuse(string reason, string advice)
     {
         _guard.NoteCommit(reason, advice);
         _outer?.Refuse(reason, advice);
@@ -103,12 +99,10 @@ internal sealed class Operation
 
     public async Task<T> AttemptAsync<T>(Func<CancellationToken, Task<T>> operation, bool async, CancellationToken cancel)
     {
-        if (_hasFailed && _wasOpen && _kind != OperationKind.Migration)
+        if (_hasFailed && _wasOpen)
             await CheckSessionAsync(async).ConfigureAwait(false);
         _guard.PrepareAttempt();
-        s_current.Value = this;
-        if (_kind == OperationKind.Migration && _outer?._kind != _kind)
-            _session.AppliedMigrations = null;
+        Scope scope = s_current.Value = new(Current is null ? null : s_current.Value) { Operation = this };
         DbConnection connection = _session.Connection.DbConnection;
         using var attempt = Attempt.Begin();
         _hasBroken = false;
@@ -118,22 +112,18 @@ internal sealed class Operation
             if (_wasOpen && _kind == OperationKind.Delegate)
                 _session.DirectUse.Note();
             T result = await (
-                _kind is OperationKind.Delegate or OperationKind.Migration
-                    ? _guard.RunAsync(_session.Context, operation, cancel)
-                    : operation(cancel)
+                _kind == OperationKind.Delegate ? _guard.RunAsync(_session.Context, operation, cancel) : operation(cancel)
             ).ConfigureAwait(false);
-            if (
-                _outer is { _kind: not OperationKind.Migration }
-                && !_wasOpen
-                && _kind == OperationKind.Single
-                && connection.State == ConnectionState.Open
-            )
+            if (_outer is not null && !_wasOpen && _kind == OperationKind.Single && connection.State == ConnectionState.Open)
                 _session.DirectUse.NoteLeftOpen(byQuery: _guard.HasQueried || _session.CommandTransaction is not null);
+            // The results are buffered. A rollback would discard the effect of a function that is wrongly declared as stable.
+            if (_guard.RepeatsQueries && _session.CommandTransaction is { } readOnly)
+                await readOnly.CommitAsync(async).ConfigureAwait(false);
             return result;
         }
         catch (Exception e)
         {
-            if (attempt.HasCommitted && _kind != OperationKind.Migration)
+            if (attempt.HasCommitted)
                 _guard.NoteCommit("it committed a step, or had an open connection outside a transaction");
             (_guard.Failure, _hasFailed) = (e, true);
             await InspectAsync(connection, e, async).ConfigureAwait(false);
@@ -142,11 +132,17 @@ internal sealed class Operation
         finally
         {
             connection.StateChange -= OnStateChange;
-            // The results are buffered, so the read-only transaction around a repeated query can end before they are read.
+            scope.Operation = null;
             if (_guard.RepeatsQueries)
                 await _session.EndCommandTransactionAsync(async).ConfigureAwait(false);
         }
     }
+
+    public InvalidOperationException QueryHasEffects() =>
+        NotRetried(
+            "a query in it writes, or calls a volatile function",
+            "Run that query inside IDbContextFactory<TContext>.RunAsync. If the function only reads, declare it as STABLE"
+        );
 
     private async Task InspectAsync(DbConnection connection, Exception error, bool async)
     {
@@ -167,7 +163,7 @@ internal sealed class Operation
             && error is PostgresException { SqlState: PostgresErrorCodes.ReadOnlySqlTransaction }
             && !Failures.MayPass(error)
         )
-            throw NotRetried("a query in it writes", "Run queries that write inside IDbContextFactory<TContext>.RunAsync");
+            throw QueryHasEffects();
     }
 
     private async Task CheckSessionAsync(bool async)
@@ -186,12 +182,20 @@ internal sealed class Operation
     }
 
     private InvalidOperationException NotRetried(string reason, string advice) =>
-        _guard.NotRetried(reason, advice, mayHaveCommitted: _guard.HasQueried || _guard.RepeatsQueries || _kind == OperationKind.Migration);
+        _guard.NotRetried(reason, advice, mayHaveCommitted: _guard.HasQueried || _guard.RepeatsQueries);
 
     private void OnStateChange(object sender, StateChangeEventArgs e)
     {
         _session.DirectUse.OnStateChange(sender, e);
         _hasClosed |= e.CurrentState == ConnectionState.Closed;
         _hasBroken |= sender is NpgsqlConnection { FullState: ConnectionState.Broken };
+    }
+
+    /// <summary>A timer or a task that an attempt starts keeps this object, so it releases the operation when the attempt ends.</summary>
+    private sealed class Scope(Scope? outer)
+    {
+        public Operation? Operation { get; set; }
+
+        public Operation? Innermost => Operation ?? outer?.Innermost;
     }
 }

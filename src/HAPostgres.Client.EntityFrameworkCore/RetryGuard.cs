@@ -1,4 +1,4 @@
-using System.Collections.Concurrent;
+using System.Runtime.CompilerServices;
 using Microsoft.EntityFrameworkCore;
 
 namespace HAPostgres.Client;
@@ -17,8 +17,8 @@ internal sealed class RetryGuard(DbContext? reused)
     private TrackerSnapshot? _tracker;
     private AttachedEntities? _attached;
 
-    /// <summary>The other contexts that the attempt has used, with their lease from the pool, and whether they have saved.</summary>
-    private ConcurrentDictionary<(DbContext Context, DbContextId Id), bool>? _others;
+    /// <summary>The other contexts that the attempt has used. One that the application has released cannot affect a retry.</summary>
+    private ConditionalWeakTable<DbContext, OtherUse>? _others;
     private (string Reason, string Advice)? _commit;
     private Attempt? _attempt;
     private Exception? _refusal;
@@ -40,9 +40,9 @@ internal sealed class RetryGuard(DbContext? reused)
     public void NoteOtherContext(DbContext other, bool saves)
     {
         // A delegate may use several contexts concurrently.
-        LazyInitializer
-            .EnsureInitialized(ref _others, static () => new())
-            .AddOrUpdate((other, other.ContextId), saves, (_, hasSaved) => hasSaved || saves);
+        var others = LazyInitializer.EnsureInitialized(ref _others, static () => []);
+        if (saves || !others.TryGetValue(other, out OtherUse? use) || use.Lease != other.ContextId)
+            others.AddOrUpdate(other, new(other.ContextId, saves));
         if (saves)
             _attached?.NoteSave(other);
     }
@@ -71,7 +71,7 @@ internal sealed class RetryGuard(DbContext? reused)
     {
         if (_commit is var (reason, advice))
             throw NotRetried(reason, advice);
-        if (_others?.Any(static other => ContextSession.HoldsChanges(other.Key.Context, other.Key.Id, hasSaved: other.Value)) == true)
+        if (_others?.Any(static other => ContextSession.HoldsChanges(other.Key, other.Value.Lease, other.Value.HasSaved)) == true)
             throw NotRetried("it changed another DbContext that is still in use");
         _others = null;
         RepeatsQueries |= HasQueried;
@@ -91,4 +91,6 @@ internal sealed class RetryGuard(DbContext? reused)
         Failures.MarkFinal(error);
         return error;
     }
+
+    private sealed record OtherUse(DbContextId Lease, bool HasSaved);
 }

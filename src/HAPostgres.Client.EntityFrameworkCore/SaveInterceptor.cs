@@ -47,7 +47,7 @@ internal sealed class SaveInterceptor : SaveChangesInterceptor
         {
             // HAPostgresDataSource.RunAsync does not restore a change tracker.
             DbContextId id = context.ContextId;
-            attempt.NoteSave(() => ContextSession.HoldsChanges(context, id, hasSaved: true));
+            attempt.NoteSave(context, () => ContextSession.HoldsChanges(context, id, hasSaved: true));
         }
         if (
             !result.HasResult

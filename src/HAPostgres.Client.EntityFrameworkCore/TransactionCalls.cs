@@ -35,6 +35,14 @@ internal static class TransactionCalls
         return false;
     }
 
+    public static async Task CommitAsync(this DbTransaction transaction, bool async)
+    {
+        if (async)
+            await transaction.CommitAsync().ConfigureAwait(false);
+        else
+            transaction.Commit();
+    }
+
     /// <summary>Disposes the transaction, which rolls it back unless it has completed.</summary>
     public static async Task EndAsync(this DbTransaction transaction, bool async)
     {

@@ -137,9 +137,7 @@ internal sealed class TransactionInterceptor : DbTransactionInterceptor
 
     private static async Task CommitMigrationAsync(ContextSession session, NpgsqlConnection connection, bool async)
     {
-        // Migrate skips the migrations that have been committed, so it may be repeated.
-        using (Attempt.BeginIsolated())
-            await session.Database.CommitAsync(connection, session.Connection.CommandTimeout, async).ConfigureAwait(false);
+        await session.CommitAsync(connection, async).ConfigureAwait(false);
         session.HasChangedTypes |= session.Transaction!.ChangesTypes;
         session.Transaction.Migration!.Committed();
         // The types are reloaded when EF Core closes the connection, which it does only if the connection is open.

@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace HAPostgres.Client;
 
 /// <summary>
@@ -9,28 +11,24 @@ internal sealed class Attempt : IDisposable
     private static readonly AsyncLocal<Attempt?> s_current = new();
 
     private readonly Attempt? _outer = s_current.Value;
-    private readonly List<Func<bool>> _saves = [];
-    private bool _isIsolated;
+    private ConditionalWeakTable<object, Func<bool>>? _saves;
     private bool _hasCommitted;
 
     public static Attempt? Current => s_current.Value;
 
     /// <summary>Whether a transaction has committed, or may have committed, during the attempt, or a context assumes that one has.</summary>
-    public bool HasCommitted => _hasCommitted || _saves.Exists(static isInUse => isInUse());
+    public bool HasCommitted => _hasCommitted || _saves?.Any(static save => save.Value()) == true;
 
     public static Attempt Begin() => s_current.Value = new();
 
-    /// <summary>Begins an attempt whose commits do not prevent a retry of the outer attempts.</summary>
-    public static Attempt BeginIsolated() => s_current.Value = new() { _isIsolated = true };
-
     public static void NoteCommit()
     {
-        for (Attempt? attempt = Current; attempt is not null; attempt = attempt._isIsolated ? null : attempt._outer)
+        for (Attempt? attempt = Current; attempt is not null; attempt = attempt._outer)
             attempt._hasCommitted = true;
     }
 
     /// <summary>Records that a DbContext has marked its changes as saved. If it outlives the attempt, a retry would not save them again.</summary>
-    public void NoteSave(Func<bool> isInUse) => _saves.Add(isInUse);
+    public void NoteSave(object context, Func<bool> isInUse) => (_saves ??= []).AddOrUpdate(context, isInUse);
 
     public void Dispose() => s_current.Value = _outer;
 }

@@ -131,13 +131,20 @@ internal sealed class Endpoints(ClusterDatabase database, HAPostgresOptions opti
             text.Database ??= name;
         if (text.Host?.Contains(',') != true)
             return text;
-        // The defaults of Npgsql would use only the first host, and would wait 15 s for a lost one.
-        if (!text.ShouldSerialize("Load Balance Hosts"))
+        // Other servers may be standbys, so their order must be kept.
+        if (!text.ShouldSerialize("Load Balance Hosts") && text.Host.Split(',').All(host => RoutesToLeader(host.Trim(), text.Port)))
             text.LoadBalanceHosts = true;
+        // By default, Npgsql waits 15 s for a lost host.
         if (!text.ShouldSerialize(nameof(text.Timeout)))
             text.Timeout = 5;
         return text;
     }
+
+    private bool RoutesToLeader(string host, int defaultPort) =>
+        Cluster
+            .PgBouncer.Hosts.Select(h => $"{h}:{Cluster.PgBouncer.Port}")
+            .Concat(Cluster.HAProxy.Hosts.Select(h => $"{h}:{Cluster.HAProxy.PrimaryPort}"))
+            .Contains(host.Contains(':') ? host : $"{host}:{defaultPort}", StringComparer.OrdinalIgnoreCase);
 
     private static bool Resolves(string name)
     {

@@ -58,6 +58,8 @@ public sealed class HAPostgresDataSource : IAsyncDisposable, IDisposable
     /// <summary>The data source that owns this one, or this one if it was not returned by <see cref="ForDatabase"/>.</summary>
     internal HAPostgresDataSource Root { get; }
 
+    internal MigrationLimits MigrationLimits { get; init; } = new();
+
     /// <summary>
     /// Runs a transaction and commits it exactly once. After a temporary error the delegate runs again, so it must not have effects that a
     /// rollback does not undo, such as sending mail.

@@ -60,7 +60,13 @@ public static class HAPostgresExtensions
             );
         bool isFirst = services.All(static s => s.ServiceType != typeof(HAPostgresDataSource));
         Registration registration = new(key, database);
-        services.AddSingleton(registration).AddHostedService<StartupCheck>();
+        services
+            .AddSingleton(registration)
+            .AddHostedService(provider =>
+            {
+                LibraryDataSources.ThrowIfMissing(services, provider);
+                return new StartupCheck(provider, provider.GetServices<Registration>());
+            });
         services.AddKeyedSingleton(
             key,
             (provider, _) =>

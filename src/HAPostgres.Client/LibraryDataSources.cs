@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Reflection;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
@@ -20,6 +21,15 @@ internal static class LibraryDataSources
 
     public static void Add(IServiceCollection services, Registration database)
     {
+        if (EarlierRelease.HasCompiled(database.Database.Cluster))
+        {
+            // The release c8723b09 registered no NpgsqlDataSource, and aade93c3 registered it immediately.
+            if (EarlierRelease.IsVersion01())
+                return;
+            AddKeyed(services, database);
+            AddImmediately(services, database, static () => true);
+            return;
+        }
         if (Instances<HostBuilderContext>(services).Any(static host => host.Configuration is IConfigurationManager))
         {
             services.AddSingleton(new Deferred(database));
@@ -29,12 +39,39 @@ internal static class LibraryDataSources
         AddKeyed(services, database);
         // Without an application builder, there is no later opportunity, and Marten's UseNpgsqlDataSource() needs the service.
         if (Type.GetType("Marten.IDocumentStore, Marten") is { } marten)
-            services.TryAddSingleton(provider =>
-            {
-                ThrowIfShadowing(services);
-                return services.Any(s => s.ServiceType == marten) ? database.Resolve(provider).Pool.DataSource : null!;
-            });
+            AddImmediately(services, database, () => services.Any(s => s.ServiceType == marten));
     }
+
+    /// <summary>An application that was written for aade93c3 and is not recognized would otherwise fail at its first request.</summary>
+    public static void ThrowIfMissing(IServiceCollection services, IServiceProvider provider)
+    {
+        if (provider.GetService<IServiceProviderIsService>()?.IsService(typeof(NpgsqlDataSource)) != false)
+            return;
+        foreach (ServiceDescriptor service in services.Where(static s => !s.IsKeyedService))
+        {
+            if (
+                service.ImplementationType?.GetConstructors() is [var only]
+                && only.GetParameters().Any(IsRequired)
+                && services.Last(s => s.ServiceType == service.ServiceType) == service
+            )
+                throw new InvalidOperationException(
+                    $"{service.ImplementationType.Name} requires an NpgsqlDataSource, but none is registered. To use the cluster, add: "
+                        + "services.AddSingleton(s => s.GetRequiredService<HAPostgresDataSource>().Pool.DataSource);"
+                );
+        }
+
+        static bool IsRequired(ParameterInfo parameter) =>
+            parameter.ParameterType == typeof(NpgsqlDataSource)
+            && !parameter.IsOptional
+            && !parameter.IsDefined(typeof(FromKeyedServicesAttribute));
+    }
+
+    private static void AddImmediately(IServiceCollection services, Registration database, Func<bool> isWanted) =>
+        services.TryAddSingleton(provider =>
+        {
+            ThrowIfShadowing(services);
+            return isWanted() ? database.Resolve(provider).Pool.DataSource : null!;
+        });
 
     private static void AddKeyed(IServiceCollection services, Registration database) =>
         services.TryAddKeyedSingleton(database.Key, (provider, _) => database.Resolve(provider).Pool.DataSource);

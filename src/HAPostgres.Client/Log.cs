@@ -34,7 +34,7 @@ internal sealed partial class Log(ILogger logger, string cluster)
 
     public void NotRepeated(Exception error) => NotRepeated(logger, cluster, Reason(error));
 
-    public void BlockedMigration(TimeSpan delay) => BlockedMigration(logger, cluster, delay.TotalSeconds);
+    public void BlockedMigration(TimeSpan delay, string blocker) => BlockedMigration(logger, cluster, delay.TotalSeconds, blocker);
 
     /// <summary>The statement is cut at its first string constant, which could be a password.</summary>
     public void SlowMigration(TimeSpan total, TimeSpan slowest, string statement) =>
@@ -101,9 +101,9 @@ internal sealed partial class Log(ILogger logger, string cluster)
     [LoggerMessage(
         8,
         LogLevel.Warning,
-        "Cluster {Cluster}: a migration did not get a lock, and is retried in {Seconds} s. 'hapg status --queries' shows the blocker."
+        "Cluster {Cluster}: a migration did not get a lock, and is retried in {Seconds} s. It was blocked by {Blocker}."
     )]
-    private static partial void BlockedMigration(ILogger logger, string cluster, double seconds);
+    private static partial void BlockedMigration(ILogger logger, string cluster, double seconds, string blocker);
 
     [LoggerMessage(
         9,

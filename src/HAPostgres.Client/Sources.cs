@@ -11,6 +11,7 @@ internal sealed class Sources : IDisposable
 {
     private readonly Func<NpgsqlDataSourceBuilder> _configure;
     private readonly ConcurrentDictionary<string, Lazy<NpgsqlDataSource>> _others = new();
+    private readonly ConcurrentQueue<NpgsqlDataSource> _wrapped = new();
     private readonly CancellationTokenSource _disposed = new();
     private readonly Host[] _hosts;
     private readonly int _defaultPort;
@@ -21,7 +22,7 @@ internal sealed class Sources : IDisposable
     {
         _configure = configure;
         NpgsqlDataSourceBuilder builder = configure();
-        All = builder.Build();
+        All = builder.ConnectionStringBuilder.Host?.Contains(',') == true ? BuildMultiHost(builder) : builder.Build();
         _defaultPort = builder.ConnectionStringBuilder.Port;
         _hosts =
         [
@@ -45,7 +46,7 @@ internal sealed class Sources : IDisposable
     private IEnumerable<string> Addresses => _hosts.Select(static h => h.Address);
 
     private IEnumerable<NpgsqlDataSource> Created =>
-        _others.Values.Where(static s => s.IsValueCreated).Select(static s => s.Value).Prepend(All);
+        _others.Values.Where(static s => s.IsValueCreated).Select(static s => s.Value).Prepend(All).Concat(_wrapped);
 
     public bool Owns(NpgsqlConnection connection) =>
         All.ConnectionString == connection.ConnectionString || Created.Any(s => s.ConnectionString == connection.ConnectionString);
@@ -85,8 +86,24 @@ internal sealed class Sources : IDisposable
             {
                 builder.ConnectionStringBuilder.Host = list;
                 builder.ConnectionStringBuilder.LoadBalanceHosts &= balances;
-                return builder.BuildMultiHost();
+                return BuildMultiHost(builder);
             }
+        );
+    }
+
+    /// <summary>Before version 10, Npgsql accepts Target Session Attributes for a connection, but not for a data source.</summary>
+    private NpgsqlDataSource BuildMultiHost(NpgsqlDataSourceBuilder builder)
+    {
+        if (
+            builder.ConnectionStringBuilder.TargetSessionAttributes is not { } target
+            || typeof(NpgsqlDataSource).Assembly.GetName().Version!.Major >= 10
+        )
+            return builder.BuildMultiHost();
+        builder.ConnectionStringBuilder.TargetSessionAttributes = null;
+        NpgsqlMultiHostDataSource hosts = builder.BuildMultiHost();
+        _wrapped.Enqueue(hosts);
+        return hosts.WithTargetSession(
+            Enum.Parse<TargetSessionAttributes>(target.Replace("-", "", StringComparison.Ordinal), ignoreCase: true)
         );
     }
 

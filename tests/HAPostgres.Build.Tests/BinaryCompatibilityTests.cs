@@ -15,27 +15,41 @@ public sealed class BinaryCompatibilityTests(PackedProjects packed)
 
     /// <summary>Only the assemblies are replaced. The application keeps its deps.json, its Npgsql and its Entity Framework.</summary>
     [LongTheory]
-    [InlineData("c8723b09")]
-    [InlineData("aade93c3")]
-    public void An_application_of_a_release_runs_with_the_current_client_assemblies(string release)
+    [InlineData("c8723b09", "c8723b09", "nothing")]
+    [InlineData("aade93c3", "aade93c3", "shop")]
+    [InlineData("a732716b", "aade93c3", "nothing")]
+    public void An_application_of_a_release_runs_with_the_current_client_assemblies(string release, string program, string inStartup)
     {
-        string project = $"client-{release}";
         string[] libraries = ["HAPostgres.Topology", "HAPostgres.Client", "HAPostgres.Client.EntityFrameworkCore"];
-        string version = PackRelease(release, [.. libraries, "HAPostgres.Build"]);
-        Build(project, "HAPostgres.Client.EntityFrameworkCore;HAPostgres.Build", version, ProgramOf(release));
-        string expected = RunApplication();
+        string version = PackRelease(release, [.. libraries, "HAPostgres.Build"]),
+            hosting = File.ReadAllText(Path.Combine(Repository.Root, "tests", "releases", "Hosting.cs")),
+            tagged = $$"""{ "images": { "registry": "registry.example.org", "tag": "7" }, {{ThrowAwayFolder.Shop[1..]}}""";
 
-        foreach (string library in libraries)
+        Compare(
+            $"client-{release}",
+            ProgramOf(program),
+            ThrowAwayFolder.Shop,
+            "run,run-result,cast,open,command,service,save,unit,updated"
+        );
+        Compare($"hosting-{release}", hosting, ThrowAwayFolder.Shop, $"startup none service: {inStartup}");
+        Compare($"tagged-{release}", hosting, tagged, $"startup none service: {inStartup}");
+
+        void Compare(string project, string source, string manifest, string line)
         {
-            using ZipArchive package = ZipFile.OpenRead(_folder.PathOf($"feed/{library}.{packed.Version}.nupkg"));
-            ZipArchiveEntry assembly = package.Entries.Single(e => e.Name == $"{library}.dll");
-            assembly.ExtractToFile(_folder.PathOf($"{project}/{Output}/{assembly.Name}"), overwrite: true);
+            Build(project, "HAPostgres.Client.EntityFrameworkCore;HAPostgres.Build", version, source, manifest);
+            string expected = RunApplication(project);
+            foreach (string library in libraries)
+            {
+                using ZipArchive package = ZipFile.OpenRead(_folder.PathOf($"feed/{library}.{packed.Version}.nupkg"));
+                ZipArchiveEntry assembly = package.Entries.Single(e => e.Name == $"{library}.dll");
+                assembly.ExtractToFile(_folder.PathOf($"{project}/{Output}/{assembly.Name}"), overwrite: true);
+            }
+
+            Assert.Contains(line, expected, StringComparison.Ordinal);
+            Assert.Equal(expected, RunApplication(project));
         }
 
-        Assert.Contains("run,run-result,cast,open,command,service,save,unit,updated", expected, StringComparison.Ordinal);
-        Assert.Equal(expected, RunApplication());
-
-        string RunApplication()
+        string RunApplication(string project)
         {
             using LocalPostgres postgres = new();
             return _folder
@@ -82,9 +96,9 @@ public sealed class BinaryCompatibilityTests(PackedProjects packed)
         return version;
     }
 
-    private void Build(string project, string packages, string version, string program)
+    private void Build(string project, string packages, string version, string program, string manifest = ThrowAwayFolder.Shop)
     {
-        _folder.Write($"{project}/cluster.hapg.json", ThrowAwayFolder.Shop);
+        _folder.Write($"{project}/cluster.hapg.json", manifest);
         _folder.Write($"{project}/Program.cs", program);
         _folder.Write(
             $"{project}/program.csproj",

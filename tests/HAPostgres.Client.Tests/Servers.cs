@@ -65,7 +65,7 @@ public sealed class Servers : IDisposable
         {
             ConnectionString =
                 $"Host={string.Join(',', Hosts.Select(static h => $"127.0.0.1:{h.Port}"))};Username=shop;Database=shop;SSL "
-                + "Mode=Disable;Maximum Pool Size=20",
+                + "Mode=Disable;Maximum Pool Size=20;Load Balance Hosts=true",
             MaxWait = maxWait ?? TimeSpan.FromMinutes(2),
         };
 

@@ -99,7 +99,7 @@ public sealed class SettingsTests
     [Theory, InlineData("", true, 5), InlineData(";LoadBalanceHosts=false;Timeout=15;TcpKeepalive=false", false, 15)]
     public void A_connection_string_keeps_its_explicit_settings(string settings, bool balances, int timeout)
     {
-        using ServiceProvider services = Register(("ConnectionString", $"Host=a,b;Username=shop{settings}"));
+        using ServiceProvider services = Register(("ConnectionString", $"Host=a,b;Port=6432;Username=shop{settings}"));
 
         var source = Assert.IsType<NpgsqlMultiHostDataSource>(services.GetRequiredKeyedService<NpgsqlDataSource>("shop"));
 

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.ChangeTracking;
 
@@ -10,7 +11,9 @@ namespace HAPostgres.Client;
 /// <param name="refuse">Returns the exception that ends the retry for the given reason.</param>
 internal sealed class AttachedEntities(Func<string, Exception> refuse)
 {
-    private readonly Dictionary<object, (ValueSnapshot State, int Attempt)> _entities = new(ReferenceEqualityComparer.Instance);
+    /// <summary>An entity that the application has released cannot return, so it is not kept.</summary>
+    private readonly ConditionalWeakTable<object, Attachment> _entities = [];
+    private long _count;
     private int _attempt;
 
     /// <summary>Records the entities that the context starts to track, until the result is disposed.</summary>
@@ -29,11 +32,13 @@ internal sealed class AttachedEntities(Func<string, Exception> refuse)
     /// <summary>Restores the mapped state, which includes generated keys. No context may track the entities.</summary>
     public void Restore()
     {
-        foreach ((ValueSnapshot state, int attempt) in _entities.Values.Reverse())
-        {
-            if (attempt == _attempt)
-                state.Restore(upTo: FieldKind.Key);
-        }
+        foreach (
+            Attachment entity in _entities
+                .Select(static e => e.Value)
+                .Where(e => e.Attempt == _attempt)
+                .OrderByDescending(static e => e.Number)
+        )
+            entity.State.Restore(upTo: FieldKind.Key);
         _attempt++;
     }
 
@@ -42,15 +47,16 @@ internal sealed class AttachedEntities(Func<string, Exception> refuse)
         // A delegate may use several contexts concurrently.
         lock (_entities)
         {
-            bool isKnown = _entities.TryGetValue(entry.Entity, out (ValueSnapshot State, int Attempt) first);
-            if (isKnown && first.Attempt == _attempt)
+            if (_entities.TryGetValue(entry.Entity, out Attachment? first) && first.Attempt == _attempt)
                 return;
             var state = ValueSnapshot.Of(entry.Entity, EntityLayout.Of(entry));
-            if (isKnown && !(isComparable && state.Contents().SequenceEqual(first.State.Contents())))
+            if (first is not null && !(isComparable && state.Contents().SequenceEqual(first.State.Contents())))
                 throw refuse($"an entity of type {entry.Metadata.ClrType.Name} outlived the failed attempt, which may have changed it");
-            _entities[entry.Entity] = (state, _attempt);
+            _entities.AddOrUpdate(entry.Entity, new(state, _attempt, _count++));
         }
     }
+
+    private sealed record Attachment(ValueSnapshot State, int Attempt, long Number);
 
     private sealed class Watcher : IDisposable
     {

@@ -12,7 +12,7 @@ internal sealed class ClientApplication(string connectionString) : Application(c
 {
     private readonly HAPostgresDataSource _shop = new(
         Servers.Shop,
-        new() { ConnectionString = connectionString, MaxWait = TimeSpan.FromSeconds(30) },
+        new() { ConnectionString = $"{connectionString};Load Balance Hosts=true", MaxWait = TimeSpan.FromSeconds(30) },
         configure: MapTypes
     );
 

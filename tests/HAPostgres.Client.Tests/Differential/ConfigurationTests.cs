@@ -53,7 +53,10 @@ public sealed class ConfigurationTests : IClassFixture<Servers>
     public async Task A_connection_string_works_or_fails_at_startup_as_with_Npgsql(string settings)
     {
         using IHost host = Builder(settings).Build();
-        Exception? rejection = Record.Exception(() => NpgsqlDataSource.Create(Text(settings)).Dispose());
+        // Before version 10, only a connection accepts a target among several hosts.
+        IDisposable Plain() =>
+            settings.Contains("{replica}") ? new NpgsqlConnection(Text(settings)) : NpgsqlDataSource.Create(Text(settings));
+        Exception? rejection = Record.Exception(() => Plain().Dispose());
 
         Assert.Equal(rejection?.Message, (await Record.ExceptionAsync(() => host.StartAsync(Cancel)))?.Message);
         if (rejection is not null)

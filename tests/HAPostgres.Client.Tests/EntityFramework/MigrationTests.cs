@@ -2,7 +2,6 @@ using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Diagnostics;
 using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Migrations;
-using Microsoft.EntityFrameworkCore.Storage;
 using Npgsql;
 
 namespace HAPostgres.Client.EntityFramework;
@@ -44,7 +43,7 @@ public sealed class MigrationTests(Servers servers) : StoreTests(servers)
     [Fact]
     public async Task Queries_pass_a_blocked_migration_which_completes_after_a_lost_connection()
     {
-        Assert.SkipWhen(IsVersion8, "EF Core 8 does not use the execution strategy for migrations");
+        await MigrateAsync(Database, "Create");
         await using NpgsqlConnection reader = await HoldAsync();
         Task migration = MigrateAsync(Database);
         await Poll.UntilAsync(() => Waiting == "1");
@@ -57,24 +56,6 @@ public sealed class MigrationTests(Servers servers) : StoreTests(servers)
 
         await migration;
         Assert.Equal("2s", LockTimeouts);
-    }
-
-    [Fact]
-    public async Task Without_retries_a_blocked_migration_can_be_run_again()
-    {
-        await using Schema schema = new(
-            Options(Database, IsVersion8 ? null : static n => n.ExecutionStrategy(static d => new NonRetryingExecutionStrategy(d))).Options
-        );
-        await using (await HoldAsync())
-            Assert.Contains(
-                "Run the migration again",
-                Assert.Throws<InvalidOperationException>(schema.Database.Migrate).Message,
-                StringComparison.Ordinal
-            );
-
-        schema.Database.Migrate();
-
-        Assert.Equal("2s 0", LockTimeouts);
     }
 
     [Fact]

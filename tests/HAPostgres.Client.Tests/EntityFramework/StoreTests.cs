@@ -42,7 +42,11 @@ public abstract class StoreTests : IDisposable
     private protected HAPostgresDataSource Connect(string more = "", Action<NpgsqlDataSourceBuilder>? configure = null) =>
         new(
             Servers.Shop,
-            new() { ConnectionString = Through("shop") + Servers.LongTimeouts + more, MaxWait = TimeSpan.FromMinutes(1) },
+            new()
+            {
+                ConnectionString = Through("shop") + Servers.LongTimeouts + ";Load Balance Hosts=true" + more,
+                MaxWait = TimeSpan.FromMinutes(1),
+            },
             null,
             configure
         );
