@@ -21,11 +21,14 @@ public class SlowHostTests
             using InMemoryCluster cluster = new(clock, "a");
             using CommandContext context = cluster.Open(Manifest(ttl)) with { Options = new() { Timeout = TimeSpan.FromMinutes(minutes) } };
             context.Swarm.Scale = context.Options.ScaleFor(context.Topology);
-            SwarmNode silent = (await context.Swarm.NodesAsync(default))[0] with { Id = "silent" };
+            SwarmNode silent = (await context.Swarm.NodesAsync(CancellationToken.None))[0] with { Id = "silent" };
 
-            SwarmJobResult job = await context.Jobs.RunAsync(new() { NodeId = silent.Id, Image = context.Topology.Patroni.Image }, default);
+            SwarmJobResult job = await context.Jobs.RunAsync(
+                new() { NodeId = silent.Id, Image = context.Topology.Patroni.Image },
+                CancellationToken.None
+            );
             var probe = await Assert.ThrowsAsync<DeployException>(() =>
-                HostProbe.RunAsync(context, context.Topology, "a", silent, default)
+                HostProbe.RunAsync(context, context.Topology, "a", silent, CancellationToken.None)
             );
 
             Assert.Matches($"within {usual} s", job.Error);

@@ -1,9 +1,11 @@
 #!/usr/bin/env bash
 # A Debian 13 server under QEMU's software emulation, with systemd, cgroup v2, AppArmor and ufw.
 #
-#   vm.sh DIRECTORY create SSH_PORT POOL_PORT  creates the disk, and a program DIRECTORY/ssh that knows the host "server"
-#   vm.sh DIRECTORY start                      boots the server, and waits for SSH
-#   vm.sh DIRECTORY kill                       cuts the power, so the server loses its page cache
+#   vm.sh DIRECTORY create SSH_PORT POOL_PORT STORE  creates the disk, and a program DIRECTORY/ssh that knows the host "server"
+#   vm.sh DIRECTORY start                            boots the server, and waits for SSH
+#   vm.sh DIRECTORY kill                             cuts the power, so the server loses its page cache
+#
+# STORE is /var/lib/docker of a lab host. The server gets its images, because loading them under emulation takes eight minutes.
 #
 # Like a cloud server, it is behind NAT in 10.0.1.0/24, with an MTU of 1460. It reaches no other machine. Its ports 22 and 6432 are
 # forwarded from the given loopback ports. The users are root and deploy.
@@ -30,6 +32,8 @@ configure_ssh() { # ROOT PORT
   for home in root home/deploy; do
     install -D -m 644 "$directory/key.pub" "$1/$home/.ssh/authorized_keys"
   done
+  # Otherwise, systemd starts a service manager for each login.
+  chroot "$1" systemctl --quiet mask user@.service
   echo "server $(<"$1/etc/ssh/ssh_host_ed25519_key.pub")" >"$directory/known_hosts"
   printf '%s\n' 'HostName 127.0.0.1' "Port $2" 'HostKeyAlias server' "IdentityFile $directory/key" \
     "UserKnownHostsFile $directory/known_hosts" >"$directory/config"
@@ -37,11 +41,13 @@ configure_ssh() { # ROOT PORT
   chmod +x "$directory/ssh"
 }
 
-create() { # SSH_PORT POOL_PORT
+create() { # SSH_PORT POOL_PORT STORE
   local base root=$directory/root
   "$here/../../build/packages.sh" --why "to emulate a server" qemu-system-x86 e2fsprogs openssh-client
   base=$(system)
   cp --archive "$base" "$root"
+  mkdir -p "$root/var/lib/docker"
+  cp --archive "$3"/{image,overlay2} "$root/var/lib/docker"
   echo server >"$root/etc/hostname"
   echo '127.0.0.1 localhost server' >"$root/etc/hosts"
   echo 'nameserver 127.0.0.1' >"$root/etc/resolv.conf"
@@ -81,5 +87,5 @@ kill_() {
 case ${2-} in
   create | start) "${@:2}" ;;
   kill) kill_ ;;
-  *) die "usage: vm.sh DIRECTORY create SSH_PORT POOL_PORT | start | kill" ;;
+  *) die "usage: vm.sh DIRECTORY create SSH_PORT POOL_PORT STORE | start | kill" ;;
 esac

@@ -111,6 +111,9 @@ internal static class ServiceParts
             Environment = new(service.Environment ?? []) { [TimeScale.Variable] = FormattableString.Invariant($"{scale}") },
             Healthcheck = service.Healthcheck with
             {
+                // At the usual rate, the checks alone can occupy a slow host.
+                Interval = service.Healthcheck.Interval * scale,
+                Retries = Math.Max(3, (service.Healthcheck.Retries + scale - 1) / scale),
                 Timeout = service.Healthcheck.Timeout * scale,
                 StartPeriod = service.Healthcheck.StartPeriod * scale,
                 StartInterval = service.Healthcheck.StartInterval * scale,

@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
 using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Migrations;
@@ -7,6 +8,7 @@ namespace HAPostgres.Client;
 
 /// <summary>Runs each migration of EF Core 8 in the execution strategy, as later versions do.</summary>
 /// <remarks>Later versions add members to the interface, so a class that implements it could not be loaded with them.</remarks>
+[SuppressMessage("Performance", "CA1852", Justification = "DispatchProxy derives from it at run time.")]
 internal class RetryingExecutor : DispatchProxy
 {
     private IMigrationCommandExecutor _inner = null!;

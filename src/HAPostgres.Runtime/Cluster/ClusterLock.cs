@@ -96,7 +96,7 @@ internal sealed class ClusterLock : IAsyncDisposable
         _context.Swarm.Retries.IsLockExpired = null;
         if (!Lost)
         {
-            using CancellationTokenSource limit = new(TimeSpan.FromSeconds(15));
+            using CancellationTokenSource limit = new(TimeSpan.FromSeconds(15 * _context.Swarm.Scale));
             try
             {
                 await _context.Swarm.Api.Swarm.RemoveServiceAsync(_name, limit.Token);

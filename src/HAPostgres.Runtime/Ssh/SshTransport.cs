@@ -27,7 +27,13 @@ internal sealed class SshTransport : IDockerHandlerFactory<SshHost>
             InnerHandler = new SocketsHttpHandler
             {
                 UseProxy = false,
-                ConnectCallback = async (_, cancel) => await SshConnection.OpenAsync(host, [], lifetime, cancel),
+                // .NET would cancel a login 5 s after another connection has served its request. On a slow host, the abandoned logins
+                // accumulate until sshd rejects this machine.
+                ConnectCallback = async (_, _) =>
+                {
+                    using CancellationTokenSource limit = new(TimeSpan.FromMinutes(host.Scale));
+                    return await SshConnection.OpenAsync(host, [], lifetime, limit.Token);
+                },
             };
         }
 

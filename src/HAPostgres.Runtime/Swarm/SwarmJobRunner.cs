@@ -349,7 +349,7 @@ internal sealed class SwarmJobRunner(SwarmClient swarm, string cluster)
 
         async Task AttemptAsync()
         {
-            using CancellationTokenSource limit = new(s_removalLimit);
+            using CancellationTokenSource limit = new(s_removalLimit * swarm.Scale);
             await swarm.Api.Swarm.RemoveServiceAsync(name, limit.Token);
         }
     }

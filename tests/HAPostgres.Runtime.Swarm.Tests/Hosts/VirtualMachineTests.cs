@@ -6,7 +6,7 @@ namespace HAPostgres.Cluster.Hosts;
 /// <summary>A real system, which emulation makes about twenty times slower. The machine must be otherwise idle.</summary>
 public sealed class VirtualMachineTests
 {
-    private const string OverSsh = "--host ssh://deploy@server";
+    private const string OverSsh = "--host ssh://deploy@server --timeout 30min";
 
     private static readonly TimeSpan s_bound = TimeSpan.FromMinutes(15);
 
@@ -15,11 +15,11 @@ public sealed class VirtualMachineTests
     {
         await using OperatorShell shell = new();
         int port = TestPorts.Reserve();
-        // The build engine supplies the images.
-        shell.Variables.Remove("DOCKER_HOST");
         shell.Variables["procedure"] = FirewallProcedure.Steps(3, "10.0.1.15", "10.0.1.2");
         shell.Variables["scan"] = FirewallProcedure.Scan;
-        await shell.Bash($"tests/lab/vm.sh $work create {TestPorts.Reserve()} {port}; tests/lab/vm.sh $work start");
+        await shell.Lab.Up(1, new ExampleSwarm().Images);
+        await shell.Bash($"tests/lab/vm.sh $work create {TestPorts.Reserve()} {port} /var/lib/hapostgres/lab-$HAPG_LAB/node1/docker");
+        await shell.Bash("tests/lab/lab.sh down; tests/lab/vm.sh $work start");
         await shell.Bash("install -d -m 700 $HAPOSTGRES_SECRETS{,/tls}; cp $work/key $HAPOSTGRES_SECRETS/tls/backup-sftp_ssh.key");
         ForOneSlowHost(shell.Manifest, (await shell.Bash("ssh-keygen -l -f $work/known_hosts")).Split(' ')[1]);
         await shell.Render();
