@@ -42,7 +42,7 @@ internal static partial class QueryEffects
     [GeneratedRegex(
         @"(?<![\w.$])((?<name>random|clock_timestamp|pg_is_in_recovery|gen_random_uuid|uuidv[47])\((?=\))|(?<name>pg_sleep)\()",
         RegexOptions.IgnoreCase | RegexOptions.ExplicitCapture,
-        Timeout.Infinite
+        matchTimeoutMilliseconds: 60_000
     )]
     private static partial Regex Harmless();
 }

@@ -14,6 +14,9 @@ internal static partial class SqlText
 
     public static bool SetsTransaction(string sql) => TransactionMode().IsMatch(Code(sql));
 
+    /// <summary>Whether a command may leave settings, temporary objects or locks in its session.</summary>
+    public static bool ChangesSession(string sql) => SessionStatement().IsMatch(Code(sql)) || SessionCode().IsMatch(sql);
+
     public static bool CatchesLockErrors(string sql) => Handler().IsMatch(sql);
 
     /// <summary>A table defines a type, too, but Npgsql does not load table types by default.</summary>
@@ -28,7 +31,7 @@ internal static partial class SqlText
             | (?<![\w$])(?<tag>\$(?!\d)\w*\$).*?(\k<tag>|\z)
             """,
         Options | RegexOptions.IgnorePatternWhitespace,
-        Timeout.Infinite
+        matchTimeoutMilliseconds: 60_000
     )]
     private static partial Regex Quoted();
 
@@ -37,6 +40,12 @@ internal static partial class SqlText
 
     [GeneratedRegex(@"(^|;|\*/)\s*(CALL|DO)\b|\bCONCURRENTLY\b", Options | RegexOptions.NonBacktracking)]
     private static partial Regex Steps();
+
+    [GeneratedRegex(@"(^|;|\*/)\s*(SET|RESET|SELECT|CALL|PREPARE|DECLARE|LOAD)\b", Options | RegexOptions.NonBacktracking)]
+    private static partial Regex SessionStatement();
+
+    [GeneratedRegex(@"\b(TEMP|TEMPORARY|pg_temp|set_config)\b|\bDO\b.*\b(SET|PERFORM|CALL)\b", Options | RegexOptions.NonBacktracking)]
+    private static partial Regex SessionCode();
 
     [GeneratedRegex(@"\bSET\s+TRANSACTION\b", Options | RegexOptions.NonBacktracking)]
     private static partial Regex TransactionMode();

@@ -137,7 +137,12 @@ internal sealed class TransactionInterceptor : DbTransactionInterceptor
 
     private static async Task CommitMigrationAsync(ContextSession session, NpgsqlConnection connection, bool async)
     {
-        await session.CommitAsync(connection, async).ConfigureAwait(false);
+        // If the response is lost, the first call lets EF Core continue in a new session, and the second makes its next command fail.
+        await (
+            session.Migration is { NeedsSession: false }
+                ? session.Database.CommitAsync(connection, session.Connection.CommandTimeout, async)
+                : session.CommitAsync(connection, async)
+        ).ConfigureAwait(false);
         session.HasChangedTypes |= session.Transaction!.ChangesTypes;
         session.Transaction.Migration!.Committed();
         // The types are reloaded when EF Core closes the connection, which it does only if the connection is open.

@@ -97,7 +97,7 @@ public class TopologyChangesTests
     }
 
     [Theory]
-    [InlineData("", """ "networks": { "mtu": 1400 } """, "HAPG7202: networks.mtu .* 1500 to 1400")]
+    [InlineData("", """ "networks": { "mtu": 1400 } """, "HAPG7202: networks.mtu .* automatic selection to 1400")]
     [InlineData(
         """ "networks": { "backend": { "subnet": "10.9.1.0/24" } } """,
         "",

@@ -42,6 +42,7 @@ internal static class MigrationCommands
             session.Migration?.NoteUnrecordedEffect();
             Attempt.NoteCommit();
         }
+        session.Migration?.NoteStatement(text);
         TimeSpan longest = isExtended ? session.Database.MigrationLimits.PlainWait : TimeSpan.FromSeconds(command.CommandTimeout);
         if (queryable is not null)
             await queryable.LimitLockWaitAsync(text, longest, async, cancel).ConfigureAwait(false);

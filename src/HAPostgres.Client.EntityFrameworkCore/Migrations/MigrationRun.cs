@@ -25,7 +25,8 @@ internal sealed class MigrationRun(ContextSession session, bool ownsConnection)
     private bool _isPartlyApplied;
     private bool _maySeed;
     private bool _isSeeding;
-    private bool _hasCommitted;
+    private bool _changesSession;
+    private bool _hasChangedSession;
     private bool _hasLostSession;
     private bool _isOvertaken;
     private object? _applied;
@@ -35,6 +36,9 @@ internal sealed class MigrationRun(ContextSession session, bool ownsConnection)
 
     /// <summary>Whether the wait must also exceed deadlock_timeout, after which PostgreSQL cancels a blocking autovacuum.</summary>
     public bool WaitsLonger => _longAttempts > 0;
+
+    /// <summary>Whether the work after the next commit may depend on the state of this session.</summary>
+    public bool NeedsSession => !ownsConnection || _changesSession;
 
     private bool IsRepeatable => ownsConnection && !_isPartlyApplied && !_maySeed && !_hasLostSession;
 
@@ -98,7 +102,9 @@ internal sealed class MigrationRun(ContextSession session, bool ownsConnection)
     /// <summary>Records that a statement may take effect before its migration is recorded.</summary>
     public void NoteUnrecordedEffect() => _isPartlyApplied = true;
 
-    public void NoteCommit() => _hasCommitted = true;
+    public void NoteStatement(string text) => _changesSession = _changesSession || SqlText.ChangesSession(text);
+
+    public void NoteCommit() => _hasChangedSession = _changesSession;
 
     /// <summary>EF Core releases its lock at each commit, and does not read the history again when it takes the next lock.</summary>
     /// <param name="count">The number of rows in the history table.</param>
@@ -165,5 +171,5 @@ internal sealed class MigrationRun(ContextSession session, bool ownsConnection)
 
     /// <summary>A committed migration may have left settings or temporary tables for the following ones.</summary>
     private void OnStateChange(object sender, StateChangeEventArgs e) =>
-        _hasLostSession |= _hasCommitted && e.CurrentState == ConnectionState.Closed;
+        _hasLostSession |= _hasChangedSession && e.CurrentState == ConnectionState.Closed;
 }

@@ -103,11 +103,7 @@ public sealed class ContextDatabaseTests(Servers servers) : StoreTests(servers)
         Sql("CREATE SEQUENCE cuts MINVALUE 0; GRANT ALL ON cuts TO shop");
         using Diary diary = new(Options(Database).Options);
 
-        // EF Core 8 does not use the execution strategy for migrations.
-        if (typeof(DbContext).Assembly.GetName().Version!.Major == 8)
-            diary.Database.CreateExecutionStrategy().Execute(diary.Database.Migrate);
-        else
-            diary.Database.Migrate();
+        diary.Database.Migrate();
 
         Assert.Equal("1|2", Sql("""SELECT last_value, (SELECT count(*) FROM "__EFMigrationsHistory") FROM cuts"""));
     }

@@ -43,7 +43,6 @@ public sealed class MigrationTests(Servers servers) : StoreTests(servers)
     [Fact]
     public async Task Queries_pass_a_blocked_migration_which_completes_after_a_lost_connection()
     {
-        await MigrateAsync(Database, "Create");
         await using NpgsqlConnection reader = await HoldAsync();
         Task migration = MigrateAsync(Database);
         await Poll.UntilAsync(() => Waiting == "1");

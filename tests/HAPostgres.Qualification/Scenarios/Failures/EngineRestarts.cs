@@ -1,6 +1,6 @@
 namespace HAPostgres.Qualification.Scenarios;
 
-/// <summary>Docker Engine stops on the leader's host as at a reboot: all containers get SIGTERM at once, and SIGKILL after 10 s.</summary>
+/// <summary>Docker Engine stops on the leader's host as at a reboot: all containers get SIGTERM, and SIGKILL after 10 s.</summary>
 internal class EngineRestart : Scenario
 {
     /// <summary>The lock and the member's key share a lease. If the key has outlived the lock, the lock did not expire.</summary>
