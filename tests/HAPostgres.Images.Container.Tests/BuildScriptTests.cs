@@ -103,6 +103,7 @@ public class BuildScriptTests
                 version* | *Architecture*) echo linux/amd64 ;;
                 image*) echo sha256:0123456789abcdef 1000000 ;;
                 pull* | *--target*) echo "$*" >&4 ;;
+                'build --help') ;;
                 build*) echo "$*" >&4; {{build}} ;;
               esac
             }

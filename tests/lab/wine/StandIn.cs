@@ -33,6 +33,8 @@ async Task DockerAsync()
     await pipe.ConnectAsync(10_000);
     pipe.Write("HEAD /_ping HTTP/1.0\r\n\r\n"u8);
     pipe.ReadExactly(new byte[12]);
+    if (args is ["build", "--help"])
+        return;
     if (args is ["build", ..] && !(File.Exists(args[Array.IndexOf(args, "--file") + 1]) && Directory.Exists(args[^1])))
         throw new FileNotFoundException("The Dockerfile or the context is missing.");
     File.WriteAllText($"{Guid.NewGuid()}.call", $"{host} {string.Join(' ', args)}");
