@@ -1,6 +1,8 @@
 using System.Text;
 using Docker.DotNet.Models;
 using HAPostgres.InMemory;
+using HAPostgres.Runtime.Probes;
+using HAPostgres.Runtime.Swarm;
 
 namespace HAPostgres.Containers;
 
@@ -21,6 +23,9 @@ internal sealed class ContainerDefinition(
     public ContainerSpec Spec => service.TaskTemplate!.ContainerSpec!;
 
     public bool IsJob => service.TaskTemplate!.RestartPolicy?.Condition == "none";
+
+    /// <summary>The address of a job that is the target of an overlay test.</summary>
+    public string? EchoAddress { get; private set; }
 
     public async Task CreateAsync(string name)
     {
@@ -66,7 +71,10 @@ internal sealed class ContainerDefinition(
         new()
         {
             Aliases = [Service, $"tasks.{Service}", .. network.Aliases ?? []],
-            IPAMConfig = IsJob ? null : new() { IPv4Address = bridge.NextAddress() },
+            IPAMConfig =
+                !IsJob ? new() { IPv4Address = bridge.NextAddress() }
+                : Spec.Labels![StackLabels.JobPurpose] == OverlayTest.Purpose ? new() { IPv4Address = EchoAddress = bridge.NextAddress() }
+                : null,
         };
 
     private Mount OnNode(Mount original)

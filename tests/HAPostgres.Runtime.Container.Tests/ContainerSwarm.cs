@@ -88,7 +88,14 @@ internal sealed class ContainerSwarm : IAsyncDisposable
         }
     }
 
-    private void SetStatus(TaskResponse task) => task.Status = _containers.GetValueOrDefault(task.ID)?.Status ?? task.Status;
+    private void SetStatus(TaskResponse task)
+    {
+        if (!_containers.TryGetValue(task.ID, out TaskContainer? container))
+            return;
+        task.Status = container.Status;
+        if (container.Definition.EchoAddress is { } address)
+            task.NetworksAttachments![0].Addresses = [$"{address}/24"];
+    }
 
     private void SetStatus(SwarmService service)
     {
