@@ -99,6 +99,8 @@ internal sealed class CommandResultInterceptor : DbCommandInterceptor
         session.Watch?.Failed(error);
         if (MissingMapping.Explain(error) is { } explained)
             throw explained;
+        if (eventData.CommandSource == CommandSource.Migrations)
+            MigrationCommands.ThrowIfErrorHidesDisconnect(session, error);
     }
 
     private static void NoteInTransaction(ContextSession session, DbCommand command, CommandEventData eventData)

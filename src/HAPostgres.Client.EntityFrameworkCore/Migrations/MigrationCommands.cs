@@ -50,6 +50,16 @@ internal static class MigrationCommands
             session.Watch = new(session, npgsql, isExtended ? longest : null, transaction?.HasLockTimeout == true);
     }
 
+    /// <summary>
+    /// If the connection breaks directly after an error, Npgsql reports only that error. The provider ignores a missing history table,
+    /// so EF Core would continue in a new session.
+    /// </summary>
+    public static void ThrowIfErrorHidesDisconnect(ContextSession session, Exception? error)
+    {
+        if (error is PostgresException { SqlState: PostgresErrorCodes.UndefinedTable } && session.IsClosed)
+            throw new NpgsqlException("The connection was lost after an error", new IOException(error.Message));
+    }
+
     public static async Task ExecutedAsync(ContextSession session, DbCommand command, CommandExecutedEventData eventData, bool async)
     {
         session.Watch?.Dispose();

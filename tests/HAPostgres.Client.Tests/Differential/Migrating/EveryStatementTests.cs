@@ -87,6 +87,25 @@ public sealed class EveryStatementTests(Servers servers) : IClassFixture<Servers
         }
     }
 
+    /// <summary>The error and the end of its response arrive separately in only some of the rounds.</summary>
+    [Fact]
+    public async Task A_missing_history_table_does_not_hide_a_lost_session()
+    {
+        var style = s_styles["session of the application"];
+        using Trial trial = new(servers, true, style.Script, settings: "Pooling=false");
+        for (int round = 0; round < 20; round++)
+        {
+            trial.Reset();
+            trial.Fault = static (sent, _) =>
+                sent.Contains("42P01", StringComparison.Ordinal) && sent.EndsWith(Relay.Idle, StringComparison.Ordinal);
+
+            Exception? error = await trial.MigrateAsync(style.Work);
+
+            TestContext.Current.TestOutputHelper!.WriteLine($"round {round}: {error?.Message}");
+            Assert.Equal(trial.Lost.Task.IsCompleted, error is not null);
+        }
+    }
+
     /// <summary>As with plain EF Core, a second instance can fail in a mixed migration, which releases the history lock.</summary>
     [Theory, InlineData(1), LongData(2)]
     public async Task With_each_table_locked_the_migration_completes(int instances)
