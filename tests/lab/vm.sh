@@ -7,8 +7,8 @@
 #
 # STORE is /var/lib/docker of a lab host. The server gets its images, because loading them under emulation takes eight minutes.
 #
-# Like a cloud server, it is behind NAT in 10.0.1.0/24, with an MTU of 1460. It reaches no other machine. Its ports 22 and 6432 are
-# forwarded from the given loopback ports. The users are root and deploy.
+# Like a cloud server, it is behind NAT in 10.0.1.0/24, with an MTU of 1460. It reaches no other machine. Its SSH port is
+# forwarded from the given loopback port. The users are root and deploy.
 set -euo pipefail
 
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
