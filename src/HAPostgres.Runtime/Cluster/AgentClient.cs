@@ -10,12 +10,14 @@ internal sealed class AgentClient(CommandContext context)
     public async Task<AgentResult<T>> RunAsync<T>(IAgentRequest<T> request, SwarmJob job, CancellationToken cancel)
     {
         var kind = AgentJobAttribute.Of(request);
+        ClusterFacts facts = await FactsAsync(cancel);
         job = job with
         {
             Purpose = kind.Purpose,
             Image = job.Image.Length > 0 ? job.Image : context.Topology.Patroni.Image,
             Script = AgentProtocol.Script,
-            Environment = job.Environment.Concat(AgentProtocol.Environment(request, await FactsAsync(cancel))).ToDictionary(),
+            // A job that copies the environment of a service may already have a time scale.
+            Environment = AgentProtocol.Environment(request, facts).UnionBy(job.Environment, static v => v.Key).ToDictionary(),
         };
         AgentResult<T> result = AgentProtocol.Read<T>(await context.Jobs.RunAsync(job, cancel));
         if (!request.Reads || result.Code != AgentProtocol.NoResponse)
