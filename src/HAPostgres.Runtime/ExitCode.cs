@@ -27,6 +27,9 @@ public enum ExitCode
     /// <summary>A question was answered with no, or could not be asked.</summary>
     NotConfirmed = 9,
 
+    /// <summary><c>restore --database</c>: the copy is open, but an object is missing or behaves differently.</summary>
+    CopyDiffers = 10,
+
     /// <summary>Ctrl-C: 128 and the number of SIGINT, as shells count.</summary>
     Cancelled = 130,
 }

@@ -3,10 +3,10 @@ namespace HAPostgres.Images.Tests;
 public class DatabaseRestoreTests
 {
     [Theory]
-    [InlineData("test_database_contents.Contents", 17)]
-    [LongData("test_database_contents.Tenants test_database_recovery", 17)]
-    [LongData("test_database_contents.Contents", 15)]
-    [LongData("test_database_contents.Contents", 18)]
+    [InlineData("test_database_contents.Contents test_database_behavior.Behavior", 17)]
+    [LongData("test_database_contents.Tenants test_database_behavior.Encodings test_database_recovery test_database_neighbors", 17)]
+    [LongData("test_database_contents test_database_behavior.Behavior", 15)]
+    [LongData("test_database_contents test_database_behavior.Behavior", 18)]
     public Task The_jobs_pass_their_tests_with_a_real_server_and_repository(string groups, int version) => RunAsync(groups, version);
 
     [LongFact]

@@ -5,6 +5,7 @@ import subprocess
 import time
 import unittest
 import uuid
+from pathlib import Path
 
 from import_servers import run
 
@@ -27,7 +28,8 @@ def admin(script):
 
 def dump(database):
     # The partition of a row of "hashed" depends on the OID of an enum value.
-    lines = run('pg_dump', '--create', '--exclude-table-data=hashed_*', database, errors='replace').replace(database, 'shop').splitlines()
+    text = run('pg_dump', '--create', '--exclude-table-data=hashed_*', database, errors='backslashreplace')
+    lines = text.replace(database, 'shop').splitlines()
     # The WAL has a sequence's value up to 32 calls ahead.
     return sorted(line for line in lines if not line.startswith(('--', '\\restrict', '\\unrestrict', 'SELECT pg_catalog.setval')))
 
@@ -68,8 +70,14 @@ def recover(database='shop', kind='', target='', backup='', reserve=0, id=None):
     return job('recovery.recover', id=id or str(uuid.uuid4()), database=database, route=route, reserve=reserve, **files)
 
 
-def load():
-    return job('loading.load', reserve=0)
+def load(reserve=0):
+    copy = job('loading.load', reserve=reserve)
+    assert not copy['unwatched'], copy['unwatched']
+    return copy
+
+
+def differences(copy):
+    return [f"{'warning' if d['is_warning'] else 'error'}: {d['subject']} {d['text']}: {d['error']}" for d in copy['differences']]
 
 
 def publish(copy, name='restored', replaced=None):
@@ -77,15 +85,19 @@ def publish(copy, name='restored', replaced=None):
 
 
 def restore(*arguments, **options):
-    """Creates the database "restored", and returns the warnings."""
+    """Creates the database "restored", and returns the differences."""
     admin('DROP DATABASE IF EXISTS restored')
     warnings = recover(*arguments, **options)['warnings']
     publish(copy := load())
-    return warnings + copy['warnings']
+    return warnings + differences(copy)
+
+
+def server_log():
+    return Path('/tmp/postgres.log').read_text(errors='replace')
 
 
 def leftovers():
-    return admin("SELECT datname FROM pg_database UNION ALL SELECT rolname FROM pg_roles").split().count('hapostgres_restore')
+    return admin("SELECT datname FROM pg_database UNION ALL SELECT rolname FROM pg_roles").count('hapostgres_restore')
 
 
 class RestoreCase(unittest.TestCase):
@@ -96,3 +108,11 @@ class RestoreCase(unittest.TestCase):
             SELECT format('DROP DATABASE %I (FORCE)', datname) FROM pg_database WHERE oid >= 16384 \gexec
             SELECT format('DROP ROLE %I', rolname) FROM pg_roles WHERE oid >= 16384 \gexec
             CREATE ROLE shop LOGIN; CREATE ROLE clerk LOGIN; CREATE ROLE "Report readers"; CREATE DATABASE shop OWNER shop""")
+
+    def assert_differences(self, actual, *patterns):
+        self.assertEqual(len(actual), len(patterns), '\n'.join(['', *actual]))
+        for pattern in patterns:
+            self.assertRegex('\n'.join(actual), pattern)
+
+    def assert_equal_results(self, script, user='postgres'):
+        self.assertEqual(sql(script, 'restored', user), sql(script, 'shop', user))

@@ -1,5 +1,20 @@
 """What a restored database contains, and what its code can do during the restore."""
-from database_restores import Refused, RestoreCase, admin, back_up, dump, leftovers, load, now, publish, recover, restore, sql
+from database_restores import (
+    Refused,
+    RestoreCase,
+    admin,
+    back_up,
+    differences,
+    dump,
+    leftovers,
+    load,
+    now,
+    publish,
+    recover,
+    restore,
+    server_log,
+    sql,
+)
 
 
 class Contents(RestoreCase):
@@ -13,7 +28,7 @@ class Contents(RestoreCase):
             TABLE hashed ORDER BY n; SELECT extname, extversion, extowner FROM pg_extension ORDER BY 1"""
         expected, values, target = dump('shop'), sql(undumped), now()
         sql('DELETE FROM orders')
-        self.assertEqual(restore('shop', 'time', target), ['unlogged tables are empty, because backups omit their rows: public.cache'])
+        self.assert_differences(restore('shop', 'time', target), 'warning: table public.cache is empty')
         self.assertEqual(dump('restored'), expected)
         self.assertEqual(sql(undumped, 'restored'), values)
         self.assertEqual(sql("SELECT nextval('audit_id_seq') > max(id) FROM audit", 'restored'), 't')
@@ -37,7 +52,8 @@ class Contents(RestoreCase):
         self.assertEqual(leftovers(), 0)
         admin('CREATE ROLE clerk')
         publish(copy := load())
-        self.assertRegex('|'.join(copy['warnings']), '^a foreign key is NOT VALID.*b_id_check.*xml.*pages.*ratio.*division by zero$')
+        self.assert_differences(differences(copy), *(f'warning: .*{pattern}' for pattern in [
+            'b_id_fkey.*NOT VALID', 'b_id_check.*NOT VALID', 'pages.*xml', 'ratio.*division by zero']))
         self.assertEqual(sql('TABLE a; TABLE b', 'restored').split(), ['1|1', '2'])
         invalid = sql('SELECT conname FROM pg_constraint WHERE NOT convalidated ORDER BY 1', 'restored')
         self.assertEqual(invalid.split(), ['b_id_check', 'b_id_fkey'])
@@ -63,21 +79,26 @@ class Tenants(RestoreCase):
             CREATE FUNCTION format(text, int) RETURNS text RETURN 'overloaded';
             CREATE FUNCTION act() RETURNS bool LANGUAGE plpgsql AS $$ BEGIN
                 EXECUTE coalesce(shobj_description('clerk'::regrole, 'pg_authid'), ''); RETURN true; END $$;
-            CREATE DOMAIN acting AS int CHECK (act());
-            CREATE TABLE t (list acting[] DEFAULT '{1}'); INSERT INTO t DEFAULT VALUES""")
+            CREATE TABLE t (id int CHECK (act())); INSERT INTO t VALUES (1)""")
         back_up()
         recover()
-        for statement, error in {
-            'CREATE OR REPLACE FUNCTION public.trusted() RETURNS int SECURITY DEFINER RETURN 2': 'must not run CREATE FUNCTION',
-            "INSERT INTO public.admins VALUES ('shop')": 'the rows of "public"."admins" differ',
-            "SELECT public.read_file('PG_VERSION')": 'permission denied for function',
-            'SET ROLE postgres': 'permission denied to set role',
-            'EXPLAIN ANALYZE CREATE TABLE IF NOT EXISTS public.extra AS SELECT': 'does not contain: table public.extra',
-        }.items():
+        expected = dump('shop')
+        for statement in [
+            'CREATE OR REPLACE FUNCTION public.trusted() RETURNS int SECURITY DEFINER RETURN 2',
+            "INSERT INTO public.admins VALUES ('shop')", "SELECT public.read_file('PG_VERSION')", 'SET ROLE postgres',
+            'GRANT ALL ON public.admins TO PUBLIC',
+        ]:
             with self.subTest(statement):
-                admin(f'COMMENT ON ROLE clerk IS $${statement}$$')
-                self.assertRaisesRegex(Refused, error, load)
-                self.assertEqual(leftovers(), 0)
+                admin(f'DROP DATABASE IF EXISTS restored; COMMENT ON ROLE clerk IS $${statement}; SELECT current_user::text::int$$')
+                publish(load())
+                # The server logs this error only if the statement has succeeded.
+                self.assertNotRegex(server_log(), 'type integer: "(shop|postgres|hapostgres_restore)"')
+                admin('COMMENT ON ROLE clerk IS NULL')
+                sql('ALTER TABLE t VALIDATE CONSTRAINT t_check', 'restored')
+                self.assertEqual(dump('restored'), expected)
+        admin("DROP DATABASE restored; COMMENT ON ROLE clerk IS 'EXPLAIN ANALYZE CREATE TABLE IF NOT EXISTS public.extra AS SELECT'")
+        self.assertRaisesRegex(Refused, 'does not contain: table public.extra', load)
+        self.assertEqual(leftovers(), 0)
         admin("COMMENT ON ROLE clerk IS 'SET search_path = public, pg_catalog'")
         publish(load())
         self.assertEqual(sql('TABLE z', 'restored'), '1')

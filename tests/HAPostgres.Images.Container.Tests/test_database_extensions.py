@@ -12,6 +12,8 @@ class Extensions(RestoreCase):
             CREATE EXTENSION postgis_topology CASCADE; CREATE EXTENSION postgis_tiger_geocoder CASCADE; CREATE EXTENSION vector;
             CREATE EXTENSION pg_cron; SELECT cron.schedule('0 0 * * *', 'SELECT 1'); GRANT USAGE ON SCHEMA cron TO shop;
             INSERT INTO spatial_ref_sys (srid) VALUES (990000); SELECT topology.CreateTopology('roads', 4326);
+            CREATE TABLE own_states () INHERITS (tiger.state_lookup); INSERT INTO own_states VALUES (99);
+            CREATE TABLE maps (srid int REFERENCES spatial_ref_sys); INSERT INTO maps VALUES (990000);
             CREATE SCHEMA partman; GRANT ALL ON SCHEMA partman TO shop;
             SET ROLE shop;
             CREATE EXTENSION pg_partman SCHEMA partman;
@@ -19,7 +21,6 @@ class Extensions(RestoreCase):
             CREATE INDEX ON places USING gist (at); CREATE INDEX ON places USING hnsw (v vector_l2_ops);
             SELECT partman.create_parent('public.places', 'id', '10'); INSERT INTO places VALUES (1, 'POINT(1 2)', '[1,2]')""")
         back_up()
-        (warning,) = restore()
-        self.assertIn('pg_cron', warning)
+        self.assert_differences(restore(), 'pg_cron')
         sql('DROP EXTENSION pg_cron')
         self.assertEqual(dump('restored'), dump('shop'))

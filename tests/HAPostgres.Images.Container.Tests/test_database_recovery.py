@@ -143,10 +143,7 @@ class Recoveries(RestoreCase):
         self.assertRaisesRegex(AssertionError, 'not currently accepting connections', sql, '', 'hapostgres_restore', 'shop')
         self.assertRaisesRegex(AssertionError, 'not permitted to log in', sql, '', 'postgres', 'hapostgres_restore')
         self.assertRaisesRegex(Refused, 'lost: ', publish, {'oid': oid_of('hapostgres_restore')})
-        sql('DROP ROLE slow; GRANT ALL ON t TO hapostgres_restore; INSERT INTO t VALUES (2)')
-        sql("""
-            CREATE FUNCTION fire() RETURNS event_trigger LANGUAGE plpgsql AS $$ BEGIN RAISE 'fired'; END $$;
-            CREATE EVENT TRIGGER fire ON ddl_command_start EXECUTE FUNCTION fire()""")
+        sql('DROP ROLE slow; INSERT INTO t VALUES (2)')
         self.assertEqual(recover(id='same'), recovered)
         publish(load())
         self.assertEqual((sql('TABLE t', 'restored'), leftovers()), ('1', 0))

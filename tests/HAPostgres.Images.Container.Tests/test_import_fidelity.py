@@ -42,6 +42,16 @@ class Case(ImportCase):
 
 
 class Values(Case):
+    def test_the_cutover_warns_about_an_index_with_another_operator(self):
+        SOURCE.sql("""
+            CREATE EXTENSION citext; CREATE TABLE users (id int PRIMARY KEY, email citext);
+            CREATE UNIQUE INDEX ON users (nullif(email, ''));
+            INSERT INTO users SELECT n, repeat(md5(n::text), 20) FROM generate_series(1, 30000) n""")
+        status = self.request('start', 'promote')
+        self.assertEqual('promoted', status['phase'])
+        self.assertRegex(*status['notices'], r'index public.users_nullif_idx differs in .*operators \(original: public.=')
+        self.assert_same_rows()
+
     def test_indexes_and_generated_columns_use_the_settings_of_the_source(self):
         self.configure(SOURCE, TimeZone='Europe/Berlin')
         SOURCE.sql(

@@ -14,6 +14,8 @@ internal sealed class InMemoryDatabases(InMemoryRepository repository)
 
     public bool HasPrivateCopy { get; set; }
 
+    public List<Difference> Differences { get; set; } = [];
+
     public JobAnswer? Answer(JobRequest job)
     {
         switch (job.Request)
@@ -31,7 +33,7 @@ internal sealed class InMemoryDatabases(InMemoryRepository repository)
                     : JobAnswer.Failure("the database did not exist at the target", "target");
             case DatabaseJobs.Load:
                 return HasPrivateCopy
-                    ? JobAnswer.Of(new DatabaseJobs.Loaded(Live[DatabaseJobs.Staging] = ++_lastOid, 1, 1, []))
+                    ? JobAnswer.Of(new DatabaseJobs.Loaded(Live[DatabaseJobs.Staging] = ++_lastOid, 1, 1, [.. Differences], []))
                     : JobAnswer.Failure("No such file or directory");
             case DatabaseJobs.Publish publish:
                 return Publish(publish);
@@ -44,7 +46,7 @@ internal sealed class InMemoryDatabases(InMemoryRepository repository)
                         .ToArray()
                 )
                     Live.Remove(name);
-                return JobAnswer.Done;
+                return JobAnswer.Of(new Dictionary<string, string>());
             default:
                 return null;
         }

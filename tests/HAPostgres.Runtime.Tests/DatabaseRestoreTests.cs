@@ -2,6 +2,7 @@ using System.Text;
 using System.Text.RegularExpressions;
 using HAPostgres.InMemory;
 using HAPostgres.Runtime.Backups;
+using HAPostgres.Runtime.Commands;
 using HAPostgres.Runtime.Workflows.DatabaseRestore;
 using Xunit;
 using static HAPostgres.Runtime.Tests.OperationCase;
@@ -13,6 +14,8 @@ public class DatabaseRestoreTests
     private const string Restore = "restore --database app";
     private const string Copy = $"{Restore} --name P --as before";
     private const string Replace = $"{Restore} --name P --replace --confirm app";
+
+    private static readonly Difference s_missing = new("index i\e[2J", "could not be restored", "duplicate", "CREATE INDEX i", false);
 
     [Fact]
     public void A_copy_is_planned_restored_swapped_in_swapped_back_and_discarded_without_a_restart() =>
@@ -38,6 +41,47 @@ public class DatabaseRestoreTests
             await RunAsync(cluster, $"{Restore} --discard --confirm app");
             await AssertSettled(cluster, "app=1");
             Assert.Equal(starts, cluster.Patroni.Starts.Count);
+        });
+
+    [Theory]
+    [InlineData(true, ExitCode.Success)]
+    [InlineData(false, ExitCode.CopyDiffers)]
+    public void Every_difference_is_listed_and_is_shown_again_before_a_swap(bool isWarning, ExitCode expected) =>
+        Run(async cluster =>
+        {
+            cluster.Databases.Differences = [.. Enumerable.Repeat(s_missing with { IsWarning = isWarning, Error = new('e', 1400) }, 500)];
+            CommandAnswer copy = await RunAsync(cluster, Copy);
+            Assert.Equal((expected, 500), (copy.ExitCode, copy.Json.GetProperty("differences").GetArrayLength()));
+            Assert.Equal("CREATE INDEX i", copy.Json.GetProperty("differences")[0].GetProperty("sql").GetString());
+            Assert.DoesNotContain('\e', copy.Said);
+            CommandAnswer swap = await RunAsync(cluster, $"{Copy} --replace --confirm app");
+            Assert.Equal(expected, swap.ExitCode);
+            Assert.Matches("(?s)CREATE INDEX i.*more differences.*confirmed", swap.Said);
+        });
+
+    [Theory]
+    [InlineData($"{Restore} --confirm app", "app=2 app_replaced=1")]
+    [InlineData($"{Restore} --abandon", "app=1")]
+    public void A_confirmation_from_before_the_load_does_not_cover_a_missing_object(string advice, string expected) =>
+        Run(async cluster =>
+        {
+            cluster.Databases.Differences = [s_missing];
+            await Refused(cluster, Replace, $"'{advice}'");
+            Assert.Equal(1, cluster.Databases.Live["app"]);
+            await RunAsync(cluster, advice);
+            await AssertSettled(cluster, expected);
+        });
+
+    [Fact]
+    public void A_warning_is_confirmed_at_the_prompt_but_does_not_stop_a_script() =>
+        Run(static async cluster =>
+        {
+            cluster.Databases.Differences = [s_missing with { IsWarning = true }];
+            Assert.Equal(ExitCode.Success, (await RunAsync(cluster, Replace)).ExitCode);
+            await RunAsync(cluster, $"{Restore} --discard --confirm app");
+            var command = CommandLine.Commands.Single(static c => c.Name == "restore");
+            CommandAnswer typed = await cluster.AnswerAsync(command, ["--database", "app", "--replace"], ["app", "app"], default);
+            Assert.Matches("(?s)duplicate.*CREATE INDEX i.*Type app", typed.Said);
         });
 
     [Fact]
@@ -94,6 +138,7 @@ public class DatabaseRestoreTests
     [Theory]
     [InlineData("db-load", "missing", 2)]
     [InlineData("db-load", "login", 2)]
+    [InlineData("db-load", "database-exists", 2)]
     [InlineData("db-publish", "failed", 3)]
     public void The_recommended_command_finishes_a_failed_restore_after_a_deployment_and_a_discard(string purpose, string code, int oid) =>
         Run(async cluster =>

@@ -11,7 +11,8 @@ internal static class CommandLine
 
         Exit codes: 0 success; 1 operation or check failed; 2 changes pending (plan);
         3 invalid usage; 4 Docker unreachable; 5 not a Swarm manager; 6 artifact
-        mismatch; 7 missing prerequisite; 8 timeout; 9 not confirmed; 130 canceled.
+        mismatch; 7 missing prerequisite; 8 timeout; 9 not confirmed; 10 restored
+        database differs; 130 canceled.
         """;
 
     private const string Examples = """

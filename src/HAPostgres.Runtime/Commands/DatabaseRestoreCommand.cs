@@ -3,6 +3,7 @@ using System.CommandLine.Parsing;
 using System.Text;
 using HAPostgres.Runtime.Cli;
 using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Output;
 using HAPostgres.Runtime.Workflows;
 using HAPostgres.Runtime.Workflows.DatabaseRestore;
 using HAPostgres.Runtime.Workflows.Restore;
@@ -71,10 +72,10 @@ internal static class DatabaseRestoreCommand
     {
         (string? name, bool replace) = (parsed.GetValue(As), parsed.GetValue(Replace));
         DatabaseRestoreRequest request = new(database, replace && name == database ? null : name, replace, common.Target, common.Member);
-        (DatabaseRestoreState state, var steps) = await new WorkflowRunner(context).RunAsync(
-            new DatabaseRestoreWorkflow(context, request, common.Confirm),
-            cancel
-        );
+        DatabaseRestoreWorkflow workflow = new(context, request, common.Confirm);
+        (DatabaseRestoreState state, var steps) = await new WorkflowRunner(context).RunAsync(workflow, cancel);
+        Array.ForEach(state.Differences, d => d.Print(context.Report));
+        int count = state.Differences.Count(static d => !d.IsWarning);
         BackupContents? contents = state.Source?.Contents;
         var json = new
         {
@@ -87,9 +88,13 @@ internal static class DatabaseRestoreCommand
             Bytes = contents?.Size,
             BytesPerMember = contents is null ? 0 : DiskSpace.ForCopy(contents.Size ?? 0),
             PrivateBytes = contents?.PrivateSize ?? 0,
+            state.Differences,
         };
         string text = $"{state.Database} is restored to {state.Target.Text}{(state.Name == state.Database ? "" : $", as {state.Name}")}";
-        return OperationOutput.Write(context, steps, () => ("restored", text, json), planned: json);
+        if (count > 0)
+            text += $", with {Plural.Of(count, "difference")} from the original";
+        OperationOutput.Write(context, steps, () => ("restored", text, json), planned: json);
+        return count > 0 && !context.Options.DryRun ? ExitCode.CopyDiffers : ExitCode.Success;
     }
 
     private static string ParseName(ArgumentResult result)

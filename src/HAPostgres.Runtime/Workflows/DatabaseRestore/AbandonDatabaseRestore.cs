@@ -44,19 +44,23 @@ internal sealed class AbandonDatabaseRestore(CommandContext context, string data
             yield break;
         // This step also waits for the job of a killed command.
         yield return DeletePrivateCopy(context, state.Source.Member);
-        yield return Delete(
-            context,
-            DatabaseJobs.Staging,
-            "the incomplete copy",
-            cancel => new DatabaseJobs(context).OnLeaderAsync(new DatabaseJobs.Drop([], Staging: true), cancel)
-        );
+        DatabaseJobs jobs = new(context);
+        // Only its OID identifies a complete copy of release a732716b.
+        DatabaseJobs.Drop drop = new(state.Copy is { } copy ? new() { [DatabaseJobs.Staging] = copy } : [], Staging: true);
+        yield return Delete(context, DatabaseJobs.Staging, "the incomplete copy", cancel => jobs.OnLeaderAsync(drop, cancel), jobs.Warn);
     }
 
     public IEnumerable<Confirmation> Confirmations(DatabaseRestoreState state) => [];
 
     public Checkpoint Checkpoint(DatabaseRestoreState state) => state.Checkpoint();
 
-    private static Step Delete(CommandContext context, string subject, string what, Func<CancellationToken, Task<AgentResult<Done>>> run) =>
+    private static Step Delete<T>(
+        CommandContext context,
+        string subject,
+        string what,
+        Func<CancellationToken, Task<AgentResult<T>>> run,
+        Action<T>? report = null
+    ) =>
         new(
             "delete-copy",
             subject,
@@ -64,7 +68,9 @@ internal sealed class AbandonDatabaseRestore(CommandContext context, string data
             Effect.Nothing,
             async cancel =>
             {
-                if (!(await Observation.OfAsync(async () => (await run(cancel)).Value, cancel)).IsSeen(out _, out string? reason))
+                if ((await Observation.OfAsync(async () => (await run(cancel)).Value, cancel)).IsSeen(out T? result, out string? reason))
+                    report?.Invoke(result);
+                else
                     context.Report.Warn(subject, $"{what} could not be deleted: {reason}. 'restore --discard' deletes it later");
             }
         );

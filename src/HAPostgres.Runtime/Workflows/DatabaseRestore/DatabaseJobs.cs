@@ -36,6 +36,12 @@ internal sealed class DatabaseJobs(CommandContext context)
             Settings = new() { Limit = s_limit },
         }.RunAsync(request, cancel);
 
+    public void Warn(Dictionary<string, string> warnings)
+    {
+        foreach ((string subject, string text) in warnings)
+            context.Report.Warn(subject, text);
+    }
+
     /// <summary>Runs a job without a network that has the member's directory at <see cref="Mount"/>.</summary>
     public async Task<AgentResult<T>> OnDiskAsync<T>(string member, IAgentRequest<T> request, CancellationToken cancel) =>
         await new AgentClient(context).RunAsync(request, await JobAsync(member, cancel), cancel);
@@ -98,7 +104,8 @@ internal sealed class DatabaseJobs(CommandContext context)
     [AgentJob("db-load", "database.loading.load")]
     internal sealed record Load(long Reserve) : IAgentRequest<Loaded>;
 
-    internal sealed record Loaded(long Oid, int Tables, long Rows, string[] Warnings);
+    /// <param name="Unwatched">The error for each member whose free space was unknown at some time.</param>
+    internal sealed record Loaded(long Oid, int Tables, long Rows, Difference[] Differences, Dictionary<string, string> Unwatched);
 
     [AgentJob("db-publish", "database.publication.publish")]
     internal sealed record Publish(long Copy, string Name, long? Replaced, string PreviousName) : IAgentRequest<Dictionary<string, string>>;
@@ -107,7 +114,7 @@ internal sealed class DatabaseJobs(CommandContext context)
     internal sealed record RemoveWorkspace : IAgentRequest<Done>;
 
     [AgentJob("db-drop", "database.live.drop")]
-    internal sealed record Drop(Dictionary<string, long> Databases, bool Staging) : IAgentRequest<Done>;
+    internal sealed record Drop(Dictionary<string, long> Databases, bool Staging) : IAgentRequest<Dictionary<string, string>>;
 }
 
 /// <param name="Attached">Its replication slots, subscriptions and scheduled jobs, which a copy does not have.</param>

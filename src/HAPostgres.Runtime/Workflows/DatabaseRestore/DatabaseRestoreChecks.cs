@@ -97,7 +97,12 @@ internal sealed class DatabaseRestoreChecks(CommandContext context, DatabaseRest
                 "To restore from the backups, omit --as."
                     + (copies is [] ? "" : $" To swap in a copy, omit the target and name one of these: {names}.")
             );
-        return state with { Copy = copy.Oid, Target = copy.Target ?? RestoreTarget.Latest with { Text = $"the contents of {copy.Name}" } };
+        return state with
+        {
+            Copy = copy.Oid,
+            Differences = copy.Differences,
+            Target = copy.Target ?? RestoreTarget.Latest with { Text = $"the contents of {copy.Name}" },
+        };
     }
 
     private async Task<DatabaseRestoreState> CheckNameAsync(DatabaseRestoreState state, CancellationToken cancel)
@@ -131,7 +136,7 @@ internal sealed class DatabaseRestoreChecks(CommandContext context, DatabaseRest
             );
         // A failover or a restore of the cluster can lose the loaded copy.
         bool isLost = state.Source is not null && Live.All(d => d.Oid != state.Copy);
-        return state with { Replaced = present, Copy = isLost ? null : state.Copy };
+        return state with { Replaced = present, Copy = isLost ? null : state.Copy, Differences = isLost ? [] : state.Differences };
     }
 
     /// <summary>Prefers the member on which the extra load delays commits least.</summary>

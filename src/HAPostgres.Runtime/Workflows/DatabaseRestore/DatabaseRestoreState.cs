@@ -30,6 +30,8 @@ internal sealed record DatabaseRestoreState(
 
     public bool IsPublished { get; init; }
 
+    public Difference[] Differences { get; init; } = [];
+
     [JsonIgnore]
     public string Database => Request.Database;
 
@@ -63,6 +65,9 @@ internal sealed record DatabaseRestoreState(
         new(
             $"a restore of the database {Database} to {Target.Text}",
             $"If it is no longer running, run '{Command}' to finish it, or '{Command} --abandon' to delete its temporary data.",
-            this
+            this with
+            {
+                Differences = Difference.Abridge(Differences, Difference.RecordedBytes),
+            }
         );
 }

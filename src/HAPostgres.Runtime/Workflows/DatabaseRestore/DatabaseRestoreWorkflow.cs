@@ -16,6 +16,9 @@ internal sealed class DatabaseRestoreWorkflow(CommandContext context, DatabaseRe
     private DatabaseRestoreState? _next;
     private bool _isResumed;
 
+    /// <summary>Whether the differences were known before the first confirmation.</summary>
+    private bool _wasLoaded;
+
     /// <summary>Whether the failure leaves nothing that is worth resuming.</summary>
     private bool _abandons;
 
@@ -23,10 +26,14 @@ internal sealed class DatabaseRestoreWorkflow(CommandContext context, DatabaseRe
 
     public bool RetriesRequests => true;
 
-    public Task<DatabaseRestoreState> ObserveAsync(UnfinishedOperation? unfinished, CancellationToken cancel)
+    public async Task<DatabaseRestoreState> ObserveAsync(UnfinishedOperation? unfinished, CancellationToken cancel)
     {
         _isResumed = unfinished is not null;
-        return _checks.ObserveAsync(unfinished, cancel);
+        DatabaseRestoreState state = await _checks.ObserveAsync(unfinished, cancel);
+        _wasLoaded = state.Copy is not null;
+        if (state is { Replaced: not null, IsPublished: false } && !context.Options.DryRun)
+            Print(state);
+        return state;
     }
 
     public IEnumerable<Step> Plan(DatabaseRestoreState state)
@@ -110,7 +117,10 @@ internal sealed class DatabaseRestoreWorkflow(CommandContext context, DatabaseRe
                 _ => "Run 'backups' to check the repositories, and then repeat the command.",
             }
         );
-        Warn(state, warnings);
+        _next = state with
+        {
+            Differences = [.. warnings.Select(w => new Difference($"database {state.Database}", $"may differ: {w}", null, null, true))],
+        };
         context.Report.Good(
             state.Database,
             $"recovered {DiskSpace.Text(size)}; the last transaction was committed at {time ?? "an unknown time"}"
@@ -131,36 +141,70 @@ internal sealed class DatabaseRestoreWorkflow(CommandContext context, DatabaseRe
                 "missing" => $"Create them with 'deploy' or 'psql', and then run '{state.Command}'.",
                 "login" => $"Put \"hostssl {Staging} {Staging} samenet scram-sha-256\" first in postgres.hba, deploy, and then "
                     + $"run '{state.Command}'.",
+                "database-exists" => $"Rename it with ALTER DATABASE, and then run '{state.Command}'.",
+                "role-exists" => $"Rename it with ALTER ROLE, and then run '{state.Command}'.",
                 "space" => $"Free some space, and then run '{state.Command}'.",
                 _ => $"Run '{state.Command}' to try again. If the error remains, use 'restore --to' with a second cluster.",
             }
         );
-        Warn(state, copy.Warnings);
-        context.Report.Good(state.Database, $"the copy matches the recovered database (tables: {copy.Tables}, rows: {copy.Rows})");
-        _next = state with { Copy = copy.Oid };
+        foreach ((string member, string error) in copy.Unwatched)
+            context.Report.Warn(member, $"its free space was unknown during at least a part of the load: {error}");
+        string outcome = copy.Differences is [] ? "matches the recovered database" : "is loaded";
+        context.Report.Good(state.Database, $"the copy {outcome} (tables: {copy.Tables}, rows: {copy.Rows})");
+        _next = state with { Copy = copy.Oid, Differences = [.. copy.Differences, .. state.Differences] };
+    }
+
+    /// <summary>A <c>--confirm</c> from before the load covers only warnings.</summary>
+    private void ConfirmDifferences(DatabaseRestoreState state)
+    {
+        Print(state);
+        if (confirm is null)
+            context.Report.ConfirmTyped($"{state.Database} will be replaced with a copy that has these differences.", state.Database, null);
+        else if (state.Differences.Any(static d => !d.IsWarning))
+        {
+            DeployException stop = new(
+                ExitCode.NotConfirmed,
+                $"{state.Database} was not replaced, because the copy differs from the original.",
+                $"To accept the differences, run '{state.Command} --confirm {DatabaseRestoreState.Argument(state.Database)}'. "
+                    + $"Otherwise, run '{state.Command} --abandon'."
+            );
+            context.Report.Json(
+                new
+                {
+                    Error = new
+                    {
+                        stop.Message,
+                        stop.Remedy,
+                        ExitCode = (int)stop.ExitCode,
+                    },
+                    state.Differences,
+                }
+            );
+            throw stop;
+        }
     }
 
     private async Task PublishAsync(DatabaseRestoreState state, CancellationToken cancel)
     {
+        if (!_wasLoaded && state is { Replaced: not null, Differences: not [] })
+            ConfirmDifferences(state);
         long copy = state.Copy!.Value;
         KeptDatabase kept = state.Replaced is { } replaced
             ? new(replaced.Oid, state.PreviousName, state.Database, null)
-            : new(copy, state.Name, state.Database, state.Target);
+            : new(copy, state.Name, state.Database, state.Target) { Differences = state.Differences };
         // The record comes first. It has no effect until the database has that name.
-        await KeptDatabase.Records(context).ChangeAsync(all => all.Where(k => k.IsAmong(_checks.Live)).Union([kept]), cancel);
+        await kept.RecordAsync(context, _checks.Live, cancel);
         var result = await _jobs.OnLeaderAsync(new DatabaseJobs.Publish(copy, state.Name, state.Replaced?.Oid, state.PreviousName), cancel);
         _abandons = result.Code == "lost";
-        var errors = result.Need(
+        var warnings = result.Need(
             $"The copy could not be renamed to {state.Name}",
             _abandons ? "Start the restore again." : $"Run '{state.Command}' to try again."
         );
-        foreach ((string member, string error) in errors)
-            context.Report.Warn(member, $"its sessions may still read the previous data until they reconnect: {error}");
+        _jobs.Warn(warnings);
         if (state.Replaced is not null)
             context.Report.Line("kept", $"the previous database is {state.PreviousName}; '{state.Command} --discard' deletes it");
         _next = state with { IsPublished = true };
     }
 
-    private void Warn(DatabaseRestoreState state, string[] warnings) =>
-        Array.ForEach(warnings, w => context.Report.Warn(state.Database, w));
+    private void Print(DatabaseRestoreState state) => Array.ForEach(state.Differences, d => d.Print(context.Report));
 }

@@ -8,7 +8,25 @@ namespace HAPostgres.Runtime.Workflows.DatabaseRestore;
 /// <param name="Target">Null if it was replaced.</param>
 internal sealed record KeptDatabase(long Oid, string Name, string Of, RestoreTarget? Target)
 {
+    public Difference[] Differences { get; init; } = [];
+
     public static StoredList<KeptDatabase> Records(CommandContext context) => new(context, "copies");
+
+    /// <summary>Records this database, and forgets those that are gone.</summary>
+    public Task RecordAsync(CommandContext context, LiveDatabase[] live, CancellationToken cancel) =>
+        Records(context)
+            .ChangeAsync(
+                all =>
+                    all.Where(k => k.IsAmong(live) && (k.Oid, k.Name) != (Oid, Name))
+                        .Append(this)
+                        .Select(k =>
+                            k with
+                            {
+                                Differences = Difference.Abridge(k.Differences, Difference.RecordedBytes / (all.Count + 1)),
+                            }
+                        ),
+                cancel
+            );
 
     public bool IsAmong(IEnumerable<LiveDatabase> live) => live.Any(d => (d.Oid, d.Name) == (Oid, Name));
 }

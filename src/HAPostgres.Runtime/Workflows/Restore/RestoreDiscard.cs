@@ -47,9 +47,11 @@ internal static class RestoreDiscard
             await new MemberData(context).DiscardAsync(cancel);
         bool staging = database is null && (live ?? []).Any(static d => d.Name == DatabaseJobs.Staging);
         if (replaced.Count > 0 || staging)
-            (await jobs.OnLeaderAsync(new DatabaseJobs.Drop(replaced, staging), cancel)).Need(
-                "A database could not be dropped",
-                "If it has subscriptions, active replication slots or prepared transactions, remove them and repeat the command."
+            jobs.Warn(
+                (await jobs.OnLeaderAsync(new DatabaseJobs.Drop(replaced, staging), cancel)).Need(
+                    "A database could not be dropped",
+                    "If it has subscriptions, active replication slots or prepared transactions, remove them and repeat the command."
+                )
             );
         foreach (string name in replaced.Keys)
             context.Report.Good(name, "dropped");

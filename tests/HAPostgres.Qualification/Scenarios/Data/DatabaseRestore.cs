@@ -26,7 +26,7 @@ internal sealed class DatabaseRestore : Scenario
         await cluster.WithoutClientErrors(async () =>
         {
             await cluster.KillAt("load and check", [.. s_restore, "--time", target, "--as", "tenant_before"]);
-            await cluster.Hapg(s_restore);
+            Assert.DoesNotContain("free space", await cluster.Hapg(s_restore), StringComparison.Ordinal);
             Assert.Equal(expected, await Dump(cluster, "tenant_before"));
             Assert.Equal("100", await cluster.Psql("tenant", "SELECT count(*) FROM invoices"));
 
@@ -35,6 +35,15 @@ internal sealed class DatabaseRestore : Scenario
         });
 
         Assert.Equal(expected, await Dump(cluster, "tenant"));
+        await cluster.Psql("tenant", "CREATE TABLE child (note text) INHERITS (invoices); ALTER TABLE invoices ADD paid bool");
+        string[] replace = [.. s_restore, "--replace", "--confirm", "tenant"];
+        ShellResult stopped = await cluster.TryHapg([.. replace, "--json"]);
+        Assert.Equal(
+            (9, "table public.child"),
+            (stopped.ExitCode, LiveCluster.Json(stopped).GetProperty("differences")[0].GetProperty("subject").GetString())
+        );
+        (await cluster.TryHapg(replace)).Refused(10, "column order");
+        await cluster.Hapg([.. s_restore, "--discard", "--confirm", "tenant"]);
         Assert.Equal("tenant", await cluster.Psql("postgres", "SELECT datname FROM pg_database WHERE datname ~ '^tenant|_restore'"));
         await cluster.Bash("for host in $hosts; do on $host test ! -e /var/lib/patroni/$host/database.restoring; done");
     }

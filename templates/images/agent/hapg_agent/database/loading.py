@@ -5,23 +5,23 @@ import json
 from hapg_agent.cluster import Cluster
 from hapg_agent.common.sql import Endpoint
 from hapg_agent.common.system import Failure, Json
-from hapg_agent.database import inventory, live, remainder, script, workspace
+from hapg_agent.copying import comparison, sequences
+from hapg_agent.database import catalog_flags, extensions, large_objects, live, omissions, requirements, row_security, script, workspace
+from hapg_agent.database.differences import Differences
+from hapg_agent.database.maintenance import Maintenance
+from hapg_agent.database.owners import Owners
 from hapg_agent.database.pace import Pace
-from hapg_agent.database.rows import Rows
+from hapg_agent.database.properties import Properties
 from hapg_agent.database.schema import Schema
-from hapg_agent.database.source import connect, inside
+from hapg_agent.database.settings import Settings
+from hapg_agent.database.source import THIS, connect, inside
+from hapg_agent.database.space import Watch
 from hapg_agent.database.staging import Staging
-from hapg_agent.database.views import Views
+from hapg_agent.database.tables import Tables
 from hapg_agent.database.workspace import activity
-from hapg_agent.importer.parameters import NAMES, canonical
+from hapg_agent.importer.parameters import canonical
 from hapg_agent.importer.sql import as_option
 from hapg_agent.postgres.session import Session
-
-# The settings of the owner's sessions. A later row overrides an earlier one.
-SETTINGS = """
-    SELECT unnest(setconfig) FROM pg_db_role_setting, pg_database d
-    WHERE datname = current_database() AND setdatabase IN (0, d.oid) AND setrole IN (0, datdba) ORDER BY setrole, setdatabase"""
-MAX_WARNINGS = 50
 
 
 def load(cluster: Cluster, reserve: int) -> Json:
@@ -29,13 +29,14 @@ def load(cluster: Cluster, reserve: int) -> Json:
     workspace.hold()
     leader = cluster.leader().with_options('lock_timeout=0')
     live.drop_staging(leader)
+    live.require_free_names(leader)
+    watch = Watch(cluster, leader, reserve)
     try:
         with workspace.server(cluster.superuser).running() as server, connect(leader) as outside:
-            with contextlib.ExitStack() as sessions:
-                result = copy(inside(server), leader, outside, Pace(outside, reserve), sessions)
-            # While the role exists, the copy is incomplete.
-            live.drop_loader(leader)
-            return result
+            with watch.running(), contextlib.ExitStack() as sessions:
+                result = copy(inside(server), leader, outside, sessions)
+            outside.run(live.MARK_COMPLETE)
+            return result | {'unwatched': watch.unknown}
     except Exception:
         # If the leader is lost, the next attempt drops the copy.
         with contextlib.suppress(Failure):
@@ -43,43 +44,58 @@ def load(cluster: Cluster, reserve: int) -> Json:
         raise
 
 
-def copy(recovered: Endpoint, leader: Endpoint, outside: Session, pace: Pace, sessions: contextlib.ExitStack) -> Json:
+def copy(recovered: Endpoint, leader: Endpoint, outside: Session, sessions: contextlib.ExitStack) -> Json:
     source = sessions.enter_context(connect(recovered))
-    inventory.check_requirements(source, outside)
-    settings = dict(setting.split('=', 1) for setting in source.column(SETTINGS))
+    requirements.check(source, outside)
+    settings, pace = Settings(source, outside), Pace(outside)
     # Money can be parsed only in the locale that printed it.
-    locale = canonical(outside, 'lc_monetary', settings.get('lc_monetary', outside.value('SHOW lc_monetary'))) or 'C'
+    locale = canonical(outside, 'lc_monetary', settings.values.get('lc_monetary', outside.value('SHOW lc_monetary'))) or 'C'
     source.adopt({'lc_monetary': locale})
     recovered, leader = (e.replace(options=e.parameters['options'] + as_option('lc_monetary', locale)) for e in (recovered, leader))
-    warnings: list[str] = []
+    checks = json.loads(workspace.RECORD.read_text())['checks']
     with activity(lambda: 'creating the database and its extensions'):
+        # pg_dump adds a NOT VALID constraint after the rows, so it cannot reject them.
+        catalog_flags.set_validated(source, checks, False)
         before, after = script.dump(recovered, source.codec)
-        staging = Staging(leader, outside, before[0].text, sessions)
-        owner = source.value('SELECT datdba::regrole::text FROM pg_database WHERE datname = current_database()')
-        staging.search_path = (settings.get('search_path', '"$user", public') or 'pg_temp').replace('"$user"', owner)
-        schema = Schema(source, staging, before + after, warnings)
-        schema.install_extensions()
-    rows, views = Rows(source, staging), Views(source, staging, warnings)
+        catalog_flags.set_validated(source, checks, True)
+        differences = Differences(source, before + after)
+        staging = Staging(leader, outside, before[0].text.encode(source.codec).decode(), settings, sessions)
+        extensions.install(source, staging, before, differences)
+    admin, schema = staging.admin, Schema(source, staging, differences)
+    tables, properties = Tables(source, recovered, staging, pace, differences), Properties(source, staging, before + after, differences)
     with staging.guarded():
         with activity(lambda: 'creating the schema'):
-            schema.create(before)
-        staging.settings = {name: settings[name] for name in NAMES if name in settings and canonical(staging.admin, name, settings[name])}
-        with activity(lambda: f'copied {rows.progress}, {pace.copied >> 20} MB'):
-            remainder.copy_large_objects(source, staging.admin, pace)
-            rows.copy(recovered, pace)
-        with activity(lambda: 'building indexes, constraints and statistics'):
-            schema.create(after)
-            schema.validate(json.loads(workspace.RECORD.read_text())['validations'])
-            views.refresh_as_loader()
-            schema.analyze()
-        with activity(lambda: 'comparing the copy with the recovered database'):
-            schema.transfer()
-            remainder.copy_sequences(source, staging.admin)
-            inventory.compare(source, staging.admin, warnings)
-            tables, count = rows.compare(warnings)
-        with activity(lambda: 'refreshing materialized views'):
-            views.refresh_as_owners()
-    schema.create_event_triggers()
-    if len(warnings) > MAX_WARNINGS:
-        warnings[MAX_WARNINGS:] = [f'{len(warnings) - MAX_WARNINGS} more warnings are not shown']
-    return {'oid': staging.admin.value(inventory.THIS), 'tables': tables, 'rows': count, 'warnings': warnings}
+            properties.prepare_loader()
+            staging.adopt_settings()
+            schema.create_tables(before, tables.roots)
+            staging.adopt_settings()
+        with activity(lambda: f'copied {tables.progress}, {pace.copied >> 20} MB'):
+            large_objects.copy(source, admin, pace, differences)
+            tables.copy()
+        with activity(lambda: 'building and checking indexes and constraints'):
+            schema.create_indexes(after)
+            tables.copy_remaining()
+            maintenance = Maintenance(source, staging, checks + schema.unchecked, differences)
+            maintenance.start(schema.postponed)
+            properties.apply(schema.created)
+            row_security.close_unprotected(source, admin, differences)
+            names = sorted(set(sequences.names(source)).intersection(sequences.names(admin)))
+            sequences.write(admin, list(positions := sequences.read(source, names)))
+        owners = Owners(source, staging)
+        with activity(lambda: 'building indexes on functions, and refreshing materialized views'), owners.working():
+            schema.complete(owners)
+            maintenance.refresh(owners)
+            maintenance.complete(owners)
+            properties.complete()
+    with activity(lambda: 'comparing the copy with the recovered database'):
+        # A materialized view may have called nextval.
+        sequences.write(admin, list(positions - sequences.read(admin, names)))
+        catalog_flags.reset_default_privileges(admin)
+        properties.create_event_triggers()
+        for mismatch in comparison.compare(source, admin, comparison.CATALOGS):
+            if not (mismatch.is_extra and mismatch.subject.name.startswith(f'policy {row_security.POLICY} ')):
+                differences.mismatched(mismatch)
+        table_count, row_count = tables.compare()
+        large_objects.compare(source, admin, differences)
+        omissions.report(source, differences)
+    return {'oid': admin.value(THIS), 'tables': table_count, 'rows': row_count, 'differences': differences.result()}

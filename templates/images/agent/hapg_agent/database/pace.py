@@ -2,7 +2,6 @@
 import threading
 
 from hapg_agent.common.system import wait_until
-from hapg_agent.database import workspace
 from hapg_agent.database.live import STAGING
 from hapg_agent.postgres.session import Session
 
@@ -17,15 +16,14 @@ IS_BEHIND = """
 
 
 class Pace:
-    def __init__(self, leader: Session, reserve: int) -> None:
-        self._leader, self._reserve, self._lock = leader, reserve, threading.Lock()
+    def __init__(self, leader: Session) -> None:
+        self._leader, self._lock = leader, threading.Lock()
         self.copied = 0
 
     def __call__(self, size: int) -> None:
         with self._lock:
             self.copied += size
             if self.copied % BURST < size:
-                workspace.check_space(self._reserve)
                 # Like the commits of other clients, this one waits for all earlier WAL. That keeps the queue in front of them short.
                 self._leader.run(f"COMMENT ON ROLE {STAGING} IS 'copied {self.copied >> 20} MB'")
             if self.copied % (16 * BURST) < size:

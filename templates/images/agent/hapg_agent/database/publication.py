@@ -5,7 +5,7 @@ from concurrent.futures import wait
 from hapg_agent.cluster import Cluster
 from hapg_agent.common.sql import quote
 from hapg_agent.common.system import Failure, background, read_each, wait_until
-from hapg_agent.database.live import STAGING
+from hapg_agent.database.live import INCOMPLETE, RETIRE, STAGING, drop_retired_loaders
 from hapg_agent.database.source import connect
 
 DISCONNECT = 'SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datid = ANY ({})'
@@ -15,11 +15,11 @@ REPLAY_SECONDS = 60
 
 
 def publish(cluster: Cluster, copy: int, name: str, replaced: int | None, previous_name: str) -> dict[str, str]:
-    """The numbers are OIDs. Returns an error for each member on which clients may still use the replaced database."""
+    """The numbers are OIDs. Returns warnings by subject."""
     leader = cluster.leader().with_options('synchronous_commit=on')
     with connect(leader) as session, connect(leader) as other:
         names = dict(session.run('SELECT oid, datname FROM pg_database WHERE datconnlimit <> -2 OR oid <> %s', copy))
-        if copy not in names or (names[copy] == STAGING and session.value('SELECT to_regrole(%s)', STAGING)):
+        if copy not in names or (names[copy] == STAGING and session.run(INCOMPLETE)):
             raise Failure('the loaded copy was dropped, or was lost in a failover', 'lost')
         if names[copy] != name:
             statements = [f'{quote(name)} RENAME TO {quote(previous_name)}'] if names.get(replaced) == name else []
@@ -27,11 +27,14 @@ def publish(cluster: Cluster, copy: int, name: str, replaced: int | None, previo
             if prepared := session.column('SELECT gid FROM pg_prepared_xacts WHERE database IN (%s, %s)', name, names[copy]):
                 raise Failure(f"these prepared transactions must be committed or rolled back first: {', '.join(prepared)}")
             process = session.connection.get_backend_pid()
-            renaming = background(session.run, ''.join(f'ALTER DATABASE {statement};' for statement in statements))
+            retire = session.column(RETIRE) if names[copy] == STAGING else []
+            renaming = background(session.run, ''.join([*(f'ALTER DATABASE {statement};' for statement in statements), *retire]))
             while not wait([renaming], 0.02).done:
                 other.run(DISCONNECT.format(LOCKED), process)
             renaming.result()
-    return read_each(functools.partial(disconnect, cluster, replaced, name), cluster.members)['errors'] if replaced else {}
+    errors = read_each(functools.partial(disconnect, cluster, replaced, name), cluster.members)['errors'] if replaced else {}
+    warnings = {member: f'its sessions may still read the previous data until they reconnect: {error}' for member, error in errors.items()}
+    return warnings | drop_retired_loaders(leader)
 
 
 def disconnect(cluster: Cluster, oid: int, name: str, member: str) -> None:

@@ -32,7 +32,8 @@ def recover(cluster: Cluster, id: str, database: str, route: Route, included: li
     """A repeated request does not repeat a completed recovery."""
     workspace.hold()
     attempt = [id, disk.read(Path('/proc/sys/kernel/random/boot_id'))]
-    if (record := json.loads(disk.read(RECORD) or '{}')).get('attempt') == attempt:
+    # A record without checks is from release a732716b, which prepared the private copy differently.
+    if (record := json.loads(disk.read(RECORD) or '{}')).get('attempt') == attempt and 'checks' in record:
         return record['result']
     warnings = []
     try:
@@ -53,12 +54,12 @@ def recover(cluster: Cluster, id: str, database: str, route: Route, included: li
         for link in tablespaces(DATA):
             run('ln', '--symbolic', '--force', '--no-dereference', link.resolve(), link)
         with workspace.server(cluster.superuser).running() as endpoint:
-            size, validations = source.prepare(endpoint, database, warnings)
+            size, checks = source.prepare(endpoint, database, warnings)
     except Exception:
         workspace.clear()
         raise
     result = {'last_transaction': time or None, 'size': size, 'warnings': warnings}
-    disk.write(RECORD, json.dumps({'attempt': attempt, 'result': result, 'validations': validations}))
+    disk.write(RECORD, json.dumps({'attempt': attempt, 'result': result, 'checks': checks}))
     return result
 
 

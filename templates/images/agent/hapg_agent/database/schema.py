@@ -1,158 +1,145 @@
-"""Creates the objects of the copy. The superuser gets no user's expression, because even parsing a constant can run a domain's check."""
+"""Creates the objects of the copy. The loader owns them at first, but cannot read or change their rows."""
+import contextlib
+import dataclasses
+import functools
 import itertools
-import re
 
-from hapg_agent.common.system import Failure, describe, in_parallel
+from hapg_agent.common.system import in_parallel
+from hapg_agent.copying.rows import JOBS
+from hapg_agent.database import dependencies
+from hapg_agent.database.differences import Differences
 from hapg_agent.database.live import STAGING
+from hapg_agent.database.loans import RESTRICTED
+from hapg_agent.database.owners import Owners
+from hapg_agent.database.properties import LAST, PROPERTIES
+from hapg_agent.database.resolution import Resolution
 from hapg_agent.database.script import Entry
 from hapg_agent.database.staging import Staging, attempt
-from hapg_agent.importer import catalog
-from hapg_agent.importer.bulk import JOBS
 from hapg_agent.postgres.session import Error, Session
 
-# The superuser runs these four groups. PostgreSQL allows only built-in types and functions in a publication's row filter.
 FIRST = 'CREATE (DATABASE|SCHEMA|EXTENSION)'
 PRIVILEGED = (
     'CREATE (ACCESS METHOD|CAST|FOREIGN DATA WRAPPER|OPERATOR|SERVER|TEXT SEARCH (PARSER|TEMPLATE)|TRANSFORM)'
     '|CREATE (OR REPLACE |TRUSTED )?PROCEDURAL LANGUAGE'
 )
-PROPERTIES = (
-    'GRANT|REVOKE|SET SESSION AUTHORIZATION|COMMENT ON|SECURITY LABEL|ALTER (DATABASE|ROLE|DEFAULT PRIVILEGES|PUBLICATION)'
-    '|CREATE (PUBLICATION|USER MAPPING)'
-)
-LAST = '(CREATE|COMMENT ON) EVENT TRIGGER'
-
-# Other objects that only a superuser can create.
-PRIVILEGED_OBJECTS = """
-    SELECT p.tableoid, p.oid FROM pg_proc p JOIN pg_language l ON l.oid = prolang
-    WHERE p.oid >= 16384 AND prokind <> 'a' AND (NOT lanpltrusted OR proleakproof OR prosupport <> 0 OR EXISTS (
-        SELECT FROM unnest(proconfig) c WHERE split_part(c, '=', 1) NOT IN (SELECT name FROM pg_settings WHERE context = 'user')
-    )) AND (num_nonnulls(proargdefaults, prosqlbody) = 0 OR NOT EXISTS (
-        SELECT FROM pg_depend
-        WHERE classid = p.tableoid AND objid = p.oid AND refclassid <> ALL ('{pg_namespace,pg_language}'::regclass[])))
-    UNION ALL SELECT 'pg_proc'::regclass::oid, aggfnoid::oid FROM pg_aggregate
-    WHERE aggtranstype = 'internal'::regtype AND num_nonnulls(agginitval, aggminitval) = 0
-    UNION ALL SELECT tableoid, oid FROM pg_type WHERE oid >= 16384 AND typtype IN ('b', 'p') AND typdefaultbin IS NULL
-    UNION ALL SELECT c.tableoid, c.oid FROM pg_class c, pg_foreign_table, pg_foreign_server s, pg_foreign_data_wrapper w
-    WHERE (c.oid, s.oid, w.oid, fdwname, relchecks) = (ftrelid, ftserver, srvfdw, 'file_fdw', 0)
-        AND c.oid NOT IN (SELECT adrelid FROM pg_attrdef UNION ALL SELECT inhrelid FROM pg_inherits)"""
-# A new function is open to every role. If the source restricts one that the superuser creates, the loader must not be able to call it.
-RESTRICTED = """
-    SELECT tableoid, oid, oid::regprocedure::text FROM pg_proc
-    WHERE NOT has_function_privilege('public', oid, 'EXECUTE') AND (provolatile <> 'i' OR prosecdef) AND prorettype <> 'trigger'::regtype"""
-UNRESTRICTED = "SELECT oid::regprocedure::text FROM pg_proc WHERE has_function_privilege('public', oid, 'EXECUTE')"
-EXTENSIONS = """
-    SELECT e.oid, extname, extversion, version IS NOT NULL, CASE WHEN trusted OR NOT superuser THEN extowner::regrole::text END
-    FROM pg_extension e LEFT JOIN pg_available_extension_versions ON (name, version) = (extname, extversion)"""
-# Before version 17, a multirange type does not follow the owner of its range type.
-MULTIRANGES = f"""
-    SELECT format('ALTER TYPE %s OWNER TO %s', oid::regtype, typowner::regrole) FROM pg_type t
-    WHERE typtype = 'm' AND typnamespace IN ({catalog.SCHEMAS}) AND current_setting('server_version_num')::int < 170000"""
-SCHEMAS = f'SELECT oid::regnamespace::text FROM ({catalog.SCHEMAS}) s'
-SHELL_TYPE = re.compile(r'CREATE TYPE ("[^"]*"|[\w.])+;')
-FOREIGN_KEY_VIOLATION = '23503'
+# These statements only parse their expressions. That runs no user's code, as long as the domains have no checks.
+MAY_BE_PRIVILEGED = 'CREATE (FUNCTION|PROCEDURE|AGGREGATE|TYPE|(DEFAULT )?CONVERSION)'
+READS_ROWS = 'CREATE (UNIQUE )?INDEX|ALTER (TABLE|INDEX)'
+ROUTINES = "SELECT oid, 'EXECUTE ON ROUTINE ' || oid::regprocedure FROM pg_proc WHERE "
+VALIDATORS = """
+    SELECT format('ALTER FOREIGN DATA WRAPPER %I', fdwname), fdwvalidator::regproc FROM pg_foreign_data_wrapper WHERE fdwvalidator <> 0"""
+READABLE = f"SELECT 'SELECT ON ' || oid::regclass FROM pg_class WHERE relowner = '{STAGING}'::regrole AND relkind IN ('r', 'p', 'v')"
+UNIQUE_VIOLATION = '23505'
+COLUMNS = """
+    SELECT quote_ident(attname), format_type(atttypid, atttypmod) FROM pg_attribute
+    WHERE attrelid = %s::oid AND attnum > 0 AND NOT attisdropped ORDER BY attnum"""
+COMPUTED_KEYS = """
+    SELECT format('ALTER TABLE ONLY %%s ATTACH PARTITION ', partrelid::regclass) FROM pg_partitioned_table
+    WHERE partexprs IS NOT NULL AND pg_partition_root(partrelid)::text <> ALL (%s)"""
 
 
 class Schema:
-    def __init__(self, source: Session, staging: Staging, entries: list[Entry], warnings: list[str]) -> None:
-        self._source, self._staging, self._entries, self._warnings = source, staging, entries, warnings
-        self._admin = staging.admin
-        self._privileged = set(source.run(PRIVILEGED_OBJECTS))
-        self._restricted = {(table, oid): name for table, oid, name in source.run(RESTRICTED)}
+    def __init__(self, source: Session, staging: Staging, differences: Differences) -> None:
+        self._source, self._staging, self._differences, self._admin = source, staging, differences, staging.admin
+        self._resolution = Resolution(source, staging.settings.search_path, f'{staging.tools}.expect')
+        self._restricted = dict(source.run(f'{ROUTINES} oid IN ({RESTRICTED})'))
+        self._indexes_with_code = set(source.run(dependencies.INDEXES_WITH_CODE))
+        self._key_columns = dependencies.key_columns(source)
+        self._attachments: list[Entry] = []
+        # The entries that run after the tables have their owners.
+        self.postponed: list[Entry] = []
+        # The OIDs of the foreign keys that were created as NOT VALID.
+        self.unchecked: list[int] = []
+        # The entries whose objects exist.
+        self.created: list[Entry] = []
 
-    def install_extensions(self) -> None:
-        """Their scripts run as the superuser, so they run while the schemas are empty."""
-        for entry in self._select('CREATE SCHEMA'):
-            self._as_superuser(entry)
-        if 'public' not in self._source.column(SCHEMAS):
-            self._admin.run('DROP SCHEMA public')
-        self._staging.grant('ALL ON SCHEMA', SCHEMAS)
-        extensions = {oid: rest for oid, *rest in self._source.run(EXTENSIONS)}
-        for entry in self._select('CREATE EXTENSION'):
-            name, version, is_available, owner = extensions[entry.key[1]]
-            statement = entry.text.removesuffix(';') + f' VERSION {self._admin.literal(version)}' * is_available
-            # An extension belongs to the role that creates it. That role borrows the loader's privileges within this transaction.
-            if owner and not self._admin.value('SELECT rolsuper FROM pg_roles WHERE oid = %s::regrole', owner):
-                statement = f"""
-                    GRANT {STAGING} TO {owner}; GRANT CREATE ON DATABASE {STAGING} TO {owner}; SET ROLE {owner}; {statement};
-                    RESET ROLE; REVOKE {STAGING} FROM {owner}; REVOKE CREATE ON DATABASE {STAGING} FROM {owner}"""
-            self._staging.installer.run(statement)
-            if not is_available:
-                self._warnings.append(f'the extension {name} has its default version, because the image cannot install version {version}')
-        self._staging.grant('ALL ON SCHEMA', SCHEMAS)
-        self._staging.grant('ALL ON', 'SELECT unnest(extconfig)::regclass::text FROM pg_extension')
-        self._staging.grant('CREATE ON TABLESPACE', 'SELECT quote_ident(spcname) FROM pg_tablespace')
-        for name in set(self._restricted.values()) & set(self._admin.column(UNRESTRICTED)):
-            self._admin.run(f'REVOKE EXECUTE ON ROUTINE {name} FROM PUBLIC')
+    def create_tables(self, entries: list[Entry], roots: list[str]) -> None:
+        """A partition with a computed key is attached after its rows have arrived, unless they are loaded through one of the roots."""
+        public = dict(self._admin.run(f"{ROUTINES} has_function_privilege('public', oid, 'EXECUTE')"))
+        self._staging.loans.withhold(set(self._restricted.values()).intersection(public.values()))
+        computed = tuple(self._source.column(COMPUTED_KEYS, roots))
+        self._attachments = [entry for entry in entries if entry.text.startswith(computed)]
+        pending = [entry for entry in entries if not entry.text.startswith(computed) and self._try(entry)]
+        # The function of a generated column may read a table that the dump creates later. All tables are still empty.
+        while pending:
+            with self._staging.loans.during(self._admin.column(READABLE)):
+                remaining = [entry for entry in pending if self._try(entry)]
+            if len(remaining) == len(pending):
+                break
+            pending = remaining
+        for entry in pending:
+            self._create(entry)
 
-    def create(self, entries: list[Entry]) -> None:
+    def create_indexes(self, entries: list[Entry]) -> None:
+        """Also creates the constraints, triggers and policies. The checks of domains are last: see MAY_BE_PRIVILEGED."""
         def is_independent(entry: Entry) -> bool:
             # An entry with several statements could upgrade its lock, and deadlock with another one.
             return entry.starts('CREATE (UNIQUE )?INDEX') and len(entry.lines) == 1
 
-        for independent, group in itertools.groupby(entries, is_independent):
+        ordered = self._attachments + sorted(entries, key=lambda entry: entry.starts('ALTER DOMAIN'))
+        for independent, group in itertools.groupby(ordered, is_independent):
             in_parallel(self._create, group, JOBS if independent else 1)
 
-    def validate(self, constraints: list[list[str]]) -> None:
-        for table, name in constraints:
-            with self._staging.loader() as loader:
-                if error := attempt(loader, f'ALTER TABLE {table} VALIDATE CONSTRAINT {name}'):
-                    self._warnings.append(f'the constraint {name} on {table} is NOT VALID: {error}')
+    def complete(self, owners: Owners) -> None:
+        for entry in self.postponed:
+            subjects = dependencies.tables_of(self._source, entry)
+            if error := self._resolution.run(entry, functools.partial(owners.transact, subjects)):
+                self._differences.failed(entry, error)
 
-    def analyze(self) -> None:
-        with self._staging.loader() as loader:
-            if error := attempt(loader, 'ANALYZE'):
-                self._warnings.append(f'the statistics of the planner are incomplete: {error}')
-
-    def transfer(self) -> None:
-        """Gives each object its owner, privileges, comments and settings."""
-        for entry in self._entries:
-            if entry.owner and not entry.starts(f'{PROPERTIES}|{LAST}'):
-                self._admin.run(entry.owner)
-        for statement in self._source.column(MULTIRANGES):
-            self._admin.run(statement)
-        self._staging.revoke()
-        for entry in self._select(PROPERTIES):
-            if not entry.starts(LAST):
-                self._as_superuser(entry)
-
-    def create_event_triggers(self) -> None:
-        for entry in self._select(LAST):
-            self._as_superuser(entry)
-
-    def _select(self, keywords: str) -> list[Entry]:
-        return [entry for entry in self._entries if entry.starts(keywords)]
-
-    def _as_superuser(self, entry: Entry) -> None:
-        self._admin.run(entry.text + entry.owner)
+    def _try(self, entry: Entry) -> Error | None:
+        if not entry.starts(f'{PROPERTIES}|{LAST}'):
+            if entry.lines and not entry.starts(FIRST) and (error := self._run(entry)):
+                return error
+            self.created.append(entry)
+        return None
 
     def _create(self, entry: Entry) -> None:
-        if not entry.lines or entry.starts(f'{FIRST}|{PROPERTIES}|{LAST}'):
+        if entry.key in self._indexes_with_code:
+            self.postponed.append(entry)
+        elif not (error := self._try(entry)):
             return
-        try:
-            if entry.key in self._privileged or entry.starts(PRIVILEGED) or SHELL_TYPE.fullmatch(entry.text):
-                self._as_superuser(entry)
-                if entry.key in self._restricted:
-                    self._admin.run(f'REVOKE EXECUTE ON ROUTINE {self._restricted[entry.key]} FROM PUBLIC')
-                if entry.starts('CREATE SERVER'):
-                    self._staging.grant('USAGE ON FOREIGN SERVER', 'SELECT quote_ident(srvname) FROM pg_foreign_server')
-            else:
-                self._as_loader(entry)
-        except Error as error:
-            raise Failure(f'"{entry.lines[0][:100]}" failed: {describe(error)}') from None
+        elif entry.starts(READS_ROWS) and error.pgcode != UNIQUE_VIOLATION:
+            self.postponed.append(entry)
+        else:
+            self._differences.failed(entry, error)
+            if entry.starts('CREATE (UNLOGGED )?TABLE') and not self._create_plain_table(entry):
+                self._differences.add(self._differences.name(entry.key), 'was created with only its columns, to hold its rows')
+                self.created.append(entry)
 
-    def _as_loader(self, entry: Entry) -> None:
-        """A backup cannot be corrected, so two errors that would stop pg_restore get a second attempt."""
-        statement = entry.defaults + entry.text
-        try:
-            with self._staging.loader(with_search_path=False) as loader:
-                loader.run(statement)
-        except Error as error:
-            if error.pgcode == FOREIGN_KEY_VIOLATION:
-                statement = f"{statement.removesuffix(';')} NOT VALID"
-                self._warnings.append(f'a foreign key is NOT VALID: {describe(error)}')
-            # An error within a function has a context. The function may use unqualified names.
-            elif not (error.diag.context and error.pgcode.startswith('42')):
-                raise
-            with self._staging.loader() as loader:
-                loader.run(statement)
+    def _run(self, entry: Entry) -> Error | None:
+        if entry.starts(PRIVILEGED):
+            return self._as_superuser(entry)
+        with self._staging.loans.during(self._key_columns[entry.key]) if entry.key in self._key_columns else contextlib.nullcontext():
+            if not (error := self._as_loader(entry)):
+                return None
+        if entry.starts(MAY_BE_PRIVILEGED):
+            return self._as_superuser(entry)
+        if entry.starts('CREATE FOREIGN TABLE'):
+            # A validator can reserve an option, such as the name of a file, for privileged roles.
+            validators = self._admin.run(VALIDATORS)
+            self._admin.run_all([f'{alter} NO VALIDATOR' for alter, _ in validators])
+            error = self._as_loader(entry)
+            self._admin.run_all([f'{alter} VALIDATOR {function}' for alter, function in validators])
+        elif entry.key in self._key_columns and not self._as_loader(dataclasses.replace(entry, lines=[f'{entry.text[:-1]} NOT VALID'])):
+            self.unchecked.append(entry.key[1])
+            return None
+        return error
+
+    def _as_loader(self, entry: Entry) -> Error | None:
+        return self._resolution.run(entry, self._staging.attempt)
+
+    def _as_superuser(self, entry: Entry) -> Error | None:
+        if error := self._resolution.run(entry, lambda *parts: attempt(self._admin, ''.join(parts) + f'; {entry.owner}')):
+            return error
+        if entry.starts('CREATE (FUNCTION|PROCEDURE)') and entry.key[1] in self._restricted:
+            self._staging.loans.withhold({self._restricted[entry.key[1]]})
+        elif entry.starts('CREATE SERVER'):
+            self._staging.loans.lend(self._admin.column("SELECT format('USAGE ON FOREIGN SERVER %I', srvname) FROM pg_foreign_server"))
+        return None
+
+    def _create_plain_table(self, entry: Entry) -> Error | None:
+        columns = ', '.join(
+            f"{name} {kind if self._admin.value('SELECT to_regtype(%s)', kind) else 'text'}"
+            for name, kind in self._source.run(COLUMNS, entry.key[1])
+        )
+        return self._staging.attempt(f'CREATE {self._differences.name(entry.key)} ({columns})')

@@ -8,36 +8,63 @@ from hapg_agent.common.system import run
 from hapg_agent.database.workspace import ROOT
 
 QUOTED = re.compile(r"""--[^\n]*|(?<![\w$])E'(?:[^'\\]|\\.|'')*'|'[^']*'|"[^"]*"|(?<![\w$])(\$(?:[A-Za-z_]\w*)?\$).*?\1""", re.DOTALL)
+NAME = re.compile(r'(?:"[^"]*"|\w)+(\.(?:"[^"]*"|\w)+)?')
+STATEMENT = re.compile(r'SET SESSION AUTHORIZATION.*?RESET SESSION AUTHORIZATION;|\S[^;]*;', re.DOTALL)
+
+# The OIDs of the catalog and of the object, in the source.
+Address = tuple[int, int]
 
 
 @dataclasses.dataclass
 class Entry:
-    # The OIDs of the catalog and of the object, in the source.
-    key: tuple[int, int]
+    key: Address
     # Statements that select the tablespace and the access method.
     defaults: str
     lines: list[str] = dataclasses.field(default_factory=list)
     # The statement that sets the owner.
     owner: str = ''
+    # Identifies an entry that has no address.
+    title: str = ''
 
     @property
     def text(self) -> str:
         return '\n'.join(self.lines)
+
+    @property
+    def shown(self) -> str:
+        """The options of a user mapping usually contain a password."""
+        return f'{self.lines[0]} ...' if self.starts('CREATE USER MAPPING') else f'{self.text}\n{self.owner}'.strip()
+
+    @property
+    def statements(self) -> list[str]:
+        text = self.text + self.owner
+        return [text[match.start():match.end()] for match in STATEMENT.finditer(mask(text))]
+
+    @property
+    def names(self) -> list[str]:
+        """The qualified names in the first line."""
+        return [match[0] for match in NAME.finditer(self.lines[0]) if match[1]]
 
     def starts(self, keywords: str) -> bool:
         """pg_dump quotes every name that has a capital letter, so a name cannot match."""
         return bool(self.lines and re.match(f'({keywords}) ', self.lines[0]))
 
 
+def mask(script: str) -> str:
+    """Names, strings and function bodies can contain anything, including line breaks and imitated comments."""
+    return QUOTED.sub(lambda token: token[0] if token[0].startswith('--') else '?' * len(token[0]), script)
+
+
 def parse(script: str) -> list[Entry]:
-    # Names, strings and function bodies can contain anything, including line breaks and imitated comments.
-    masked = QUOTED.sub(lambda token: token[0] if token[0].startswith('--') else '?' * len(token[0]), script)
     entries: list[Entry] = []
     defaults: dict[str, str] = {}
-    for match in re.finditer('.+', masked):
+    for match in re.finditer('.+', mask(script)):
         outline, line = match[0], script[match.start():match.end()]
         if header := re.fullmatch(r'-- TOC entry \d+ \(class (\d+) OID (\d+)\)', outline):
             entries.append(Entry((int(header[1]), int(header[2])), ''.join(defaults.values())))
+        elif title := re.match(r'-- Name: (.*); Type: ([A-Z ]+); Schema: (.*); Owner', outline):
+            kind = title[2].replace('ACL', 'privileges').lower()
+            entries[-1].title = f'{kind} of {title[1]}' + f' in {title[3]}' * (title[3] != '-')
         elif outline.startswith('SET default_table'):
             defaults[outline.split()[1]] = line
         elif re.fullmatch(r'ALTER .* OWNER TO \S+;', outline):

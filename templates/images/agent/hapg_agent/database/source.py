@@ -1,22 +1,19 @@
-"""Sessions in the recovered database. They read tables only with COPY, because planning a query can run the owner's functions."""
+"""Sessions in the recovered database and in its copy."""
+from psycopg2.extensions import encodings  # type: ignore[import]
+
 from hapg_agent.common.sql import Endpoint, quote
 from hapg_agent.database.live import STAGING
-from hapg_agent.importer.settings import listed
 from hapg_agent.importer.sql import OPTIONS, TIMEOUTS
-from hapg_agent.postgres.session import Session
+from hapg_agent.postgres.session import Error, Session
 
-# pg_dump adds a NOT VALID constraint after the rows. A check that reads another table or the clock then cannot reject them.
-POSTPONE_CHECKS = """
-    UPDATE pg_constraint SET convalidated = false FROM pg_class c
-    WHERE c.oid = conrelid AND contype = 'c' AND convalidated AND relkind IN ('r', 'p') AND relpersistence <> 't'
-        AND NOT EXISTS (SELECT FROM pg_depend WHERE classid = c.tableoid AND objid = c.oid AND deptype = 'e')
-    RETURNING conrelid::regclass::text, quote_ident(conname)"""
-OMISSIONS = {
-    'subscriptions are not restored':
-        'SELECT subname FROM pg_subscription JOIN pg_database d ON d.oid = subdbid WHERE datname = current_database()',
-    'unlogged tables are empty, because backups omit their rows':
-        "SELECT oid::regclass::text FROM pg_class WHERE relpersistence = 'u' AND relkind = 'r'",
-}
+# Python lacks some of PostgreSQL's encodings and characters. Text that is not UTF8 is therefore kept as one character for each byte.
+encodings['SQLASCII'] = encodings['SQL_ASCII'] = 'latin_1'
+
+THIS = '(SELECT oid FROM pg_database WHERE datname = current_database())'
+CHECKS = """
+    SELECT k.oid FROM pg_constraint k LEFT JOIN pg_class c ON c.oid = conrelid
+    WHERE k.oid >= 16384 AND contype = 'c' AND convalidated AND relpersistence IS DISTINCT FROM 't' AND NOT EXISTS (
+        SELECT FROM pg_depend WHERE deptype = 'e' AND (classid, objid) IN ((c.tableoid, conrelid), ('pg_type'::regclass, contypid)))"""
 
 
 def connect(endpoint: Endpoint) -> Session:
@@ -26,13 +23,26 @@ def connect(endpoint: Endpoint) -> Session:
 def inside(server: Endpoint) -> Endpoint:
     """For the superuser in the database STAGING. The private server and the cluster then print values in the same way."""
     encoding = server.value(f"SELECT pg_encoding_to_char(encoding) FROM pg_database WHERE datname = '{STAGING}'")
-    more = 'lock_timeout=0', 'session_preload_libraries=', 'session_replication_role=replica', 'exit_on_error=off'
-    # Text is never converted. LATIN1 accepts every byte of a database without an encoding.
-    return server.with_options(*OPTIONS, *more).replace(dbname=STAGING, client_encoding=encoding.replace('SQL_ASCII', 'LATIN1'))
+    more = (
+        'lock_timeout=0', 'session_preload_libraries=', 'session_replication_role=replica', 'exit_on_error=off', 'constraint_exclusion=off',
+        'max_parallel_workers_per_gather=0', 'transform_null_equals=off', 'enable_seqscan=on', 'enable_indexscan=on', 'enable_nestloop=on',
+    )
+    return server.with_options(*OPTIONS, *more).replace(dbname=STAGING, client_encoding='UTF8' if encoding == 'UTF8' else 'SQL_ASCII')
 
 
-def prepare(server: Endpoint, database: str, warnings: list[str]) -> tuple[int, list[tuple[str, str]]]:
-    """Changes the private copy so that its dump can be loaded. Returns its size, and the constraints to validate."""
+def readable(session: Session, text: str) -> str:
+    """Converts text of the database for the operator."""
+    if text.isascii() or session.connection.encoding == 'UTF8':
+        return text
+    raw = text.encode(session.codec, 'replace')
+    try:
+        return bytes(session.value("SELECT convert(%s, getdatabaseencoding(), 'UTF8')", raw)).decode()
+    except Error:
+        return raw.decode(errors='backslashreplace')
+
+
+def prepare(server: Endpoint, database: str, warnings: list[str]) -> tuple[int, list[int]]:
+    """Changes the private copy so that its dump can be loaded. Returns its size, and the OIDs of its valid check constraints."""
     with connect(server.replace(dbname='template1' if database == 'postgres' else 'postgres')) as session:
         # Another restore may have been running at the target.
         for oid in session.column('SELECT oid FROM pg_database WHERE datname = %s', STAGING):
@@ -41,8 +51,13 @@ def prepare(server: Endpoint, database: str, warnings: list[str]) -> tuple[int, 
         if database == 'postgres':
             session.run('CREATE DATABASE postgres')
     with connect(inside(server)) as session:
-        warnings += [f'{text}: {listed(names)}' for text, query in OMISSIONS.items() if (names := session.column(query))]
         if session.run("SELECT 1 FROM pg_extension WHERE extname = 'pg_cron'"):
+            # Before version 17, no setting stops these triggers.
+            triggers = session.run("""
+                SELECT format('ALTER EVENT TRIGGER %I', evtname), CASE evtenabled WHEN 'A' THEN 'ALWAYS' ELSE 'REPLICA' END
+                FROM pg_event_trigger WHERE evtenabled IN ('A', 'R')""")
+            session.run_all([f'{alter} DISABLE' for alter, _ in triggers])
             session.run('DROP EXTENSION pg_cron CASCADE')
+            session.run_all([f'{alter} ENABLE {mode}' for alter, mode in triggers])
             warnings.append('pg_cron, its jobs and any views of its tables are not restored, because only one database can contain them')
-        return session.value('SELECT pg_database_size(current_database())'), session.run(POSTPONE_CHECKS)
+        return session.value('SELECT pg_database_size(current_database())'), session.column(CHECKS)

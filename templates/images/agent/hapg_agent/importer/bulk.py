@@ -1,24 +1,25 @@
 """Copies a database from one snapshot. The data passes through pipes, so the import service needs no disk."""
 import contextlib
-import os
 import re
 import subprocess
 import tempfile
 from collections.abc import Callable
 from pathlib import Path
+from typing import BinaryIO
 
-from hapg_agent.common.sql import SEARCH_PATH, quote
-from hapg_agent.common.system import Failure, in_parallel
-from hapg_agent.importer.catalog import Table
+from hapg_agent.common.sql import quote
+from hapg_agent.common.system import Failure, describe, in_parallel
+from hapg_agent.copying.catalog import Table
+from hapg_agent.copying.rows import JOBS, fill, transfer
 from hapg_agent.importer.settings import NAME, Database
-from hapg_agent.importer.sql import Server
-from hapg_agent.postgres.session import Session
+from hapg_agent.importer.sql import Server, as_option
+from hapg_agent.postgres.session import Error, Session
 
-JOBS = min(4, max(2, os.cpu_count() or 2))
 # A table of this size has a pipe of its own.
 LARGE = 16 << 20
 # The commit that records the end of the copy makes all earlier commits durable.
-OPTIONS = '-c synchronous_commit=off -c lock_timeout=0'
+SETTINGS = {'synchronous_commit': 'off', 'lock_timeout': '0'}
+OPTIONS = ''.join(as_option(name, value) for name, value in SETTINGS.items())
 # The pg_dump of PostgreSQL 18.6 takes the column versions of newer minor releases for options, which its server rejects.
 COLUMN_VERSION = re.compile(rb'^ALTER (?:FOREIGN )?TABLE ONLY .* ALTER COLUMN .* SET \(pg_attver=[^,)]*\);$', re.MULTILINE)
 ERROR_LINE = re.compile('(error|ERROR|FATAL|STATEMENT|Command was):')
@@ -96,8 +97,13 @@ class Copy:
             form = 'binary' if table.binary else 'text'
             begin = ['-c', 'BEGIN ISOLATION LEVEL REPEATABLE READ', '-c', f'SET TRANSACTION SNAPSHOT {reader.literal(snapshot)}']
             read = f'COPY {table.with_columns} TO STDOUT (FORMAT {form})'.encode(reader.codec)
-            write = f'TRUNCATE ONLY {table.name}; COPY {table.with_columns} FROM STDIN (FORMAT {form}, FREEZE)'.encode(reader.codec)
-            self._pipe((self._source, [*psql, *begin, '-c', read]), (self._cluster, [*psql, '-c', f'SET {SEARCH_PATH}', '-c', write]))
+            command: Command = self._source, [*psql, *begin, '-c', read]
+            with self._cluster.connect(self._database) as writer:
+                writer.adopt(self._cluster.defaults(self._database) | SETTINGS)
+                try:
+                    transfer(lambda file: self._pipe(command, last_output=file), writer, fill(table, form))
+                except Error as error:
+                    raise Failure(with_hint(f'the rows of {table.name} could not be copied: {describe(error)}')) from None
 
         with tempfile.TemporaryDirectory() as directory:
             archive = Archive(Path(directory))
@@ -129,7 +135,7 @@ class Copy:
     def analyze(self) -> None:
         self._pipe((self._cluster, ['vacuumdb', '--analyze-only', f'--jobs={JOBS}']))
 
-    def _pipe(self, *commands: Command) -> list[str]:
+    def _pipe(self, *commands: Command, last_output: BinaryIO | int = subprocess.DEVNULL) -> list[str]:
         """Returns the errors after which the programs continued."""
         self._check(self._database)
         with tempfile.TemporaryFile() as errors, contextlib.ExitStack() as cleanup:
@@ -137,7 +143,7 @@ class Copy:
             for server, arguments in commands:
                 connection, environment = server.client(self._database, OPTIONS)
                 previous = processes[-1].stdout if processes else None
-                output = subprocess.PIPE if len(processes) + 1 < len(commands) else subprocess.DEVNULL
+                output = subprocess.PIPE if len(processes) + 1 < len(commands) else last_output
                 processes.append(cleanup.enter_context(subprocess.Popen(
                     [*arguments, connection], env=environment, stdin=previous or subprocess.DEVNULL, stdout=output, stderr=errors,
                     pipesize=1 << 20,

@@ -4,8 +4,9 @@ import re
 from pathlib import Path
 
 from hapg_agent.common.system import describe
-from hapg_agent.importer import catalog, ownership, publisher, relay_check, roles, trial, validity
-from hapg_agent.importer.catalog import RELATIONS, SCHEMAS
+from hapg_agent.copying import catalog
+from hapg_agent.importer import ownership, publisher, relay_check, roles, trial, validity
+from hapg_agent.copying.catalog import RELATIONS, SCHEMAS
 from hapg_agent.importer.findings import Findings, add
 from hapg_agent.importer.settings import NAME, Database, Settings
 from hapg_agent.importer.sql import Server

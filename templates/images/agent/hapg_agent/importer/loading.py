@@ -3,7 +3,8 @@ import subprocess
 import time
 
 from hapg_agent.common.system import Failure, describe
-from hapg_agent.importer import bulk, catalog, fence, fingerprint, ownership, parameters, publisher, roles
+from hapg_agent.copying import catalog
+from hapg_agent.importer import bulk, fence, fingerprint, ownership, parameters, publisher, roles
 from hapg_agent.importer.context import Context
 from hapg_agent.importer.publisher import Position
 from hapg_agent.importer.settings import NAME, Database

@@ -1,7 +1,7 @@
 """The parameters on which the values of indexes, generated columns and constraints can depend."""
 from hapg_agent.common.sql import quote
 from hapg_agent.common.system import Failure
-from hapg_agent.importer import catalog
+from hapg_agent.copying import catalog
 from hapg_agent.importer.settings import Database, Settings, listed
 from hapg_agent.importer.sql import Server
 from hapg_agent.postgres.session import Error, Session

@@ -3,7 +3,7 @@ import struct
 
 from hapg_agent.common.sql import quote
 from hapg_agent.common.system import Failure
-from hapg_agent.importer.catalog import Table
+from hapg_agent.copying.catalog import Table
 from hapg_agent.importer.publisher import HEARTBEAT
 from hapg_agent.importer.settings import Gap
 

@@ -5,7 +5,7 @@ from typing import NamedTuple
 
 from hapg_agent.common.system import Failure, wait_until
 from hapg_agent.importer import ddl_block
-from hapg_agent.importer.catalog import Table
+from hapg_agent.copying.catalog import Table
 from hapg_agent.importer.settings import NAME, Database
 from hapg_agent.importer.sql import Server
 from hapg_agent.postgres.session import Error, Session

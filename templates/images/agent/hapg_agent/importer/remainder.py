@@ -1,11 +1,11 @@
 """Copies what logical replication omits: sequences, large objects, materialized views and some tables."""
-import os
+import functools
 from typing import Any
 
 from hapg_agent.common.sql import quote
-from hapg_agent.common.system import in_parallel
-from hapg_agent.importer import catalog, checksums, fence
-from hapg_agent.importer.catalog import Table
+from hapg_agent.copying import catalog, checksums, rows, sequences
+from hapg_agent.importer import fence
+from hapg_agent.copying.catalog import Table
 from hapg_agent.importer.context import Context
 from hapg_agent.importer.settings import Database
 from hapg_agent.postgres.session import Session
@@ -38,19 +38,14 @@ class Remainder:
         self._owners = dict.fromkeys(context.replaced_owners(database), database.owner)
         self._roles = [None, *destination.column('SELECT rolname FROM pg_roles')]
         source = destination if context.state.is_promoted else origin
-        self._sequences = source.column(f"SELECT format('%I.%I', nspname, relname) FROM ({catalog.RELATIONS}) c WHERE relkind = 'S'")
+        self._sequences = sequences.names(source)
         destination.run('SET session_replication_role = replica; SET synchronous_commit = on')
         self._copied = self._read(destination)
 
     def copy(self, is_fenced: bool) -> None:
         self._origin.begin_snapshot()
-        sequences, sums, objects = current = self._read(self._origin)
-        changed = list(sequences - self._copied[0])
-        for start in range(0, len(changed), MAX_LOCKS):
-            self._destination.run(
-                'SELECT setval(name::regclass, value, called) FROM unnest(%s, %s::bigint[], %s) AS s (name, value, called)',
-                *map(list, zip(*changed[start:start + MAX_LOCKS])),
-            )
+        positions, sums, objects = current = self._read(self._origin)
+        sequences.write(self._destination, list(positions - self._copied[0]))
         self._destination.run('BEGIN')
         for index, table in enumerate(self._tables):
             if sums[index] != self._copied[1][index]:
@@ -86,33 +81,20 @@ class Remainder:
             self._destination.run(f'{settings} REFRESH MATERIALIZED VIEW {view}')
 
     def _read(self, session: Session) -> tuple[set[Any], list[Any], dict[int, Any]]:
-        sequences = set()
-        for start in range(0, len(self._sequences), 50):
-            names = self._sequences[start:start + 50]
-            query = ' UNION ALL '.join(f'SELECT {session.literal(name)}, last_value, is_called FROM {name}' for name in names)
-            with session.savepoint():
-                sequences.update(session.run(query))
+        positions = sequences.read(session, self._sequences)
         objects = {}
         for oid, owner, comment, grants, digest in session.run(LARGE_OBJECTS):
             owner = self._owners.get(owner, owner)
             objects[oid] = owner, comment, [grant for grant in grants or [] if grant[1] != owner], digest
-        return sequences, [checksums.read(session, table)[:2] for table in self._tables], objects
+        return positions, [checksums.read(session, table)[:2] for table in self._tables], objects
 
     def _copy_table(self, table: Table) -> None:
         """Keeps the unchanged rows, because they may violate a NOT VALID constraint."""
         digest = f'sha256(textsend({checksums.text_of(table.columns)}))'
         fields = {f'c{number}': table.types[column] for number, column in enumerate(table.columns)}
         self._destination.run(f"CREATE TEMP TABLE incoming (digest bytea{''.join(f', {name} {kind}' for name, kind in fields.items())})")
-        reading, writing = os.pipe()
-
-        def transfer(session: Session, statement: str, descriptor: int, mode: str) -> None:
-            with open(descriptor, mode) as file:
-                session.connection.cursor().copy_expert(statement, file)
-
-        in_parallel(lambda arguments: transfer(*arguments), [
-            (self._destination, 'COPY pg_temp.incoming FROM STDIN', reading, 'rb'),
-            (self._origin, f"COPY (SELECT {', '.join([digest, *table.columns])} FROM {table.rows}) TO STDOUT", writing, 'wb'),
-        ])
+        read = f"COPY (SELECT {', '.join([digest, *table.columns])} FROM {table.rows}) TO STDOUT"
+        rows.transfer(functools.partial(self._origin.copy, read), self._destination, 'COPY pg_temp.incoming FROM STDIN')
         numbered = 'SELECT *, row_number() OVER (PARTITION BY digest) AS duplicate FROM'
         self._destination.run(f"""
             CREATE TEMP TABLE difference AS SELECT part, removed, added

@@ -57,7 +57,7 @@ class Server:
     def version(self) -> int:
         if not self._version:
             with Session(**self.parameters) as session:
-                self._version = session.connection.server_version // 10000
+                self._version = session.major_version
         return self._version
 
     def name_of(self, database: Database) -> str:

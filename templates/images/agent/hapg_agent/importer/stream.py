@@ -14,7 +14,8 @@ from collections.abc import Iterator
 from typing import Any
 
 from hapg_agent.common.system import Failure, describe, wait_until
-from hapg_agent.importer import bulk, catalog, publisher, sql
+from hapg_agent.copying import catalog
+from hapg_agent.importer import bulk, publisher, sql
 from hapg_agent.importer.pgoutput import Translator
 from hapg_agent.importer.publisher import Position
 from hapg_agent.importer.settings import NAME, Database, Gap, log

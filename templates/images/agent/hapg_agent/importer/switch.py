@@ -7,7 +7,8 @@ import contextlib
 import time
 
 from hapg_agent.common.system import Failure, in_parallel
-from hapg_agent.importer import catalog, fence, fingerprint, loading, publisher
+from hapg_agent.copying import catalog
+from hapg_agent.importer import fence, fingerprint, loading, publisher
 from hapg_agent.importer.context import Context
 from hapg_agent.importer.remainder import Remainder
 from hapg_agent.importer.settings import Database

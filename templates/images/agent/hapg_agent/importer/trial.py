@@ -8,7 +8,8 @@ from pathlib import Path
 from hapg_agent.common.server import IsolatedServer
 from hapg_agent.common.sql import quote
 from hapg_agent.common.system import Failure, describe
-from hapg_agent.importer import bulk, catalog, fence, ownership, parameters, roles
+from hapg_agent.copying import catalog
+from hapg_agent.importer import bulk, fence, ownership, parameters, roles
 from hapg_agent.importer.findings import Findings
 from hapg_agent.importer.settings import Database, Settings
 from hapg_agent.importer.sql import Server

@@ -5,7 +5,7 @@ from collections.abc import Iterator
 
 from hapg_agent.common.system import describe
 from hapg_agent.importer import bulk, parameters, sql
-from hapg_agent.importer.catalog import RELATIONS
+from hapg_agent.copying.catalog import RELATIONS
 from hapg_agent.importer.findings import Findings, add
 from hapg_agent.importer.settings import Settings
 from hapg_agent.importer.sql import Server

@@ -1,12 +1,17 @@
 """Compares the tables of both servers at the same commit, while clients continue to write."""
-from hapg_agent.common.system import Failure, in_parallel
-from hapg_agent.importer import catalog, checksums, publisher, validity
-from hapg_agent.importer.catalog import Table
+from hapg_agent.common.system import Failure, describe, in_parallel
+from hapg_agent.copying import catalog, checksums, comparison
+from hapg_agent.importer import publisher, validity
+from hapg_agent.copying.catalog import Table
 from hapg_agent.importer.context import Context
-from hapg_agent.importer.settings import Database, listed
-from hapg_agent.postgres.session import Session
+from hapg_agent.importer.settings import NAME, Database, listed
+from hapg_agent.postgres.session import Error, Session
 
 CATCH_UP_SECONDS = 300
+# The import or the manifest changes these deliberately.
+ADAPTED_CATALOGS = {'pg_database', 'pg_default_acl', 'pg_largeobject_metadata', 'pg_extension', 'pg_amop', 'pg_amproc'}
+ADAPTED_PROPERTIES = 'owner', 'privileges', 'comment', 'reltablespace', 'relreplident', 'indisreplident', 'collcollate', 'collctype'
+MAX_NOTICES = 50
 
 
 def compare(context: Context) -> None:
@@ -17,6 +22,8 @@ def compare(context: Context) -> None:
         with origin.connect(database) as first, destination.connect(database) as second:
             first.run(f"SET lock_timeout = '{CATCH_UP_SECONDS}s'")
             context.check_schema(origin, database, first)
+            if origin.is_source and (notices := compare_definitions(database, first, second)):
+                context.store.save(notices=context.notices(*notices))
             tables = catalog.whole(catalog.tables(first if origin.is_source else second))
             if stream := context.streams.get(database):
                 tables = [table for table in tables if table.streamed]
@@ -47,6 +54,22 @@ def compare(context: Context) -> None:
                 )
                 raise Failure(f'the checksums of tables in {database.name} differ: {listed(different)}. The copy is not usable. {remedy}')
     context.verified = verified
+
+
+def compare_definitions(database: Database, source: Session, cluster: Session) -> list[str]:
+    """Returns warnings. The objects of PostgreSQL and of extensions depend on their versions, except for text search mappings."""
+    try:
+        notices = [
+            f'In {database.name}, the {found.subject.name} {found.text}.'
+            for found in comparison.compare(source, cluster, comparison.CATALOGS - ADAPTED_CATALOGS, ADAPTED_PROPERTIES)
+            if (found.subject.oid >= 16384 or 'mappings' in found.properties)
+            and not (found.is_extra or found.subject.extension or NAME in found.subject.name)
+        ]
+    except Error as error:
+        return [f'The definitions in {database.name} could not be compared: {describe(error)}.']
+    if len(notices) > MAX_NOTICES:
+        notices[MAX_NOTICES:] = [f'In {database.name}, {len(notices) - MAX_NOTICES} more objects differ.']
+    return [notice.encode(errors='replace').decode() for notice in notices]
 
 
 def differences(context: Context, database: Database, tables: list[Table], first: Session, second: Session) -> set[str]:

@@ -31,6 +31,14 @@ class Session:
             cursor.execute(statement.encode(self.codec, 'surrogateescape') if isinstance(statement, str) else statement, arguments or None)
             return self._decode(cursor.fetchall()) if cursor.description else []
 
+    def run_all(self, statements: list[str]) -> None:
+        """Commits in batches, because one transaction could not hold all locks."""
+        for start in range(0, len(statements), 20):
+            self.run(';'.join(statements[start:start + 20]))
+
+    def copy(self, statement: str, file: object, size: int = 8192) -> None:
+        self.connection.cursor().copy_expert(statement.encode(self.codec, 'surrogateescape'), file, size)
+
     def _decode(self, value: Any) -> Any:
         """Keeps invalid bytes. Shared catalogs mix the encodings of all databases, and Python lacks some characters that PostgreSQL has."""
         if isinstance(value, bytes):
@@ -68,6 +76,10 @@ class Session:
     def duplicate_socket(self) -> socket.socket:
         """Another thread can shut this socket down to interrupt a statement, even if the server does not respond."""
         return socket.socket(fileno=os.dup(self.connection.fileno()))
+
+    @property
+    def major_version(self) -> int:
+        return self.connection.server_version // 10000
 
     @property
     def is_superuser(self) -> bool:

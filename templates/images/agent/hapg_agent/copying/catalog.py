@@ -64,7 +64,7 @@ class Table:
         return f"{self.name} ({', '.join(self.columns)})" if self.columns else self.name
 
 
-def tables(session: Session) -> list[Table]:
+def tables(session: Session, relkind: str = 'r') -> list[Table]:
     rows = session.run(f"""
         WITH RECURSIVE domains (id, base) AS (
             SELECT oid, typbasetype FROM pg_type WHERE typtype = 'd'
@@ -90,7 +90,7 @@ def tables(session: Session) -> list[Table]:
                 AND amoplefttype = opcintype AND amoprighttype = opcintype AND p.oid = amopopr
                 AND CASE WHEN amopmethod = (SELECT oid FROM pg_am WHERE amname = 'btree') THEN amopstrategy = 3 ELSE oprname = '=' END
         ) k
-        WHERE relkind = 'r' ORDER BY 4 DESC""")
+        WHERE relkind = '{relkind}' AND relispopulated ORDER BY 4 DESC""")
     found = []
     for oid, schema, name, size, logged, identity, condition, root, attributes, fixed, binary, parts, has_local_key in rows:
         columns, generated = ([quote(column) for column, kind, _ in attributes or [] if kind == wanted] for wanted in ('', 's'))

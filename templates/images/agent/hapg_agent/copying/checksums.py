@@ -1,7 +1,7 @@
 """Checksums of rows. They do not depend on the order of the rows, or on the partition that contains a row."""
 from typing import NamedTuple
 
-from hapg_agent.importer.catalog import Table
+from hapg_agent.copying.catalog import Table
 from hapg_agent.postgres.session import Session
 
 
@@ -18,10 +18,15 @@ def text_of(columns: list[str]) -> str:
 
 
 def read(session: Session, table: Table) -> Checksum:
-    copied = f'hashtextextended({text_of(table.columns)}, 0)'
-    generated = f'hashtextextended({text_of(table.generated)}, {copied})' if table.generated else '0'
+    return of(session, table.rows, table.columns, table.generated)
+
+
+def of(session: Session, rows: str, columns: list[str], generated: list[str]) -> Checksum:
+    copied = f'hashtextextended({text_of(columns)}, 0)'
+    complete = f'hashtextextended({text_of(generated)}, {copied})' if generated else '0'
     with session.savepoint():
-        return Checksum(*session.run(f'SELECT count(*), sum({copied}), sum({generated}) FROM {table.rows}')[0])
+        count, *sums = session.run(f'SELECT count(*), sum({copied}), sum({complete}) FROM {rows}')[0]
+    return Checksum(count, *(int(value or 0) for value in sums))
 
 
 def normalized(session: Session, table: Table, columns: list[str], cluster: Session) -> int:

@@ -1,20 +1,20 @@
-"""Copies sequences and large objects, which have no code."""
-from hapg_agent.common.system import Failure
-from hapg_agent.database import rows
+"""Copies and compares large objects, which have no code."""
+from hapg_agent.copying import checksums, rows
+from hapg_agent.database.differences import Differences
 from hapg_agent.database.pace import Pace
-from hapg_agent.importer.catalog import RELATIONS
+from hapg_agent.database.staging import attempt
+from hapg_agent.database.tables import sender
 from hapg_agent.postgres.session import Session
 
 DEFINITIONS = """
     SELECT format('SELECT lo_create(%s); ALTER %s OWNER TO %s;', m.oid, name, lomowner::regrole)
-        || coalesce(format('COMMENT ON %s IS ', name) || quote_literal(description) || ';', '')
-        || CASE WHEN lomacl IS NULL THEN '' ELSE format('REVOKE ALL ON %s FROM %s; %s', name, lomowner::regrole, (
+        || coalesce(format('COMMENT ON %s IS ', name) || quote_literal(description) || ';', ''),
+        CASE WHEN lomacl IS NULL THEN '' ELSE format('REVOKE ALL ON %s FROM %s; %s', name, lomowner::regrole, (
             SELECT string_agg(format('SET ROLE %s; GRANT %s ON %s TO %s %s; RESET ROLE;', grantor::regrole, privilege_type, name,
                 coalesce(nullif(grantee, 0)::regrole::text, 'PUBLIC'), CASE WHEN is_grantable THEN 'WITH GRANT OPTION' END), '')
             FROM aclexplode(lomacl))) END
     FROM pg_largeobject_metadata m LEFT JOIN pg_description ON (classoid, objoid) = ('pg_largeobject'::regclass, m.oid),
         concat('LARGE OBJECT ', m.oid) name"""
-PAGES = '(SELECT loid, pageno, data FROM pg_largeobject ORDER BY 1, 2)'
 # lo_truncate can leave an empty page, which determines the object's size.
 WRITER = """
     CREATE TEMPORARY VIEW pages AS SELECT loid, pageno, data FROM pg_largeobject;
@@ -34,17 +34,19 @@ WRITER = """
     COPY pg_temp.pages FROM STDIN"""
 
 
-def copy_sequences(source: Session, copy: Session) -> None:
-    for name in source.column(f"SELECT oid::regclass::text FROM ({RELATIONS}) c WHERE relkind = 'S'"):
-        copy.run('SELECT setval(%s, %s, %s)', name, *source.run(f'SELECT last_value, is_called FROM {name}')[0])
-
-
-def copy_large_objects(source: Session, copy: Session, pace: Pace) -> None:
+def copy(source: Session, destination: Session, pace: Pace, differences: Differences) -> None:
     with source.savepoint():
         source.run(f'DECLARE definitions NO SCROLL CURSOR FOR {DEFINITIONS}')
         # Each object takes a lock until the commit.
-        while statements := source.column('FETCH 50 FROM definitions'):
-            copy.run(''.join(statements))
-    if rows.transfer(source, PAGES, copy, WRITER, pace) != rows.checksum(copy, PAGES):
-        raise Failure('the large objects differ from those in the recovered database')
-    copy.run('DISCARD TEMP')
+        while batch := source.run('FETCH 50 FROM definitions'):
+            destination.run(''.join(create for create, _ in batch))
+            for grants in filter(None, (grants for _, grants in batch)):
+                if error := attempt(destination, grants):
+                    differences.add('privileges of a large object', 'could not be restored', error, grants)
+    rows.transfer(sender(source, 'SELECT loid, pageno, data FROM pg_largeobject ORDER BY 1, 2'), destination, WRITER, pace)
+    destination.run('DISCARD TEMP')
+
+
+def compare(source: Session, destination: Session, differences: Differences) -> None:
+    if len({checksums.of(session, 'pg_largeobject', ['loid', 'pageno', 'data'], []) for session in (source, destination)}) > 1:
+        differences.add('large objects', 'have other contents')
