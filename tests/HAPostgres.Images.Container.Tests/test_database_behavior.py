@@ -37,7 +37,7 @@ class Behavior(RestoreCase):
             'error: policy narrow on public.guarded could not be restored', 'error: table public.guarded is closed',
             'warning: table public.guarded differs in privileges', 'error: view column public.captured."nullif" differs in atttypid',
             r'error: rule "_RETURN" on public.captured differs in .*operators \(original: public.=\(public.citext',
-            'error: text search configuration pg_catalog.english differs in mappings',
+            'error: text search configuration pg_catalog.english differs in mappings', 'error: type public.required differs in typnotnull',
             'error: sequence public.tickets_id_seq starts again', 'warning: table column public.history.relation contains OIDs',
             r'error: table public.child differs in column order \(original: a, b, c; copy: a, c, b',
             'warning: domain constraint known_check on public.known is NOT VALID', 'warning: materialized view public.stale has other rows',

@@ -44,6 +44,12 @@ internal sealed class DatabaseRestore : Scenario
         );
         (await cluster.TryHapg(replace)).Refused(10, "column order");
         await cluster.Hapg([.. s_restore, "--discard", "--confirm", "tenant"]);
+        Assert.Contains(
+            "the copy matches",
+            await cluster.Hapg("restore", "--database", "app", "--as", "app_copy", "--yes"),
+            StringComparison.Ordinal
+        );
+        await cluster.Psql("postgres", "DROP DATABASE app_copy");
         Assert.Equal("tenant", await cluster.Psql("postgres", "SELECT datname FROM pg_database WHERE datname ~ '^tenant|_restore'"));
         await cluster.Bash("for host in $hosts; do on $host test ! -e /var/lib/patroni/$host/database.restoring; done");
     }

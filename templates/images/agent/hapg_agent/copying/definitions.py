@@ -49,7 +49,7 @@ KINDS = [
             'column order': """ARRAY(SELECT attname FROM pg_attribute
                 WHERE attrelid = o.oid AND attnum > 0 AND NOT attisdropped AND relkind NOT IN ('i', 'I') ORDER BY attnum)""",
             'parents': 'ARRAY(SELECT inhparent::regclass FROM pg_inherits WHERE inhrelid = o.oid ORDER BY inhseqno)',
-            'owning column': """ARRAY(SELECT pg_describe_object(refclassid, refobjid, refobjsubid) FROM pg_depend
+            'owning column': """ARRAY(SELECT (pg_identify_object(refclassid, refobjid, refobjsubid)).identity FROM pg_depend
                 WHERE relkind = 'S' AND classid = o.tableoid AND objid = o.oid AND refobjsubid > 0)""",
         },
     ),

@@ -40,8 +40,8 @@ def copy(source: Session, destination: Session, pace: Pace, differences: Differe
         # Each object takes a lock until the commit.
         while batch := source.run('FETCH 50 FROM definitions'):
             destination.run(''.join(create for create, _ in batch))
-            for grants in filter(None, (grants for _, grants in batch)):
-                if error := attempt(destination, grants):
+            for _, grants in batch:
+                if grants and (error := attempt(destination, grants)):
                     differences.add('privileges of a large object', 'could not be restored', error, grants)
     rows.transfer(sender(source, 'SELECT loid, pageno, data FROM pg_largeobject ORDER BY 1, 2'), destination, WRITER, pace)
     destination.run('DISCARD TEMP')

@@ -4,7 +4,7 @@ import dataclasses
 import os
 from collections.abc import Callable
 
-from hapg_agent.common.sql import Endpoint
+from hapg_agent.common.sql import Endpoint, quote
 from hapg_agent.common.system import in_parallel
 from hapg_agent.copying import catalog, checksums, rows
 from hapg_agent.copying.catalog import Table
@@ -15,6 +15,8 @@ from hapg_agent.database.pace import Pace
 from hapg_agent.database.source import connect
 from hapg_agent.database.staging import Staging, tolerate
 from hapg_agent.postgres.session import Error, Session
+
+NOT_NULL_VIOLATION = '23502'
 
 
 def sender(source: Session, query: str) -> rows.Sender:
@@ -39,6 +41,7 @@ class Tables:
         self.roots = sorted({table.root for table in self._tables if table.root})
         self._groups: dict[str, list[Table]] = collections.defaultdict(list)
         self._failed: list[tuple[str, Table]] = []
+        self._relaxed: set[tuple[str, str]] = set()
         self._finished = 0
 
     @property
@@ -62,7 +65,9 @@ class Tables:
                         statement = rows.fill(table)
                         if table.oid in self._of_extensions:
                             statement = f'DELETE FROM ONLY {name}; COPY {table.with_columns} FROM STDIN'
-                        if self._copy(source, table, statement):
+                        while (error := self._copy(source, table, statement)) and self._allow_null(name, error):
+                            pass
+                        if error:
                             self._failed.append((name, table))
                 finally:
                     # After an error, the other threads start no further table.
@@ -99,6 +104,17 @@ class Tables:
             else:
                 self._differences.add(subject, f'has other rows (original: {expected[name][0]} rows; copy: {actual[name][0]} rows)')
         return len(self._groups), sum(actual[name][0] for name in self._groups)
+
+    def _allow_null(self, table: str, error: Error) -> bool:
+        """A column can contain NULL although its domain is NOT NULL. The comparison reports the changed domain."""
+        if error.pgcode != NOT_NULL_VIOLATION or not error.diag.datatype_name:
+            return False
+        domain = f'{quote(error.diag.schema_name)}.{quote(error.diag.datatype_name)}'
+        self._staging.admin.run(f'ALTER DOMAIN {domain} DROP NOT NULL')
+        # The error names the outermost domain, which may inherit the constraint.
+        is_new = (table, domain) not in self._relaxed
+        self._relaxed.add((table, domain))
+        return is_new
 
     def _name(self, table: Table) -> str:
         return self._differences.name((PG_CLASS, table.oid))
