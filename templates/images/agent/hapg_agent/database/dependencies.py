@@ -11,10 +11,10 @@ CALLERS = """
 INDEXES_WITH_CODE = f"""
     SELECT coalesce(k.tableoid, classid), coalesce(k.oid, objid) FROM ({CALLERS}) c JOIN pg_index ON indexrelid = objid
     LEFT JOIN pg_constraint k ON conindid = objid AND contype = 'x' WHERE classid = {PG_CLASS}"""
-# The planner and ANALYZE evaluate the code of these.
+# The tables whose statistics or partition key have code, which the planner evaluates. Indexes with code are created later.
 RELATIONS_WITH_CODE = f"""
-    SELECT coalesce(indrelid, stxrelid, objid) FROM ({CALLERS}) c LEFT JOIN pg_index ON indexrelid = objid
-    LEFT JOIN pg_statistic_ext s ON s.oid = objid WHERE classid IN ({PG_CLASS}, 'pg_statistic_ext'::regclass)"""
+    SELECT coalesce(stxrelid, objid) FROM ({CALLERS}) c LEFT JOIN pg_statistic_ext s ON s.oid = objid
+    WHERE classid IN ({PG_CLASS}, 'pg_statistic_ext'::regclass)"""
 PARTS = "deptype IN ('a', 'i') AND classid = ANY ('{pg_class,pg_constraint,pg_statistic_ext,pg_rewrite}'::regclass[])"
 # Starts at an address. PostgreSQL does not record what the text of a function refers to.
 REACHED = f"""

@@ -45,6 +45,8 @@ class Properties:
     def apply(self, created: list[Entry]) -> None:
         """First restores the default privileges, which the dump's statements assume."""
         self._staging.loans.settle()
+        # A sequence that belongs to a table cannot change its owner before that table.
+        created = sorted(created, key=lambda entry: entry.starts('CREATE (UNLOGGED )?SEQUENCE'))
         multiranges = dict(self._admin.run(MULTIRANGES))
         self._admin.run_all([
             f'ALTER DEFAULT PRIVILEGES FOR ROLE {STAGING} GRANT ALL ON TABLES TO {STAGING}',

@@ -28,10 +28,13 @@ READS_ROWS = 'CREATE (UNIQUE )?INDEX|ALTER (TABLE|INDEX)'
 ROUTINES = "SELECT oid, 'EXECUTE ON ROUTINE ' || oid::regprocedure FROM pg_proc WHERE "
 VALIDATORS = """
     SELECT format('ALTER FOREIGN DATA WRAPPER %I', fdwname), fdwvalidator::regproc FROM pg_foreign_data_wrapper WHERE fdwvalidator <> 0"""
-READABLE = f"SELECT 'SELECT ON ' || oid::regclass FROM pg_class WHERE relowner = '{STAGING}'::regrole AND relkind IN ('r', 'p', 'v')"
+# The child of a table could be a foreign table.
+READABLE = f"""
+    SELECT 'SELECT ON ' || oid::regclass FROM pg_class
+    WHERE relowner = '{STAGING}'::regrole AND relkind IN ('r', 'p', 'v') AND NOT relhassubclass"""
 UNIQUE_VIOLATION = '23505'
 COLUMNS = """
-    SELECT quote_ident(attname), format_type(atttypid, atttypmod) FROM pg_attribute
+    SELECT quote_ident(attname), format_type(atttypid, atttypmod), attnotnull FROM pg_attribute
     WHERE attrelid = %s::oid AND attnum > 0 AND NOT attisdropped ORDER BY attnum"""
 COMPUTED_KEYS = """
     SELECT format('ALTER TABLE ONLY %%s ATTACH PARTITION ', partrelid::regclass) FROM pg_partitioned_table
@@ -139,7 +142,7 @@ class Schema:
 
     def _create_plain_table(self, entry: Entry) -> Error | None:
         columns = ', '.join(
-            f"{name} {kind if self._admin.value('SELECT to_regtype(%s)', kind) else 'text'}"
-            for name, kind in self._source.run(COLUMNS, entry.key[1])
+            f"{name} {kind if self._admin.value('SELECT to_regtype(%s)', kind) else 'text'}{' NOT NULL' * is_required}"
+            for name, kind, is_required in self._source.run(COLUMNS, entry.key[1])
         )
         return self._staging.attempt(f'CREATE {self._differences.name(entry.key)} ({columns})')
