@@ -211,6 +211,7 @@ internal sealed class InMemoryCluster : IDisposable
         {
             HostProbe.Request request => Hosts.Probe(job.NodeId!, request),
             ImagePull.Tag request => Hosts.Tag(request),
+            OldImages.Request => JobAnswer.Of(Array.Empty<string>()),
             HostPreparation request => Hosts.Prepare(job.NodeId!, request),
             DataRemover.Request request => Hosts.Remove(job.NodeId!, request),
             OverlayProbe.Request request => Hosts.Ping(job.NodeId!, request),

@@ -55,6 +55,8 @@ internal sealed class LiveCluster(Lab lab, Release release, Action<string> log) 
         await _writer.WaitForRows(5);
     }
 
+    public void Log(string line) => log(line);
+
     public async Task<string> FindLeader() => Leader = await View.LeaderHost();
 
     /// <summary>Changes the manifest and renders it. Later scenarios keep the change.</summary>

@@ -22,6 +22,7 @@ internal static class ScenarioList
                 new EtcdLeaderYields(),
                 new ManualFailover(),
                 new MemberCommands(),
+                new HostsPatched(),
                 new ManualChanges(),
                 new KilledRollout(),
                 new PasswordRotation(),
@@ -64,6 +65,10 @@ internal static class ScenarioList
             [
                 new PowerLossDuringUpgrade(),
                 new FailedRollout(),
+                new DrainInterrupted(),
+                new Notifications(),
+                new ChangeDataCapture(),
+                new OldImagesDeleted(),
                 new EtcdOverlayCut(),
                 new TaskWithoutName(),
                 new ImagesPrunedEverywhere(),

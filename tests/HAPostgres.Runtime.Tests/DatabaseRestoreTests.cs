@@ -205,12 +205,6 @@ public class DatabaseRestoreTests
         cluster.Swarm.RunJob = job => job.Purpose == purpose && calls++ == 0 ? JobAnswer.Failure("it failed", code) : run(job);
     }
 
-    private static async Task Refused(InMemoryCluster cluster, string line, string words)
-    {
-        DeployException failure = await Assert.ThrowsAsync<DeployException>(() => RunAsync(cluster, line));
-        Assert.Contains(words, $"{failure.Message} {failure.Remedy}", StringComparison.Ordinal);
-    }
-
     private static async Task AssertSettled(InMemoryCluster cluster, string databases)
     {
         Assert.Equal(

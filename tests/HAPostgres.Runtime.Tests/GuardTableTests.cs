@@ -19,6 +19,7 @@ public class GuardTableTests
         ["switchover"] = "locks, refused in maintenance, refused in a rollout",
         ["failover"] = "locks",
         ["restart"] = "locks, refused in maintenance, refused in a rollout",
+        ["drain"] = "locks, refused in maintenance, refused in a rollout",
         ["reload"] = "locks",
         ["reinit"] = "locks, refused in maintenance, refused in a rollout",
         ["pause"] = "locks, refused in a rollout",

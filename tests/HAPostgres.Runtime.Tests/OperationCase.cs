@@ -1,6 +1,7 @@
 using HAPostgres.InMemory;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Commands;
+using Xunit;
 
 namespace HAPostgres.Runtime.Tests;
 
@@ -8,7 +9,7 @@ namespace HAPostgres.Runtime.Tests;
 /// <param name="Conflicts">Commands that must be refused while it is unfinished.</param>
 internal sealed record OperationCase(string Line, OperationKind Kind, string Conflicts, Func<TimeProvider, Task<InMemoryCluster>> Prepare)
 {
-    private const string Rolling = "deploy up restart drill";
+    private const string Rolling = "deploy up restart drill drain";
     private const string Rotations = "secrets certs";
     private const string Repairs = "switchover failover reinit reload pause backup stop start promote";
 
@@ -72,6 +73,12 @@ internal sealed record OperationCase(string Line, OperationKind Kind, string Con
     {
         string[] words = line.Split(' ');
         return cluster.RunAsync(CommandLine.Commands.Single(c => c.Name == words[0]), [.. words[1..], "--yes", "--timeout", "60s"]);
+    }
+
+    public static async Task Refused(InMemoryCluster cluster, string line, string words)
+    {
+        DeployException failure = await Assert.ThrowsAsync<DeployException>(() => RunAsync(cluster, line));
+        Assert.Contains(words, $"{failure.Message} {failure.Remedy}", StringComparison.Ordinal);
     }
 
     private static Task<InMemoryCluster> RunningAsync(TimeProvider clock) => CommandRun.UpAsync(clock);

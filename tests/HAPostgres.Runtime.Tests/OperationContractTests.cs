@@ -29,6 +29,7 @@ public class OperationContractTests
         "secrets rotate",
         "certs renew",
         "restart",
+        "drain c --dry-run",
         "deploy",
         "up",
         "promote",
@@ -45,8 +46,11 @@ public class OperationContractTests
     [Fact]
     public void The_cases_cover_every_operation_and_every_changing_command()
     {
-        // A repair has no steps to resume. RepairSafetyTests covers its journal.
-        Assert.Equal([OperationKind.Repair], Enum.GetValues<OperationKind>().Except(OperationCase.All.Values.Select(static c => c.Kind)));
+        // A repair has no steps to resume. RepairSafetyTests covers its journal, and DrainTests covers both halves of a drain.
+        Assert.Equal(
+            [OperationKind.Repair, OperationKind.Drain],
+            Enum.GetValues<OperationKind>().Except(OperationCase.All.Values.Select(static c => c.Kind))
+        );
         Assert.Empty(
             CommandLine
                 .Commands.Where(static c => c.Guard.WhileUnfinished != WhileUnfinished.Allowed)

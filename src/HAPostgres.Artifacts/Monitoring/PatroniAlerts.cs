@@ -56,14 +56,27 @@ internal static class PatroniAlerts
                 "Run `hapg status` to identify the members. Stop the member that does not hold the leader lock in etcd."
             ),
             new(
+                "UnplannedFailover",
+                Critical,
+                // The members and the hosts are scraped at different times.
+                Duration.FromSeconds(30),
+                "max by (cluster, leader) (hapostgres_leader_requested{$}) == 0 and on (leader) "
+                    + "label_replace(patroni_primary{$} + patroni_standby_leader{$} == 1, \"leader\", \"$1\", \"instance\", \"(.+)\") "
+                    + "and on () count(max_over_time(patroni_primary{$}[10m]) + max_over_time(patroni_standby_leader{$}[10m]) > 0) > 1",
+                "{{ $labels.leader }} became the leader without a switchover",
+                "The previous leader failed or was stopped. The alert ends after ten minutes.",
+                "Run `hapg doctor`, and check `hapg logs MEMBER` of the previous leader for the cause."
+            ),
+            new(
                 "LeaderChangesOften",
                 Warning,
                 default,
                 // Only an increase counts, because a major upgrade resets the timeline.
                 "max by (cluster) (patroni_postgres_timeline{$}) "
-                    + "- min by (cluster) (min_over_time((patroni_postgres_timeline{$} > 0)[1h:])) > 2",
+                    + "- min by (cluster) (min_over_time((patroni_postgres_timeline{$} > 0)[1h:])) > 2 "
+                    + "unless on (cluster) min by (cluster) (hapostgres_leader_requested{$}) == 1",
                 "The leader changed more than twice in the last hour",
-                "Each leader change terminates client sessions.",
+                "Each leader change terminates client sessions. The alert does not fire if the last change was a switchover.",
                 "Run `hapg history` to list the changes, and check `hapg logs MEMBER` for the causes. Common causes are slow disks, "
                     + "overloaded hosts and network problems."
             ),

@@ -36,6 +36,8 @@ internal static class PrometheusFiles
         };
         if (topology.Monitoring?.Prometheus is not null)
         {
+            // The container adds the rule for the heartbeat there.
+            configuration["rule_files"] = new[] { "rules.yml", "rules.d/*.yml" };
             YamlMap beside = new() { ["targets"] = new[] { $"localhost:{PrometheusTopology.AlertmanagerPort}" } };
             YamlMap alertmanager = LoggedIn(topology, $"/run/secrets/{SecretFiles.PrometheusPassword}");
             alertmanager["path_prefix"] = "/alertmanager";

@@ -21,7 +21,16 @@ internal static class MetricsService
         new()
         {
             Image = monitoring.Image,
-            Environment = new() { ["HAPG_POOLER"] = PoolerOfThisHost, ["HAPG_MONITOR"] = topology.Postgres.MonitorUser },
+            Environment = new()
+            {
+                ["HAPG_POOLER"] = PoolerOfThisHost,
+                ["HAPG_MONITOR"] = topology.Postgres.MonitorUser,
+                ["HAPG_ETCD"] = string.Join(
+                    " ",
+                    topology.Etcd.Members.Select(m => $"{m.Name}.{topology.Domain}:{topology.Etcd.ClientPort}")
+                ),
+                ["HAPG_KEYS"] = $"{topology.Patroni.Namespace}/{topology.Patroni.Scope}",
+            },
             Networks = new() { [topology.Networks.Internal] = new(), [topology.Networks.Backend] = new() },
             Configs = [.. configs.Select(ServiceParts.Mount)],
             Secrets = ServiceParts.Secrets(topology, ServiceRole.Metrics),

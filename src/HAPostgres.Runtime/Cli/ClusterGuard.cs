@@ -23,7 +23,21 @@ internal static class ClusterGuard
     private static readonly TimeSpan s_abortPatience = TimeSpan.FromSeconds(10);
 
     /// <param name="work">The command, which gets the token that ends with the lock.</param>
-    public static async Task<T> RunAsync<T>(
+    public static Task<T> RunAsync<T>(
+        CommandContext context,
+        GuardRequest request,
+        Func<CancellationToken, Task<T>> work,
+        CancellationToken cancel
+    ) =>
+        request.Guard.AwaitsManager
+            ? context.Swarm.Retries.DuringAsync(
+                () => CheckAndRunAsync(context, request, work, cancel),
+                text => context.Report.Warn("manager", text),
+                cancel
+            )
+            : CheckAndRunAsync(context, request, work, cancel);
+
+    private static async Task<T> CheckAndRunAsync<T>(
         CommandContext context,
         GuardRequest request,
         Func<CancellationToken, Task<T>> work,

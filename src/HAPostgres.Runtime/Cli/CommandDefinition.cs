@@ -121,7 +121,13 @@ internal sealed record CommandDefinition(
         {
             try
             {
-                return await open(parsed, run, report, cancel);
+                RequestRetries retries = new(TimeProvider.System);
+                Task<CommandContext> ConnectAsync() => retries.SendAsync(() => open(parsed, run, report, cancel), cancel);
+                return await (
+                    Request(parsed).Guard.AwaitsManager
+                        ? retries.DuringAsync(ConnectAsync, text => report.Warn("manager", text), cancel)
+                        : ConnectAsync()
+                );
             }
             catch (DeployException e) when (e.Command is not null)
             {

@@ -16,6 +16,9 @@ internal sealed record CommandGuard(bool Locks, InMaintenance Maintenance, bool 
     /// <summary>The operation that the command runs. <see cref="Conflicts"/> decides whether it may start.</summary>
     public OperationKind? Operation { get; init; }
 
+    /// <summary>Whether the command waits for a manager that is starting or has no leader, from its first request on.</summary>
+    public bool AwaitsManager { get; init; }
+
     public WhileUnfinished WhileUnfinished { get; init; }
 
     /// <summary>What the command repairs first. A command that resumes an operation always repairs the infrastructure.</summary>
@@ -24,7 +27,8 @@ internal sealed record CommandGuard(bool Locks, InMaintenance Maintenance, bool 
     /// <summary>Whether the command repairs the cluster, or resumes an operation.</summary>
     public async Task<bool> RepairsAsync(CommandContext context, CancellationToken cancel) =>
         Locks
-        && Operation is { } kind
+        // The diagnosis would only report the drained host.
+        && Operation is { } kind and not OperationKind.Drain
         && (Repairs != RepairScope.None || await UnfinishedOperation.FindAsync(context, kind, cancel) is not null);
 
     /// <summary>Puts the repair before a command's work. A deployment has the complete repair in its own plan.</summary>

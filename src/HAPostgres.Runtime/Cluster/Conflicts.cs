@@ -10,7 +10,7 @@ internal static class Conflicts
         operation is { Kind: OperationKind.Restore or Demote or OperationKind.Upgrade, Serves: false };
 
     /// <summary>Whether the operation can stay unfinished after its last step, until the user finishes it or rolls it back.</summary>
-    public static bool AwaitsDecision(OperationKind kind) => kind is OperationKind.Upgrade or OperationKind.Import;
+    public static bool AwaitsDecision(OperationKind kind) => kind is OperationKind.Upgrade or OperationKind.Import or Drain;
 
     public static bool Allows(OperationKind unfinished, OperationKind next) =>
         Replaces(unfinished, next)
@@ -25,6 +25,10 @@ internal static class Conflicts
         || (next == OperationKind.DatabaseRestore && unfinished is OperationKind.Deploy or OperationKind.Import or Restart)
         // A rotation would publish new passwords while the repair's login is open.
         || (unfinished == Repair && next != Rotation)
+        // Nothing may keep a host from returning. The drain itself has its own check.
+        || next == Drain
+        // A deployment repairs or replaces a host that does not return.
+        || (unfinished == Drain && next is OperationKind.Deploy or OperationKind.DatabaseRestore)
         // An emergency cannot wait for a rolling change, which can be resumed afterwards.
         || (IsRolling(unfinished) && next is Stop or Start or OperationKind.Restore or Promote or Demote);
 
@@ -32,8 +36,8 @@ internal static class Conflicts
     public static bool Replaces(OperationKind unfinished, OperationKind next) =>
         unfinished == next
         || (unfinished, next) is (Stop, Start) or (Start, Stop) or (Promote, Demote)
-        || (unfinished == Restart && next is not (Start or Promote or OperationKind.DatabaseRestore));
+        || (unfinished == Restart && next is not (Start or Promote or OperationKind.DatabaseRestore or Drain));
 
     private static bool IsRolling(OperationKind operation) =>
-        operation is OperationKind.Deploy or OperationKind.Rotation or Promote or Restart;
+        operation is OperationKind.Deploy or OperationKind.Rotation or Promote or Restart or Drain;
 }

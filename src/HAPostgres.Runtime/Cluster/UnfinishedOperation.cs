@@ -19,6 +19,7 @@ internal enum OperationKind
     Import,
     DatabaseRestore,
     Repair,
+    Drain,
 }
 
 /// <summary>An operation as recorded in the swarm, from before its first step until after its last.</summary>

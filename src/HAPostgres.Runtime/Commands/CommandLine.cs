@@ -38,6 +38,7 @@ internal static class CommandLine
         SwitchoverCommand.Definition,
         FailoverCommand.Definition,
         RestartCommand.Definition,
+        DrainCommand.Definition,
         ReloadCommand.Definition,
         ReinitCommand.Definition,
         PauseCommand.Definition,

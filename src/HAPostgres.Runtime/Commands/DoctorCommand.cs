@@ -4,6 +4,7 @@ using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Diagnosis;
 using HAPostgres.Runtime.Hosts;
 using HAPostgres.Runtime.Planning;
+using HAPostgres.Runtime.Probes;
 using HAPostgres.Runtime.Proxies;
 using HAPostgres.Runtime.Workflows;
 
@@ -19,16 +20,22 @@ internal static class DoctorCommand
             + "doctor, plan and setup repeat the result.",
     };
 
+    private static readonly Option<bool> s_notify = new("--notify")
+    {
+        Description = "Instead of the diagnosis, send a test alert through the bundled Prometheus, and wait until its receiver accepts it.",
+    };
+
     public static CommandDefinition Definition { get; } =
         new(
             "doctor",
             "Diagnose the swarm, the hosts and the cluster, and print each cause with its repair. Also resumes poolers that an "
                 + "interrupted switchover left paused.",
-            static (context, parsed, cancel) => RunAsync(context, parsed.GetValue(s_updates), cancel)
+            static (context, parsed, cancel) =>
+                parsed.GetValue(s_notify) ? NotifyAsync(context, cancel) : RunAsync(context, parsed.GetValue(s_updates), cancel)
         )
         {
             Guard = CommandGuard.Reads with { Why = "it is read-only, except that it resumes paused poolers if the lock is free" },
-            Options = [s_updates],
+            Options = [s_updates, s_notify],
             ReportUnreachable = static (run, report, failure) =>
                 new DoctorOutput(report, run).Write([
                     Finding
@@ -61,6 +68,18 @@ internal static class DoctorCommand
             findings.Add(partial.Advise("After the repair, run 'doctor' again."));
         new DoctorOutput(context.Report, context.Options).Write(findings);
         return findings.Any(static f => f.Severity == Severity.Problem) ? ExitCode.Failed : ExitCode.Success;
+    }
+
+    private static async Task<ExitCode> NotifyAsync(CommandContext context, CancellationToken cancel)
+    {
+        string[] receivers = await context.Report.StepAsync(
+            "notify",
+            "Sending a test alert",
+            () => TestNotification.SendAsync(context, cancel)
+        );
+        context.Report.Good("notified", $"the receiver {string.Join(", ", receivers)} accepted the notification");
+        context.Report.Json(new { cluster = context.Topology.Name, receivers });
+        return ExitCode.Success;
     }
 
     private static async Task<IReadOnlyList<PoolerState>> ResumeAsync(

@@ -23,6 +23,7 @@ internal static class Findings
             new AccessRules(manifest, state),
             new MemberRules(manifest, state),
             new DatabaseRules(manifest, state),
+            new WraparoundRules(manifest, state),
             new BackupRules(manifest, state),
             new ReadRules(manifest, state),
         ];

@@ -1,3 +1,4 @@
+using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Hosts;
 using HAPostgres.Runtime.Output;
 using HAPostgres.Runtime.Planning;
@@ -39,6 +40,12 @@ internal sealed class NodeRules(ClusterTopology manifest, ClusterState state) : 
             node.Availability == "active" ? null
             : node.Availability == "drain" && isHost ? Outage("node-availability", name, "the node is drained, so it runs no tasks")
             : Warning("node-availability", name, $"the node does not accept tasks (availability {node.Availability})");
+        if (
+            idle is not null
+            && Unfinished.FirstOrDefault(static o => o.Kind == OperationKind.Drain)?.Data.GetString() is { } drained
+            && State.NodeOf(Deployed, drained) == node
+        )
+            return idle.First("Complete the host's maintenance.").Run(Hapg($"drain {drained} --finish"));
         return idle?.For("node", static (f, host) => f.Run(Invocation.Docker($"node update --availability active {host}")));
     }
 

@@ -26,9 +26,18 @@ internal sealed class SecretRules(ClusterTopology manifest, ClusterState state) 
         IEnumerable<string> needed = Manifest.Secrets.Select(static s => s.Name);
         foreach (string name in needed.Except(State.Secrets))
             yield return Problem("secret-missing", name, "the Swarm secret is missing").Run(Hapg("setup"), "to create it");
-        foreach (string name in State.Secrets.Except(needed).Where(n => n.StartsWith($"{Manifest.Name}_", StringComparison.Ordinal)))
+        foreach (
+            string name in State
+                .Secrets.Except(needed)
+                .Where(n => n.StartsWith($"{Manifest.Name}_", StringComparison.Ordinal) && !NotificationUrl.IsSecret(Manifest, n))
+        )
             yield return Advice("secret-unused", name, "the manifest does not use this Swarm secret")
                 .For("secret", static (f, secret) => f.Advise($"If no service needs it, run 'docker secret rm {secret}'."));
+        string[] receivers = [NotificationUrl.Alert.Target, SecretFile.Alertmanager];
+        if (!Manifest.IsDevelopment && NotificationUrl.Mounts(Manifest, State.Specs)?.Any(m => receivers.Contains(m.File?.Name)) == false)
+            yield return Warning("alerts-unsent", ServiceNames.Prometheus, "alerts have no receiver, so nobody is notified")
+                .First($"Set {NotificationUrl.Alert.Variable} in .env.")
+                .Run(Hapg("deploy"));
         foreach (OutdatedMount mount in State.Upkeep.Known?.OutdatedMounts ?? [])
             yield return Warning("secret-outdated", mount.Service, $"the service mounts {mount.Secret}, which a rotation has replaced")
                 .Advise(mount.Remedy);

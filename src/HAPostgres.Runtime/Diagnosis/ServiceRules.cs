@@ -36,7 +36,9 @@ internal sealed class ServiceRules(ClusterTopology manifest, ClusterState state)
             yield return Repair(canCopy ? images : images.First(Ssh));
         }
         // An unfinished operation changes services on purpose.
-        bool isSettled = !State.IsStopped && Unfinished.All(static o => o.Kind is OperationKind.DatabaseRestore or OperationKind.Repair);
+        bool isSettled =
+            !State.IsStopped
+            && Unfinished.All(static o => o.Kind is OperationKind.DatabaseRestore or OperationKind.Repair or OperationKind.Drain);
         foreach (ServiceSpec wanted in isSettled ? State.Deployed?.Services ?? [] : [])
         {
             if (State.Spec(wanted.Name!) is not { } spec)

@@ -80,28 +80,10 @@ internal static class NodeLabels
     }
 
     public static Task SetAsync(SwarmClient swarm, SwarmNode node, IReadOnlyDictionary<string, string> labels, CancellationToken cancel) =>
-        ChangeAsync(swarm, node.Id, current => labels.UnionBy(current, static l => l.Key), cancel);
+        swarm.UpdateNodeAsync(node.Id, spec => spec.Labels = labels.UnionBy(spec.Labels!, static l => l.Key).ToDictionary(), cancel);
 
     public static Task RemoveAsync(SwarmClient swarm, SwarmNode node, IEnumerable<string> names, CancellationToken cancel) =>
-        ChangeAsync(swarm, node.Id, current => current.ExceptBy(names, static l => l.Key), cancel);
-
-    // An update replaces all labels and needs the version that it is based on; somebody else may change the node in between.
-    private static Task ChangeAsync(
-        SwarmClient swarm,
-        string id,
-        Func<IDictionary<string, string>, IEnumerable<KeyValuePair<string, string>>> change,
-        CancellationToken cancel
-    ) =>
-        StaleVersion.RetryAsync(
-            swarm.Clock,
-            async () =>
-            {
-                SwarmNode node = SwarmNode.From(await swarm.Api.Swarm.InspectNodeAsync(id, cancel));
-                node.Spec.Labels = change(node.Labels).ToDictionary();
-                await swarm.Api.Swarm.UpdateNodeAsync(id, node.Version, node.Spec, cancel);
-            },
-            cancel
-        );
+        swarm.UpdateNodeAsync(node.Id, spec => spec.Labels = spec.Labels!.ExceptBy(names, static l => l.Key).ToDictionary(), cancel);
 
     /// <summary>The node that carries a host's label, by host.</summary>
     public static IReadOnlyDictionary<string, SwarmNode> HostsOf(ClusterTopology topology, IReadOnlyList<SwarmNode> nodes)

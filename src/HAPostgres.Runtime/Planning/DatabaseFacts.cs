@@ -18,6 +18,10 @@ internal sealed record DatabaseFacts(
 
     public IReadOnlyList<ConnectionUse> Connections { get; init; } = [];
 
+    public IReadOnlyList<OldDatabase> OldDatabases { get; init; } = [];
+
+    public IReadOnlyList<HorizonHolder> Holders { get; init; } = [];
+
     /// <exception cref="DeployException">No leader could be read.</exception>
     public static async Task<DatabaseFacts> ReadAsync(CommandContext context, ClusterView? view, CancellationToken cancel)
     {
@@ -43,3 +47,10 @@ internal sealed record ConnectionUse(string Scope, string Name, int Used, int Li
 {
     public bool IsFull => Used >= Limit - Reserved;
 }
+
+/// <param name="Counter">"transaction ID" or "multixact ID".</param>
+internal sealed record OldDatabase(string Name, string Counter, long Age);
+
+/// <summary>A session, slot or prepared transaction that keeps vacuum from freezing rows.</summary>
+/// <param name="Sql">Ends it, if it runs in <paramref name="Database"/>.</param>
+internal sealed record HorizonHolder(string Name, long Age, string? Slot, string Database, string Sql);

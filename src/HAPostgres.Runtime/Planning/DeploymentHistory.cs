@@ -45,6 +45,13 @@ internal sealed class DeploymentHistory(CommandContext context)
         ];
     }
 
+    public async Task<IReadOnlyList<DesiredState>> OfAllClustersAsync(CancellationToken cancel) =>
+        [
+            .. (await context.Swarm.ConfigsAsync(cancel))
+                .Where(static c => Label(c, StateLabel) == "started")
+                .Select(static c => Parse(c.Spec!.Data)),
+        ];
+
     /// <summary>The <see cref="ImageRevisions"/> of the newest deployment or rollback, even if it is unfinished.</summary>
     public async Task<string[]> RevisionsAsync(CancellationToken cancel)
     {

@@ -122,6 +122,17 @@ internal sealed record DesiredState
         return this;
     }
 
+    /// <summary>Adds the <see cref="NotificationUrl"/> secrets of the last deployment.</summary>
+    public DesiredState WithDeployedUrls(ClusterTopology topology, ClusterState state)
+    {
+        foreach (SecretReference mount in NotificationUrl.Mounts(topology, state.LastRecord?.State.Services ?? []) ?? [])
+        {
+            if (NotificationUrl.IsSecret(topology, mount.SecretName!) && state.Secrets.Contains(mount.SecretName!))
+                NotificationUrl.Mounts(topology, Services)?.Add(mount);
+        }
+        return this;
+    }
+
     /// <summary>The network that is outside of the stack, as <c>setup</c> makes it.</summary>
     public static NetworksCreateParameters ApplicationNetwork(NetworkTopology networks)
     {

@@ -100,7 +100,11 @@ internal sealed class RequestRetries(TimeProvider clock)
         e is DockerApiException refusal
             ? refusal.StatusCode > HttpStatusCode.NotImplemented
                 || (IsServerError(e) && s_electionErrors.Any(EngineRefusal.Explain(refusal).Contains))
-            : e is IOException or JsonException or DeployException { ExitCode: ExitCode.EngineUnreachable }
+            : e
+                is IOException
+                    or JsonException
+                    or DeployException { ExitCode: ExitCode.EngineUnreachable }
+                    or DeployException { ExitCode: ExitCode.NotASwarmManager, IsTransient: true }
                 || EngineFailure.IsConnection(e);
 
     private sealed record Scope(Action<string>? Warn, CancellationToken Cancel)

@@ -110,6 +110,26 @@ internal sealed class SwarmClient(IDockerClient api, string endpoint, TimeProvid
     public async Task<IReadOnlyList<TaskResponse>> TasksAsync(string serviceId, CancellationToken cancel) =>
         await TasksAsync(new TasksListParameters { Filters = Filters.Of("service", serviceId) }, cancel);
 
+    public Task<IReadOnlyList<TaskResponse>> AllTasksAsync(CancellationToken cancel) => TasksAsync(new TasksListParameters(), cancel);
+
+    /// <summary>An update replaces the whole specification, so it is repeated if the node has changed in between.</summary>
+    public Task UpdateNodeAsync(string id, Action<NodeUpdateParameters> change, CancellationToken cancel) =>
+        StaleVersion.RetryAsync(
+            Clock,
+            async () =>
+            {
+                SwarmNode node = SwarmNode.From(await Retries.SendAsync(() => Api.Swarm.InspectNodeAsync(id, cancel), cancel));
+                node.Spec.Labels = node.Labels;
+                change(node.Spec);
+                await Retries.ChangeAsync(
+                    () => Api.Swarm.UpdateNodeAsync(id, node.Version, node.Spec, cancel),
+                    HttpStatusCode.Conflict,
+                    cancel
+                );
+            },
+            cancel
+        );
+
     private async Task<IReadOnlyList<TaskResponse>> TasksAsync(TasksListParameters query, CancellationToken cancel) =>
         [.. (await Retries.SendAsync(() => Api.Tasks.ListAsync(query, cancel), cancel)).OrderByDescending(static t => t.CreatedAt)];
 
@@ -267,7 +287,10 @@ internal sealed class SwarmClient(IDockerClient api, string endpoint, TimeProvid
                 $"Docker Engine at {Endpoint} ({info.Name}) has no working connection to its swarm (state: "
                     + $"{node.ToString().ToLowerInvariant()}): {info.Swarm.Error}",
                 "Check 'docker node ls' on another manager. A majority of the managers must be able to reach each other on port 2377."
-            );
+            )
+            {
+                IsTransient = true,
+            };
         }
         if (!state.Equals("active", StringComparison.OrdinalIgnoreCase))
         {

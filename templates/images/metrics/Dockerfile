@@ -21,6 +21,7 @@ RUN groupadd --system --gid 999 metrics \
 RUN apt-get update \
  && DEBIAN_FRONTEND=noninteractive apt-get upgrade --yes \
  && DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends \
+      curl \
       haproxy \
       openssl \
       prometheus-pgbouncer-exporter \
@@ -33,13 +34,14 @@ RUN bash /tmp/require-versions.sh haproxy 3.0.11 3.1 prometheus-pgbouncer-export
  && rm /tmp/require-versions.sh
 
 COPY metrics/entrypoint.sh /usr/local/bin/entrypoint
+COPY metrics/leader-metrics.sh /usr/local/bin/leader-metrics
 COPY metrics/healthcheck.sh /usr/local/bin/healthcheck
 COPY shared/own-name.sh /usr/local/bin/own-name
 COPY metrics/host-metrics.sh /usr/local/bin/host-metrics
 COPY metrics/host-metrics.lua /usr/local/share/hapostgres/host-metrics.lua
 
 # /run/hapg is the volume with haproxy's sockets: the first image that mounts a new volume gives it owner and mode, so all images have it alike.
-RUN chmod 0755 /usr/local/bin/entrypoint /usr/local/bin/healthcheck /usr/local/bin/host-metrics \
+RUN chmod 0755 /usr/local/bin/entrypoint /usr/local/bin/leader-metrics /usr/local/bin/healthcheck /usr/local/bin/host-metrics \
  && chmod 0644 /usr/local/bin/own-name /usr/local/share/hapostgres/host-metrics.lua \
  && install --directory --owner=999 --group=999 --mode=0770 /run/hapg
 

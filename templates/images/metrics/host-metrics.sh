@@ -21,6 +21,7 @@ while :; do
   {
     cat /etc/hapostgres/cluster.prom
     echo "$certificates"
+    leader-metrics
     # The status collector writes this file, if the host has one.
     [[ ! -d /run/hapg-status ]] || find /run/hapg-status -maxdepth 1 -name deployment.prom -mmin -3 -exec cat {} +
     # This volume is where etcd's is.

@@ -29,13 +29,15 @@ RUN bash /tmp/require-versions.sh prometheus 2.53 3 prometheus-alertmanager 0.28
 
 COPY prometheus/entrypoint.sh /usr/local/bin/entrypoint
 COPY prometheus/healthcheck.sh /usr/local/bin/healthcheck
+COPY prometheus/notifications.sh /usr/local/bin/notifications
 COPY shared/own-name.sh /usr/local/bin/own-name
 
 # prometheus.yml names the two files beside it, as it does for a Prometheus elsewhere.
-RUN chmod 0755 /usr/local/bin/entrypoint /usr/local/bin/healthcheck \
+RUN chmod 0755 /usr/local/bin/entrypoint /usr/local/bin/healthcheck /usr/local/bin/notifications \
  && chmod 0644 /usr/local/bin/own-name \
  && ln -s /run/secrets/ca.crt /etc/prometheus/ca.crt \
  && ln -s /run/secrets/metrics_password /etc/prometheus/password \
+ && ln -s /tmp/rules.d /etc/prometheus/rules.d \
  && printf 'alertmanager.url: https://localhost:9093/alertmanager\nhttp.config.file: /tmp/login.yml\n' >/etc/prometheus/amtool.yml \
  && install --directory --owner=999 --group=999 --mode=0700 /var/lib/prometheus
 

@@ -19,11 +19,16 @@ fail() {
 for file in "$config"/{prometheus.yml,rules.yml,alertmanager.yml} "$secrets"/{metrics_password,prometheus_password,ca.crt,prometheus.crt,prometheus.key}; do
   [[ -r $file && -s $file ]] || fail "$file is missing, empty or not readable by uid $(id -u)"
 done
-# Its receivers' credentials make it a secret.
-alerts=$config/alertmanager.yml
-[[ ! -e $secrets/alertmanager.yml ]] || alerts=$secrets/alertmanager.yml
 
 umask 077
+alerts=$config/alertmanager.yml
+if [[ -e $secrets/alertmanager.yml ]]; then
+  alerts=$secrets/alertmanager.yml
+elif [[ -e $secrets/alert_url || -e $secrets/heartbeat_url ]]; then
+  alerts=/tmp/alertmanager.yml
+  notifications >"$alerts"
+fi
+
 mkdir -p "$data"
 password=$(<"$secrets/prometheus_password")
 # Both take the password as bcrypt alone. By standard input, since a process list shows arguments.
@@ -49,6 +54,7 @@ problem=$(amtool check-config "$alerts" 2>&1) || fail "invalid Alertmanager conf
 
 # No peers: a single one has nobody to gossip with.
 prometheus-alertmanager --config.file="$alerts" --storage.path="$data/alerts" --cluster.listen-address= \
+  --enable-feature=receiver-name-in-metrics \
   --web.listen-address=:9093 --web.config.file=/tmp/web.yml --web.external-url="$HAPG_URL/alertmanager" --log.level=warn &
 alertmanager=$!
 prometheus --config.file="$config/prometheus.yml" --storage.tsdb.path="$data/metrics" \

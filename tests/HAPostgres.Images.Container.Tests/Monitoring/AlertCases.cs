@@ -58,6 +58,13 @@ internal sealed record AlertCase(string Alert, string[] Fires, string[] Silent, 
         new("TwoLeaders", Members("patroni_primary", 1, 1), Members("patroni_primary", 1, 0)),
         // A member that is not asked in time has no timeline.
         new("LeaderChangesOften", ["patroni_postgres_timeline{$} 1x5 2x5 3x5 4x5"], ["patroni_postgres_timeline{$} 3x5 0x5 5x5"], 20),
+        new(
+            "LeaderChangesOften",
+            ["patroni_postgres_timeline{$} 1x5 4x99", .. NewLeader(0)],
+            ["patroni_postgres_timeline{$} 1x5 4x99", .. NewLeader(1)]
+        ),
+        new("UnplannedFailover", NewLeader(0), NewLeader(1)),
+        new("UnplannedFailover", NewLeader(0), NewLeader(0)[2..]),
         new("NoFailoverPossible", Members("patroni_quorum_standby", 0, 0), Members("patroni_quorum_standby", 0, 1)),
         new("MaintenanceMode", ["patroni_is_paused{$} 1x999"], ["patroni_is_paused{$} 1x50 0x5 1x50"]),
         new("PostgresNotRunning", ["patroni_postgres_running{$} 0x999"], ["patroni_postgres_running{$} 1x999"]),
@@ -276,6 +283,16 @@ internal sealed record AlertCase(string Alert, string[] Fires, string[] Silent, 
         $$"""hapostgres_operation_start_time_seconds{$,operation="{{kind}}"} {{-daysAgo * 86400}}x999""";
 
     private static string[] Password(int days) => [$$"""hapostgres_password_expiration_time_seconds{$,role="app"} {{days * 86400}}x999"""];
+
+    /// <summary>The first two series are those of the previous leader.</summary>
+    private static string[] NewLeader(int requested) =>
+        [
+            """patroni_primary{$,instance="a"} 1x6 stale""",
+            """patroni_standby_leader{$,instance="a"} 0x6 stale""",
+            """patroni_primary{$,instance="b"} 0x6 1x99""",
+            """patroni_standby_leader{$,instance="b"} 0x99""",
+            $$"""hapostgres_leader_requested{$,leader="b"} _x7 {{requested}}x99""",
+        ];
 
     private static string[] Due(string what) => [$"hapostgres_due_time_seconds{{$,of=\"{what}\"}} 0x1999"];
 }

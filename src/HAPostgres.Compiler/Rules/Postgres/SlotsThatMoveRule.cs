@@ -39,7 +39,7 @@ internal sealed class SlotsThatMoveRule : Rule
                     Descriptor,
                     $"synchronized_standby_slots lists the slot of {member.Name}, but a member has no slot while it is the leader. After "
                         + "a failover to that member, logical replication stalls for all subscribers without an error. Remove the "
-                        + "parameter",
+                        + "parameter. Without it, a subscriber can receive a commit that a failover discards",
                     "postgres.parameters.synchronized_standby_slots"
                 );
                 return;

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Hosts;
 using HAPostgres.Runtime.Patroni;
 using HAPostgres.Runtime.Planning;
 using HAPostgres.Runtime.Rollout;
@@ -31,6 +32,7 @@ internal sealed class DeployWorkflow(CommandContext command, DeployOptions optio
     {
         // Fails early if this machine lacks the credentials to read the cluster.
         _ = command.Observer;
+        await RequireNoDrainAsync(cancel);
         _changed = unfinished is not null;
         DesiredState desired = options.Rollback
             ? await RollbackTargetAsync(unfinished, cancel)
@@ -138,6 +140,17 @@ internal sealed class DeployWorkflow(CommandContext command, DeployOptions optio
     public Task<bool> UndoAsync(Deployment state) => Task.FromResult(!_changed);
 
     public void Dispose() => _rollback?.Dispose();
+
+    /// <summary>A rolling update would stop a second member. The drained host may be replaced or removed.</summary>
+    private async Task RequireNoDrainAsync(CancellationToken cancel)
+    {
+        if (
+            await UnfinishedOperation.FindAsync(command, OperationKind.Drain, cancel) is { } drain
+            && NodeLabels.HostsOf(command.Topology, await command.Swarm.NodesAsync(cancel)).GetValueOrDefault(drain.Data.GetString()!)
+                is { Availability: not "active" }
+        )
+            throw drain.Rejection("deploy");
+    }
 
     private async Task CheckResultAsync(RollingUpdate update, CancellationToken cancel)
     {

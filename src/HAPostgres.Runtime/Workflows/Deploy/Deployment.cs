@@ -42,8 +42,17 @@ internal sealed record Deployment(
         before = options.Rollback ? before with { KeepsObjects = true } : await DueCertificates.AddToAsync(context, before, cancel);
         desired = desired.WithHostNames(topology, setup?.Labeled(topology, before.Nodes) ?? before.Nodes);
         desired = desired with { Bootstraps = !before.HasRun && before.Members.Known?.ServingLeader is null };
+        Notifications notifications = new(context);
+        if (!options.Rollback && !topology.IsDevelopment)
+            notifications.AddTo(desired, before);
         Plan plan = Planner.Make(topology, desired, setup is null ? before : before with { SetupCommand = "deploy" });
-        List<Step> preparation = [.. setup?.Steps(context) ?? [], .. NewImages.Steps(context, plan, options.Rollback)];
+        plan = plan with { Notes = [.. plan.Notes, .. notifications.Notes] };
+        List<Step> preparation =
+        [
+            .. setup?.Steps(context) ?? [],
+            .. NewImages.Steps(context, plan, options.Rollback),
+            .. notifications.Steps,
+        ];
         if (before.Renewals.IsSeen(out IReadOnlyList<Change>? due, out _) && due.Count > 0)
         {
             (Step renewal, IReadOnlyList<SecretFile> replaced) = await DueCertificates.PlanAsync(context, due, cancel);
@@ -71,9 +80,12 @@ internal sealed record Deployment(
 
         async Task CompleteAsync(CancellationToken token)
         {
+            IReadOnlyList<DeploymentRecord> earlier = await history.ListAsync(token);
             await history.CompleteAsync(record!, token);
             await update.RemoveUnusedAsync(token);
             await EarlierSecrets.RemoveAsync(context, token);
+            await notifications.RemoveUnusedAsync(token);
+            await new OldImages(context).RemoveAsync(earlier, token);
         }
 
         DeployException Explain(ServiceFailure failure) =>

@@ -54,7 +54,10 @@ internal abstract class RotationWorkflow(CommandContext context) : IWorkflow<Rot
             "Comparing the cluster with the desired state",
             () => new StateReader(context).ForPlanAsync(cancel)
         );
-        DesiredState desired = DesiredState.Of(Topology, context.Swarm.SwarmId).WithHostNames(Topology, before.Nodes);
+        DesiredState desired = DesiredState
+            .Of(Topology, context.Swarm.SwarmId)
+            .WithHostNames(Topology, before.Nodes)
+            .WithDeployedUrls(Topology, before);
         bool repairs = standby || (_begun && rounds[0].Restarts);
         RotationChecks.CheckCluster(context, desired, before, repairs);
         if (!repairs)

@@ -30,7 +30,10 @@ internal sealed class UpgradeChecks(CommandContext context)
     public async Task<(Plan Plan, UpgradeState? State)> RunAsync(bool hasImages, CancellationToken cancel)
     {
         ClusterState before = await new StateReader(context).ForPlanAsync(cancel);
-        DesiredState desired = DesiredState.Of(Topology, context.Swarm.SwarmId).WithHostNames(Topology, before.Nodes);
+        DesiredState desired = DesiredState
+            .Of(Topology, context.Swarm.SwarmId)
+            .WithHostNames(Topology, before.Nodes)
+            .WithDeployedUrls(Topology, before);
         Plan plan = Planner.Make(Topology, desired, before);
         ClusterTopology deployed = before.DeployedTopologies.MinBy(static t => t.Postgres.Version)!;
         _obstacles.AddRange(plan.Blockers.Where(static b => b.Flag != "--confirm").Select(static b => b.Text));

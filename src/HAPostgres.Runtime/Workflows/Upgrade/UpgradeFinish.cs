@@ -59,9 +59,11 @@ internal sealed class UpgradeFinish(CommandContext context, string? confirm, boo
             await new UpgradeJobs(context, state).RunAsync("finish", null, cancel);
             await steps.ApplyAsync(state.New, [kept], cancel);
             DeploymentHistory history = new(context);
+            ClusterState swarm = await new StateReader(context).StackAsync(cancel);
             DesiredState wanted = DesiredState
                 .Of(context.Topology, context.Swarm.SwarmId)
-                .WithHostNames(context.Topology, await context.Swarm.NodesAsync(cancel));
+                .WithHostNames(context.Topology, swarm.Nodes)
+                .WithDeployedUrls(context.Topology, swarm);
             DeploymentRecord record = await history.BeginAsync(state.New, rollback: false, cancel);
             await history.CompleteAsync(record with { IsPartial = !state.New.SameAs(wanted) }, cancel);
         }

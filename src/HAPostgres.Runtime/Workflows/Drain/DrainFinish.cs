@@ -1,0 +1,113 @@
+using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Diagnosis;
+using HAPostgres.Runtime.Output;
+using HAPostgres.Runtime.Patroni;
+using HAPostgres.Runtime.Planning;
+
+namespace HAPostgres.Runtime.Workflows.Drain;
+
+/// <summary>Returns a host to service. No state of the cluster prevents that, because the host may be what the cluster lacks.</summary>
+/// <remarks>The state is the node's ID, or null if the host has been removed from the manifest.</remarks>
+internal sealed class DrainFinish(CommandContext context, string host) : IWorkflow<string?>
+{
+    private static readonly TimeSpan s_verifyLimit = TimeSpan.FromMinutes(2);
+
+    /// <summary>The unfinished drain of another host, which must stay recorded.</summary>
+    private UnfinishedOperation? _other;
+
+    /// <summary>Whether members can stay stopped on purpose.</summary>
+    private bool _isHeld;
+
+    public OperationKind Kind => OperationKind.Drain;
+
+    public async Task<string?> ObserveAsync(UnfinishedOperation? unfinished, CancellationToken cancel)
+    {
+        ClusterState swarm = await new StateReader(context).SwarmAsync(cancel);
+        _other = unfinished?.Data.GetString() == host ? null : unfinished;
+        _isHeld = _other is not null || (swarm with { Unfinished = await UnfinishedOperation.LookAsync(context, cancel) }).IsOffline;
+        bool isRemoved = unfinished != _other && context.Topology.Hosts.All(h => h.Name != host);
+        return isRemoved ? null : DrainChecks.NodeOf(context, host, swarm.Nodes).Id;
+    }
+
+    public IEnumerable<Step> Plan(string? state)
+    {
+        if (state is not null)
+        {
+            yield return new("activate", host, $"let {host} run tasks", Effect.Nothing, cancel => ActivateAsync(state, cancel));
+            yield return new("wait", host, "wait for the services and the replicas", Effect.Nothing, WaitAsync);
+        }
+        yield return new("verify", "cluster", "verify the cluster", Effect.Nothing, VerifyAsync) { DefersFailure = true };
+    }
+
+    public IEnumerable<Confirmation> Confirmations(string? state) => [];
+
+    public Checkpoint Checkpoint(string? state) =>
+        _other is null
+            ? Workflows.Checkpoint.Of($"a drain of {host}", $"drain {host} --finish", data: host)
+            : new(_other.Name, _other.Remedy, _other.Data) { Standing = _other.Step };
+
+    private async Task ActivateAsync(string id, CancellationToken cancel)
+    {
+        await context.Swarm.UpdateNodeAsync(id, static spec => spec.Availability = "active", cancel);
+        await UntilAsync(
+            async () =>
+                (await context.Swarm.NodesAsync(cancel)).Any(n => n.Id == id && n is { Ready: true, UnreachableAt: null })
+                    ? null
+                    : "its node is down or unreachable",
+            cancel
+        );
+    }
+
+    private Task WaitAsync(CancellationToken cancel) =>
+        UntilAsync(
+            async () =>
+            {
+                Observation<ClusterView> view = await context.Observer.LookAsync(cancel);
+                _isHeld |= view.Known is { Paused: true };
+                return _isHeld
+                    ? null
+                    : ClusterHealth.Missing(context.Topology, view, new HashSet<string>())
+                        ?? (await new StateReader(context).SwarmAsync(cancel))
+                            .Incomplete.Select(static s => $"{s.Spec!.Name} is not running all its tasks")
+                            .FirstOrDefault();
+            },
+            cancel
+        );
+
+    private async Task UntilAsync(Func<Task<string?>> missing, CancellationToken cancel)
+    {
+        WaitProgress progress = new(context.Report, context.Clock);
+        string? reason = null;
+        if (!await Wait.UntilAsync(context.Clock, context.Options.Timeout, IsDoneAsync, cancel))
+            throw new DeployException(
+                ExitCode.TimedOut,
+                $"{host} is not back after {context.Options.Timeout.TotalSeconds:0} s: {reason}.",
+                $"Run 'doctor' to find the cause, and then 'drain {host} --finish' again."
+            );
+
+        async Task<bool> IsDoneAsync()
+        {
+            progress.Report(reason = await missing());
+            return reason is null;
+        }
+    }
+
+    /// <summary>The proxies and the leader need a few of their own checks before they use the member.</summary>
+    private async Task VerifyAsync(CancellationToken cancel)
+    {
+        Check[] failed = [];
+        if (!await Wait.UntilAsync(context.Clock, _isHeld ? TimeSpan.MinValue : s_verifyLimit * context.Swarm.Scale, PassesAsync, cancel))
+            throw DeployException.Failed(
+                $"{host} accepts tasks, but 'verify' fails: {string.Join("; ", Checklist.Grouped(failed).Select(static c => $"{c.Name}: {c.Detail}"))}.",
+                "Run 'doctor', and repair the cluster before you drain another host."
+            );
+
+        async Task<bool> PassesAsync()
+        {
+            if (failed is not [])
+                await Task.Delay(TimeSpan.FromSeconds(5), context.Clock, cancel);
+            ClusterState state = await new Examination(context, Examination.ForVerify).RunAsync(cancel);
+            return (failed = [.. Checklist.Of(context.Topology, state).Where(static c => !c.Passed)]) is [];
+        }
+    }
+}

@@ -1,0 +1,82 @@
+using System.Collections.Concurrent;
+using System.Net;
+
+namespace HAPostgres.Qualification.Scenarios;
+
+/// <summary>A receiver on the lab's network gets the alert for a failover but none for a switchover, and notices a lost Prometheus.</summary>
+internal sealed class Notifications : Scenario
+{
+    private const string Token = "secret-path";
+
+    public override async Task Run(LiveCluster cluster)
+    {
+        ConcurrentQueue<string> received = [];
+        string address = $"http://{cluster.Lab.ThisMachine}:19093/{Token}/";
+        using HttpListener listener = new() { Prefixes = { address } };
+        listener.Start();
+        _ = ReceiveAsync(listener, received);
+
+        Assert.Contains("no receiver", (await cluster.TryHapg("doctor")).Output, StringComparison.Ordinal);
+        await Deploy($"{address}alert", $"{address}heartbeat");
+        await cluster.Hapg("doctor", "--notify");
+        Assert.NotEqual(0, Count("TestNotification"));
+        Assert.DoesNotContain(
+            Token,
+            await cluster.Bash("hapg doctor; docker inspect $(docker service ls -q) $(docker secret ls -q)"),
+            StringComparison.Ordinal
+        );
+
+        await cluster.Hapg("switchover", "--to", cluster.Leader == "node2" ? "patroni-node1" : "patroni-node2", "--yes");
+        string leader = await cluster.FindLeader();
+        using StackPrometheus prometheus = new(cluster.Lab.AddressOf("node3"), cluster.Topology.HAProxy);
+        string planned =
+            $"count_over_time(hapostgres_leader_requested{{leader='patroni-{leader}'}}[2m]) > 4 and hapostgres_leader_requested == 1";
+        await LabCluster.Until(async () => (await prometheus.AskAsync(planned)).Count == 3, "the switchover is not reported as planned");
+        Assert.DoesNotContain("UnplannedFailover", string.Concat(await prometheus.ActiveAsync()), StringComparison.Ordinal);
+
+        received.Clear();
+        cluster.Log("the leader's host fails");
+        await cluster.Lab.KillEngine(leader);
+        await cluster.Writer.WaitForRows(20);
+        await cluster.Lab.StartEngine(leader);
+        await Until("\"status\":\"firing\",\"labels\":{\"alertname\":\"UnplannedFailover\"");
+        cluster.Log("the alert has arrived");
+        await cluster.WaitForRecovery();
+
+        await Until("/heartbeat");
+        await cluster.Lab.Cut("node3");
+        await Task.Delay(TimeSpan.FromSeconds(1));
+        received.Clear();
+        // A heartbeat is due every minute.
+        await Task.Delay(TimeSpan.FromSeconds(70));
+        Assert.Empty(received);
+        await cluster.Lab.Heal("node3");
+        await cluster.WaitForRecovery();
+        await Until("/heartbeat");
+        await Deploy("off", "off");
+
+        int Count(string text) => received.Count(r => r.Contains(text, StringComparison.Ordinal));
+
+        Task Until(string text) => LabCluster.Until(() => Task.FromResult(Count(text) > 0), $"{text} was not received");
+
+        Task Deploy(string alert, string heartbeat) =>
+            cluster.Bash(
+                $"""
+                sed --in-place /_URL=/d {ExampleSwarm.Secrets}/.env
+                printf '%s\n' HAPOSTGRES_ALERT_URL={alert} HAPOSTGRES_HEARTBEAT_URL={heartbeat} >>{ExampleSwarm.Secrets}/.env
+                hapg deploy --yes
+                """
+            );
+    }
+
+    private static async Task ReceiveAsync(HttpListener listener, ConcurrentQueue<string> received)
+    {
+        while (listener.IsListening)
+        {
+            HttpListenerContext call = await listener.GetContextAsync();
+            using StreamReader body = new(call.Request.InputStream);
+            received.Enqueue($"{call.Request.RawUrl} {await body.ReadToEndAsync()}");
+            call.Response.Close();
+        }
+    }
+}

@@ -1,0 +1,146 @@
+using System.Net;
+using Docker.DotNet;
+using HAPostgres.InMemory;
+using HAPostgres.Runtime.Swarm;
+using Xunit;
+using static HAPostgres.Runtime.Tests.OperationCase;
+
+namespace HAPostgres.Runtime.Tests;
+
+public class DrainTests
+{
+    [Fact]
+    public void The_leader_moves_and_no_second_host_or_member_may_stop_until_the_host_is_back() =>
+        Run(static async cluster =>
+        {
+            using SwarmClient swarm = cluster.Swarm.Connect();
+            await swarm.CreateServiceAsync(
+                new()
+                {
+                    Name = "web",
+                    Mode = new() { Global = new() },
+                    TaskTemplate = new() { ContainerSpec = new() { Image = "web" } },
+                },
+                default
+            );
+            cluster.Swarm.StopTime = TimeSpan.FromSeconds(20);
+            Assert.Matches(
+                "(?s)other services: web\n.*a can be rebooted",
+                (await RunAsync(cluster, "drain a")).Said.ReplaceLineEndings("\n")
+            );
+            Assert.False(cluster.Swarm.HasContainer("orders_patroni-a"));
+            Assert.NotEmpty(cluster.Poolers.Pauses);
+            await Refused(cluster, "drain b", "'drain a --finish'");
+            await Refused(cluster, "restart", "'drain a --finish'");
+            await Refused(cluster, "drain b --finish", "'verify' fails");
+            await Refused(cluster, "drain b", "a drain of a");
+            Assert.Contains("drain a --finish", $"{(await RunAsync(cluster, "doctor")).Json}", StringComparison.Ordinal);
+
+            await Refused(cluster, "deploy", "'drain a --finish'");
+
+            cluster.Swarm.SetState("a", "down");
+            await Refused(cluster, "drain a --finish", "its node is down");
+            cluster.Swarm.SetState("a", "ready");
+            await Finish(cluster);
+        });
+
+    [Theory]
+    [InlineData("drain a", 1)]
+    [InlineData("drain a", 2)]
+    [InlineData("drain a --finish", 1)]
+    [InlineData("drain a --finish", 2)]
+    [InlineData("drain a --finish", 3)]
+    public void A_killed_command_is_repeated(string line, int step) =>
+        Run(async cluster =>
+        {
+            if (line != "drain a")
+                await RunAsync(cluster, "drain a");
+            await OperationContractTests.KillAsync(cluster, line, step);
+            await Refused(cluster, "drain c", "is unfinished");
+            if (line == "drain a")
+                await RunAsync(cluster, line);
+            await Finish(cluster);
+        });
+
+    [Fact]
+    public void A_second_host_that_is_down_or_drained_manually_prevents_the_drain() =>
+        Run(static async cluster =>
+        {
+            await Refused(cluster, "drain x", "a, b, c");
+            cluster.Swarm.SetState("b", "down");
+            await Refused(cluster, "drain c", "b is down");
+            cluster.Swarm.SetState("b", "ready");
+            using SwarmClient swarm = cluster.Swarm.Connect();
+            await swarm.UpdateNodeAsync(cluster.Swarm.Nodes[1].ID, static spec => spec.Availability = "drain", default);
+            await Refused(cluster, "drain c", "'drain b --finish'");
+            await Finish(cluster, "b");
+        });
+
+    [Fact]
+    public void A_failed_member_on_another_host_prevents_the_drain() =>
+        Run(static async cluster =>
+        {
+            cluster.Swarm.FailureOf = static (spec, _) => spec.Name == "orders_patroni-b" ? "it fails" : null;
+            cluster.Swarm.Exit("orders_patroni-b", 1);
+            await Refused(cluster, "drain c", "patroni-b has no running task");
+            Assert.All(cluster.Swarm.Nodes, static n => Assert.Equal("active", n.Spec!.Availability));
+        });
+
+    [Theory]
+    [InlineData(""" "etcd": { "members": ["a"] } """, "etcd would lose its quorum")]
+    [InlineData(""" "patroni": { "members": ["a", "b"] } """, "too few synchronous replicas")]
+    [InlineData(""" "patroni": { "members": ["a"] } """, "no other member")]
+    public void A_host_that_a_quorum_needs_is_refused(string settings, string reason) =>
+        Run(cluster => Refused(cluster, "drain a", reason), $$"""{ "name": "orders", "hosts": ["a", "b", "c"], {{settings}} }""");
+
+    [Fact]
+    public void An_election_of_the_managers_does_not_stop_the_return() =>
+        Run(static async cluster =>
+        {
+            await RunAsync(cluster, "drain a");
+            HashSet<string> failing = ["create orders-deploy-lock", "label a"];
+            cluster.Swarm.BeforeChange = (call, name) =>
+            {
+                if (failing.Remove($"{call} {name}"))
+                    throw new DockerApiException(HttpStatusCode.InternalServerError, """{"message":"raft: node lost leader status"}""");
+            };
+            await Finish(cluster);
+            Assert.Empty(failing);
+        });
+
+    [Fact]
+    public void A_host_that_does_not_return_is_replaced() =>
+        Run(static async cluster =>
+        {
+            await RunAsync(cluster, "drain c");
+            cluster.Swarm.SetState("c", "down");
+            cluster.Swarm.RemoveNode("c");
+            cluster.Swarm.Join("spare");
+            await RunAsync(cluster, "setup --map c=spare");
+            await RunAsync(cluster, "deploy");
+            await Finish(cluster, "c");
+        });
+
+    [Fact]
+    public void A_manager_that_the_swarm_needs_is_refused() =>
+        Run(static cluster =>
+        {
+            cluster.Swarm.Nodes[2].ManagerStatus = null;
+            return Refused(cluster, "drain b", "1 of 2 managers");
+        });
+
+    private static void Run(Func<InMemoryCluster, Task> test, string manifest = InMemoryRun.Manifest) =>
+        VirtualTime.Run(async clock =>
+        {
+            using InMemoryCluster cluster = await CommandRun.UpAsync(clock, manifest);
+            await test(cluster);
+        });
+
+    /// <summary>The simulator has no published ports, so only the lab's scenarios see 'verify' pass.</summary>
+    private static async Task Finish(InMemoryCluster cluster, string host = "a")
+    {
+        await Refused(cluster, $"drain {host} --finish", "accepts tasks, but 'verify' fails: port");
+        Assert.Equal(CommandRun.Members, cluster.Patroni.Running.Order());
+        Assert.Empty((await RunAsync(cluster, "status")).Json.GetProperty("unfinished").EnumerateArray());
+    }
+}
