@@ -43,6 +43,7 @@ internal static class CommandsPage
         | 7 | A label, directory, secret, image or port is missing or in use | Run `setup`, or follow the error message. |
         | 8 | `--timeout` expired | Check `status`, then rerun the command. |
         | 9 | The operation was not confirmed | Confirm the prompt, or pass `--yes`. |
+        | 10 | A restored database is open, but differs from the original | Read the [differences](restore-database.md#differences). |
         | 130 | Canceled | Rerun the command. |
 
         """;

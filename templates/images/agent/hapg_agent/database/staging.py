@@ -32,7 +32,8 @@ TOOLS = f"""
     CREATE SCHEMA {{tools}};
     GRANT USAGE ON SCHEMA {{tools}} TO PUBLIC;
     CREATE FUNCTION {{tools}}.check_index(regclass, boolean) RETURNS void STRICT LANGUAGE c AS '$libdir/amcheck', 'bt_index_check';
-    CREATE FUNCTION {{tools}}.expect(names text[]) RETURNS void LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
+    CREATE FUNCTION {{tools}}.expect(names text[]) RETURNS void LANGUAGE plpgsql SECURITY DEFINER
+    SET search_path = pg_catalog, pg_temp AS $$
     BEGIN
         IF EXISTS (SELECT FROM pg_depend d, {CALLS} AND d.xmin = pg_current_xact_id()::xid AND identity <> ALL (names)) THEN
             RAISE 'a name resolves to another function or operator than in the original' USING ERRCODE = '{CAPTURED}';
