@@ -1,4 +1,4 @@
-using HAPostgres.Runtime.Probes;
+using HAPostgres.Runtime.Workflows;
 
 namespace HAPostgres.Images.Tests;
 

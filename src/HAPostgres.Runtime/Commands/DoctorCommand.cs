@@ -4,7 +4,6 @@ using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Diagnosis;
 using HAPostgres.Runtime.Hosts;
 using HAPostgres.Runtime.Planning;
-using HAPostgres.Runtime.Probes;
 using HAPostgres.Runtime.Proxies;
 using HAPostgres.Runtime.Workflows;
 

@@ -35,7 +35,7 @@ internal sealed class SecretRules(ClusterTopology manifest, ClusterState state) 
                 .For("secret", static (f, secret) => f.Advise($"If no service needs it, run 'docker secret rm {secret}'."));
         string[] receivers = [NotificationUrl.Alert.Target, SecretFile.Alertmanager];
         if (!Manifest.IsDevelopment && NotificationUrl.Mounts(Manifest, State.Specs)?.Any(m => receivers.Contains(m.File?.Name)) == false)
-            yield return Warning("alerts-unsent", ServiceNames.Prometheus, "alerts have no receiver, so nobody is notified")
+            yield return Warning("alerts-unsent", ServiceNames.Prometheus, "alerts have no receiver, so no notifications are sent")
                 .First($"Set {NotificationUrl.Alert.Variable} in .env.")
                 .Run(Hapg("deploy"));
         foreach (OutdatedMount mount in State.Upkeep.Known?.OutdatedMounts ?? [])

@@ -3,7 +3,7 @@ using HAPostgres.Runtime.Agent;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Planning;
 
-namespace HAPostgres.Runtime.Probes;
+namespace HAPostgres.Runtime.Workflows;
 
 /// <summary>Sends a test alert through the bundled Alertmanager.</summary>
 internal static class TestNotification
