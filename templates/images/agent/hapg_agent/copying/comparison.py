@@ -56,11 +56,10 @@ def contrast(original: Any, copy: Any) -> str:
     return f' (original: {original}; copy: {copy})'
 
 
-def read(session: Session, kind: Kind, expressions: Collection[str]) -> dict[str, Found]:
+def read(session: Session, kind: Kind, expressions: Collection[str]) -> Iterator[Found]:
     catalog = f"'{kind.extends or kind.catalog}'::regclass::oid"
     first = 0 if kind.includes_built_in else 16384
     ids = session.column(f'SELECT DISTINCT {kind.id}::oid FROM {kind.catalog} o WHERE {kind.id}::oid >= {first} ORDER BY 1')
-    found = {}
     for start in range(0, len(ids), BATCH):
         for row in session.run(f"""
             SELECT i.type || ' ' || i.identity, {catalog}, {kind.id}::oid, {kind.relation}::oid, (
@@ -73,8 +72,7 @@ def read(session: Session, kind: Kind, expressions: Collection[str]) -> dict[str
                     AND (SELECT relpersistence FROM pg_class c WHERE c.oid = {kind.relation}) IS DISTINCT FROM 't' OFFSET 0
             ) o, pg_identify_object({catalog}, {kind.id}, {kind.column}) i
             WHERE coalesce(i.schema, '') !~ '^pg_(toast|temp)' AND i.identity IS NOT NULL"""):
-            found[row[0]] = Found(*row)
-    return found
+            yield Found(*row)
 
 
 def compare(original: Session, copy: Session, catalogs: Collection[str], ignored: Collection[str] = ()) -> Iterator[Mismatch]:
@@ -92,7 +90,12 @@ def compare(original: Session, copy: Session, catalogs: Collection[str], ignored
 
 
 def compare_kind(original: Session, copy: Session, kind: Kind, properties: dict[str, str]) -> Iterator[Mismatch]:
-    expected, actual = in_parallel(lambda session: read(session, kind, properties.values()), [original, copy])
+    def plain(value: object) -> str:
+        """A new keyword, such as json, changes how a major version quotes and qualifies names."""
+        return str(value) if original.major_version == copy.major_version else re.sub(r'pg_catalog\.|"', '', str(value))
+
+    expected, actual = in_parallel(
+        lambda session: {plain(found.name): found for found in read(session, kind, properties.values())}, [original, copy])
     for name, found in expected.items():
         if (other := actual.pop(name, None)) is None:
             yield Mismatch(found)
@@ -100,6 +103,6 @@ def compare_kind(original: Session, copy: Session, kind: Kind, properties: dict[
             pairs = dict(zip(properties, zip(json.loads(found.values), json.loads(other.values))))
             if len({NOTATION.sub(r'\1', text or '') for text in pairs['definition']}) == 1:
                 del pairs['definition']
-            if different := {key: pair for key, pair in pairs.items() if pair[0] != pair[1]}:
+            if different := {key: pair for key, pair in pairs.items() if plain(pair[0]) != plain(pair[1])}:
                 yield Mismatch(found, different)
     yield from (Mismatch(found, is_extra=True) for found in actual.values())
