@@ -49,7 +49,7 @@ public sealed class PrivilegeTests(DeployedCluster cluster)
     private static readonly string[] s_refused = ["failover --yes", "promote --yes", "demote --yes"];
 
     /// <summary>These commands take minutes. They start and stop services, or combine the other commands.</summary>
-    private static readonly string[] s_omitted = ["restart", "reinit", "drill", "stop", "start", "remove", "up", "dev"];
+    private static readonly string[] s_omitted = ["restart", "drain", "reinit", "drill", "stop", "start", "remove", "up", "dev"];
 
     [Fact]
     public void Every_command_is_listed() =>

@@ -27,6 +27,7 @@ public class UnfinishedRestoreTests
         "switchover --yes",
         "failover --to patroni-b --confirm patroni-b",
         "restart --yes",
+        "drain a --yes",
         "reload",
         "reinit patroni-c --confirm patroni-c",
         "pause --yes",
