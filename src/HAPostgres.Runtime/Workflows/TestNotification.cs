@@ -29,7 +29,8 @@ internal static class TestNotification
         );
         return (await job.RunAsync(request, cancel)).Need(
             "The test notification was not confirmed",
-            $"Check {NotificationUrl.Alert.Variable} in .env or your {SecretFile.Alertmanager}, and run 'deploy'. 'logs prometheus' shows the receiver's error."
+            $"Check {NotificationUrl.Alert.Variable} in .env or your {SecretFile.Alertmanager}, and run 'deploy'. "
+                + "'logs prometheus' shows the receiver's error."
         );
     }
 

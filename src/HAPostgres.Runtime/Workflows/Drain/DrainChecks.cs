@@ -76,6 +76,8 @@ internal sealed class DrainChecks(CommandContext context, string host)
                 ) != true
             select service.Spec!.Name!,
         ];
+        if (!node.Ready)
+            context.Report.Warn(host, "Swarm cannot reach its node, so it is unknown whether its tasks stop");
         if (others.Length > 0)
             context.Report.Warn(host, $"Swarm will also stop or move the tasks of these other services: {string.Join(", ", others)}");
         if (Topology.Backup?.Repositories.Any(r => r.Host == host) == true)

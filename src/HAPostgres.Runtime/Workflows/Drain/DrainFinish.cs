@@ -98,7 +98,8 @@ internal sealed class DrainFinish(CommandContext context, string host) : IWorkfl
         Check[] failed = [];
         if (!await Wait.UntilAsync(context.Clock, _isHeld ? TimeSpan.MinValue : s_verifyLimit * context.Swarm.Scale, PassesAsync, cancel))
             throw DeployException.Failed(
-                $"{host} accepts tasks, but 'verify' fails: {string.Join("; ", Checklist.Grouped(failed).Select(static c => $"{c.Name}: {c.Detail}"))}.",
+                $"{host} accepts tasks, but 'verify' fails: "
+                    + $"{string.Join("; ", Checklist.Grouped(failed).Select(static c => $"{c.Name}: {c.Detail}"))}.",
                 "Run 'doctor', and repair the cluster before you drain another host."
             );
 

@@ -3,7 +3,7 @@ using System.Net;
 
 namespace HAPostgres.Qualification.Scenarios;
 
-/// <summary>A receiver on the lab's network gets the alert for a failover but none for a switchover, and notices a lost Prometheus.</summary>
+/// <summary>A local receiver gets the alert for a failover but none for a switchover, and notices a lost Prometheus.</summary>
 internal sealed class Notifications : Scenario
 {
     private const string Token = "secret-path";
