@@ -8,6 +8,7 @@
 #                     [--runs N=1]                                   run N series with consecutive seeds
 #                     [--etcd-host-port]                             set etcd.hostPort in the manifest
 #   build/faults.sh --hand-written [FAULT...] [--runs N=1]           measure the baseline: unpatched Patroni with default timeouts
+#   build/faults.sh --compare [FAULT...] [--runs N=1]                alternate with the baseline; by default, run the main faults
 #   build/faults.sh --list                                           list the faults
 #   build/faults.sh --page                                           regenerate the pages from the stored results
 #
@@ -27,7 +28,7 @@ images=(17)
 for ((i = 1; i <= $#; i++)); do
   next=$((i + 1))
   [[ ${!i} != --version ]] || images[0]=${!next-}
-  [[ ${!i} != --hand-written ]] || images+=(hand-written)
+  [[ ${!i} != --hand-written && ${!i} != --compare ]] || images+=(hand-written)
 done
 
 dotnet build tools/HAPostgres.Faults --verbosity quiet --nologo --consoleloggerparameters:NoSummary >&2

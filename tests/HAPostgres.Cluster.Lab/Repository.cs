@@ -5,6 +5,9 @@ internal static class Repository
     /// <summary>The repository's root, found from where the program runs.</summary>
     public static string Root { get; } = FindRoot();
 
+    public static async Task<string> TestedCommit() =>
+        (await Shell.Run(Path.Combine(Root, "build", "tested-commit.sh"), [], TimeSpan.FromMinutes(1))).Succeeded().Output.Trim();
+
     private static string FindRoot()
     {
         string? directory = AppContext.BaseDirectory;

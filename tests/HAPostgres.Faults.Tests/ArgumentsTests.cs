@@ -36,6 +36,18 @@ public class ArgumentsTests
     }
 
     [Fact]
+    public void A_comparison_alternates_between_the_stacks()
+    {
+        Arguments arguments = Arguments.Parse(["--compare", "--runs", "2", "deploy", "switchover"], FaultCatalogue.Names);
+
+        Assert.Equal(
+            [(false, 1, "deploy switchover"), (true, 1, "switchover"), (false, 1, "deploy switchover"), (true, 1, "switchover")],
+            arguments.Deployments().Select(static a => (a.HandWritten, a.Runs, string.Join(' ', a.Faults)))
+        );
+        Assert.Equal(Results.ReliabilitySummary.MainFaults, Arguments.Parse(["--compare"], FaultCatalogue.Names).Faults);
+    }
+
+    [Fact]
     public void A_series_at_random_has_a_seed_and_a_length()
     {
         Arguments arguments = Arguments.Parse(["--minutes", "3", "--random", "0"], s_known);
@@ -71,6 +83,7 @@ public class ArgumentsTests
     [InlineData("--runs must be an integer from 1 to 100, not '0'", "--runs", "0")]
     [InlineData("--runs must be an integer from 1 to 100, not 'x'", "--runs", "x")]
     [InlineData("--runs must be an integer from 1 to 100, not ''", "--runs")]
+    [InlineData("--compare cannot be combined with --version", "--compare", "--version", "18")]
     [InlineData("not '16'", "--version", "16")]
     [InlineData("--random must be an integer seed from 0 to 2147483547, not 'x'", "--random", "x")]
     [InlineData("--minutes must be an integer from 1 to 1000, not '0'", "--random", "1", "--minutes", "0")]

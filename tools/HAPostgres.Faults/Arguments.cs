@@ -11,6 +11,7 @@ internal sealed record Arguments(IReadOnlyList<string> Faults, int Runs, int Ver
     private const int MostSeed = int.MaxValue - MostRuns;
     private const int MostMinutes = 1000;
     private const string HandWrittenOption = "--hand-written";
+    private const string CompareOption = "--compare";
     private const string EtcdHostPortOption = "--etcd-host-port";
     private const string TransactionPoolingOption = "--transaction-pooling";
     private const string DuringRotationOption = "--during-rotation";
@@ -29,6 +30,19 @@ internal sealed record Arguments(IReadOnlyList<string> Faults, int Runs, int Ver
 
     /// <summary>Whether each fault meets a <see cref="Running.HalfRotation"/>.</summary>
     public bool DuringRotation { get; private init; }
+
+    /// <summary>Whether the runs alternate between HAPostgres and the baseline.</summary>
+    public bool Compare { get; private init; }
+
+    /// <summary>The arguments for each cluster, in order. A comparison deploys both stacks again for each run.</summary>
+    public IEnumerable<Arguments> Deployments()
+    {
+        if (!Compare)
+            return [this];
+        Arguments product = this with { Runs = 1 };
+        Arguments[] round = [product, product with { HandWritten = true, Faults = [.. Faults.Intersect(Running.HandWritten.Faults)] }];
+        return Enumerable.Range(0, Runs).SelectMany(_ => round).Where(static a => a.Faults.Count > 0);
+    }
 
     /// <param name="known">The names of all faults, which are run where none is named.</param>
     public static Arguments Parse(IReadOnlyList<string> args, IReadOnlyList<string> known)
@@ -58,7 +72,9 @@ internal sealed record Arguments(IReadOnlyList<string> Faults, int Runs, int Ver
                     return Wrong($"{wrong}, not '{value}'");
                 numbers[argument] = number;
             }
-            else if (argument is HandWrittenOption or EtcdHostPortOption or TransactionPoolingOption or DuringRotationOption)
+            else if (
+                argument is CompareOption or HandWrittenOption or EtcdHostPortOption or TransactionPoolingOption or DuringRotationOption
+            )
             {
                 continue;
             }
@@ -67,7 +83,7 @@ internal sealed record Arguments(IReadOnlyList<string> Faults, int Runs, int Ver
                 return Wrong(
                     $"unknown option '{argument}'. Options: --runs N, --version 15|17|18, --random SEED, --minutes N, "
                         + $"{EtcdHostPortOption}, {TransactionPoolingOption}, {DuringRotationOption}, {HandWrittenOption}, "
-                        + "--list and --page"
+                        + $"{CompareOption}, --list and --page"
                 );
             }
             else if (!known.Contains(argument))
@@ -83,6 +99,11 @@ internal sealed record Arguments(IReadOnlyList<string> Faults, int Runs, int Ver
                 faults.Add(argument);
             }
         }
+        bool compare = args.Contains(CompareOption);
+        if (compare && args.FirstOrDefault(static a => a is ['-', ..] and not (CompareOption or "--runs")) is { } other)
+            return Wrong($"{CompareOption} cannot be combined with {other}");
+        if (compare)
+            known = Results.ReliabilitySummary.MainFaults;
         int version = numbers.GetValueOrDefault("--version", 17);
         if (handWritten && version != 17)
             return Wrong($"{HandWrittenOption} runs with PostgreSQL 17 only");
@@ -103,6 +124,7 @@ internal sealed record Arguments(IReadOnlyList<string> Faults, int Runs, int Ver
             return Wrong($"--random cannot be combined with fault names or {HandWrittenOption}");
         return new(faults is [] ? known : faults, numbers.GetValueOrDefault("--runs", 1), version, handWritten)
         {
+            Compare = compare,
             Seed = seed,
             Minutes = numbers.GetValueOrDefault("--minutes", 10),
             EtcdHostPort = etcdHostPort,

@@ -37,7 +37,7 @@ using PosixSignalRegistration interrupt = PosixSignalRegistration.Create(PosixSi
 using PosixSignalRegistration terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, Interrupt);
 try
 {
-    return await Matrix.RunAsync(arguments, stop.Token);
+    return await new Matrix(await Conditions.ReadAsync(), ResultsFile.Open()).RunAsync(arguments, stop.Token);
 }
 catch (InvalidOperationException exception)
 {

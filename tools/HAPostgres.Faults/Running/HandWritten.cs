@@ -8,9 +8,21 @@ namespace HAPostgres.Faults.Running;
 /// </summary>
 internal static class HandWritten
 {
-    /// <summary>Those that need no command of ours but the switchover. Not haproxy-kill: the proxy is ours.</summary>
+    /// <summary>The baseline has no rolling deployment, and it shares the proxy and the pooler with HAPostgres.</summary>
     public static IReadOnlyList<string> Faults { get; } =
-    ["switchover", "postmaster-kill", "container-kill", "container-pause", "host-cut-40", "replica-host-cut", "host-etcd-leader"];
+    [
+        "switchover",
+        "postmaster-kill",
+        "container-kill",
+        "container-pause",
+        "host-cut-40",
+        "host-power",
+        "replica-host-cut",
+        "host-etcd-leader",
+        "all-hosts-power",
+        "etcd-two",
+        "disk-hangs",
+    ];
 
     /// <summary>In the example's manifest.</summary>
     public static (string Text, string Instead)[] Settings { get; } =

@@ -4,59 +4,88 @@ using HAPostgres.Faults.Series;
 
 namespace HAPostgres.Faults.Running;
 
-/// <summary>The whole command: deploys, runs every fault as often as asked, writes what came out, and judges it.</summary>
-internal static class Matrix
+/// <summary>Deploys each cluster that the arguments require, runs its faults, and stores and judges the results.</summary>
+internal sealed class Matrix(Conditions conditions, ResultsFile file)
 {
-    /// <returns>0 where every run was judged and passed, 1 otherwise.</returns>
-    public static async Task<int> RunAsync(Arguments arguments, CancellationToken cancel)
+    private readonly OrderedDictionary<(string Fault, bool HandWritten), FaultResult> _results = [];
+
+    /// <returns>0 if every run was conclusive and passed, or else 1.</returns>
+    public async Task<int> RunAsync(Arguments arguments, CancellationToken cancel)
     {
-        Conditions conditions = await Conditions.ReadAsync();
-        ResultsFile file = ResultsFile.Open();
-        await using RunningCluster running = await RunningCluster.DeployAsync(arguments, cancel);
-        RecoveryEstimate estimate = RecoveryEstimate.Of(running.Cluster.Topology);
-        List<FaultResult> results = [];
-        if (arguments.DuringRotation)
-            await HalfRotation.BeginAsync(running.Cluster);
-        if (arguments.Seed is int first)
+        foreach (Arguments deployment in arguments.Deployments())
         {
-            await RaiseHeartbeatAsync(running.Cluster.Lab, cancel);
-            foreach (int seed in Enumerable.Range(first, arguments.Runs).TakeWhile(_ => results.All(static r => r.Runs[0].Begun)))
-            {
-                SeriesResult series = new(seed, arguments.Minutes, arguments.EtcdHostPort, estimate.HostLost.TimeSpan.TotalSeconds, []);
-                FaultResult result = await new FaultSeries(running.Cluster, series).RunAsync(conditions, cancel);
-                results.Add(result with { TransactionPooling = arguments.TransactionPooling, DuringRotation = arguments.DuringRotation });
-                file.Write(results[^1]);
-                if (Verdict.Of(result).Any() || result.Series!.SlowestPooler() > series.WorstCase)
-                    await KeepLogsAsync(running.Cluster, $"random-{seed}");
-            }
-            await Console.Out.WriteLineAsync($"\n{MatrixTable.OfSeries(results)}");
-            return await JudgeAsync(results, arguments, running.Cluster);
+            await Console.Out.WriteLineAsync($"Deploying {(deployment.HandWritten ? "the baseline" : "HAPostgres")}");
+            await using RunningCluster running = await RunningCluster.DeployAsync(deployment, cancel);
+            if (deployment.DuringRotation)
+                await HalfRotation.BeginAsync(running.Cluster);
+            if (deployment.Seed is int first)
+                await RunSeriesAsync(running.Cluster, deployment, first, cancel);
+            else
+                await RunFaultsAsync(running.Cluster, deployment, cancel);
+            if (deployment.DuringRotation)
+                await HalfRotation.EndAsync(running.Cluster);
         }
-        bool whole = true;
+        foreach (IGrouping<bool, FaultResult> stack in _results.Values.GroupBy(static r => r.HandWritten))
+        {
+            await Console.Out.WriteLineAsync(stack.Key ? "\nBaseline:" : "\nHAPostgres:");
+            await Console.Out.WriteLineAsync(arguments.Seed is null ? MatrixTable.Of(stack) : MatrixTable.OfSeries(stack));
+        }
+        string[] problems = [.. _results.Values.SelectMany(Verdict.Of)];
+        foreach (string problem in problems)
+            await Console.Error.WriteLineAsync($"faults.sh: {problem}");
+        return problems is [] ? 0 : 1;
+    }
+
+    private async Task RunSeriesAsync(FaultCluster cluster, Arguments arguments, int firstSeed, CancellationToken cancel)
+    {
+        double worstCase = RecoveryEstimate.Of(cluster.Topology).HostLost.TimeSpan.TotalSeconds;
+        await RaiseHeartbeatAsync(cluster.Lab, cancel);
+        foreach (int seed in Enumerable.Range(firstSeed, arguments.Runs))
+        {
+            SeriesResult series = new(seed, arguments.Minutes, arguments.EtcdHostPort, worstCase, []);
+            FaultResult result = Store(await new FaultSeries(cluster, series).RunAsync(conditions, cancel), arguments);
+            if (Verdict.Of(result).Any() || result.Series!.SlowestPooler() > worstCase)
+                await KeepLogsAsync(cluster, $"random-{seed}");
+            if (!result.Runs[0].Begun)
+                return;
+        }
+    }
+
+    private async Task RunFaultsAsync(FaultCluster cluster, Arguments arguments, CancellationToken cancel)
+    {
+        RecoveryEstimate estimate = RecoveryEstimate.Of(cluster.Topology);
         foreach (Fault fault in FaultCatalogue.All.Where(f => arguments.Faults.Contains(f.Name)))
         {
-            FaultResult result = FaultResult.Of(fault, arguments.Version, WorstCase.Of(fault, estimate), conditions) with
+            FaultResult result =
+                _results.GetValueOrDefault((fault.Name, arguments.HandWritten))
+                ?? FaultResult.Of(fault, arguments.Version, WorstCase.Of(fault, estimate), conditions);
+            for (int i = 0; i < arguments.Runs; i++)
             {
-                HandWritten = arguments.HandWritten,
-                TransactionPooling = arguments.TransactionPooling,
-                DuringRotation = arguments.DuringRotation,
-            };
-            results.Add(result);
-            for (int run = 1; run <= arguments.Runs && whole; run++)
-            {
-                RunResult next = await new FaultRun(running.Cluster, fault).RunAsync(cancel);
-                whole = next.Begun;
-                result = result with { Runs = [.. result.Runs, next] };
-                results[^1] = result;
-                // After each: what was measured is kept when the next one is interrupted.
-                file.Write(result);
-                await Console.Out.WriteLineAsync(RunLine.Of(fault, run, next));
-                if (next.NotJudged is null && Verdict.Of(result with { Runs = [next] }).Any())
-                    await KeepLogsAsync(running.Cluster, $"{fault.Name}-{run}");
+                RunResult run = await new FaultRun(cluster, fault).RunAsync(cancel);
+                result = Store(result with { Runs = [.. result.Runs, run] }, arguments);
+                await Console.Out.WriteLineAsync(RunLine.Of(fault, result.Runs.Count, run));
+                if (run.NotJudged is null && Verdict.Of(result with { Runs = [run] }).Any())
+                    await KeepLogsAsync(cluster, $"{fault.Name}-{result.Runs.Count}");
+                if (!run.Begun)
+                {
+                    await Console.Error.WriteLineAsync("faults.sh: the cluster did not recover, so its remaining runs are skipped");
+                    return;
+                }
             }
         }
-        await Console.Out.WriteLineAsync($"\n{MatrixTable.Of(results)}");
-        return await JudgeAsync(results, arguments, running.Cluster);
+    }
+
+    /// <summary>Writes the file after each run, so that an interruption loses no result.</summary>
+    private FaultResult Store(FaultResult result, Arguments arguments)
+    {
+        result = result with
+        {
+            HandWritten = arguments.HandWritten,
+            TransactionPooling = arguments.TransactionPooling,
+            DuringRotation = arguments.DuringRotation,
+        };
+        file.Write(result);
+        return _results[(result.Fault, result.HandWritten)] = result;
     }
 
     private static async Task KeepLogsAsync(FaultCluster cluster, string name) =>
@@ -70,15 +99,5 @@ internal static class Matrix
         (await lab.Docker("node1", "swarm", "update", "--dispatcher-heartbeat", "30s")).Succeeded();
         // The hosts learn of it by the answer to one.
         await Task.Delay(TimeSpan.FromSeconds(15), cancel);
-    }
-
-    private static async Task<int> JudgeAsync(IEnumerable<FaultResult> results, Arguments arguments, FaultCluster cluster)
-    {
-        List<string> problems = [.. results.SelectMany(Verdict.Of)];
-        foreach (string problem in problems)
-            await Console.Error.WriteLineAsync($"faults.sh: {problem}");
-        if (arguments.DuringRotation)
-            await HalfRotation.EndAsync(cluster);
-        return problems.Count == 0 ? 0 : 1;
     }
 }
