@@ -10,6 +10,8 @@ public sealed class RunnerTests : IDisposable
 
     private JsonElement File => JsonElement.Parse(System.IO.File.ReadAllText(Path.Combine(_directory.FullName, "part.json")));
 
+    private ResultsPage Page => new(Path.Combine(_directory.FullName, "results.md"), [("part", "First"), ("part", "Second")]);
+
     private IEnumerable<string?> Verdicts =>
         File.GetProperty("scenarios").EnumerateArray().Select(static s => s.GetProperty("result").GetString());
 
@@ -38,6 +40,7 @@ public sealed class RunnerTests : IDisposable
 
         Assert.Equal([failing, "diagnose", "deploy checkout 17", "Second", "check"], _bed.Calls[^5..]);
         Assert.Equal(["failed", "passed"], Verdicts);
+        Assert.Matches(@"`First` \| Failed \| abc123 .*\n.*`Second` \| Passed \| abc123 ", Page.Render());
         Assert.Equal("broken", results.Scenarios[0].Error);
         string log = Path.Combine(_directory.FullName, "part", "First.log");
         Assert.Contains($"  broken\n  The log is in {log}", _output.ToString(), StringComparison.Ordinal);
@@ -84,7 +87,7 @@ public sealed class RunnerTests : IDisposable
     }
 
     private Task<Results> Run(params Scenario[] scenarios) =>
-        new Runner(_bed, _directory.FullName, _output).Run(new("part", scenarios), "abc123");
+        new Runner(_bed, _directory.FullName, Page, _output).Run(new("part", scenarios), "abc123");
 
     private class First(Origin? needs = null) : Scenario
     {

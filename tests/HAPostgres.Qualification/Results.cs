@@ -4,7 +4,7 @@ using System.Text.Json.Serialization;
 namespace HAPostgres.Qualification;
 
 /// <summary>The results file.</summary>
-/// <param name="Commit">Ends with "-dirty" if tracked files have uncommitted changes.</param>
+/// <param name="Commit">Ends with "-dirty" if the code has uncommitted changes.</param>
 /// <param name="Date">The start of the run.</param>
 internal sealed record Results(string Commit, DateTimeOffset Date, string Part, ScenarioResult[] Scenarios)
 {

@@ -4,7 +4,7 @@ namespace HAPostgres.Qualification;
 
 /// <summary>Runs scenarios on one cluster. After a failure, the next scenario gets a new cluster.</summary>
 /// <param name="directory">Receives the results file, and a directory of the same name with a log for each scenario.</param>
-internal sealed class Runner(ITestBed bed, string directory, TextWriter output)
+internal sealed class Runner(ITestBed bed, string directory, ResultsPage page, TextWriter output)
 {
     public async Task<Results> Run(Part part, string commit)
     {
@@ -21,6 +21,8 @@ internal sealed class Runner(ITestBed bed, string directory, TextWriter output)
             ScenarioResult result = results.Scenarios[index] = await Run(scenario, results);
             results.Seconds = (int)total.Elapsed.TotalSeconds;
             results.Save($"{logs}.json");
+            string details = results.Engine is null ? "No cluster was deployed" : $"Engine {results.Engine}";
+            page.Record(scenario.Name, result.Result == Verdict.Passed, commit, result.Seconds!.Value, details);
             string verdict = result.Result == Verdict.Passed ? "passed" : "failed";
             output.WriteLine($"{verdict} {scenario.Name} ({result.Seconds} s; {index + 1} of {part.Scenarios.Count})");
             if (result.Error is not null)
