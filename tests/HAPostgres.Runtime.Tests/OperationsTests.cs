@@ -180,11 +180,19 @@ public class OperationsTests
     }
 
     [Fact]
-    public void The_help_lists_commands_in_a_line_and_keeps_examples_and_exit_codes_for_each()
+    public void The_overview_lists_each_command_of_the_program_once()
     {
-        string all = Help("--help");
-        Assert.Contains("Exit codes: 0", all, StringComparison.Ordinal);
-        Assert.DoesNotContain("restart --pending", all, StringComparison.Ordinal);
+        IEnumerable<string> listed = Help("--help")
+            .Split('\n')
+            .Where(static l => l.StartsWith(' '))
+            .Select(static l => l.Trim().Split(' ')[0]);
+
+        Assert.Equal(CommandLine.Build(Example.Topology).Subcommands.Select(static c => c.Name).Order(), listed.Order());
+    }
+
+    [Fact]
+    public void The_help_of_each_command_has_the_global_options_examples_and_exit_codes()
+    {
         RootCommand root = CommandLine.Build(Example.Topology);
         Assert.All(
             root.Subcommands,
@@ -192,6 +200,7 @@ public class OperationsTests
             {
                 string help = Help(command.Name, "--help");
                 Assert.Contains($"Examples:{Environment.NewLine}", help, StringComparison.Ordinal);
+                Assert.Contains("--host <address>", help, StringComparison.Ordinal);
                 Assert.Contains("Exit codes: 0 ", help, StringComparison.Ordinal);
             }
         );

@@ -49,11 +49,8 @@ public class ProgramTests
     {
         (_, string output, _) = await Run("--help");
 
-        Assert.Contains("Exit codes:", output, StringComparison.Ordinal);
-        Assert.All(
-            output[output.IndexOf("Examples:", StringComparison.Ordinal)..].Split('\n'),
-            static line => Assert.True(line.Length <= 80, line)
-        );
+        Assert.Contains("Back up and restore:", output, StringComparison.Ordinal);
+        Assert.All(output.Split('\n'), static line => Assert.True(line.Length <= 80, line));
     }
 
     [Theory]

@@ -68,9 +68,9 @@ internal static class CommandsPage
         RootCommand root = CommandLine.Build(compiled: null);
         root.Subcommands.Add(BuildCommandLine.Build());
         StringBuilder page = new(Begin.ReplaceLineEndings("\n"));
-        page.Append("| Command | Description |\n|---|---|\n");
-        foreach (Command command in root.Subcommands)
-            page.Append($"| [`{command.Name}`](#{command.Name}) | {Cell(command.Description)} |\n");
+        page.Append("| Group | Command | Purpose |\n|---|---|---|\n");
+        foreach ((string title, (string Name, string Summary)[] commands) in CommandOverview.Groups)
+            page.AppendJoin("", commands.Select((c, i) => $"| {(i == 0 ? title : "")} | [`{c.Name}`](#{c.Name}) | {c.Summary} |\n"));
         page.Append("\n## Global options\n\n");
         Options(page, root.Options);
         page.Append(ExitCodes.ReplaceLineEndings("\n")).Append(Guards.ReplaceLineEndings("\n"));

@@ -10,25 +10,25 @@ internal sealed class DetailedCommand(string name, string summary, string detail
     public string Details { get; } = details;
 }
 
-/// <summary>The library's help, and after it the command's details.</summary>
-/// <param name="ofProgram">What follows the help of the program itself.</param>
-internal sealed class DetailedHelp(HelpAction help, string ofProgram) : SynchronousCommandLineAction
+/// <summary>Writes the overview for the program. For a command, writes the library's help and then the command's details.</summary>
+/// <param name="defaultDetails">Follows the help of a command that has no details.</param>
+internal sealed class DetailedHelp(HelpAction help, Action<Command, TextWriter> writeOverview, string defaultDetails)
+    : SynchronousCommandLineAction
 {
-    /// <summary>Whoever asks how a command is written need not write its arguments.</summary>
+    /// <summary>A request for help needs none of the command's arguments.</summary>
     public override bool ClearsParseErrors => true;
 
     public override int Invoke(ParseResult parseResult)
     {
+        Command command = parseResult.CommandResult.Command;
+        TextWriter output = parseResult.InvocationConfiguration.Output;
+        if (command is RootCommand)
+        {
+            writeOverview(command, output);
+            return 0;
+        }
         int code = help.Invoke(parseResult);
-        parseResult.InvocationConfiguration.Output.WriteLine(
-            parseResult.CommandResult.Command is DetailedCommand command ? command.Details : ofProgram
-        );
+        output.WriteLine((command as DetailedCommand)?.Details ?? defaultDetails);
         return code;
-    }
-
-    public static void Install(RootCommand root, string ofProgram)
-    {
-        HelpOption option = root.Options.OfType<HelpOption>().Single();
-        option.Action = new DetailedHelp((HelpAction)option.Action!, ofProgram);
     }
 }

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.CommandLine.Help;
 using HAPostgres.Runtime.Cli;
 
 namespace HAPostgres.Runtime.Commands;
@@ -13,18 +14,6 @@ internal static class CommandLine
         3 invalid usage; 4 Docker unreachable; 5 not a Swarm manager; 6 artifact
         mismatch; 7 missing prerequisite; 8 timeout; 9 not confirmed; 10 restored
         database differs; 130 canceled.
-        """;
-
-    private const string Examples = """
-        Examples:
-          setup --yes                          prepare the swarm and the hosts
-          plan                                 preview changes and their impact
-          deploy                               apply changes with a rolling update
-          verify --json                        check the cluster and print JSON
-          status --host tcp://manager:2376     show the status of a remote cluster
-          switchover                           switch over to a replica
-          doctor                               diagnose problems and suggest fixes
-          up --yes                             run setup, deploy and verify
         """;
 
     /// <summary>Those that work with a swarm.</summary>
@@ -66,10 +55,10 @@ internal static class CommandLine
     public static RootCommand Build(ClusterTopology? compiled)
     {
         RootCommand root = new(
-            $"Deploy and operate {(compiled is null ? "a" : $"{compiled.Name}, a")} PostgreSQL cluster on Docker Swarm. Add --help "
-                + "to a command for details."
+            $"Deploy and operate {(compiled is null ? "a" : $"{compiled.Name}, a")} PostgreSQL cluster on Docker Swarm."
         );
-        DetailedHelp.Install(root, Examples + ExitCodes);
+        HelpOption help = root.Options.OfType<HelpOption>().Single();
+        help.Action = new DetailedHelp((HelpAction)help.Action!, CommandOverview.Write, ExitCodes.TrimStart());
         root.Options.OfType<VersionOption>().Single().Action = new ProgramVersion(compiled);
         foreach (Option option in GlobalOptions.All)
             root.Options.Add(option);
