@@ -23,7 +23,7 @@ public sealed class QuickStartTests(Workstation machine)
         Assert.StartsWith("inactive\n", before, StringComparison.Ordinal);
         Assert.Equal(before, await machine.Inventory());
         Assert.Contains("SHOW server_version returned 17", output, StringComparison.Ordinal);
-        Assert.Contains("1 run passed", output, StringComparison.Ordinal);
+        Assert.Matches(@"(?s)before: (\S+) is the leader.*killed the container of \1.*writes succeed.*1 run passed", output);
         Assert.Contains("1 | tea", output, StringComparison.Ordinal);
         Assert.Contains("Total: 1, Errors: 0, Failed: 0, Skipped: 0", output, StringComparison.Ordinal);
         TestContext.Current.TestOutputHelper?.WriteLine(output);

@@ -99,8 +99,11 @@ internal sealed class FaultDrill(CommandContext context)
         int failures = writer.Failures;
         DateTimeOffset at = context.Clock.GetUtcNow();
         string leader = before.Leader?.Name ?? throw Unhealthy("The drill cannot continue because there is no leader.");
+        context.Report.Line("before", $"{leader} is the leader, and a client is writing through PgBouncer");
         await CauseAsync(before, poolers.First(n => n.Address == writer.Host), fault, cancel);
         bool writes = await writer.WaitForRowsAsync(RowsAround, context.Options.Timeout, cancel);
+        if (writes)
+            context.Report.Good("after", "the client's writes succeed; waiting until all members are healthy");
         ClusterView view = await ClusterHealth.WaitAsync(context, cancel);
         DrillRun run = new(
             fault,
@@ -143,6 +146,7 @@ internal sealed class FaultDrill(CommandContext context)
         Kill request = new($"{context.Topology.Name}_{service}", fault == PostgresFault);
         var result = await new AgentClient(context).RunAsync(request, HostJob.On(node), cancel);
         result.Need($"Scenario {fault} could not kill {service} on {node.Hostname}", "The service was not affected.");
+        context.Report.Line("fault", $"killed {(fault == PostgresFault ? "PostgreSQL in" : "the container of")} {service}");
     }
 
     private static DeployException Unhealthy(string message) => new(ExitCode.Failed, message, "Run 'doctor' to find the cause.");
