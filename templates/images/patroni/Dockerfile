@@ -154,9 +154,10 @@ process.start(); process.join(); sys.exit(process.exitcode)" \
 # Jobs bring their own code. Elections and scheduled verifications run without hapg, and need this part of it.
 COPY agent/hapg_agent/common/*.py /usr/lib/python3/dist-packages/hapg_agent/common/
 COPY patroni/start-upgrade.py /usr/local/lib/upgrade/__main__.py
+COPY patroni/elect.sh /usr/local/bin/elect
 COPY patroni/election.py /usr/local/bin/election
 COPY patroni/election.yml /etc/patroni/06-election.yml
-RUN chmod 0644 /usr/lib/python3/dist-packages/hapg_agent/common/* /usr/local/lib/upgrade/* /usr/local/bin/election /etc/patroni/*
+RUN chmod 0644 /usr/lib/python3/dist-packages/hapg_agent/common/* /usr/local/lib/upgrade/* /usr/local/bin/elect* /etc/patroni/*
 
 # Python cannot cache bytecode on a read-only file system. It validates these files by hash, so a derived image can replace a module.
 RUN cd /usr/lib/python3/dist-packages \

@@ -1,2 +1,2 @@
 postgresql:
-  pre_promote: python3 /usr/local/bin/election check
+  pre_promote: bash /usr/local/bin/elect check

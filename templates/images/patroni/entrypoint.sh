@@ -53,7 +53,7 @@ fi
 
 # If etcd has no record of the cluster, the member with the newest data must start first.
 trap 'exit 143' TERM INT
-python3 /usr/local/bin/election wait &
+bash /usr/local/bin/elect wait &
 wait $!
 
 # Without the passwords, which are in this shell's environment by now, and without the lock: it writes nothing but a file of its own.
