@@ -3,7 +3,7 @@
 #
 #   build/test.sh                 the default tests, which include containers and a real three-host swarm
 #   build/test.sh units           only the fast tests that need no engine, no server and no build
-#   build/test.sh release [[--from] SCENARIO]  qualifies the checkout on one cluster, or runs some of the scenarios
+#   build/test.sh release [SCENARIO... | --from SCENARIO]  qualifies the checkout on one cluster, or runs some of the scenarios
 #   build/test.sh long [PART...]  those parts of build/test-parts.txt, or all parts, including their long tests
 #
 # Writes the duration of each test to TestResults/durations.tsv.

@@ -30,9 +30,9 @@ public sealed class ScenarioListTests
     [Theory]
     [InlineData("older", "older", "UnfinishedUpgrade OneYearCertificatesExpired EtcdLostBeforeUpdate")]
     [InlineData("diskfull", "selected", "DiskFull")]
-    [InlineData("AllDisksFull", "selected", "AllDisksFull")]
+    [InlineData("AllDisksFull Import", "selected", "AllDisksFull Import")]
     [InlineData("--from AddressChanged", "selected", "AddressChanged HostReplaced")]
-    public void The_arguments_select_a_part_one_scenario_or_the_rest_of_a_part(string arguments, string part, string scenarios)
+    public void The_arguments_select_a_part_some_scenarios_or_the_rest_of_a_part(string arguments, string part, string scenarios)
     {
         Part selected = Part.Select(ScenarioList.Parts, arguments.Split(' '));
 
@@ -43,7 +43,7 @@ public sealed class ScenarioListTests
     [InlineData("Nothing")]
     [InlineData("--from")]
     [InlineData("--from release")]
-    [InlineData("DiskFull Import")]
+    [InlineData("DiskFull Nothing")]
     public void Wrong_arguments_are_rejected_with_the_list_of_scenarios(string arguments) =>
         Assert.Contains(
             "release: UpdateFromPreviousRelease MajorUpgrade",

@@ -5,33 +5,23 @@ internal sealed class PointInTimeRestore : Scenario
 {
     public override async Task Run(LiveCluster cluster)
     {
-        ContinuousWriter writer = cluster.Writer;
         await cluster.Hapg("backup");
         // The recovery must follow a timeline change in the archive.
         await cluster.Hapg("switchover", "--yes");
         await cluster.FindLeader();
-        await writer.WaitForRows(20);
-        TimeSpan earliest = Ledger.Now;
-        string target = await cluster.Psql("postgres", "SELECT clock_timestamp()");
-        TimeSpan latest = Ledger.Now;
-        await writer.WaitForRows(20);
-        int timeline = writer.Timeline;
+        RecoveryTarget target = await RecoveryTarget.Now(cluster);
+        int timeline = cluster.Writer.Timeline;
 
         await cluster.KillAt(
             "step 1 of",
-            ["restore", "--time", target, "--confirm", "orders"],
+            ["restore", "--time", target.Time, "--confirm", "orders"],
             () => LabCluster.Until(() => Exists(cluster, "data.restoring"), "the recovery did not start")
         );
         await LabCluster.Until(() => Exists(cluster, "data.before-*"), "the data directory was not swapped");
         (await cluster.TryHapg("deploy", "--yes", "--break-lock", "--maintenance-unseen")).Refused(1, "is unfinished");
         await cluster.Hapg("restore", "--confirm", "orders", "--break-lock");
 
-        // The common check now requires the rows before the target, and rejects the rows after it.
-        writer.Ledger.Revise(a =>
-            a.Outcome != Outcome.Acknowledged || a.Timeline > timeline || a.Ended < earliest ? a.Outcome
-            : a.Begun > latest ? Outcome.Refused
-            : Outcome.Unknown
-        );
+        target.ExpectRestored(cluster.Writer.Ledger, timeline);
         await cluster.Hapg("restore", "--discard", "--confirm", "orders");
         Assert.False(await Exists(cluster, "data.before-*"), "the previous data was not discarded");
         Assert.DoesNotContain("orders-restore", await cluster.Bash("docker service ls"), StringComparison.Ordinal);

@@ -1,12 +1,18 @@
 namespace HAPostgres.Qualification.Scenarios;
 
-/// <summary>Updates, rolls back, and updates again. The edit gives the rollback a change even if the images are the same.</summary>
+/// <summary>
+/// Updates, rolls back, updates again, and restores a backup of the previous release. The edit gives the rollback a change even if the
+/// images are the same.
+/// </summary>
 internal sealed class UpdateFromPreviousRelease : Scenario
 {
     public override Origin Needs => new(ScenarioList.PreviousRelease, 15);
 
     public override async Task Run(LiveCluster cluster)
     {
+        await cluster.Hapg("backup");
+        RecoveryTarget beforeUpdate = await RecoveryTarget.Now(cluster);
+
         await cluster.UseRelease(null);
         await cluster.Edit(static m => m["postgres"]!["parameters"]!["work_mem"] = "3MB");
         ShellResult plan = await cluster.TryHapg("plan", "--json");
@@ -22,5 +28,11 @@ internal sealed class UpdateFromPreviousRelease : Scenario
 
         await cluster.UseRelease(null);
         await cluster.Hapg("deploy", "--yes");
+        await cluster.Writer.Check();
+
+        int timeline = cluster.Writer.Timeline;
+        await cluster.Hapg("restore", "--time", beforeUpdate.Time, "--confirm", "orders");
+        beforeUpdate.ExpectRestored(cluster.Writer.Ledger, timeline);
+        await cluster.Hapg("restore", "--discard", "--confirm", "orders");
     }
 }
