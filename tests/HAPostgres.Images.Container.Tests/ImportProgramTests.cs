@@ -19,6 +19,26 @@ public class ImportProgramTests
     [InlineData("test_import.Imports.test_everything_arrives_and_returns", 18)]
     public Task The_importer_passes_its_tests_with_real_servers(string groups, int version) => RunAsync(groups, version, []);
 
+    /// <summary>The manual recommends this route, because 18.6 rejects an upgrade in place.</summary>
+    [LongFact]
+    public async Task An_import_upgrades_from_17_to_18()
+    {
+        string image = $"hapostgres/test-import-17-to-18:{ProductVersion.Text}";
+        await ToolImage.Find(BackupContainer.Image(18));
+        string dockerfile = $"""
+            FROM {BackupContainer.Image(17)} AS source
+            FROM {BackupContainer.Image(18)}
+            COPY --from=source /usr/lib/postgresql/17 /usr/lib/postgresql/17
+            COPY --from=source /usr/share/postgresql/17 /usr/share/postgresql/17
+            COPY --from=source /usr/lib/*/libicu*.so.?? /usr/lib/*/libxml2.so.2 /usr/lib/
+            ENV SOURCE_BIN=/usr/lib/postgresql/17/bin
+            """;
+        (int code, string output) = await ToolImage.Command("bash", ["-c", "docker build --tag $0 - <<<$1", image, dockerfile]);
+        Assert.True(code == 0, output);
+
+        await RunAsync("test_import.Imports.test_everything_arrives_and_returns", 18, [], image);
+    }
+
     [LongFact]
     public async Task An_import_that_the_previous_release_started_continues()
     {
@@ -31,13 +51,13 @@ public class ImportProgramTests
         await RunAsync("test_import_sources.EarlierRelease", 17, files);
     }
 
-    private static async Task RunAsync(string groups, int version, Dictionary<string, string> files)
+    private static async Task RunAsync(string groups, int version, Dictionary<string, string> files, string? image = null)
     {
         files["/tests/agent"] = AgentBundle.For("importer.jobs.serve");
         Add("*import*", "/tests");
         Add("initial_path*", $"/usr/share/postgresql/{version}/extension");
         (int code, string output) = await ToolImage.Run(
-            BackupContainer.Image(version),
+            image ?? BackupContainer.Image(version),
             $"base64 -d /tests/agent >/tmp/agent.zip && PYTHONPATH=/tests:/tmp/agent.zip python3 -m unittest {groups} 2>&1",
             files,
             "--init",

@@ -10,7 +10,7 @@ from hapg_agent.upgrade.settings import Settings
 
 OUTDATED = (
     "The new image's minor release is older than the running one, and cannot read the column versions (pg_attver) that PostgreSQL added "
-    'in November 2026. Use a current minor release, for example with images.packageSource "pgdg".'
+    'in November 2026. Import into a second cluster instead: see "Upgrade with a second cluster" in docs/importing.md.'
 )
 
 
