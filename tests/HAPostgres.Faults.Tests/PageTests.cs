@@ -31,9 +31,9 @@ public class PageTests
 
         string page = ReliabilityPage.Of([Sample.Result(Sample.Run(19), Sample.Run(22), Sample.Run(20)), handWritten]);
 
-        Assert.Contains("| Computed worst case | Baseline, 6432 |\n", page, StringComparison.Ordinal);
+        Assert.Contains("| Computed worst case | Baseline, 6432 | Baseline, 5000 |\n", page, StringComparison.Ordinal);
         Assert.Contains(
-            "| `host-cut-40` | 3 | 20.0 | 20.0 | 20.0 | 20.0 | 20.0 | 12.5 | 30.0 | 42.0, 3 rows lost |\n",
+            "| `host-cut-40` | 3 | 20.0 | 20.0 | 20.0 | 20.0 | 20.0 | 12.5 | 30.0 | **42.0** (40.0, 44.0), 3 rows lost | 42.0 |\n",
             page,
             StringComparison.Ordinal
         );

@@ -33,7 +33,7 @@ public class SummaryTests
             },
         ]);
 
-        Assert.Contains("| 3 | 20.0 | 40.0 |\n", page, StringComparison.Ordinal);
+        Assert.Contains("| **20.0** (19.0, 22.0, 20.0) | 40.0 |\n", page, StringComparison.Ordinal);
         Assert.DoesNotContain("29.0", page, StringComparison.Ordinal);
     }
 
@@ -61,14 +61,16 @@ public class SummaryTests
     }
 
     [Fact]
-    public void A_run_without_the_commit_module_is_marked_and_not_counted()
+    public void The_README_quotes_the_published_figures()
     {
-        RunResult old = Sample.Run() with { At = ReliabilitySummary.CurrentDesign.AddDays(-1) };
+        string[] rows =
+        [
+            .. File.ReadLines(Path.Combine(Cluster.Repository.Root, "README.md"))
+                .Where(static l => l.StartsWith('|') && l.Any(char.IsAsciiDigit)),
+        ];
 
-        string page = ReliabilitySummary.Of([Sample.Result(old, Sample.Run())]);
-
-        Assert.Contains("| Completed runs | 1 |", page, StringComparison.Ordinal);
-        Assert.Contains("† | 2 |", page, StringComparison.Ordinal);
+        Assert.NotEmpty(rows);
+        Assert.Empty(rows.Except(File.ReadLines(ResultsFile.SummaryPath)));
     }
 
     [Fact]

@@ -5,17 +5,19 @@ using Xunit;
 
 namespace HAPostgres.Runtime.Tests;
 
-/// <summary>The configurations of docs/logs.md by which Fluent Bit and Vector read the logs. .NET reads their expressions alike.</summary>
+/// <summary>The sample configurations for Fluent Bit and Vector. Their regular expressions have the same meaning in .NET.</summary>
 public class LogStoreTests
 {
-    private static readonly string s_page = File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "logs.md"));
+    private static readonly string s_samples = string.Concat(
+        Directory.GetFiles(Path.Combine(AppContext.BaseDirectory, "samples")).Select(File.ReadAllText)
+    );
 
     /// <summary>What begins so and ends with the quote.</summary>
     private static List<Regex> Expressions(string begin)
     {
         List<Regex> found =
         [
-            .. Regex.Matches(s_page, $"'/?({Regex.Escape(begin)}.+?)/?'").Select(static m => new Regex(m.Groups[1].Value)),
+            .. Regex.Matches(s_samples, $"'/?({Regex.Escape(begin)}.+?)/?'").Select(static m => new Regex(m.Groups[1].Value)),
         ];
         Assert.Equal(2, found.Count);
         return found;
@@ -57,5 +59,5 @@ public class LogStoreTests
 
     [Fact]
     public void They_choose_by_the_label_that_services_have() =>
-        Assert.Contains($"include_labels: [\"{StackLabels.Namespace}=orders\"]", s_page, StringComparison.Ordinal);
+        Assert.Contains($"include_labels: [\"{StackLabels.Namespace}=orders\"]", s_samples, StringComparison.Ordinal);
 }

@@ -34,6 +34,7 @@ internal static class MatrixTable
                 "Rows acknowledged",
                 "Lost",
                 "`RunAsync` exceptions",
+                "Rows of `RunAsync`, plain Npgsql",
                 "Load",
             ],
             results.Select(static result =>
@@ -48,6 +49,7 @@ internal static class MatrixTable
                         $"{run.Acknowledged}",
                         $"{run.Lost}",
                         $"{run.Units?.Exceptions.Count}",
+                        $"{run.Units?.Done}, {run.Others.GetValueOrDefault(ApplicationKind.Npgsql)?.Done}",
                         Seconds(run.Load),
                     ]
                     : (string[])[SeriesName(result), "inconclusive"]

@@ -24,7 +24,11 @@ internal static class ReliabilityPage
         return Template("results.md")
             .Replace("{{applications}}", Applications([.. atRandom[false]]), StringComparison.Ordinal)
             .Replace("{{tables}}", Tables([.. atRandom[false]]), StringComparison.Ordinal)
-            .Replace("{{series}}", MatrixTable.OfSeries(atRandom[true]), StringComparison.Ordinal)
+            .Replace(
+                "{{series}}",
+                atRandom.Contains(true) ? MatrixTable.OfSeries(atRandom[true]) : "No series is stored.",
+                StringComparison.Ordinal
+            )
             .Replace("{{problems}}", Problems(results), StringComparison.Ordinal)
             .Replace("{{machines}}", Machines(results), StringComparison.Ordinal)
             .Replace("{{faults}}", Faults(), StringComparison.Ordinal);
@@ -88,11 +92,13 @@ internal static class ReliabilityPage
         return handWritten.Count == 0
             ? MatrixTable.Table(s_columns, stacks[false].Select(Cells))
             : MatrixTable.Table(
-                [.. s_columns, "Baseline, 6432"],
-                stacks[false]
-                    .Select(r => Cells(r).Append(handWritten.TryGetValue(r.Fault, out FaultResult? other) ? PoolDowntime(other) : ""))
+                [.. s_columns, "Baseline, 6432", "Baseline, 5000"],
+                stacks[false].Select(r => Cells(r).Concat(BaselineCells(handWritten.GetValueOrDefault(r.Fault))))
             );
     }
+
+    private static string[] BaselineCells(FaultResult? result) =>
+        result is null ? ["", ""] : [PoolDowntime(result), Median(Judged(result).Select(static r => r.Gaps[Port.Primary]))];
 
     private static IEnumerable<string> Cells(FaultResult result)
     {
@@ -112,7 +118,7 @@ internal static class ReliabilityPage
     {
         RunResult[] judged = Judged(result);
         int lost = judged.Sum(static r => r.Lost);
-        return Median(judged.Select(static r => r.Gaps[Port.Pool])) + (lost > 0 ? $", {lost} rows lost" : "");
+        return MatrixTable.Median(judged.Select(static r => r.Gaps[Port.Pool])) + (lost > 0 ? $", {lost} rows lost" : "");
     }
 
     private static string Median(IEnumerable<double> values) =>

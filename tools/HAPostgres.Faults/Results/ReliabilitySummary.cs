@@ -5,9 +5,6 @@ namespace HAPostgres.Faults.Results;
 /// <summary>Generates docs/reliability.md, the manual's summary of the results, from the template reliability.md.</summary>
 internal static class ReliabilitySummary
 {
-    /// <summary>Runs since this time have the commit module. Only they count in the totals.</summary>
-    public static DateTimeOffset CurrentDesign { get; } = new(2026, 12, 27, 10, 44, 53, TimeSpan.Zero);
-
     public static IReadOnlyList<string> MainFaults { get; } =
     [
         "switchover",
@@ -27,10 +24,7 @@ internal static class ReliabilitySummary
 
     public static string Of(IReadOnlyList<FaultResult> results)
     {
-        FaultResult[] product =
-        [
-            .. results.Where(static r => !r.HandWritten).Select(static r => r with { Runs = [.. r.Runs.Where(IsCurrent)] }),
-        ];
+        FaultResult[] product = [.. results.Where(static r => !r.HandWritten)];
         return ReliabilityPage
             .Template("reliability.md")
             .Replace("{{downtime}}", Downtime(results), StringComparison.Ordinal)
@@ -38,13 +32,11 @@ internal static class ReliabilitySummary
             .Replace("{{applications}}", Applications(product.Where(static r => r.Series is null)), StringComparison.Ordinal);
     }
 
-    private static bool IsCurrent(RunResult run) => run.At >= CurrentDesign;
-
     private static string Downtime(IEnumerable<FaultResult> results)
     {
         FaultResult[] defaults = [.. results.Where(static r => r is { Version: 17, TransactionPooling: false, DuringRotation: false })];
         return MatrixTable.Table(
-            ["Fault", "Runs", "HAPostgres (s)", "Baseline (s)"],
+            ["Fault", "HAPostgres (s)", "Baseline (s)"],
             defaults.Where(static r => !r.HandWritten && MainFaults.Contains(r.Fault)).Select(Cells)
         );
 
@@ -54,8 +46,7 @@ internal static class ReliabilitySummary
             FaultResult? baseline = defaults.SingleOrDefault(r => r.HandWritten && r.Fault == result.Fault);
             return
             [
-                char.ToUpperInvariant(description[0]) + description[1..] + (result.Runs.All(IsCurrent) ? "" : " †"),
-                Number(ReliabilityPage.Judged(result).Length),
+                char.ToUpperInvariant(description[0]) + description[1..],
                 ReliabilityPage.PoolDowntime(result),
                 baseline is null ? "" : ReliabilityPage.PoolDowntime(baseline),
             ];

@@ -1,0 +1,46 @@
+using System.Text.RegularExpressions;
+using Xunit;
+
+namespace HAPostgres;
+
+/// <summary>Rules for the pages that users read.</summary>
+public class ManualTests
+{
+    private static readonly string[] s_folders = ["", "docs", "docs/rules", "benchmarks/results"];
+
+    private static IEnumerable<string> Pages => s_folders.SelectMany(static f => Directory.GetFiles(Path.Combine(Samples.Root, f), "*.md"));
+
+    [Fact]
+    public void No_page_names_a_commit() =>
+        Assert.DoesNotContain(Pages, static p => Regex.IsMatch(File.ReadAllText(p), @"\b(?=\d*[a-f])(?=[a-f]*\d)[\da-f]{7,9}\b"));
+
+    [Fact]
+    public void Only_the_page_of_limits_says_what_is_untested() =>
+        Assert.Equal(
+            ["limits.md"],
+            Pages.Where(static p => Regex.IsMatch(File.ReadAllText(p), @"(?i)untested|not\s+(been\s+)?tested")).Select(Path.GetFileName)
+        );
+
+    [Fact]
+    public void The_changelog_lists_versions_from_the_newest_and_each_earlier_one_has_update_steps()
+    {
+        Version[] versions = [.. LinesAfter("## ", "CHANGELOG.md").Select(Version.Parse)];
+
+        Assert.Equal(Version.Parse(ProductVersion.Text).ToString(2), versions[0].ToString(2));
+        Assert.Equal(versions.Distinct().OrderDescending(), versions);
+        Assert.Equal(versions[1..], LinesAfter("### From ", "docs/updating.md").Select(Version.Parse));
+    }
+
+    /// <summary>DeploymentTutorialTests and QuickStartTests run the commands of those two pages.</summary>
+    [Fact]
+    public void The_README_reaches_a_failover_with_the_commands_of_the_tutorials() =>
+        Assert.Equal(
+            LinesAfter("$ ", "docs/installation.md").Except(["hapg --version"]).Concat(LinesAfter("$ ", "docs/getting-started.md").Take(3)),
+            LinesAfter("$ ", "README.md").Where(static command => !command.StartsWith("./build/", StringComparison.Ordinal))
+        );
+
+    private static IEnumerable<string> LinesAfter(string prefix, string page) =>
+        File.ReadLines(Path.Combine(Samples.Root, page))
+            .Where(line => line.StartsWith(prefix, StringComparison.Ordinal))
+            .Select(line => line[prefix.Length..]);
+}
