@@ -27,13 +27,18 @@ public class ImportProgramTests
         await ToolImage.Find(BackupContainer.Image(18));
         string dockerfile = $"""
             FROM {BackupContainer.Image(17)} AS source
+            USER root
+            RUN rm /usr/lib/postgresql/17/lib/llvmjit.so
             FROM {BackupContainer.Image(18)}
             COPY --from=source /usr/lib/postgresql/17 /usr/lib/postgresql/17
             COPY --from=source /usr/share/postgresql/17 /usr/share/postgresql/17
             COPY --from=source /usr/lib/*/libicu*.so.?? /usr/lib/*/libxml2.so.2 /usr/lib/
             ENV SOURCE_BIN=/usr/lib/postgresql/17/bin
             """;
-        (int code, string output) = await ToolImage.Command("bash", ["-c", "docker build --tag $0 - <<<$1", image, dockerfile]);
+        (int code, string output) = await ToolImage.Command(
+            "bash",
+            ["-c", "docker build --network none --tag $0 - <<<$1", image, dockerfile]
+        );
         Assert.True(code == 0, output);
 
         await RunAsync("test_import.Imports.test_everything_arrives_and_returns", 18, [], image);
