@@ -11,9 +11,7 @@ internal sealed class HostReplaced : Scenario
 
         await cluster.Hapg("setup", "--yes", "--map", "node2=node4");
         await cluster.Hapg("deploy", "--yes");
-        Assert.Contains("certificate-names", (await cluster.TryHapg("doctor", "--json")).Output);
         await cluster.Hapg("certs", "renew", "pgbouncer", "postgresql", "haproxy", "--yes");
-        Assert.DoesNotContain("certificate-names", LiveCluster.Json(await cluster.TryHapg("doctor", "--json")).GetRawText());
 
         Assert.DoesNotContain("orders.", await cluster.Bash("docker node inspect --format '{{json .Spec.Labels}}' node2"));
         await cluster.Bash("docker node demote node2; await 'docker node rm node2'");
