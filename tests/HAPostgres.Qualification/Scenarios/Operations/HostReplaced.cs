@@ -13,8 +13,8 @@ internal sealed class HostReplaced : Scenario
         await cluster.Hapg("deploy", "--yes");
 
         Assert.DoesNotContain("orders.", await cluster.Bash("docker node inspect --format '{{json .Spec.Labels}}' node2"));
-        await cluster.Hapg("certs", "renew", "pgbouncer", "postgresql", "haproxy", "--yes");
         await cluster.Bash("docker node demote node2; await 'docker node rm node2'");
+        await cluster.Hapg("certs", "renew", "pgbouncer", "postgresql", "haproxy", "--yes");
         string member = await cluster.Lab.Container("node4", "orders_patroni-node2");
         Assert.Equal("t", await cluster.Psql("node4", member, "app", $"SELECT count(*) > 0 FROM {ContinuousWriter.Table}"));
     }
