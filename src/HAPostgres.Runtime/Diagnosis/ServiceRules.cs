@@ -93,7 +93,8 @@ internal sealed class ServiceRules(ClusterTopology manifest, ClusterState state)
             from service in State.Services
             from task in State.TasksOf(service)
             let images = (Running: task.Spec?.ContainerSpec?.Image?.Split('@')[0], Wanted: ImageOf(service.Spec!.Name!))
-            where task.Status?.State == TaskState.Running && images is (not null, not null) && images.Running != images.Wanted
+            where task is { Status.State: TaskState.Running, DesiredState: TaskState.Running }
+            where images is (not null, not null) && images.Running != images.Wanted
             group State.Nodes.FirstOrDefault(n => n.Id == task.NodeID)?.Hostname
                 ?? "a removed node" by $"the running image is {images.Running}, but the manifest specifies {images.Wanted}";
         foreach (IGrouping<string, string> hosts in outdated)

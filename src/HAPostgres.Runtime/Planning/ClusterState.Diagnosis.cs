@@ -55,8 +55,7 @@ internal sealed partial record ClusterState
 
     public bool IsTlsDown => Mounted.Any(c => c.HasEnded(At) && ClusterCertificate.Vital.Contains(c.File));
 
-    public IEnumerable<SwarmService> Incomplete =>
-        Services.Where(static s => s.ServiceStatus?.RunningTasks < s.ServiceStatus?.DesiredTasks);
+    public IEnumerable<SwarmService> Incomplete => Services.Where(s => CountRunning(s) < (int?)s.ServiceStatus?.DesiredTasks);
 
     public IEnumerable<string> HostsWithoutImages =>
         from node in Nodes

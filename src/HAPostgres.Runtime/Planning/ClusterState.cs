@@ -183,7 +183,7 @@ internal sealed partial record ClusterState
     /// <summary>Whether 'stop' has stopped any of them: a cluster that serves has all.</summary>
     public bool IsStopped => Services.Any(StoppedService.Is);
 
-    /// <summary>How far a service is; one that the swarm does not have runs nothing.</summary>
+    /// <summary>Counts the tasks of a service. If the service does not exist, the counts are zero.</summary>
     public ServiceState Service(string name)
     {
         SwarmService? service = Services.FirstOrDefault(s => s.Spec!.Name == name);
@@ -192,7 +192,7 @@ internal sealed partial record ClusterState
         );
         return new ServiceState(
             name,
-            (int)(service?.ServiceStatus?.RunningTasks ?? 0),
+            service is null ? 0 : CountRunning(service),
             (int)(service?.ServiceStatus?.DesiredTasks ?? 0),
             newest is null ? "no task" : TaskFailure.Describe(newest)
         );
@@ -209,4 +209,18 @@ internal sealed partial record ClusterState
     /// <summary>Whether a task of any member of Patroni runs.</summary>
     public bool MembersRun(ClusterTopology topology) =>
         Services.Any(s => s.ServiceStatus?.RunningTasks > 0 && ServiceKinds.Of(topology, s.Spec!.Name!) == ServiceKind.Patroni);
+
+    /// <summary>
+    /// Swarm counts the last task of a lost node as running, which would hide a failed task on another node. Such a task counts only while
+    /// its replacement has no node, because the state of that instance is then unknown.
+    /// </summary>
+    private int CountRunning(SwarmService service)
+    {
+        TaskResponse[] tasks = [.. TasksOf(service)];
+        int stale = tasks.Count(t =>
+            t is { Status.State: TaskState.Running, DesiredState: > TaskState.Running } && Nodes.Any(n => !n.Ready && n.Id == t.NodeID)
+        );
+        int unplaced = tasks.Count(static t => t is { NodeID: null or "", DesiredState: TaskState.Ready or TaskState.Running });
+        return (int)(service.ServiceStatus?.RunningTasks ?? 0) - Math.Max(0, stale - unplaced);
+    }
 }
