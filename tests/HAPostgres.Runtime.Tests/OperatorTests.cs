@@ -42,9 +42,13 @@ public class OperatorTests
                 using InMemoryCluster cluster = new(clock, "a", "b", "c");
                 await new Interruption(step, killed).RunAsync(cluster, cancel => cluster.SetupUntilAsync(InMemoryRun.Manifest, cancel));
                 await cluster.SetupAsync(InMemoryRun.Manifest);
-                Assert.Equal(wanted, cluster.Swarm.Names);
+                Assert.Equal(wanted, cluster.Swarm.Names.Where(n => !killed || !IsTrialNetwork(n)));
                 await cluster.DeployAsync(InMemoryRun.Manifest);
+                Assert.DoesNotContain(cluster.Swarm.Names, IsTrialNetwork);
             });
+
+        // A killed setup leaves the network on which it measured the MTU, and the deployment deletes it.
+        static bool IsTrialNetwork(string name) => name.StartsWith("network hapostgres-test-", StringComparison.Ordinal);
     }
 
     [LongTheory, InlineData(false), InlineData(true)]
