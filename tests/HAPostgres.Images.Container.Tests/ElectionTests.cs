@@ -35,6 +35,11 @@ public class ElectionTests
             chmod +x /tmp/{python3,curl,timeout}
             etcd put /service/other/status && try other
             etcd put /service/orders/status && try recorded
+            read -r member < <(python3 -uc 'import os, signal, socket
+            server = socket.create_server(("127.0.0.2", 2379)); print(os.getpid()); signal.pause()')
+            try hanging
+            grep -qs '::127.0.0.[2]:' /proc/*/cmdline || echo "waited for the hanging member"
+            kill $member
             etcd put /service/orders/election/leader && try finished
             etcd deleterange /service/orders/status && try deleted
             """;
@@ -62,6 +67,6 @@ public class ElectionTests
             [.. etcd.Options, "--tmpfs=/tmp:exec,mode=1777"]
         );
 
-        Assert.Equal("other: wait check\nrecorded:\nfinished: wait\ndeleted: wait check", output.Trim());
+        Assert.Equal("other: wait check\nrecorded:\nhanging:\nfinished: wait\ndeleted: wait check", output.Trim());
     }
 }
