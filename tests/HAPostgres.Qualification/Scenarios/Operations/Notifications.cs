@@ -26,8 +26,14 @@ internal sealed class Notifications : Scenario
             StringComparison.Ordinal
         );
 
-        await cluster.Hapg("switchover", "--to", cluster.Leader == "node2" ? "patroni-node1" : "patroni-node2", "--yes");
-        string leader = await cluster.FindLeader();
+        // Prometheus on node3 must survive the failure of the leader's host. On PostgreSQL 15, only one replica is eligible at a time.
+        string leader;
+        do
+        {
+            await cluster.Hapg("switchover", "--yes");
+            await cluster.WaitForRecovery();
+            leader = await cluster.FindLeader();
+        } while (leader == "node3");
         using StackPrometheus prometheus = new(cluster.Lab.AddressOf("node3"), cluster.Topology.HAProxy);
         string planned =
             $"count_over_time(hapostgres_leader_requested{{leader='patroni-{leader}'}}[2m]) > 4 and hapostgres_leader_requested == 1";

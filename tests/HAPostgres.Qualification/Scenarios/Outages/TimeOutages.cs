@@ -78,6 +78,8 @@ internal sealed class FiveYearsLater : Scenario
         );
         await cluster.WaitForRecovery(after: timeline);
 
+        // The scheduled backup is five years overdue, so it starts by itself and blocks a manual backup.
+        await cluster.Bash($"await 'hapg backups | grep --extended-regexp {year}[0-9-]+F'");
         Assert.Matches($@"{year}\d{{4}}-\d{{6}}F", await cluster.Hapg("backup", "--full"));
     }
 }
