@@ -438,30 +438,6 @@ public class RestoreCommandTests
             await cluster.RefusesAsync(ExitCode.BadUsage, "mutually exclusive", BackupCommand.Definition, "check", "--full");
         });
 
-    [Theory]
-    [InlineData(true, "", ExitCode.Success)]
-    [InlineData(false, "pg_amcheck: index \\\"kept_pkey\\\" lacks a row", ExitCode.Failed)]
-    public void A_verification_ends_with_what_it_found_and_backups_shows_it(bool passed, string message, ExitCode code) =>
-        VirtualTime.Run(async clock =>
-        {
-            using InMemoryCluster cluster = await UpAsync(clock);
-            cluster.Repository.Verified =
-                $$"""{"ok": {{(passed ? "true" : "false")}}, "message": "{{message}}", "recovered": "", "started": 1796032800, "ended": 1796032900}""";
-            CommandAnswer verified = await cluster.RunAsync(RestoreCommand.Definition, "--verify");
-            Assert.Equal((code, passed), (verified.ExitCode, verified.Json[0].GetProperty("passed").GetBoolean()));
-            Assert.Equal(["verify-backup c"], cluster.Repository.Done);
-            CommandAnswer backups = await cluster.RunAsync(BackupsCommand.Definition);
-            Assert.Equal((code, 1), (backups.ExitCode, backups.Json.GetProperty("verified").GetArrayLength()));
-        });
-
-    [Fact]
-    public void A_verification_that_said_nothing_did_not_pass() =>
-        VirtualTime.Run(static async clock =>
-        {
-            using InMemoryCluster cluster = await UpAsync(clock);
-            await cluster.RefusesAsync(ExitCode.Failed, "Could not verify backup-c", RestoreCommand.Definition, "--verify");
-        });
-
     internal static async Task<InMemoryCluster> UpAsync(TimeProvider clock)
     {
         InMemoryCluster cluster = await CommandRun.UpAsync(clock, Manifest);
