@@ -404,6 +404,12 @@ remove_all() {
   done
   ip link delete "$outer_link" 2>/dev/null || true
   wait_for 5 remove_cgroups || say "could not remove the control groups under $cgroup"
+  for file in "$state"/node*.log; do
+    if grep -qsE '^(panic|fatal error): ' "$file"; then
+      install -D --mode=600 "$file" "$data.crashes/${file##*/}"
+      say "an engine crashed. Its log is $data.crashes/${file##*/}"
+    fi
+  done
   rm -rf --one-file-system "$run" "$data"
 }
 
