@@ -15,7 +15,8 @@ public class BackupVerificationTests
         {
             using InMemoryCluster cluster = await RestoreCommandTests.UpAsync(clock);
             cluster.Repository.Verified =
-                $$"""{"ok": {{(passed ? "true" : "false")}}, "message": "{{message}}", "recovered": "", "started": 1796032800, "ended": 1796032900}""";
+                $$"""{"ok": {{(passed ? "true" : "false")}}, "message": "{{message}}", """
+                + """ "recovered": "", "started": 1796032800, "ended": 1796032900}""";
             CommandAnswer verified = await cluster.RunAsync(RestoreCommand.Definition, "--verify");
             Assert.Equal((code, passed), (verified.ExitCode, verified.Json[0].GetProperty("passed").GetBoolean()));
             Assert.Equal(["verify-backup c"], cluster.Repository.Done);
