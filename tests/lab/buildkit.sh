@@ -14,7 +14,7 @@ directory=${1-}
 init() { # SYSTEM
   local pid shared
   read -r pid _ </proc/self/stat
-  echo "$pid" >"$directory/pid"
+  echo "$pid" >"$directory/engine.pid"
   mkdir "$directory"/{upper,work,root}
   mount -t overlay overlay -o "lowerdir=$1,upperdir=$directory/upper,workdir=$directory/work" "$directory/root"
   cd "$directory/root"
@@ -33,8 +33,8 @@ up() {
   system=$("$here/system.sh" forky docker.io docker-cli docker-buildx ca-certificates)
   base=$("$here/../../build/debian-root.sh" trixie)
   setsid unshare --mount --pid --fork --propagation private "$0" "$directory" init "$system" </dev/null &>"$directory/engine.log" &
-  printf '%s\n' '#!/bin/sh' "exec nsenter --target \$(cat '$directory/pid') --mount --pid env -u DOCKER_HOST /usr/bin/docker \"\$@\"" \
-    >"$directory/docker"
+  printf '%s\n' '#!/bin/sh' \
+    "exec nsenter --target \$(cat '$directory/engine.pid') --mount --pid env -u DOCKER_HOST /usr/bin/docker \"\$@\"" >"$directory/docker"
   chmod +x "$directory/docker"
   SECONDS=0
   until grep -qs 'API listen' "$directory/engine.log"; do
@@ -46,8 +46,8 @@ up() {
 
 down() {
   local pid
-  [[ -e $directory/pid ]] || return 0
-  pid=$(<"$directory/pid")
+  [[ -e $directory/engine.pid ]] || return 0
+  pid=$(<"$directory/engine.pid")
   while grep -qsF "$directory/data" "/proc/$pid/cmdline"; do
     kill -KILL "$pid"
     sleep 2
