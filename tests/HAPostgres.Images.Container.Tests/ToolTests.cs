@@ -219,7 +219,7 @@ public class ToolTests
             amtool silence add alertname=ProxyNotSeen --author=test --comment=test >/dev/null
             kill %1 && wait %1
             ls /var/lib/prometheus/data/alerts
-            grep --invert-match 'Received an OS signal' /tmp/log || true
+            grep --invert-match -e 'Received an OS signal' -e 'Experimental receiver name in metrics enabled' /tmp/log || true
             """;
         (int code, string output) = await ToolImage.Run(
             $"hapostgres/prometheus:{ProductVersion.Text}",
@@ -236,8 +236,8 @@ public class ToolTests
             ]
         );
         Assert.Equal(0, code);
-        // One alert for each proxy; no answer without the login; the silence was written down at the end.
-        Assert.Equal("told\n401\n401\nnflog\nsilences\n", output);
+        // Each proxy has an alert, both servers require the login, and the silence is saved at shutdown.
+        Assert.True(output == "told\n401\n401\nnflog\nsilences\n", output);
     }
 
     /// <summary>Every tag that the version's Patroni has, and slots of both kinds.</summary>
