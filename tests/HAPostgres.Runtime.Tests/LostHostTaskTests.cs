@@ -25,6 +25,23 @@ public class LostHostTaskTests
         });
 
     [Fact]
+    public void They_do_not_hide_a_failed_task_from_the_deployment_that_replaces_the_host() =>
+        VirtualTime.Run(static async clock =>
+        {
+            using InMemoryCluster cluster = await InMemoryRun.UpAsync(clock, InMemoryRun.Manifest, "a", "b", "c", "d");
+            cluster.Swarm.FailureOf = static (spec, node) =>
+                spec.Name == "orders_pgbouncer" && node.Description!.Hostname == "d" ? "task: non-zero exit (1)" : null;
+            cluster.Swarm.SetState("c", "down");
+            cluster.Settle();
+            await cluster.SetupAsync(InMemoryRun.Manifest, ("c", "d"));
+
+            DeployException failed = await Assert.ThrowsAsync<DeployException>(() => cluster.DeployAsync(InMemoryRun.Manifest));
+
+            Assert.Contains("orders_pgbouncer", failed.Message, StringComparison.Ordinal);
+            Assert.Contains("non-zero exit (1)", failed.Message, StringComparison.Ordinal);
+        });
+
+    [Fact]
     public void Their_image_is_not_reported_as_outdated() =>
         VirtualTime.Run(static async clock =>
         {
