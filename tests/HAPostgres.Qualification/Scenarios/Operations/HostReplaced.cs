@@ -15,6 +15,9 @@ internal sealed class HostReplaced : Scenario
         Assert.DoesNotContain("orders.", await cluster.Bash("docker node inspect --format '{{json .Spec.Labels}}' node2"));
         await cluster.Bash("docker node demote node2; await 'docker node rm node2'");
         await cluster.Hapg("certs", "renew", "pgbouncer", "postgresql", "haproxy", "--yes");
+        // These logins verify that the renewed certificates have the new host's address.
+        foreach (int port in (int[])[cluster.Topology.PgBouncer.Port, cluster.Topology.HAProxy.PrimaryPort])
+            await Sql.Execute(cluster.View.ConnectionString(port, "node4"), "SELECT 1");
         string member = await cluster.Lab.Container("node4", "orders_patroni-node2");
         Assert.Equal("t", await cluster.Psql("node4", member, "app", $"SELECT count(*) > 0 FROM {ContinuousWriter.Table}"));
     }
