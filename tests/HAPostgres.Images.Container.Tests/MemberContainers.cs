@@ -104,6 +104,10 @@ internal sealed class MemberContainers : IAsyncDisposable
     /// <summary>Slows the copy that a new replica makes, so that a test can look at it.</summary>
     public void SlowBaseBackup() => Write("patroni/30-slow.yml", "postgresql:\n  basebackup:\n  - max-rate: 64k\n");
 
+    /// <summary>Adds PostgreSQL parameters for the members that start afterward.</summary>
+    /// <param name="parameters">The entries of a YAML flow mapping.</param>
+    public void SetParameters(string parameters) => Write("patroni/30-parameters.yml", $"postgresql:\n  parameters: {{ {parameters} }}\n");
+
     public static async Task<string> Log(string container) => (await ToolImage.Docker("logs", container)).Output;
 
     /// <summary>Runs a bash script in a container.</summary>

@@ -64,13 +64,28 @@ if [[ -r /etc/pgbackrest/pgbackrest.conf ]]; then
   env -i PATH="$PATH" heartbeat write "$home/data" {HAPG_LOCK_DESCRIPTOR}<&- &
 fi
 
-# PostgreSQL outlives a Patroni that is killed, such as by the kernel for want of memory. Patroni starts again beside it and finds it at work,
-# with its lock still held: no failover. However else it ends, the container ends with it.
-stopping=''
+# If Patroni starts beside a running replica, it takes the parameters from its own session, where some differ or are not visible. It would
+# write those to postgresql.conf at the next leader change. A reload makes it use the configured parameters.
+reload_patroni() { # PID
+  # SIGHUP terminates Patroni until it has a handler, which sets the lowest bit of SigCgt. A reload also needs a complete data directory.
+  until grep --quiet --no-messages --null-data --perl-regexp '(?s)^Name:\tpatroni\n.*\nSigCgt:\t\w*[13579bdf]\n' "/proc/$1/status" &&
+    grep --quiet --no-messages '^ready' "$home/data/postmaster.pid"; do
+    [[ -d /proc/$1 ]] || return 0
+    sleep 0.2
+  done
+  kill -HUP "$1"
+}
+
+# If Patroni is killed, for example by the OOM killer, PostgreSQL keeps running. Patroni restarts and still holds its lock, so there is no
+# failover. Any other exit stops the container.
+stopping='' restarted=''
 trap 'stopping=1; kill -TERM "$patroni"' TERM INT
 while :; do
   patroni /etc/patroni &
   patroni=$!
+  if [[ -n $restarted ]]; then
+    reload_patroni "$patroni" &
+  fi
   while :; do
     status=0
     wait "$patroni" || status=$?
@@ -79,4 +94,5 @@ while :; do
   done
   [[ $status == 137 && -z $stopping ]] || exit "$status"
   echo "entrypoint: Patroni was killed; restarting it" >&2
+  restarted=1
 done
