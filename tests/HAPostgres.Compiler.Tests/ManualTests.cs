@@ -31,6 +31,17 @@ public class ManualTests
         Assert.Equal(versions[1..], LinesAfter("### From ", "docs/updating.md").Select(Version.Parse));
     }
 
+    /// <summary>A version of three numbers has no revision. Its heading is committed before its tag exists.</summary>
+    [Fact]
+    public void The_changelog_names_no_later_build_than_this_one()
+    {
+        string git = Path.Combine(Samples.Root, ".git");
+        Assert.SkipWhen(!Path.Exists(git) || File.Exists(Path.Combine(git, "shallow")), "The version needs the complete Git history.");
+        Version built = Version.Parse(ProductVersion.Full.Split('-')[0]);
+
+        Assert.DoesNotContain(LinesAfter("## ", "CHANGELOG.md").Select(Version.Parse), v => v.Revision >= 0 && v > built);
+    }
+
     /// <summary>DeploymentTutorialTests and QuickStartTests run the commands of those two pages.</summary>
     [Fact]
     public void The_README_reaches_a_failover_with_the_commands_of_the_tutorials() =>
