@@ -51,6 +51,15 @@ public sealed class PrivilegeTests(DeployedCluster cluster)
     /// <summary>These commands take minutes. They start and stop services, or combine the other commands.</summary>
     private static readonly string[] s_omitted = ["restart", "drain", "reinit", "drill", "stop", "start", "remove", "up", "dev"];
 
+    /// <summary>With these settings, the traps make writes or statements fail in the declared database.</summary>
+    private static readonly string[] s_blocking =
+    [
+        "default_transaction_read_only",
+        "statement_timeout",
+        "transaction_timeout",
+        "idle_session_timeout",
+    ];
+
     [Fact]
     public void Every_command_is_listed() =>
         Assert.Equal(
@@ -94,9 +103,8 @@ public sealed class PrivilegeTests(DeployedCluster cluster)
         ShellResult result = await (arguments[0] == "psql" ? Psql(arguments) : cluster.Swarm.Run(variant, arguments));
         TestContext.Current.SendDiagnosticMessage($"{command}: exit code {result.ExitCode}");
 
-        // The traps make the declared database read-only, which doctor must report.
         if (command == "doctor")
-            Assert.Matches($"(?s)database {Declared}: problem: default_transaction_read_only.*doctor: 1 problem,", result.Output);
+            Assert.True(ReportsOnlyTheBlockingSettings(result.Output), result.Output);
         else
             Assert.True(result.ExitCode == 0 != s_refused.Contains(command), $"{command}: {result.Output}");
         Assert.DoesNotContain("tenant code ran", result.Output, StringComparison.Ordinal);
@@ -104,6 +112,10 @@ public sealed class PrivilegeTests(DeployedCluster cluster)
         foreach (string database in new[] { Declared, Created })
             Assert.False((bool)(await AsTenant(database, "SELECT is_called FROM trap.sprung"))!, $"{command} ran a trap in {database}");
     }
+
+    private static bool ReportsOnlyTheBlockingSettings(string output) =>
+        s_blocking.All(setting => output.Contains($"database {Declared}: problem: {setting} ", StringComparison.Ordinal))
+        && output.Contains($"doctor: {s_blocking.Length} problems,", StringComparison.Ordinal);
 
     /// <summary>The session belongs to the operator, who protects it as docs/security.md describes.</summary>
     private Task<ShellResult> Psql(string[] arguments) =>

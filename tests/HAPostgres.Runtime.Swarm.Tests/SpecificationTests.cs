@@ -2,11 +2,13 @@ using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using Docker.DotNet.Models;
 using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Hosts;
 using HAPostgres.Runtime.Output;
 using HAPostgres.Runtime.Planning;
 using HAPostgres.Runtime.Secrets;
 using HAPostgres.Runtime.Swarm;
 using HAPostgres.Runtime.Workflows.Deploy;
+using HAPostgres.Runtime.Workflows.Setup;
 using Xunit;
 
 namespace HAPostgres.Cluster;
@@ -50,7 +52,7 @@ public class SpecificationTests(DeployedCluster cluster)
 
     private static string WithoutOrigin(KeyValuePair<string, string> service) =>
         $"{service.Key} "
-        + Regex.Replace(service.Value, $"{ServiceNames.SwarmVariable}=[a-z0-9]*|,\"{StackLabels.Version}\":\"[^\"]*\"|,\"Mode\":1023", "");
+        + Regex.Replace(service.Value, $"{ServiceNames.SwarmVariable}=[a-z0-9]*|,\"{StackLabels.Version}\":\"[^\"]*\"|\"Mode\":1023,", "");
 
     /// <summary>Without tasks: only what is asked for is compared with what is there.</summary>
     [LongFact]
@@ -85,6 +87,9 @@ public class SpecificationTests(DeployedCluster cluster)
                 await swarm.Api.Networks.CreateNetworkAsync(DesiredState.ApplicationNetwork(variant.Topology.Networks), cancel);
                 foreach (string secret in desired.Secrets)
                     await swarm.Api.Secrets.CreateAsync(new SwarmSecretSpec { Name = secret, Data = "none"u8.ToArray() }, cancel);
+                // The hosts are not inspected, because they have the images of only one PostgreSQL version.
+                NetworkCreation networks = new(session, new Dictionary<string, SwarmNode>(), new Dictionary<string, HostState>());
+                await networks.RunAsync([.. desired.Networks.Values], cancel);
                 StackApplier applier = new(session);
                 await applier.PrepareAsync(desired, await new StateReader(session).StackAsync(cancel), cancel);
                 foreach (ServiceSpec service in desired.Services)
