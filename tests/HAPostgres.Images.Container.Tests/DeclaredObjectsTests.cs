@@ -45,10 +45,12 @@ public class DeclaredObjectsTests
             );
         }
         Assert.Equal(before, await ByHand(server));
-        // Every kind of step was taken.
+        // Every kind of step was taken, except for the objects that every cluster has, because no edit changes them.
+        var builtIn = InternalObjects.Of(RandomObjects.All).Concat(ClusterAccess.Of(RandomObjects.All));
         Assert.Equal(
             DeclaredItems
                 .Of(RandomObjects.All)
+                .ExceptBy(builtIn.Select(static i => i.Key), static i => i.Key)
                 .Where(static i => !i.IsFixed)
                 .Select(static i => i.Key.What.Split(' ')[0])
                 .Where(static w => w != "open")

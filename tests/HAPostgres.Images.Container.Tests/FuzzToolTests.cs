@@ -6,7 +6,7 @@ namespace HAPostgres.Images.Tests;
 /// <summary>What the compiler accepts, the tools accept: asked for a sample, since each of them takes a second.</summary>
 public class FuzzToolTests
 {
-    private static readonly Lazy<IReadOnlyList<ClusterTopology>> s_clusters = new(Valid);
+    private static readonly Lazy<IReadOnlyList<ClusterTopology>> s_clusters = new(Sample);
 
     [LongFact]
     public async Task HAProxy_takes_what_valid_mutants_render()
@@ -52,8 +52,8 @@ public class FuzzToolTests
     [InlineData(18)]
     public async Task Patroni_takes_what_valid_mutants_render(int version)
     {
-        ClusterTopology[] clusters = [.. s_clusters.Value.Where(c => c.Postgres.Version == version)];
-        Assert.SkipWhen(clusters.Length == 0, $"none of the {s_clusters.Value.Count} mutants asks for PostgreSQL {version}");
+        ClusterTopology[] clusters = [.. Valid().Where(c => c.Postgres.Version == version).Take(FuzzSettings.Sample)];
+        Assert.SkipWhen(clusters.Length == 0, $"no valid mutant of seed {FuzzSettings.Seed} uses PostgreSQL {version}");
         Dictionary<string, string> files = Certificates.Files(Example.Topology);
         foreach (string user in new[] { "superuser", "replication", "rewind", "restapi" })
             files[$"/run/secrets/{user}_password"] = "secret";
@@ -127,20 +127,18 @@ public class FuzzToolTests
         Assert.True(accepted == count, $"{accepted} of {count} accepted\n{output}");
     }
 
-    /// <summary>Different clusters, out of as many mutants from the seed on as it takes.</summary>
-    private static IReadOnlyList<ClusterTopology> Valid()
+    private static List<ClusterTopology> Sample()
     {
-        Dictionary<string, ClusterTopology> found = [];
-        for (
-            long number = FuzzSettings.Seed;
-            found.Count < FuzzSettings.Sample && number < FuzzSettings.Seed + (100L * FuzzSettings.Sample);
-            number++
-        )
-        {
-            if (FuzzCase.Of(number).Compile() is { HasErrors: false, Topology: { } topology })
-                found.TryAdd(TopologyDigest.Of(topology), topology);
-        }
-        Assert.Equal(FuzzSettings.Sample, found.Count);
-        return [.. found.Values];
+        List<ClusterTopology> sample = [.. Valid().Take(FuzzSettings.Sample)];
+        Assert.Equal(FuzzSettings.Sample, sample.Count);
+        return sample;
     }
+
+    /// <summary>The distinct valid clusters among the mutants, of which there are 100 times the sample size.</summary>
+    private static IEnumerable<ClusterTopology> Valid() =>
+        Enumerable
+            .Range(0, 100 * FuzzSettings.Sample)
+            .Select(static i => FuzzCase.Of(FuzzSettings.Seed + i).Compile() is { HasErrors: false } result ? result.Topology : null)
+            .OfType<ClusterTopology>()
+            .DistinctBy(TopologyDigest.Of);
 }
