@@ -24,16 +24,9 @@ public sealed class TestResultsTests
         folder.Write("report", "");
         string script = Path.Combine(Repository.Root, "build", "test-results.awk");
 
-        using Process awk = Process.Start(
-            new ProcessStartInfo("awk", ["-v", $"code={exitCode}", "-v", "report=report", "-f", script, "log"])
-            {
-                WorkingDirectory = folder.PathOf(""),
-                RedirectStandardOutput = true,
-            }
-        )!;
+        string printed = folder.Execute("awk", "-v", $"code={exitCode}", "-v", "report=report", "-f", script, "log").Output;
 
-        Assert.Equal(counts, awk.StandardOutput.ReadToEnd().Trim());
-        awk.WaitForExit();
+        Assert.Equal(counts, printed.Trim());
         Assert.Matches(report, folder.Read("report"));
     }
 

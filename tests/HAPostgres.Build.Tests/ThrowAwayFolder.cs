@@ -86,13 +86,19 @@ internal class ThrowAwayFolder : IDisposable
 
     public string Git(params string[] arguments)
     {
-        using Process git = Process.Start(
-            new ProcessStartInfo("git", arguments) { WorkingDirectory = _root, RedirectStandardOutput = true }
-        )!;
-        string output = git.StandardOutput.ReadToEnd();
-        git.WaitForExit();
-        Assert.Equal(0, git.ExitCode);
+        (int exitCode, string output) = Execute("git", arguments);
+        Assert.Equal(0, exitCode);
         return output;
+    }
+
+    public (int ExitCode, string Output) Execute(string program, params string[] arguments)
+    {
+        using Process process = Process.Start(
+            new ProcessStartInfo(program, arguments) { WorkingDirectory = _root, RedirectStandardOutput = true }
+        )!;
+        string output = process.StandardOutput.ReadToEnd();
+        process.WaitForExit();
+        return (process.ExitCode, output);
     }
 
     public void Dispose()

@@ -11,8 +11,8 @@ internal sealed class VirtualTime : TimeProvider
     /// <summary>The resolution of the clock after <see cref="KeepPace"/>.</summary>
     private const int PaceMilliseconds = 10;
 
-    /// <summary>No command waits for as long: what still waits then would wait for ever.</summary>
-    private static readonly TimeSpan s_limit = TimeSpan.FromHours(12);
+    /// <summary>Longer than the longest time limit of a command, which is that of <c>restore --verify</c>.</summary>
+    private static readonly TimeSpan s_limit = TimeSpan.FromHours(26);
 
     private readonly Lock _lock = new();
     private readonly List<Timer> _timers = [];

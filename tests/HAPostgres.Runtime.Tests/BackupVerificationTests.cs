@@ -49,4 +49,18 @@ public class BackupVerificationTests
             Assert.Contains("another verification of backup-c is in progress", answer.Said, StringComparison.Ordinal);
             Assert.Equal(["verify-backup c"], cluster.Repository.Done);
         });
+
+    [Fact]
+    public void A_verification_fails_if_the_running_one_never_finishes() =>
+        VirtualTime.Run(static async clock =>
+        {
+            using InMemoryCluster cluster = await RestoreCommandTests.UpAsync(clock);
+            var run = cluster.Swarm.RunJob;
+            cluster.Swarm.RunJob = job => job.Request is Verification.Request ? JobAnswer.Failure("busy", RepositoryJob.Locked) : run(job);
+            long start = clock.GetTimestamp();
+
+            await cluster.RefusesAsync(ExitCode.Failed, "Another verification of backup-c", RestoreCommand.Definition, "--verify");
+
+            Assert.Equal(25, (int)clock.GetElapsedTime(start).TotalHours);
+        });
 }
