@@ -55,6 +55,7 @@ internal sealed class ResultsPage(string path, IReadOnlyList<(string Part, strin
 
             Each row is the latest run of a [scenario](qualification.md), or of a project's test classes in a [part](testing.md#parts).
             If the code had uncommitted changes, the commit ends with `-dirty`. Dates are in UTC.
+            A test that is skipped "due to explicit test filtering" is a benchmark, which `build/load.sh` runs.
 
             **{Count("Passed")} passed, {Count("Failed")} failed, {Count(NotRun)} not run.**
 
