@@ -1,3 +1,5 @@
+using System.Net;
+using Docker.DotNet;
 using HAPostgres.InMemory;
 using HAPostgres.Runtime.Cli;
 using HAPostgres.Runtime.Cluster;
@@ -15,7 +17,7 @@ public class ClusterLockTests
     public void Another_command_is_refused_with_the_holders_name_and_command() =>
         VirtualTime.Run(static async clock =>
         {
-            InMemorySwarm swarm = new(clock);
+            InMemorySwarm swarm = InMemorySwarm.With(clock, "a");
             await using ClusterLock held = await TakeAsync(swarm, breakLock: false);
             DeployException refused = await Assert.ThrowsAsync<DeployException>(() =>
                 GuardedAsync(swarm, "reinit", static (_, _) => throw new InvalidOperationException("it began"))
@@ -32,7 +34,7 @@ public class ClusterLockTests
     public void Two_runs_of_one_user_host_and_process_do_not_take_each_others_lock_for_their_own() =>
         VirtualTime.Run(static async clock =>
         {
-            InMemorySwarm swarm = new(clock);
+            InMemorySwarm swarm = InMemorySwarm.With(clock, "a");
             await using ClusterLock first = await TakeAsync(swarm, breakLock: false);
             await using ClusterLock second = await TakeAsync(swarm, breakLock: true);
             await clock.PassAsync(s_bound);
@@ -46,8 +48,9 @@ public class ClusterLockTests
     public void A_command_whose_lock_is_broken_stops_and_removes_its_own_job_before_the_next_one_starts() =>
         VirtualTime.Run(static async clock =>
         {
-            // Without nodes, the job stays pending.
-            InMemorySwarm swarm = new(clock);
+            // Without a ready node, the job stays pending.
+            InMemorySwarm swarm = InMemorySwarm.With(clock, "a");
+            swarm.SetState("a", "down");
             SwarmJob job = new()
             {
                 Purpose = "pending",
@@ -67,7 +70,7 @@ public class ClusterLockTests
     public void A_command_whose_lock_is_taken_does_not_release_it() =>
         VirtualTime.Run(static async clock =>
         {
-            InMemorySwarm swarm = new(clock);
+            InMemorySwarm swarm = InMemorySwarm.With(clock, "a");
             Task remove = GuardedAsync(swarm, "remove", (_, cancel) => Task.Delay(s_bound, clock, cancel));
             await clock.PassAsync(TimeSpan.FromSeconds(1));
             await using ClusterLock other = await TakeAsync(swarm, breakLock: true);
@@ -79,7 +82,7 @@ public class ClusterLockTests
     public void The_lock_is_given_back_also_by_a_command_that_fails() =>
         VirtualTime.Run(static async clock =>
         {
-            InMemorySwarm swarm = new(clock);
+            InMemorySwarm swarm = InMemorySwarm.With(clock, "a");
             await Assert.ThrowsAsync<DeployException>(() =>
                 GuardedAsync(swarm, "remove", static (_, _) => throw new DeployException(ExitCode.Failed, "no"))
             );
@@ -91,11 +94,73 @@ public class ClusterLockTests
     public void A_command_that_changes_nothing_runs_beside_one_that_does() =>
         VirtualTime.Run(static async clock =>
         {
-            InMemorySwarm swarm = new(clock);
+            InMemorySwarm swarm = InMemorySwarm.With(clock, "a");
             await using ClusterLock held = await TakeAsync(swarm, breakLock: false);
             Assert.True(await GuardedAsync(swarm, "status", static (_, _) => Task.CompletedTask));
             Assert.Null(await ClusterLock.TryTakeAsync(Example.NewContext(swarm), "doctor", CancellationToken.None));
         });
+
+    // A restarted manager lists no leader while it replays its log, including the renewals of earlier commands.
+    [Fact]
+    public void Renewals_that_a_restarted_manager_replays_do_not_count_as_a_running_command() =>
+        VirtualTime.Run(static async clock =>
+        {
+            InMemorySwarm swarm = InMemorySwarm.With(clock, "a");
+            ClusterLock earlier = await TakeAsync(swarm, breakLock: false);
+            swarm.Nodes[0].ManagerStatus!.Leader = false;
+
+            DockerApiException unknown = await Assert.ThrowsAsync<DockerApiException>(() => TakeAsync(swarm, breakLock: false));
+            Task<ClusterLock> waiting = TakeWithRetriesAsync(swarm);
+            await clock.PassAsync(TimeSpan.FromSeconds(10));
+            await earlier.DisposeAsync();
+            swarm.Nodes[0].ManagerStatus!.Leader = true;
+
+            await using ClusterLock held = await waiting;
+            Assert.Null(held.PreviousOwner);
+            Assert.Contains("electing a leader", Failure.OfOperation(unknown).Message, StringComparison.Ordinal);
+        });
+
+    [Fact]
+    public void An_earlier_owner_that_a_restarted_manager_replays_does_not_interrupt_a_command() =>
+        VirtualTime.Run(static async clock =>
+        {
+            InMemorySwarm swarm = InMemorySwarm.With(clock, "a");
+            await using ClusterLock held = await TakeAsync(swarm, breakLock: false);
+            IDictionary<string, string> labels = swarm.Services[0].Spec!.Labels!;
+            string owner = labels["hapostgres.lock.owner"];
+
+            (swarm.Nodes[0].ManagerStatus!.Leader, labels["hapostgres.lock.owner"]) = (false, "earlier");
+            await clock.PassAsync(TimeSpan.FromSeconds(10));
+            (swarm.Nodes[0].ManagerStatus!.Leader, labels["hapostgres.lock.owner"]) = (true, owner);
+            await clock.PassAsync(s_bound);
+
+            Assert.False(held.Lost);
+        });
+
+    [Fact]
+    public void A_retried_request_does_not_take_another_commands_lock_for_its_own() =>
+        VirtualTime.Run(static async clock =>
+        {
+            InMemorySwarm swarm = InMemorySwarm.With(clock, "a");
+            await using ClusterLock held = await TakeAsync(swarm, breakLock: false);
+            int creations = 0;
+            swarm.BeforeRequest = request =>
+            {
+                if (request == "CreateServiceAsync" && creations++ == 0)
+                    throw new DockerApiException(HttpStatusCode.ServiceUnavailable, "no leader");
+            };
+
+            DeployException refused = await Assert.ThrowsAsync<DeployException>(() => TakeWithRetriesAsync(swarm));
+
+            Assert.Contains("Another command is running", refused.Message, StringComparison.Ordinal);
+            Assert.False(held.Lost);
+        });
+
+    private static Task<ClusterLock> TakeWithRetriesAsync(InMemorySwarm swarm)
+    {
+        CommandContext context = Example.NewContext(swarm);
+        return context.Swarm.Retries.DuringAsync(() => ClusterLock.TakeAsync(context, "drain", breakLock: false, default), null, default);
+    }
 
     private static Task<ClusterLock> TakeAsync(InMemorySwarm swarm, bool breakLock) =>
         ClusterLock.TakeAsync(Example.NewContext(swarm), "deploy", breakLock, CancellationToken.None);

@@ -109,7 +109,7 @@ pid_of() { # HOST
   pid=$(cat "$state/$1.pid" 2>/dev/null) || return 1
   [[ $pid =~ ^[0-9]+$ ]] || return 1
   # No grep -q after a pipe: it leaves early, and pipefail then reports the writer's SIGPIPE.
-  tr '\0' '\n' <"/proc/$pid/cmdline" 2>/dev/null | grep -E -- "^(--cgroup-parent=)?$(tag "$1")\$" >/dev/null || return 1
+  tr '\0' '\n' 2>/dev/null <"/proc/$pid/cmdline" | grep -E -- "^(--cgroup-parent=)?$(tag "$1")\$" >/dev/null || return 1
   echo "$pid"
 }
 

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Net;
 using System.Text.Json;
 using Docker.DotNet;
 using Docker.DotNet.Models;
@@ -87,7 +88,7 @@ internal sealed class ClusterLock : IAsyncDisposable
 
     /// <summary>Whether this run holds the lock.</summary>
     public static async Task<bool> IsHeldAsync(CommandContext context, CancellationToken cancel) =>
-        Label(await context.Swarm.Retries.SendAsync(() => FindAsync(context, cancel), cancel), OwnerLabel) == context.RunId;
+        Label(await FindWithRetriesAsync(context, cancel), OwnerLabel) == context.RunId;
 
     public async ValueTask DisposeAsync()
     {
@@ -115,7 +116,8 @@ internal sealed class ClusterLock : IAsyncDisposable
         try
         {
             await _context.Swarm.CreateServiceAsync(Specify(), cancel);
-            return true;
+            // A retried request counts a name conflict as success, although the service can belong to another command.
+            return !_context.Swarm.Retries.IsEnabled || await IsHeldAsync(_context, cancel);
         }
         catch (DockerApiException e)
             when (EngineRefusal.Explain(e) is var reason
@@ -132,15 +134,15 @@ internal sealed class ClusterLock : IAsyncDisposable
     private async Task TakeOverAsync(bool breakLock, CancellationToken cancel)
     {
         string cluster = _context.Topology.Name;
-        SwarmService? first = await FindAsync(_context, cancel);
+        SwarmService? first = await FindWithRetriesAsync(_context, cancel);
         SwarmService? now = first;
-        if (!breakLock)
+        if (first is not null && !breakLock)
         {
             _context.Report.Line("lock", $"held by {Holder(first)}, checking whether that command is still running");
             await Wait.UntilAsync(
                 _context.Clock,
                 s_patience,
-                async () => Beat(now = await FindAsync(_context, cancel)) != Beat(first),
+                async () => Beat(now = await FindWithRetriesAsync(_context, cancel)) != Beat(first),
                 cancel
             );
             if (now is not null && Beat(now) != Beat(first))
@@ -212,7 +214,24 @@ internal sealed class ClusterLock : IAsyncDisposable
         }
     }
 
-    private static async Task<SwarmService?> FindAsync(CommandContext context, CancellationToken cancel) =>
+    private static Task<SwarmService?> FindWithRetriesAsync(CommandContext context, CancellationToken cancel) =>
+        context.Swarm.Retries.SendAsync(() => FindAsync(context, cancel), cancel);
+
+    /// <summary>
+    /// If the engine of the swarm's leader restarts, the other managers forward requests to it until they elect a leader. It answers with
+    /// earlier states while it replays its log, and it lists no node as the leader. Only a run's own lock is accepted from such a manager.
+    /// </summary>
+    private static async Task<SwarmService?> FindAsync(CommandContext context, CancellationToken cancel)
+    {
+        SwarmService? found = await ReadAsync(context, cancel);
+        if (Label(found, OwnerLabel) == context.RunId)
+            return found;
+        if (!(await context.Swarm.Api.Swarm.ListNodesAsync(cancel)).Any(static n => n.ManagerStatus?.Leader == true))
+            throw new DockerApiException(HttpStatusCode.ServiceUnavailable, "the swarm's managers are electing a leader");
+        return await ReadAsync(context, cancel);
+    }
+
+    private static async Task<SwarmService?> ReadAsync(CommandContext context, CancellationToken cancel) =>
         (
             await context.Swarm.Api.Swarm.ListServicesAsync(
                 new ServiceListParameters { Filters = Filters.Of("label", $"{StackLabels.Lock}={context.Topology.Name}") },
