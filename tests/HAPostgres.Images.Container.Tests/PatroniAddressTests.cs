@@ -104,6 +104,30 @@ public class PatroniAddressTests
         Assert.Equal("127.0.0.7\ngoes on\n", output);
     }
 
+    [Fact]
+    public async Task An_unused_etcd_member_is_contacted_and_remembered_at_its_new_address()
+    {
+        string output = await RunAsync(
+            """
+            import hapostgres_addresses
+            names = {'etcd': '127.0.0.7'}
+            resolve = socket.getaddrinfo
+            socket.getaddrinfo = lambda host, *rest: resolve(names.get(host, host), *rest, socket.AI_NUMERICHOST)
+            hapostgres_addresses.find('etcd', 2379)
+            names['etcd'] = '127.0.0.8'
+            replaced = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
+            replaced.bind(('127.0.0.8', 9))
+            replaced.settimeout(60)
+            hapostgres_addresses.learn([])
+            replaced.recv(1)
+            names.clear()
+            print(hapostgres_addresses.find('etcd', 2379)[0][4][0])
+            """
+        );
+
+        Assert.Equal("127.0.0.8\n", output);
+    }
+
     /// <summary>
     /// Patroni alone knows the leader's address here, as in a minute in which its name is gone; no program of PostgreSQL finds it by name.
     /// </summary>

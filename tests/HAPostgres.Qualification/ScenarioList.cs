@@ -70,6 +70,7 @@ internal static class ScenarioList
                 new ChangeDataCapture(),
                 new OldImagesDeleted(),
                 new EtcdOverlayCut(),
+                new EngineRestartAfterEtcdTasksReplaced(),
                 new TaskWithoutName(),
                 new ImagesPrunedEverywhere(),
                 new TwoEtcdVolumesLost(),

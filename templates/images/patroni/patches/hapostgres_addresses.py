@@ -7,6 +7,8 @@ import socket
 import threading
 from urllib.parse import urlparse
 
+DISCARD_PORT = 9
+
 _last = {}
 _learning = threading.Lock()
 
@@ -23,16 +25,28 @@ def find(host, port):
     return found
 
 
-def learn(members):
-    """Looks all members up while they are there: a leader that asks none of them would know no last address when it has to follow one.
+def announce(host: str) -> None:
+    """Sends an empty datagram to a host. To reply with "port unreachable", the host adds this container to its ARP cache.
 
-    Beside the caller, who renews a lock: an engine that hangs answers no lookup.
+    A stopping Docker Engine leaves the overlay networks before its containers exit. Other hosts then stop answering ARP requests for those
+    containers, so only a peer with a cached entry can reply to them.
+    """
+    family, _, _, _, address = find(host, DISCARD_PORT)[0]
+    with socket.socket(family, socket.SOCK_DGRAM) as sender:
+        sender.sendto(b'', address)
+
+
+def learn(members):
+    """Looks up and contacts all members, and all hosts that were looked up before, which include the etcd members.
+
+    If Docker Engine stops, the leader loses DNS and the etcd member of its host. It must then release its lock on an etcd member that it
+    may never have used. The lookups run in a thread, because a hung engine must not delay the renewal of the lock.
     """
     def look_up():
         with _learning:
-            for member in filter(lambda m: m.api_url, members):
-                with contextlib.suppress(socket.gaierror):
-                    find(urlparse(member.api_url).hostname, None)
+            for host in dict.fromkeys([*(urlparse(m.api_url).hostname for m in members if m.api_url), *_last]):
+                with contextlib.suppress(OSError):
+                    announce(host)
 
     if not _learning.locked():
         threading.Thread(target=look_up, daemon=True).start()

@@ -11,11 +11,13 @@ internal class EngineRestart : Scenario
         etcdctl $survivor get --rev $election --keys-only ${lock%leader}members/patroni-$leader | grep $leader
         """;
 
+    protected virtual string StopEngine => "on $leader pkill --exact dockerd";
+
     public override async Task Run(LiveCluster cluster)
     {
         (string stopped, int timeline) = (cluster.Leader, cluster.Writer.Timeline);
 
-        await cluster.Bash("on $leader pkill --exact dockerd; await '! on $leader true'");
+        await cluster.Bash($"{StopEngine}; await '! on $leader true'");
         await cluster.Writer.WaitForRows(20);
 
         await cluster.Bash(LockWasReleased);
@@ -30,6 +32,34 @@ internal sealed class EngineRestartWithSlowCheckpoint : EngineRestart
     public override async Task Run(LiveCluster cluster)
     {
         await cluster.Bash("on $leader pkill -STOP --full '^postgres: .*checkpointer'");
+        await base.Run(cluster);
+    }
+}
+
+/// <summary>The leader loses DNS and the etcd member that it uses. The other etcd members have new addresses.</summary>
+internal sealed class EngineRestartAfterEtcdTasksReplaced : EngineRestart
+{
+    private const string ReplaceEtcdTasks = """
+        patroni_log() { on $leader docker logs $(container $leader) 2>&1; }
+        selected() { patroni_log | grep -oP 'Selected new etcd server https://etcd-\Knode.' | tail -n 1; }
+        loops() { patroni_log | grep --count 'the leader with the lock'; }
+        replace() {
+          on $1 docker kill $(on $1 docker ps --quiet --filter name=orders_etcd)
+          await "on $1 docker ps --quiet --filter name=orders_etcd --filter health=healthy | grep ."
+          await "((\$(loops) > $(loops) + 1))"
+        }
+        # Patroni chooses the next etcd member at random.
+        until [[ $(selected) == $leader ]]; do replace $(selected); done
+        for host in ${hosts/$leader}; do replace $host; done
+        """;
+
+    /// <summary>As on a busy host, Patroni reacts only after the engine has left the overlay networks.</summary>
+    protected override string StopEngine =>
+        "on $leader sh -c 'pkill -STOP --exact patroni && pkill --exact dockerd && sleep 1 && pkill -CONT --exact patroni'";
+
+    public override async Task Run(LiveCluster cluster)
+    {
+        await cluster.Bash(ReplaceEtcdTasks);
         await base.Run(cluster);
     }
 }
