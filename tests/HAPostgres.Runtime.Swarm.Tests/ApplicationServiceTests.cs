@@ -30,8 +30,10 @@ public sealed class ApplicationServiceTests
     private const string LogIn = """
         cd "$HAPOSTGRES_SECRETS"
         wanted=$(sed -n 's/^ROLE_SHOP_PASSWORD=//p' .env | tr -d '\n' | cat - tls/ca.crt | md5sum)
-        mounted() { docker ps -qf name=shop_ "$@" | xargs -I ID docker exec ID sh -c 'cd /run/secrets; cat role_* ca.crt | md5sum'; }
-        until [[ $(mounted -f health=healthy | grep -cF "$wanted") == 3 && $(mounted | wc -l) == 3 ]]; do
+        running() { docker ps -qf name=shop_ "$@"; }
+        mounted() { running -f health=healthy | xargs -I ID docker exec ID sh -c 'cd /run/secrets; cat role_* ca.crt | md5sum'; }
+        # A stopping container can still be listed when docker exec no longer works in it.
+        until [[ $(mounted | grep -cF "$wanted") == 3 && $(running | wc -l) == 3 ]]; do
           ((SECONDS < 180)) || { docker stack ps --no-trunc shop; docker ps -aqf name=shop_ | xargs -n 1 docker logs --tail 20; exit 1; }
           sleep 1
         done
