@@ -11,13 +11,18 @@ internal sealed class ImageAndSettingsRule : ChangeRule
         bool sameImage = OwnImages.Local(change.Deployed.Patroni.Image) == OwnImages.Local(change.Wanted.Patroni.Image);
         if (sameImage || change.OldPostgres.Version != change.NewPostgres.Version)
             yield break;
+        // A release can change a default together with the image, and the user cannot deploy those separately.
+        IEnumerable<string> defaults = Sizing
+            .Of(change.Wanted)
+            .Where(static p => p.Origin != Sizing.FromManifest)
+            .Select(static p => p.Name);
         string[] parameters =
         [
             .. change
                 .OldPostgres.Parameters.Except(change.NewPostgres.Parameters)
                 .Concat(change.NewPostgres.Parameters.Except(change.OldPostgres.Parameters))
                 .Select(static p => p.Name)
-                .Distinct()
+                .Except(defaults)
                 .OrderBy(static n => n, StringComparer.Ordinal),
         ];
         if (parameters.Length > 0)

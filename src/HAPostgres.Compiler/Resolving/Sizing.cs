@@ -11,6 +11,8 @@ public sealed record SizedParameter(string Name, string Value, string Origin);
 /// <summary>Where PostgreSQL's parameters came from, for people who read what was generated.</summary>
 public static class Sizing
 {
+    internal const string FromManifest = "set in the manifest";
+
     /// <returns>In the order of their names. A stated value that equals the derived one counts as derived.</returns>
     public static IReadOnlyList<SizedParameter> Of(ClusterTopology topology)
     {
@@ -31,7 +33,7 @@ public static class Sizing
             .. topology.Postgres.Parameters.Select(p => new SizedParameter(
                 p.Name,
                 p.Value,
-                Derived(p.Name) is DerivedParameter own && own.Value == p.Value ? own.Formula : "set in the manifest"
+                Derived(p.Name) is DerivedParameter own && own.Value == p.Value ? own.Formula : FromManifest
             )),
         ];
 

@@ -75,6 +75,9 @@ internal sealed partial record ClusterState
     /// <summary>Names of the configs that carry the stack's label.</summary>
     public IReadOnlySet<string> StackConfigs { get; init; } = new HashSet<string>();
 
+    /// <summary>The contents of the configs that the stack's services mount, by name.</summary>
+    public IReadOnlyDictionary<string, byte[]> MountedConfigs { get; init; } = new Dictionary<string, byte[]>();
+
     /// <summary>Names of the configs that records of earlier deployments need: a rollback mounts them again.</summary>
     public IReadOnlySet<string> RecordedConfigs { get; init; } = new HashSet<string>();
 

@@ -24,6 +24,7 @@ internal static class Planner
         [
             .. Networks(topology, desired, basis),
             .. Configs(desired, basis),
+            .. ProxyFileChanges.Of(desired, basis),
             .. Secrets(desired, basis),
             .. Labels(topology, basis),
             .. Services(topology, desired, basis, Restart),

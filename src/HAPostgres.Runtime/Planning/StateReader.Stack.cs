@@ -59,6 +59,9 @@ internal sealed partial class StateReader
                 .Where(c => Label(c, StackLabels.Namespace) == name && Label(c, StackLabels.Record) is null)
                 .Select(static c => c.Spec!.Name ?? "")
                 .ToHashSet(),
+            MountedConfigs = configs
+                .IntersectBy(DesiredState.MountedBy(state.Services.Select(static s => s.Spec!)), static c => c.Spec?.Name)
+                .ToDictionary(static c => c.Spec!.Name!, static c => c.Spec!.Data?.ToArray() ?? []),
             RecordedConfigs = records.SelectMany(static r => r.State.ConfigNames).ToHashSet(),
             Configs = configs.Select(static c => c.Spec?.Name ?? "").ToHashSet(),
             Secrets = secrets.Names,
