@@ -145,11 +145,6 @@ internal static class BootstrapConfiguration
             ["ssl_key_file"] = "/run/secrets/server.crt.key",
             ["ssl_min_protocol_version"] = "TLSv1.2",
             ["ssl_ciphers"] = TlsCiphers.Text,
-            // A client whose host was cut off must not hold its locks until the system's own two hours are over.
-            ["tcp_keepalives_idle"] = "60",
-            ["tcp_keepalives_interval"] = "10",
-            ["tcp_keepalives_count"] = "3",
-            ["tcp_user_timeout"] = "30000",
         };
         foreach (PostgresParameter parameter in postgres.Parameters)
             parameters[parameter.Name] = parameter.Value;

@@ -13,6 +13,8 @@ internal sealed class ConfigFiles
     public ConfigFiles(ClusterTopology topology, TemplateRenderer text)
     {
         HAProxy = new("haproxy_cfg", "/etc/haproxy/haproxy.cfg", Rendered(text, "haproxy/haproxy.cfg"));
+        if (topology.PgBouncer.ReadPools)
+            ReadPoolCancel = new("haproxy_cancel", "/etc/haproxy/cancel.lua", Rendered(text, "haproxy/cancel.lua"));
         PgBouncer = new("pgbouncer_ini", "/etc/pgbouncer/pgbouncer.ini", Rendered(text, "pgbouncer/pgbouncer.ini"));
         PostBootstrap = new("patroni_post_bootstrap", "/etc/hapostgres/post-bootstrap.sql", Rendered(text, "patroni/post-bootstrap.sql"));
         Bootstrap = new(
@@ -95,7 +97,7 @@ internal sealed class ConfigFiles
             PostBootstrap,
             Topology,
             .. topology.Patroni.Members.Select(m => _members[m.Name]),
-            .. new[] { BackupClient, UpstreamClient, Upstream }.OfType<ConfigFile>(),
+            .. new[] { ReadPoolCancel, BackupClient, UpstreamClient, Upstream }.OfType<ConfigFile>(),
             .. Metrics,
             .. Prometheus,
             .. Grafana,
@@ -104,6 +106,9 @@ internal sealed class ConfigFiles
     }
 
     public ConfigFile HAProxy { get; }
+
+    /// <summary>HAProxy's script for the cancel requests of read pools, or null if there are no read pools.</summary>
+    public ConfigFile? ReadPoolCancel { get; }
 
     public ConfigFile PgBouncer { get; }
 

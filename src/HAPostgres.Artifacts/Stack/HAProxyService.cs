@@ -37,7 +37,7 @@ internal static class HAProxyService
                     ],
                 .. topology.IsDevelopment ? [] : new[] { ServiceParts.Port(ContainerPorts.Stats, proxy.StatsPort) },
             ],
-            Configs = [ServiceParts.Mount(configs.HAProxy)],
+            Configs = [.. new[] { configs.HAProxy, configs.ReadPoolCancel }.OfType<ConfigFile>().Select(ServiceParts.Mount)],
             Secrets = ServiceParts.Secrets(topology, ServiceRole.HAProxy),
             Volumes =
             [
@@ -48,6 +48,7 @@ internal static class HAProxyService
             ],
             CapDrop = ServiceParts.AllCapabilities,
             ReadOnly = true,
+            Sysctls = ServiceParts.DeadPeerTimeout,
             // Two descriptors for a connection.
             Ulimits = ServiceParts.OpenFiles((2 * proxy.MaxConnections) + 1024),
             // Takes no new connection and lets open ones end by themselves, until hard-stop-after of haproxy.cfg.

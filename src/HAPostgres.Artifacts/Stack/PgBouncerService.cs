@@ -43,6 +43,7 @@ internal static class PgBouncerService
             ],
             CapDrop = ServiceParts.AllCapabilities,
             ReadOnly = true,
+            Sysctls = ServiceParts.DeadPeerTimeout,
             Ulimits = ServiceParts.OpenFiles(pool.MaxClientConnections + servers + 1024),
             // SIGINT waits until every server connection is released. In session pooling that is when the client leaves, which may be
             // never: SIGQUIT ends at once, and clients reconnect to the pooler of another host.

@@ -13,11 +13,11 @@ internal static class ServiceParts
     public static readonly List<string> AllCapabilities = ["ALL"];
 
     /// <summary>
-    /// Ends a connection whose other side confirms nothing after 27 s, not after a quarter of an hour (27 s are measured on loopback; the
-    /// slower the network, the longer). pgBackRest has no setting for that, and what a lost member locks in a repository keeps the others
-    /// from archiving.
+    /// Closes a connection whose peer acknowledges no data after 13 s instead of 15 minutes, which releases the peer's locks. If the peer
+    /// had paused its reading, that takes up to 39 s, and the next higher value would take 90 s. Unlike TCP_USER_TIMEOUT, this setting
+    /// does not affect a paused reader that still responds.
     /// </summary>
-    public static readonly OrderedDictionary<string, string> DeadPeerTimeout = new() { ["net.ipv4.tcp_retries2"] = "6" };
+    public static readonly OrderedDictionary<string, string> DeadPeerTimeout = new() { ["net.ipv4.tcp_retries2"] = "5" };
 
     public static readonly TimeSpan StopGracePeriod = TimeSpan.FromSeconds(30);
 

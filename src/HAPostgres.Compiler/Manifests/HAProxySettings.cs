@@ -79,11 +79,21 @@ internal sealed class HAProxySettings
     [Setting("The timeout for connecting to a member.", Default = "3s", Min = "1ms", Max = "1min")]
     public Duration ConnectTimeout { get; set; }
 
-    [Setting("Idle time after which a client is disconnected.", Default = "1h", Min = "1s", Max = "7d")]
-    public Duration ClientTimeout { get; set; }
+    [Setting(
+        "Idle time after which a client is disconnected. It includes the time for which the client waits for a statement.",
+        Derived = "serverTimeout if that is set, otherwise 24d, which is HAProxy's maximum",
+        Min = "1s",
+        Max = "24d"
+    )]
+    public Duration? ClientTimeout { get; set; }
 
-    [Setting("Idle time after which a server connection is closed.", Default = "1h", Min = "1s", Max = "7d")]
-    public Duration ServerTimeout { get; set; }
+    [Setting(
+        "Idle time after which a server connection is closed.",
+        Derived = "clientTimeout if that is set, otherwise 24d",
+        Min = "1s",
+        Max = "24d"
+    )]
+    public Duration? ServerTimeout { get; set; }
 
     [Setting("The timeout for a health check.", Default = "3s", Min = "1ms", Max = "1min")]
     public Duration CheckTimeout { get; set; }

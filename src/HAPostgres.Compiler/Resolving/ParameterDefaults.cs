@@ -145,10 +145,17 @@ internal static class ParameterDefaults
         // PostgreSQL's 5 s every fourth switchover took that much longer. A cluster that follows another one asks its archive each time.
         if (!input.IsStandby)
             yield return new("wal_retrieve_retry_interval", "500ms", "fixed, except in a standby cluster", Failover);
-        // Below the 900 s after which IPVS drops an idle connection.
-        yield return new("tcp_keepalives_idle", "60", "fixed: below the 900 s after which IPVS drops an idle connection", Own);
+        yield return new("tcp_keepalives_idle", "30", "fixed: the idle session of a failed host ends after a minute", Own);
         yield return new("tcp_keepalives_interval", "10", "fixed", Own);
-        yield return new("tcp_keepalives_count", "6", "fixed", Own);
+        yield return new("tcp_keepalives_count", "3", "fixed", Own);
+        yield return new("tcp_user_timeout", "0", "fixed: a timeout would also disconnect a client that pauses its reading", Own);
+        yield return new("client_connection_check_interval", "2s", "fixed: ends the query of a client that has disconnected", Own);
+        // The feedback of a standby cluster would delay vacuum in its primary cluster.
+        if (!input.IsStandby)
+            yield return new("hot_standby_feedback", "on", "fixed, except in a standby cluster: protects queries on replicas", Own);
+        // A truncation takes an exclusive lock, which conflicts with queries on replicas despite the feedback.
+        if (input.Version >= 18)
+            yield return new("vacuum_truncate", "off", "fixed, with PostgreSQL 18: protects queries on replicas", Own);
 
         // The database has them created, so they must work.
         IReadOnlyList<string> libraries = PreloadOrder.Of([

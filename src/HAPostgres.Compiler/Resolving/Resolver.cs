@@ -291,6 +291,8 @@ internal static class Resolver
     {
         HAProxySettings proxy = manifest.HAProxy;
         int direct = proxy.MaxDirectConnections ?? Math.Min(budget.UnpooledPerProxy, Math.Max(1, proxy.MaxConnections / 4));
+        // HAProxy accepts no timeout above 2^31 ms, and warns if there is none.
+        var longest = Duration.FromSeconds(24 * 86400);
         return new HAProxyTopology
         {
             Image = proxy.Image ?? OwnImages.NameOf(manifest, "haproxy"),
@@ -307,8 +309,8 @@ internal static class Resolver
             MaxConnectionsPerSource =
                 proxy.MaxConnectionsPerSource ?? Math.Max(1, Math.Max(direct / 2, Math.Min(direct - 1, MinPerSource))),
             ConnectTimeout = proxy.ConnectTimeout,
-            ClientTimeout = proxy.ClientTimeout,
-            ServerTimeout = proxy.ServerTimeout,
+            ClientTimeout = proxy.ClientTimeout ?? proxy.ServerTimeout ?? longest,
+            ServerTimeout = proxy.ServerTimeout ?? proxy.ClientTimeout ?? longest,
             CheckTimeout = proxy.CheckTimeout,
             CheckInterval = proxy.CheckInterval,
             Fall = proxy.Fall,
