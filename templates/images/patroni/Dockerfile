@@ -151,13 +151,15 @@ process = multiprocessing.get_context('spawn').Process(target=subprocess.check_c
 process.start(); process.join(); sys.exit(process.exitcode)" \
  && HAPG_LOCK_DESCRIPTOR=9 python3 -c "$program" 9</var/lib/postgresql
 
-# Jobs bring their own code. Elections and scheduled verifications run without hapg, and need this part of it.
+# Jobs bring their own code. Elections, rejoining replicas and scheduled verifications run without hapg, and need this part of it.
 COPY agent/hapg_agent/common/*.py /usr/lib/python3/dist-packages/hapg_agent/common/
 COPY patroni/start-upgrade.py /usr/local/lib/upgrade/__main__.py
 COPY patroni/elect.sh /usr/local/bin/elect
 COPY patroni/election.py /usr/local/bin/election
 COPY patroni/election.yml /etc/patroni/06-election.yml
-RUN chmod 0644 /usr/lib/python3/dist-packages/hapg_agent/common/* /usr/local/lib/upgrade/* /usr/local/bin/elect* /etc/patroni/*
+COPY patroni/rejoin/*.py patroni/rejoin/watch.sh /usr/local/lib/rejoin/
+RUN chmod 0644 /usr/lib/python3/dist-packages/hapg_agent/common/* /usr/local/lib/upgrade/* /usr/local/lib/rejoin/* /usr/local/bin/elect* \
+      /etc/patroni/*
 
 # Python cannot cache bytecode on a read-only file system. It validates these files by hash, so a derived image can replace a module.
 RUN cd /usr/lib/python3/dist-packages \

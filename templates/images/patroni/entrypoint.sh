@@ -59,6 +59,9 @@ wait $!
 # Without the passwords, which are in this shell's environment by now, and without the lock: it writes nothing but a file of its own.
 env -i PATH="$PATH" python3 /usr/local/bin/watch-postmaster "$home/data" {HAPG_LOCK_DESCRIPTOR}<&- &
 
+env -i PATH="$PATH" HAPG_TIME_SCALE="${HAPG_TIME_SCALE-1}" PGBACKREST_STANZA="${PGBACKREST_STANZA-}" \
+  bash /usr/local/lib/rejoin/watch.sh "$home/data" {HAPG_LOCK_DESCRIPTOR}<&- &
+
 if [[ -r /etc/pgbackrest/pgbackrest.conf ]]; then
   env -i PATH="$PATH" pgbackrest-serve {HAPG_LOCK_DESCRIPTOR}<&- &
   env -i PATH="$PATH" heartbeat write "$home/data" {HAPG_LOCK_DESCRIPTOR}<&- &

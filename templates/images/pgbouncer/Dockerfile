@@ -40,6 +40,7 @@ COPY pgbouncer/healthcheck.sh /usr/local/bin/healthcheck
 COPY shared/own-name.sh /usr/local/bin/own-name
 COPY pgbouncer/follow-leader.py /usr/local/bin/follow-leader
 COPY pgbouncer/share-connections.py /usr/local/bin/share-connections
+COPY pgbouncer/cancel-peers.py /usr/local/bin/cancel-peers
 COPY pgbouncer/connection_shares.py pgbouncer/import_route.py pgbouncer/pooler_console.py /usr/local/bin/
 
 # /run/hapg is the volume with haproxy's sockets: the first image that mounts a new volume gives it owner and mode, so both images have it alike.

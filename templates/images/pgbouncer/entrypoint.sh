@@ -28,9 +28,11 @@ for role in pgbouncer ${HAPG_LOOKUP_ROLE-}; do
   printf '"%s" "%s"\n' "$role" "${secret//\"/\"\"}"
 done >"$users" || fail "could not write $users: /run/pgbouncer must be writable by uid $(id -u)"
 unset secret
+
+python3 /usr/local/bin/cancel-peers "$config" >/run/pgbouncer/pgbouncer.ini || fail "could not list the other poolers"
+config=/run/pgbouncer/pgbouncer.ini
 if [[ -n ${HAPG_LOOKUP_ROLE-} ]]; then
-  sed "s/^auth_user = .*/auth_user = $HAPG_LOOKUP_ROLE/" "$config" >/run/pgbouncer/pgbouncer.ini
-  config=/run/pgbouncer/pgbouncer.ini
+  sed --in-place "s/^auth_user = .*/auth_user = $HAPG_LOOKUP_ROLE/" "$config"
 fi
 
 # Every client and server connection is a file; newer engines start containers with a low soft limit.

@@ -1,0 +1,80 @@
+"""The server from which a replica streams: its history, and the WAL that it still has."""
+import bisect
+import contextlib
+import re
+import select
+from collections.abc import Iterator
+from typing import NamedTuple
+
+import psycopg2  # type: ignore[import]
+from hapg_agent.common import sql
+from hapg_agent.common.system import TIME_SCALE, Failure
+from psycopg2.errors import UndefinedFile  # type: ignore[import]
+from psycopg2.extras import PhysicalReplicationConnection, ReplicationCursor  # type: ignore[import]
+
+TIMEOUT = 10 * TIME_SCALE
+
+
+class Record(NamedTuple):
+    """A WAL record, and the history that leads to it."""
+    system: str
+    forks: list[str]
+    timeline: int
+    position: int
+
+
+def forks(history_file: str) -> list[str]:
+    return re.findall(r'(?m)^\d+\t\w+/\w+', history_file)
+
+
+class WalSource:
+    def __init__(self, conninfo: str, segment_size: int) -> None:
+        self.conninfo, self.segment_size = conninfo, segment_size
+        self.forks: list[str] = []
+        with self.connect() as cursor:
+            cursor.execute('IDENTIFY_SYSTEM')
+            self.system, self.timeline, position, _ = cursor.fetchone()
+            if self.timeline > 1:
+                cursor.execute(f'TIMELINE_HISTORY {self.timeline}')
+                self.forks = forks(cursor.fetchone()[1])
+        # The position at which each timeline ends, oldest first.
+        self.ends = {int(timeline): sql.position(end) for timeline, end in map(str.split, self.forks)}
+        self.ends[self.timeline] = sql.position(position)
+
+    @contextlib.contextmanager
+    def connect(self) -> Iterator[ReplicationCursor]:
+        # With the member's name, this connection would count as a synchronous replica.
+        options = {'application_name': 'hapostgres-rejoin', 'connect_timeout': TIMEOUT, 'keepalives_idle': 5, 'keepalives_interval': 1}
+        with contextlib.closing(psycopg2.connect(self.conninfo, connection_factory=PhysicalReplicationConnection, **options)) as connection:
+            yield connection.cursor()
+
+    def contains(self, record: Record) -> bool:
+        if record.system != self.system or record.timeline not in self.ends:
+            return False
+        ancestors = list(self.ends).index(record.timeline)
+        return record.forks == self.forks[:ancestors] and record.position < self.ends[record.timeline]
+
+    def timeline_of(self, segment: int) -> int:
+        """If a timeline ends within the segment, PostgreSQL reads the file of the next timeline."""
+        return next((timeline for timeline, end in self.ends.items() if end // self.segment_size > segment), self.timeline)
+
+    def file_name(self, segment: int) -> str:
+        high, low = divmod(segment, (1 << 32) // self.segment_size)
+        return f'{self.timeline_of(segment):08X}{high:08X}{low:08X}'
+
+    def has(self, segment: int) -> bool:
+        """Requests the segment as the replica does."""
+        if segment >= self.ends[self.timeline] // self.segment_size:
+            return True
+        try:
+            with self.connect() as cursor:
+                cursor.start_replication(start_lsn=segment * self.segment_size, timeline=self.timeline_of(segment))
+                while cursor.read_message() is None:
+                    if not select.select([cursor], [], [], TIMEOUT)[0]:
+                        raise Failure(f'the leader sent no WAL for {TIMEOUT} s')
+        except UndefinedFile:
+            return False
+        return True
+
+    def oldest_segment(self, start: int) -> int:
+        return start + bisect.bisect_left(range(start, self.ends[self.timeline] // self.segment_size), True, key=self.has)

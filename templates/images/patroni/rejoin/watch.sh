@@ -1,0 +1,17 @@
+#!/usr/bin/env bash
+# Runs rejoin.py while this member is a replica that does not stream. The check is a shell script because it runs all the time.
+# Use: watch.sh DATA_DIRECTORY
+set -uo pipefail
+
+previous='' failures=0
+while sleep 5; do
+  receiver=''
+  [[ ! -e $1/standby.signal ]] || receiver=$(pgrep --full '^postgres: .*walreceiver')
+  # A WAL receiver that fails is replaced by a new process.
+  if [[ ! -e $1/standby.signal || ! -e $1/postmaster.pid || (-n $receiver && $receiver == "$previous") ]]; then
+    failures=0
+  elif ((++failures > 2)); then
+    nice python3 -B "${0%/*}/rejoin.py" "$1"
+  fi
+  previous=$receiver
+done
