@@ -150,10 +150,10 @@ public partial class HandWrittenStackTests
                 && m.Scalar("tmpfs/size")
                     == Example.Topology.Patroni.SharedMemory.Bytes.ToString(System.Globalization.CultureInfo.InvariantCulture)
         );
-        Assert.Contains("clitcpka-idle 60s", s_proxy, StringComparison.Ordinal);
-        Assert.Contains("srvtcpka-idle 60s", s_proxy, StringComparison.Ordinal);
-        Assert.Contains("tcp_keepidle = 60", s_pool, StringComparison.Ordinal);
-        Assert.Equal("60", s_bootstrap.Scalar("bootstrap/dcs/postgresql/parameters/tcp_keepalives_idle"));
+        Assert.Contains("clitcpka-idle 30s", s_proxy, StringComparison.Ordinal);
+        Assert.Contains("srvtcpka-idle 30s", s_proxy, StringComparison.Ordinal);
+        Assert.Contains("tcp_keepidle = 30", s_pool, StringComparison.Ordinal);
+        Assert.Equal("30", s_bootstrap.Scalar("bootstrap/dcs/postgresql/parameters/tcp_keepalives_idle"));
     }
 
     [Fact]

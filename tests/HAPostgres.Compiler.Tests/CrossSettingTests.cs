@@ -54,7 +54,7 @@ public class CrossSettingTests
                 "\"idle_in_transaction_session_timeout\": \"1min\", \"transaction_timeout\": \"2min\"",
                 "\"idle_in_transaction_session_timeout\": \"3min\", \"transaction_timeout\": \"2min\""
             },
-            { "HAPG3073", "\"statement_timeout\": \"1h\"", "\"statement_timeout\": \"61min\"" },
+            { "HAPG3073", "\"statement_timeout\": \"24d\"", "\"statement_timeout\": \"577h\"" },
             { "HAPG3074", "\"vacuum_freeze_min_age\": 100000000", "\"vacuum_freeze_min_age\": 100000001" },
             { "HAPG3074", "\"vacuum_failsafe_age\": 210000000", "\"vacuum_failsafe_age\": 209999999" },
             { "HAPG3074", "\"vacuum_buffer_usage_limit\": \"80MB\"", "\"vacuum_buffer_usage_limit\": \"81MB\"" },

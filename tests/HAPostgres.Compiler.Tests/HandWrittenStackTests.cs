@@ -48,7 +48,7 @@ public class HandWrittenStackTests
         ClusterTopology topology = Samples.Compile($$"""{ "name": "orders", "hosts": ["a", "b", "c"], {{Samples.NoBackup}} }""").Topology!;
 
         Assert.True(topology.Patroni.SharedMemory >= ByteSize.FromMegabytes(64));
-        Assert.Equal("60", topology.Postgres.FindParameter("tcp_keepalives_idle")!.Value);
+        Assert.Equal("30", topology.Postgres.FindParameter("tcp_keepalives_idle")!.Value);
         Assert.True(topology.PgBouncer.ServerIdleTimeout < Duration.FromSeconds(900));
     }
 

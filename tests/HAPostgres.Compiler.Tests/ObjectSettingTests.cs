@@ -179,7 +179,7 @@ public class ObjectSettingTests
             + "'s', 'owner': 'r' }] }] }"
     )]
     [InlineData("HAPG3096", "pgaudit.role", "'postgres': { 'audit': ['ddl'], 'parameters': { 'pgaudit.role': 'auditor' } }")]
-    [InlineData("HAPG3096", "HAProxy", "'postgres': { 'slowQueries': '1d' }")]
+    [InlineData("HAPG3096", "HAProxy", "'postgres': { 'slowQueries': '1d' }, 'haproxy': { 'serverTimeout': '1h' }")]
     [InlineData(
         "HAPG3097",
         "1.7, 1.8",

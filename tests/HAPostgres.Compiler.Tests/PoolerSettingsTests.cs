@@ -33,7 +33,7 @@ public class PoolerSettingsTests
         "\"pgbouncer\": { \"readPools\": true }, \"postgres\": { \"databases\": "
             + "[\"a234567890123456789012345678901234567890123456789012345\"] }"
     )]
-    [InlineData("HAPG5006", "\"haproxy\": { \"clientTimeout\": \"61min\" }")]
+    [InlineData("HAPG5006", "\"haproxy\": { \"clientTimeout\": \"61min\", \"serverTimeout\": \"1h\" }")]
     [InlineData("HAPG4011", "\"pgbouncer\": { \"ignoreStartupParameters\": [\"extra_float_digits\", \"options\", \"search_path\"] }")]
     [InlineData(
         "HAPG4011",

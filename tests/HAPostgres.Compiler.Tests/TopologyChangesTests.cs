@@ -27,6 +27,18 @@ public class TopologyChangesTests
                 .Any(static f => f.Rule.Id == "HAPG7201")
         );
 
+    [Fact]
+    public void A_default_that_changes_with_the_image_is_not_reported()
+    {
+        ClusterTopology deployed = Compile(
+                """ "images": { "tag": "0" }, "postgres": { "parameters": { "tcp_keepalives_idle": 60 } } """,
+                Five
+            ),
+            wanted = Compile(""" "images": { "tag": "1" } """, Five);
+
+        Assert.DoesNotContain(TopologyChanges.Check(deployed, wanted), static f => f.Rule.Id == "HAPG7201");
+    }
+
     [Theory]
     [InlineData("""["a", "b", "c", "d", "e"]""")] // two more
     [InlineData("""["b", "c", "d"]""")] // one for another

@@ -60,7 +60,7 @@ public class UsualAdviceTests
 
         Assert.Empty(result.Diagnostics);
         Assert.Equal("C.UTF-8", result.Topology!.Postgres.FindParameter("lc_time")!.Value);
-        Assert.Equal("60", result.Topology.Postgres.FindParameter("tcp_keepalives_idle")!.Value);
+        Assert.Equal("30", result.Topology.Postgres.FindParameter("tcp_keepalives_idle")!.Value);
     }
 
     /// <summary>

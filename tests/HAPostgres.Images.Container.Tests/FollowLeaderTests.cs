@@ -14,9 +14,9 @@ public class FollowLeaderTests
         # The address of the server behind the pooler.
         ask() { psql -XAtq "$pool dbname=${1-odoo}" -c 'SELECT host(inet_server_addr())' 2>&1; }
         answers() { [[ $(ask) == "$1" ]]; }
-        sleeps() { psql -XAtq 'host=127.0.0.2 user=odoo' -c 'SELECT wait_event FROM pg_stat_activity' | grep -q PgSleep; }
+        sleeps() { psql -XAtq "host=${1-127.0.0.2} user=odoo" -c 'SELECT wait_event FROM pg_stat_activity' | grep -q PgSleep; }
         leads() { echo "$1" >/tmp/leads; }
-        # The replica that may serve.
+        # The replicas that may serve.
         reads() { echo "$1" >/tmp/reads; }
 
         initdb -N --pgdata=/tmp/a --auth=scram-sha-256 --username=postgres --pwfile=<(echo postgres) >/dev/null
@@ -44,7 +44,7 @@ public class FollowLeaderTests
                 self.answer('/tmp/reads')
             def answer(self, path):
                 with open(path) as file:
-                    named = file.read().strip() == self.server.name
+                    named = self.server.name in file.read().split()
                 self.send_response(200 if named else 503)
                 self.end_headers()
             def log_message(self, *_):
@@ -206,6 +206,25 @@ public class FollowLeaderTests
             readPools: true
         );
 
+    /// <summary>Both servers count as replicas. The proxy would send a new connection to the one without the session.</summary>
+    [Fact]
+    public Task A_cancel_request_of_a_read_pool_reaches_its_replica() =>
+        Run(
+            """
+            reads 'a b'
+            runs() { sleeps || sleeps 127.0.0.3; }
+            for _ in 1 2 3 4; do
+              timeout --foreground 60 psql -XAtq "$pool dbname=odoo_replicas" -c 'SELECT pg_sleep(600)' >/tmp/reader.log 2>&1 &
+              within runs || die "the query did not start"
+              pkill -INT -P $!
+              wait $!
+              grep -q 'canceling statement due to user request' /tmp/reader.log || die "the query was not canceled"
+            done
+            echo done
+            """,
+            readPools: true
+        );
+
     [Fact]
     public Task Who_leads_is_judged_as_listed() => PoolerScripts.Test("test_follow_leader.py");
 
@@ -215,6 +234,9 @@ public class FollowLeaderTests
         string sections = Regex.Match(proxy, "(?s)\nfrontend pool-reads\n.*?\nbackend pool-replicas\n.*?\n\n").Value;
         string leader = Regex.Match(proxy, "(?s)\nbackend pool\n.*?\n\n").Value;
         return $"""
+            backend members
+              server a 127.0.0.2:8008 check
+              server b 127.0.0.3:8008 check
             backend replicas
               option httpchk OPTIONS /
               server a 127.0.0.2:5432 check port 8008
@@ -261,6 +283,7 @@ public class FollowLeaderTests
             ["/test/haproxy.cfg"] = $"""
                 global
                 {Regex.Match(proxy, "(?m)^  stats socket .*$").Value}
+                {Regex.Match(proxy, "(?m)^  lua-load .*$").Value}
                 defaults
                 {RenderedProxy.Defaults.Replace("resolvers swarm", "", StringComparison.Ordinal)}
                 backend primary
@@ -271,6 +294,8 @@ public class FollowLeaderTests
 
                 """,
         };
+        if (readPools)
+            checks["/etc/haproxy/cancel.lua"] = Example.Text("haproxy/cancel.lua", topology);
         await using Companion judge = await Companion.Start(
             $"hapostgres/haproxy:{ProductVersion.Text}",
             ["--init", .. pooler.Options, .. shared],

@@ -14,6 +14,7 @@ public class FuzzToolTests
         Dictionary<string, string> files = Certificates.Files(Example.Topology);
         files["/run/secrets/haproxy_stats_password"] = "secret";
         Each((cluster, i) => files[$"/etc/haproxy/{i}.cfg"] = Example.Text("haproxy/haproxy.cfg", cluster));
+        files["/etc/haproxy/cancel.lua"] = File.ReadAllText(Path.Combine(Example.Root, "templates/haproxy/cancel.lua.sbn"));
         await Accepts(
             $"hapostgres/haproxy:{ProductVersion.Text}",
             """

@@ -57,6 +57,8 @@ public class ToolTests
         ClusterTopology topology = Example.Compile(manifest);
         Dictionary<string, string> files = Certificates.Files(topology);
         files["/etc/haproxy/haproxy.cfg"] = Example.Text("haproxy/haproxy.cfg", topology);
+        if (topology.PgBouncer.ReadPools)
+            files["/etc/haproxy/cancel.lua"] = Example.Text("haproxy/cancel.lua", topology);
         files["/run/secrets/haproxy_stats_password"] = "secret";
         (int code, string output) = await ToolImage.Run(HAProxyImage, "haproxy -c -f /etc/haproxy/haproxy.cfg", files);
         Assert.True(code == 0, output);

@@ -145,7 +145,7 @@ internal static class PatroniAlerts
             "patroni_postgres_streaming{$} == 0 and patroni_replica{$} == 1" + UnlessKept,
             $"{Instance} is not streaming WAL from the leader",
             "The replica is falling behind and cannot be promoted without data loss.",
-            "Check `hapg logs MEMBER`. If required WAL is no longer available, rebuild the replica with `hapg reinit MEMBER`."
+            "Check `hapg logs MEMBER`. If the leader has removed required WAL, the replica rejoins automatically, or logs why it does not."
         );
         yield return new(
             "SlotKeepsWal",
@@ -154,7 +154,7 @@ internal static class PatroniAlerts
             "pg_replication_slots_pg_wal_lsn_diff{$} "
                 + "> on (cluster, instance) group_left () 0.5 * (pg_settings_max_slot_wal_keep_size_bytes{$} > 0)",
             $"Slot {{{{ $labels.slot_name }}}} on {Instance} retains more than half of its WAL limit",
-            "At max_slot_wal_keep_size, the slot is invalidated and its consumer must be reinitialized.",
+            "At max_slot_wal_keep_size, the slot is invalidated. Its consumer must then be reinitialized, unless it is a member.",
             "Reconnect the consumer, or drop the slot if it is unused. See \"Replication slots\" in docs/roles-and-databases.md."
         );
         yield return new(
@@ -164,7 +164,7 @@ internal static class PatroniAlerts
             "pg_replication_slot_wal_status{$,wal_status=~\"unreserved|lost\"} == 1",
             $"Slot {{{{ $labels.slot_name }}}} on {Instance} has lost or is about to lose required WAL",
             "The slot's consumer cannot continue without that WAL.",
-            "For a replica, run `hapg reinit MEMBER`. For a logical subscriber, copy its tables again."
+            "A member rejoins automatically. For a logical subscriber, copy its tables again."
         );
     }
 }

@@ -113,7 +113,7 @@ internal static class ParameterDefaults
             "a twentieth of the smallest disk, 256MB to 32GB; 2GB if no disk size is set",
             "HAPostgres; Pigsty uses 20% of the disk"
         );
-        // A dead replica's slot must not fill the primary's disk; it is rebuilt or rewound instead.
+        // The slot of a failed replica must not fill the leader's disk. The replica can rejoin without it.
         yield return new(
             "max_slot_wal_keep_size",
             (input.Disk is ByteSize room ? HostSizes.WholeMegabytes(room / 5) : ByteSize.FromGigabytes(10)).ToString(),

@@ -30,6 +30,7 @@ internal sealed class MemberRules(ClusterTopology manifest, ClusterState state) 
             // The data of a standby cluster may conflict with its primary cluster instead.
             else if (isReplica && error.Kind == LogErrorKind.Data && (!View!.IsStandby || State.History.Known is { Follows: true }))
                 yield return Problem("replica-data", service, $"the replica cannot continue with its data: {error.Text}")
+                    .Advise("If it only lacks WAL that the leader has removed, it rejoins automatically.")
                     .For("member", static (f, member) => f.Run(Hapg($"reinit {member}"), "to replace its data with the leader's"))
                     .As(FindingRole.Suspect);
             else if (isReplica || isDown || Deployed.StandbyOf is not null)

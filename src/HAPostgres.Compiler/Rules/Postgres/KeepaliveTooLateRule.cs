@@ -12,7 +12,7 @@ internal sealed class KeepaliveTooLateRule : Rule
             context.Report(
                 Descriptor,
                 $"tcp_keepalives_idle is {idle}s, but IPVS drops idle connections after {ForgottenAfter}s. The disconnected session holds "
-                    + "its locks until the keepalive fails. Remove the parameter (the default is 60s)",
+                    + "its locks until the keepalive fails. Remove the parameter (the default is 30s)",
                 "postgres.parameters.tcp_keepalives_idle"
             );
     }

@@ -21,8 +21,8 @@ internal sealed class SlotsKeepTooLittleRule : Rule
             context.Report(
                 Descriptor,
                 $"max_slot_wal_keep_size {kept} is less than max_wal_size {written}, the amount of WAL that PostgreSQL can write between "
-                    + "checkpoints. A replica that is down for that long loses its slot and must be rebuilt. Set max_slot_wal_keep_size "
-                    + $"to at least {written}",
+                    + "checkpoints. A replica that is down for that long loses its slot, and needs the archive or a new copy. Set "
+                    + $"max_slot_wal_keep_size to at least {written}",
                 "postgres.parameters.max_slot_wal_keep_size",
                 "postgres.parameters.max_wal_size"
             );
