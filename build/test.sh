@@ -124,7 +124,7 @@ if [[ $what == release ]]; then
     echo "test.sh: run this command as root, because the lab creates network namespaces and mounts" >&2
     exit 1
   }
-  build/packages.sh --why "to reach the lab over SSH, and to create its disks" openssh-client e2fsprogs
+  build/packages.sh --why "to reach the lab over SSH, to create its disks, and for pgbench" openssh-client e2fsprogs postgresql
   start_engine
   # The program builds hapg and the images itself. The default run applies the analyzers.
   dotnet build tests/HAPostgres.Qualification --verbosity quiet -p:RunAnalyzers=false

@@ -10,6 +10,8 @@ public sealed class RunnerTests : IDisposable
 
     private JsonElement File => JsonElement.Parse(System.IO.File.ReadAllText(Path.Combine(_directory.FullName, "part.json")));
 
+    private string LogOfFirst => System.IO.File.ReadAllText(Path.Combine(_directory.FullName, "part", "First.log"));
+
     private ResultsPage Page => new(Path.Combine(_directory.FullName, "results.md"), [("part", "First"), ("part", "Second")]);
 
     private IEnumerable<string?> Verdicts =>
@@ -45,6 +47,30 @@ public sealed class RunnerTests : IDisposable
         string log = Path.Combine(_directory.FullName, "part", "First.log");
         Assert.Contains($"  broken\n  The log is in {log}", _output.ToString(), StringComparison.Ordinal);
         Assert.Contains("details", System.IO.File.ReadAllText(log), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_declared_interruption_passes_and_is_logged()
+    {
+        _bed.Interruptions = [new(Clients.Report, DateTime.UnixEpoch, "canceled")];
+
+        await Run(new First { Declared = Clients.Unpooled });
+
+        Assert.Equal(["passed"], Verdicts);
+        Assert.Contains("Report at 00:00:00: canceled", LogOfFirst, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task An_undeclared_interruption_fails_the_scenario_and_keeps_the_cluster()
+    {
+        _bed.Interruptions = [new(Clients.Report, DateTime.UnixEpoch, "canceled"), new(Clients.Export, DateTime.UnixEpoch, "reset")];
+
+        Results results = await Run(new First { Declared = Clients.Report }, new Second { Declared = Clients.All });
+
+        Assert.Equal(["failed", "passed"], Verdicts);
+        Assert.Equal(["deploy checkout 17", "First", "check", "diagnose", "Second", "check"], _bed.Calls);
+        Assert.EndsWith(" of Export at 00:00:00: reset", results.Scenarios[0].Error, StringComparison.Ordinal);
+        Assert.Contains("Report at 00:00:00: canceled", LogOfFirst, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -93,6 +119,10 @@ public sealed class RunnerTests : IDisposable
     {
         public override Origin? Needs => needs;
 
+        public Clients Declared { get; init; }
+
+        public override Clients MayInterrupt => Declared;
+
         public override Task Run(LiveCluster cluster) => throw new NotSupportedException("the test bed only records the name");
     }
 
@@ -105,6 +135,8 @@ public sealed class RunnerTests : IDisposable
         public string? FailsOnce { get; set; }
 
         public bool DiagnosisFails { get; set; }
+
+        public Interruption[] Interruptions { get; set; } = [];
 
         public Action? OnRun { get; set; }
 
@@ -126,7 +158,11 @@ public sealed class RunnerTests : IDisposable
             return Record(scenario.Name);
         }
 
-        public Task Check() => Record("check");
+        public async Task<Interruption[]> Check()
+        {
+            await Record("check");
+            return Interruptions;
+        }
 
         public Task Diagnose() => DiagnosisFails ? throw new TimeoutException() : Record("diagnose");
 

@@ -5,6 +5,7 @@ internal sealed class LabTestBed : ITestBed, IAsyncDisposable
 {
     private readonly Lab _lab = ExampleSwarm.NewLab();
     private LiveCluster? _cluster;
+    private MixedWorkload? _workload;
 
     public TextWriter Log { get; set; } = TextWriter.Null;
 
@@ -34,14 +35,19 @@ internal sealed class LabTestBed : ITestBed, IAsyncDisposable
     public async Task Run(Scenario scenario)
     {
         await Cluster.FindLeader();
+        _workload = Cluster.StartWorkload();
+        await _workload.WaitUntilWorking();
         await scenario.Run(Cluster);
     }
 
-    public async Task Check()
+    public async Task<Interruption[]> Check()
     {
         await Cluster.Hapg("verify");
         await Cluster.Hapg("plan");
         await Cluster.Writer.Check();
+        Interruption[] interruptions = await _workload!.Finish();
+        await StopWorkload();
+        return interruptions;
     }
 
     public async Task Diagnose()
@@ -67,6 +73,7 @@ internal sealed class LabTestBed : ITestBed, IAsyncDisposable
 
     public async Task Discard()
     {
+        await StopWorkload();
         if (_cluster is not null)
             await _cluster.DisposeAsync();
         _cluster = null;
@@ -75,4 +82,11 @@ internal sealed class LabTestBed : ITestBed, IAsyncDisposable
     }
 
     public async ValueTask DisposeAsync() => await Discard();
+
+    private async Task StopWorkload()
+    {
+        if (_workload is not null)
+            await _workload.DisposeAsync();
+        _workload = null;
+    }
 }

@@ -47,6 +47,7 @@ internal sealed class LiveCluster(Lab lab, Release release, Action<string> log) 
     {
         await Edit(m => m["postgres"]!["version"] = version);
         await Hapg("up", "--yes");
+        await PgbenchClient.Initialize(Login("app", Topology.HAProxy.PrimaryPort));
         _writer = await ContinuousWriter.Start(Login("app", Topology.PgBouncer.Port), Login("app", Topology.HAProxy.PrimaryPort));
         await LabCluster.Until(
             async () => Json(await TryHapg("backups", "--json")).TryGetProperty("backups", out JsonElement all) && all.GetArrayLength() > 0,
@@ -54,6 +55,14 @@ internal sealed class LiveCluster(Lab lab, Release release, Action<string> log) 
         );
         await _writer.WaitForRows(5);
     }
+
+    public MixedWorkload StartWorkload() =>
+        new(
+            () => Login("app", Topology.PgBouncer.Port),
+            () => Login("app", Topology.HAProxy.PrimaryPort),
+            () => Login("app", Topology.HAProxy.ReplicasPort),
+            log
+        );
 
     public void Log(string line) => log(line);
 

@@ -2,7 +2,7 @@ using System.Diagnostics;
 
 namespace HAPostgres.Qualification;
 
-/// <summary>Runs scenarios on one cluster. After a failure, the next scenario gets a new cluster.</summary>
+/// <summary>Runs scenarios on one cluster. If a scenario or a check fails, the next scenario gets a new cluster.</summary>
 /// <param name="directory">Receives the results file, and a directory of the same name with a log for each scenario.</param>
 internal sealed class Runner(ITestBed bed, string directory, ResultsPage page, TextWriter output)
 {
@@ -34,6 +34,7 @@ internal sealed class Runner(ITestBed bed, string directory, ResultsPage page, T
     private async Task<ScenarioResult> Run(Scenario scenario, Results results)
     {
         Stopwatch clock = new();
+        Interruption[] interruptions = [];
         Exception? error = await Attempt(async () =>
         {
             if (bed.Deployed is null || (scenario.Needs is not null && scenario.Needs != bed.Deployed))
@@ -45,14 +46,36 @@ internal sealed class Runner(ITestBed bed, string directory, ResultsPage page, T
             }
             clock.Start();
             await bed.Run(scenario);
-            await bed.Check();
+            interruptions = await bed.Check();
         });
         int seconds = (int)clock.Elapsed.TotalSeconds;
-        if (error is null)
+        string? failure = error is null ? Judge(scenario, interruptions) : error.Message.Split('\n')[0];
+        if (failure is null)
             return new(scenario.Name, Verdict.Passed, seconds);
         await Attempt(bed.Diagnose);
-        await bed.Discard();
-        return new(scenario.Name, Verdict.Failed, seconds, error.Message.Split('\n')[0]);
+        // After an undeclared interruption, the checks have shown that the cluster is healthy.
+        if (error is not null)
+            await bed.Discard();
+        return new(scenario.Name, Verdict.Failed, seconds, failure);
+    }
+
+    /// <summary>Logs all interruptions.</summary>
+    /// <returns>The failure, or null if the scenario has declared all of them.</returns>
+    private string? Judge(Scenario scenario, Interruption[] interruptions)
+    {
+        Clients interrupted = interruptions.Aggregate(Clients.None, static (all, i) => all | i.Client);
+        bed.Log.WriteLine($"Interrupted: {interrupted}. Declared: {scenario.MayInterrupt}.");
+        foreach (Interruption interruption in interruptions)
+            bed.Log.WriteLine($"  {interruption}");
+        Interruption[] undeclared =
+        [
+            .. interruptions.Where(i => !scenario.MayInterrupt.HasFlag(i.Client)).DistinctBy(static i => i.Client),
+        ];
+        if (undeclared is [])
+            return null;
+        string failure = $"undeclared interruption of {string.Join("; ", undeclared.AsEnumerable())}";
+        bed.Log.WriteLine($"FAILED: {failure}");
+        return failure;
     }
 
     /// <returns>The exception, which is also logged.</returns>

@@ -8,6 +8,9 @@ internal abstract class Scenario
     /// <summary>The cluster that this scenario needs. If null, it uses the cluster that the previous scenario left.</summary>
     public virtual Origin? Needs => null;
 
+    /// <summary>The clients of the workload that this scenario may interrupt. Any other interruption fails it.</summary>
+    public abstract Clients MayInterrupt { get; }
+
     /// <summary>The cluster is healthy at the start, and must be healthy on return: the common checks do not wait for it.</summary>
     public abstract Task Run(LiveCluster cluster);
 }

@@ -13,6 +13,8 @@ namespace HAPostgres.Qualification.Scenarios;
 /// </summary>
 internal sealed class ChangeDataCapture : Scenario
 {
+    public override Clients MayInterrupt => Clients.All;
+
     public override async Task Run(LiveCluster cluster)
     {
         await cluster.Psql("app", "CREATE TABLE doomed (text text, filler text); CREATE PUBLICATION changes FOR TABLE ledger, doomed");

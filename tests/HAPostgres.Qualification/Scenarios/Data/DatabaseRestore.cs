@@ -5,6 +5,8 @@ internal sealed class DatabaseRestore : Scenario
 {
     private static readonly string[] s_restore = ["restore", "--database", "tenant", "--yes"];
 
+    public override Clients MayInterrupt => Clients.None;
+
     public override async Task Run(LiveCluster cluster)
     {
         await cluster.Psql(

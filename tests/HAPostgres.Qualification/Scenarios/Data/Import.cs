@@ -15,6 +15,9 @@ internal sealed class Import : Scenario
         CREATE TABLE measured (id bigint PRIMARY KEY);
         """;
 
+    /// <summary>The new database changes the connection limits, so the proxies restart as well as the poolers.</summary>
+    public override Clients MayInterrupt => Clients.All;
+
     public override async Task Run(LiveCluster cluster)
     {
         string address = cluster.Lab.AddressOf("node4");

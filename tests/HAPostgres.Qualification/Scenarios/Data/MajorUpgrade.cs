@@ -23,6 +23,8 @@ internal class MajorUpgrade : Scenario
 
     public override Origin Needs => new(Version: 15);
 
+    public override Clients MayInterrupt => Clients.Unpooled;
+
     public override async Task Run(LiveCluster cluster)
     {
         string checksum = await Prepare(cluster);
@@ -71,11 +73,15 @@ internal class MajorUpgrade : Scenario
 internal sealed class UnfinishedUpgrade : MajorUpgrade
 {
     public override Origin Needs => new("aade93c3", 15);
+
+    public override Clients MayInterrupt => Clients.All;
 }
 
 /// <summary>The leader's host loses power while pg_upgrade runs. The rollback uses the other members and loses no write.</summary>
 internal sealed class PowerLossDuringUpgrade : MajorUpgrade
 {
+    public override Clients MayInterrupt => Clients.All;
+
     public override async Task Run(LiveCluster cluster)
     {
         // The commands use the engine of node1.

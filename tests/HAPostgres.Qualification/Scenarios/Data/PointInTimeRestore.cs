@@ -3,6 +3,8 @@ namespace HAPostgres.Qualification.Scenarios;
 /// <summary>The restore is killed while one member has the restored data and the others have the previous data.</summary>
 internal sealed class PointInTimeRestore : Scenario
 {
+    public override Clients MayInterrupt => Clients.All;
+
     public override async Task Run(LiveCluster cluster)
     {
         await cluster.Hapg("backup");

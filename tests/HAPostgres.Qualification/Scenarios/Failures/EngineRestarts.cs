@@ -13,6 +13,8 @@ internal class EngineRestart : Scenario
 
     protected virtual string StopEngine => "on $leader pkill --exact dockerd";
 
+    public override Clients MayInterrupt => Clients.All;
+
     public override async Task Run(LiveCluster cluster)
     {
         (string stopped, int timeline) = (cluster.Leader, cluster.Writer.Timeline);

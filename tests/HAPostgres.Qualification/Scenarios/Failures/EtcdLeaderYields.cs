@@ -5,6 +5,8 @@ namespace HAPostgres.Qualification.Scenarios;
 /// <summary>If one host had both leaders, its loss would keep Patroni's lock alive for up to another TTL.</summary>
 internal sealed class EtcdLeaderYields : Scenario
 {
+    public override Clients MayInterrupt => Clients.None;
+
     public override async Task Run(LiveCluster cluster)
     {
         await cluster.Bash("move_etcd_leader $leader");

@@ -2,6 +2,8 @@ namespace HAPostgres.Qualification.Scenarios;
 
 internal sealed class LeaderProcessKilled : Scenario
 {
+    public override Clients MayInterrupt => Clients.All;
+
     public override async Task Run(LiveCluster cluster)
     {
         const string Started = "SELECT pg_postmaster_start_time()";
@@ -18,6 +20,8 @@ internal sealed class LeaderProcessKilled : Scenario
 /// <summary>Swarm can restart the member before its lock expires, so the leader does not have to change.</summary>
 internal sealed class LeaderContainerKilled : Scenario
 {
+    public override Clients MayInterrupt => Clients.All;
+
     public override async Task Run(LiveCluster cluster)
     {
         string before = await cluster.Member(cluster.Leader);
@@ -32,6 +36,8 @@ internal sealed class LeaderContainerKilled : Scenario
 
 internal sealed class LeaderHostLost : Scenario
 {
+    public override Clients MayInterrupt => Clients.All;
+
     public override async Task Run(LiveCluster cluster)
     {
         (string lost, int timeline) = (cluster.Leader, cluster.Writer.Timeline);
@@ -48,6 +54,8 @@ internal sealed class LeaderHostLost : Scenario
 /// <summary>When the host returns, Swarm starts a second task of each service there before it stops the first one.</summary>
 internal sealed class LeaderPartitioned : Scenario
 {
+    public override Clients MayInterrupt => Clients.All;
+
     public override async Task Run(LiveCluster cluster)
     {
         (string isolated, int timeline) = (cluster.Leader, cluster.Writer.Timeline);
@@ -73,6 +81,8 @@ internal sealed class LeaderPartitioned : Scenario
 /// <summary>In maintenance mode, no replica is promoted automatically.</summary>
 internal sealed class ManualFailover : Scenario
 {
+    public override Clients MayInterrupt => Clients.All;
+
     public override async Task Run(LiveCluster cluster)
     {
         const string Synchronous = "SELECT application_name FROM pg_stat_replication WHERE sync_state IN ('sync', 'quorum') LIMIT 1";

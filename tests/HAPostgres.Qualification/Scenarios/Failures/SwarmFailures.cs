@@ -3,6 +3,8 @@ namespace HAPostgres.Qualification.Scenarios;
 /// <summary>With <c>etcd.hostPort</c>, etcd keeps its quorum while the overlay network between its members is cut.</summary>
 internal sealed class EtcdOverlayCut : Scenario
 {
+    public override Clients MayInterrupt => Clients.None;
+
     public override async Task Run(LiveCluster cluster)
     {
         await cluster.Edit(static m => m["etcd"]!["hostPort"] = 2390);
@@ -33,6 +35,8 @@ internal sealed class EtcdOverlayCut : Scenario
 /// <summary>Swarm gives no DNS name to a task that starts while its managers elect a leader. The health check must replace it.</summary>
 internal sealed class TaskWithoutName : Scenario
 {
+    public override Clients MayInterrupt => Clients.Report;
+
     public override async Task Run(LiveCluster cluster)
     {
         await cluster.Bash(

@@ -22,6 +22,8 @@ internal sealed class HostsPatched : Scenario
         }
         """;
 
+    public override Clients MayInterrupt => Clients.All;
+
     public override async Task Run(LiveCluster cluster)
     {
         string page = await File.ReadAllTextAsync(Path.Combine(Repository.Root, "docs/hosts.md"));
@@ -70,6 +72,8 @@ internal sealed class HostsPatched : Scenario
 /// <summary>Kills both commands at each step, and asks for a second host while one is drained and while it is down.</summary>
 internal sealed class DrainInterrupted : Scenario
 {
+    public override Clients MayInterrupt => Clients.All;
+
     public override async Task Run(LiveCluster cluster)
     {
         string[] drain = ["drain", cluster.Leader, "--yes"],

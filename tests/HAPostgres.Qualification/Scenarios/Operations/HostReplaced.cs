@@ -3,6 +3,8 @@ namespace HAPostgres.Qualification.Scenarios;
 /// <summary>Follows "Replace a lost host" in docs/hosts.md.</summary>
 internal sealed class HostReplaced : Scenario
 {
+    public override Clients MayInterrupt => Clients.All;
+
     public override async Task Run(LiveCluster cluster)
     {
         await cluster.Lab.KillEngine("node2");

@@ -30,6 +30,8 @@ internal sealed class ManualChanges : Scenario
         ("--stop-grace-period 17s", "StopGracePeriod"),
     ];
 
+    public override Clients MayInterrupt => Clients.All;
+
     public override async Task Run(LiveCluster cluster)
     {
         await cluster.Psql("postgres", "ALTER SYSTEM SET work_mem = 5000; SELECT pg_reload_conf()", "node1");

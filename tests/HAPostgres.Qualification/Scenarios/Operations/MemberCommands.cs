@@ -5,6 +5,8 @@ namespace HAPostgres.Qualification.Scenarios;
 /// <summary>Runs <c>reload</c>, <c>restart</c>, <c>reinit</c> and <c>drill</c>.</summary>
 internal sealed class MemberCommands : Scenario
 {
+    public override Clients MayInterrupt => Clients.All;
+
     public override async Task Run(LiveCluster cluster)
     {
         string[] replicas = [.. LiveCluster.Hosts.Where(h => h != cluster.Leader)];

@@ -3,6 +3,8 @@ namespace HAPostgres.Qualification.Scenarios;
 /// <summary>The bundled Prometheus scrapes every target with the passwords and certificates that the earlier scenarios have left.</summary>
 internal sealed class MonitoringStillWorks : Scenario
 {
+    public override Clients MayInterrupt => Clients.None;
+
     public override async Task Run(LiveCluster cluster)
     {
         using StackPrometheus prometheus = new(cluster.Lab.AddressOf("node3"), cluster.Topology.HAProxy);

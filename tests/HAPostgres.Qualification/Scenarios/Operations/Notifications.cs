@@ -8,6 +8,8 @@ internal sealed class Notifications : Scenario
 {
     private const string Token = "secret-path";
 
+    public override Clients MayInterrupt => Clients.All;
+
     public override async Task Run(LiveCluster cluster)
     {
         ConcurrentQueue<string> received = [];

@@ -5,6 +5,8 @@ internal sealed class OldImagesDeleted : Scenario
 {
     private const string Images = "127.0.0.1:1/hapostgres/haproxy";
 
+    public override Clients MayInterrupt => Clients.All;
+
     public override async Task Run(LiveCluster cluster)
     {
         string original = cluster.Topology.HAProxy.Image;

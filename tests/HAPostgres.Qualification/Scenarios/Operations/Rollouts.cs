@@ -3,6 +3,8 @@ namespace HAPostgres.Qualification.Scenarios;
 /// <summary>The edit needs a new task for every member, and a restart of PostgreSQL.</summary>
 internal sealed class KilledRollout : Scenario
 {
+    public override Clients MayInterrupt => Clients.Unpooled;
+
     public override async Task Run(LiveCluster cluster)
     {
         string[] before = await cluster.Members();
@@ -33,6 +35,8 @@ internal sealed class KilledRollout : Scenario
 internal sealed class FailedRollout : Scenario
 {
     private const string Image = "127.0.0.1:1/example/database:1";
+
+    public override Clients MayInterrupt => Clients.Report;
 
     public override async Task Run(LiveCluster cluster)
     {

@@ -7,6 +7,8 @@ namespace HAPostgres.Qualification.Scenarios;
 /// <summary>Rotates the internal passwords with one interruption, and then an application's password.</summary>
 internal sealed class PasswordRotation : Scenario
 {
+    public override Clients MayInterrupt => Clients.All;
+
     public override async Task Run(LiveCluster cluster)
     {
         string[] variables =
@@ -54,6 +56,8 @@ internal sealed class PasswordRotation : Scenario
 internal sealed class CaRotation : Scenario
 {
     private static readonly string s_tls = Path.Combine(ExampleSwarm.Secrets, "tls");
+
+    public override Clients MayInterrupt => Clients.All;
 
     public override async Task Run(LiveCluster cluster)
     {

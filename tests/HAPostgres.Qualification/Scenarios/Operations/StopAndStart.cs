@@ -2,6 +2,8 @@ namespace HAPostgres.Qualification.Scenarios;
 
 internal sealed class StopAndStart : Scenario
 {
+    public override Clients MayInterrupt => Clients.All;
+
     public override async Task Run(LiveCluster cluster)
     {
         string leader = cluster.Leader;

@@ -8,6 +8,8 @@ internal sealed class UpdateFromPreviousRelease : Scenario
 {
     public override Origin Needs => new(ScenarioList.PreviousRelease, 15);
 
+    public override Clients MayInterrupt => Clients.All;
+
     public override async Task Run(LiveCluster cluster)
     {
         await cluster.Hapg("backup");

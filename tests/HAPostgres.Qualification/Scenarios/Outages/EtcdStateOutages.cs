@@ -8,6 +8,8 @@ internal sealed class StackAndVolumesRemoved() : Outage("The stack and its volum
         for host in $hosts; do on $host docker volume prune --all --force; done
         """;
 
+    public override Clients MayInterrupt => Clients.All;
+
     public override async Task Run(LiveCluster cluster)
     {
         await StaleReplica.Create(cluster);
@@ -20,6 +22,8 @@ internal sealed class StackAndVolumesRemoved() : Outage("The stack and its volum
 /// <summary>The rendered file has the original secret names, so this must precede any rotation.</summary>
 internal sealed class StackFileDeployedWithoutEtcdState : Scenario
 {
+    public override Clients MayInterrupt => Clients.All;
+
     public override async Task Run(LiveCluster cluster)
     {
         await StaleReplica.Create(cluster);
@@ -42,6 +46,8 @@ internal sealed class EtcdLostBeforeUpdate : Scenario
 {
     public override Origin Needs => new("a732716b");
 
+    public override Clients MayInterrupt => Clients.All;
+
     public override async Task Run(LiveCluster cluster)
     {
         await StaleReplica.Create(cluster);
@@ -54,6 +60,8 @@ internal sealed class EtcdLostBeforeUpdate : Scenario
 /// <summary>No command of hapg takes part in the recovery.</summary>
 internal sealed class MembersRestartWithoutEtcdState : Scenario
 {
+    public override Clients MayInterrupt => Clients.All;
+
     public override async Task Run(LiveCluster cluster)
     {
         await StaleReplica.Create(cluster);
@@ -75,6 +83,8 @@ internal sealed class MembersRestartWithoutEtcdState : Scenario
 
 internal sealed class EtcdLostInMaintenance() : Outage("All etcd volumes were lost in maintenance mode", "hapg resume")
 {
+    public override Clients MayInterrupt => Clients.All;
+
     public override async Task Run(LiveCluster cluster)
     {
         const string Started = "SELECT pg_postmaster_start_time(), pg_is_in_recovery()";
@@ -92,6 +102,8 @@ internal sealed class EtcdLostInMaintenance() : Outage("All etcd volumes were lo
 /// <summary>The stale replica is already running, so only the check before its promotion can stop it.</summary>
 internal sealed class EtcdKeysDeleted : Scenario
 {
+    public override Clients MayInterrupt => Clients.All;
+
     public override async Task Run(LiveCluster cluster)
     {
         await StaleReplica.Create(cluster);
@@ -120,6 +132,8 @@ internal sealed class VolumesPrunedAfterStop : Scenario
         hapg stop --confirm orders
         for host in $hosts; do on $host sh -c 'docker container prune --force; docker volume prune --all --force'; done
         """;
+
+    public override Clients MayInterrupt => Clients.All;
 
     public override async Task Run(LiveCluster cluster)
     {

@@ -2,6 +2,8 @@ namespace HAPostgres.Qualification.Scenarios;
 
 internal sealed class ImagesPruned() : Outage("Images were pruned on the former leader's host")
 {
+    public override Clients MayInterrupt => Clients.All;
+
     public override async Task Run(LiveCluster cluster)
     {
         await cluster.Bash(
@@ -19,6 +21,8 @@ internal sealed class ImagesPruned() : Outage("Images were pruned on the former 
 
 internal sealed class ImagesPrunedEverywhere() : Outage("Images were pruned on all hosts after `stop`", "hapg start")
 {
+    public override Clients MayInterrupt => Clients.All;
+
     public override async Task Run(LiveCluster cluster)
     {
         await cluster.Bash(
@@ -43,6 +47,8 @@ internal sealed class EtcdVolumesLost() : Outage("All etcd volumes are lost")
         for host in $lost; do docker service scale --detach orders_etcd-$host=1; done
         """;
 
+    public override Clients MayInterrupt => Clients.All;
+
     public override async Task Run(LiveCluster cluster)
     {
         await cluster.Bash($"lost=$hosts\n{Script}\nawait 'etcdctl node1 endpoint health'");
@@ -52,6 +58,8 @@ internal sealed class EtcdVolumesLost() : Outage("All etcd volumes are lost")
 
 internal sealed class TwoEtcdVolumesLost() : Outage("Two of three etcd volumes are lost")
 {
+    public override Clients MayInterrupt => Clients.All;
+
     public override async Task Run(LiveCluster cluster)
     {
         await cluster.Bash(
@@ -67,6 +75,8 @@ internal sealed class TwoEtcdVolumesLost() : Outage("Two of three etcd volumes a
 
 internal sealed class DataDirectoryDeleted() : Outage("The leader's data directory was deleted")
 {
+    public override Clients MayInterrupt => Clients.All;
+
     public override async Task Run(LiveCluster cluster)
     {
         await cluster.Bash(
@@ -90,6 +100,8 @@ internal sealed class DiskFull() : Outage("The leader's data disk is full", firs
         fails sql $leader "SELECT count(pg_logical_emit_message(false, 'x', repeat('x', 1 << 20))) FROM generate_series(1, 1000)"
         """;
 
+    public override Clients MayInterrupt => Clients.All;
+
     public override async Task Run(LiveCluster cluster)
     {
         await cluster.Bash($"full=$leader\n{Script}");
@@ -99,6 +111,8 @@ internal sealed class DiskFull() : Outage("The leader's data disk is full", firs
 
 internal sealed class AllDisksFull() : Outage("All data disks are full", first: "Enlarge the disks, or free space.")
 {
+    public override Clients MayInterrupt => Clients.All;
+
     public override async Task Run(LiveCluster cluster)
     {
         await cluster.Bash($"full=$hosts\n{DiskFull.Script}");
@@ -108,6 +122,8 @@ internal sealed class AllDisksFull() : Outage("All data disks are full", first: 
 
 internal sealed class SwarmLocked() : Outage("The swarm is locked", "docker swarm unlock", "Unlock the other managers too.")
 {
+    public override Clients MayInterrupt => Clients.All;
+
     public override async Task Run(LiveCluster cluster)
     {
         await cluster.Bash(
@@ -132,6 +148,8 @@ internal sealed class SwarmLocked() : Outage("The swarm is locked", "docker swar
 internal sealed class AddressChanged()
     : Outage("A host's address has changed", first: "[Join it to the swarm again](hosts.md#change-the-address-of-a-host).")
 {
+    public override Clients MayInterrupt => Clients.All;
+
     public override async Task Run(LiveCluster cluster)
     {
         await cluster.Bash(
@@ -162,6 +180,8 @@ internal sealed class AddressChanged()
 
 internal sealed class DiskUnmounted() : Outage("A replica's data disk is not mounted", first: "Mount the disk.")
 {
+    public override Clients MayInterrupt => Clients.Report;
+
     public override async Task Run(LiveCluster cluster)
     {
         // An empty mount point remains, as after a boot without the disk.

@@ -2,6 +2,8 @@ namespace HAPostgres.Qualification.Scenarios;
 
 internal sealed class ReplicationPasswordChanged() : Outage("The replication password was changed manually")
 {
+    public override Clients MayInterrupt => Clients.Report;
+
     public override async Task Run(LiveCluster cluster)
     {
         string role = cluster.Topology.Postgres.ReplicationUser;
@@ -12,6 +14,8 @@ internal sealed class ReplicationPasswordChanged() : Outage("The replication pas
 
 internal sealed class SuperuserPasswordChanged() : Outage("The superuser password was changed manually")
 {
+    public override Clients MayInterrupt => Clients.None;
+
     public override async Task Run(LiveCluster cluster)
     {
         await cluster.Psql("postgres", "ALTER ROLE postgres PASSWORD 'other'");
@@ -22,6 +26,8 @@ internal sealed class SuperuserPasswordChanged() : Outage("The superuser passwor
 
 internal sealed class ApplicationPasswordChanged() : Outage("An application's password was changed manually", "hapg secrets rotate …")
 {
+    public override Clients MayInterrupt => Clients.None;
+
     public override async Task Run(LiveCluster cluster)
     {
         await cluster.Psql("postgres", "ALTER ROLE shop PASSWORD 'other'");
@@ -32,6 +38,8 @@ internal sealed class ApplicationPasswordChanged() : Outage("An application's pa
 
 internal sealed class LoginsDisabled() : Outage("A role or database was closed to logins", "hapg psql …")
 {
+    public override Clients MayInterrupt => Clients.None;
+
     public override async Task Run(LiveCluster cluster)
     {
         string[] changes =
@@ -56,6 +64,8 @@ internal sealed class LoginsDisabled() : Outage("A role or database was closed t
 
 internal sealed class SecretsLost() : Outage("The secrets directory is lost", "hapg secrets fetch …")
 {
+    public override Clients MayInterrupt => Clients.None;
+
     public override async Task Run(LiveCluster cluster)
     {
         string[] variables = [.. cluster.Topology.Secrets.Where(static s => s.Kind == SecretKind.Password).Select(static s => s.Variable)];
@@ -72,6 +82,8 @@ internal sealed class SecretsLost() : Outage("The secrets directory is lost", "h
 
 internal sealed class OwnObjectsDropped() : Outage("Internal roles, schemas or databases were dropped or changed")
 {
+    public override Clients MayInterrupt => Clients.Report;
+
     public override async Task Run(LiveCluster cluster)
     {
         await cluster.Psql("postgres", "DROP SCHEMA pgbouncer CASCADE");

@@ -4,6 +4,8 @@ internal sealed class OverlayBlocked() : Outage("A firewall blocks the overlay n
 {
     private const string Rule = "INPUT --protocol udp --dport 4789 --jump DROP";
 
+    public override Clients MayInterrupt => Clients.All;
+
     public override async Task Run(LiveCluster cluster)
     {
         await cluster.Bash($"for host in $hosts; do on $host iptables --insert {Rule}; done");
@@ -19,6 +21,8 @@ internal sealed class OverlayMtuTooSmall()
     : Outage("The path to a host drops large packets", first: "Raise the MTU, or [recreate the networks](networking.md#subnets-and-mtu).")
 {
     private const string Rule = "INPUT --protocol udp --dport 4789 --match length --length 1401: --jump DROP";
+
+    public override Clients MayInterrupt => Clients.All;
 
     public override async Task Run(LiveCluster cluster)
     {

@@ -5,6 +5,8 @@ internal sealed class ReplicasRejected() : Outage("The leader's `pg_hba.conf` re
     private const string Edit =
         "on $leader sed --in-place SCRIPT /var/lib/patroni/$leader/data/pg_hba.conf; sql $leader 'SELECT pg_reload_conf()'";
 
+    public override Clients MayInterrupt => Clients.Report;
+
     public override async Task Run(LiveCluster cluster)
     {
         string output = await cluster.Bash(
@@ -22,6 +24,8 @@ internal sealed class ReplicasRejected() : Outage("The leader's `pg_hba.conf` re
 
 internal sealed class ReplicaWalDeleted() : Outage("A replica's WAL files were deleted", "hapg reinit …")
 {
+    public override Clients MayInterrupt => Clients.Report;
+
     public override async Task Run(LiveCluster cluster)
     {
         await cluster.Bash(

@@ -9,6 +9,8 @@ internal sealed class BadAlterSystem() : Outage("`ALTER SYSTEM` keeps all member
         for host in $hosts; do await '[[ $(on $host docker logs "$(container $host)" 2>&1) == *"could not access file"* ]]'; done
         """;
 
+    public override Clients MayInterrupt => Clients.All;
+
     public override async Task Run(LiveCluster cluster)
     {
         await cluster.Bash($"{Change}\n{KillMembers}");
@@ -18,6 +20,8 @@ internal sealed class BadAlterSystem() : Outage("`ALTER SYSTEM` keeps all member
 
 internal sealed class PendingAlterSystem() : Outage("`ALTER SYSTEM` would keep the members from restarting")
 {
+    public override Clients MayInterrupt => Clients.None;
+
     public override async Task Run(LiveCluster cluster)
     {
         await cluster.Bash(BadAlterSystem.Change);
@@ -29,6 +33,8 @@ internal sealed class PendingAlterSystem() : Outage("`ALTER SYSTEM` would keep t
 
 internal sealed class ReadOnlyLeader() : Outage("`ALTER SYSTEM` has made the leader read-only")
 {
+    public override Clients MayInterrupt => Clients.Pgbench;
+
     public override async Task Run(LiveCluster cluster)
     {
         await cluster.Psql("postgres", "ALTER SYSTEM SET default_transaction_read_only = on; SELECT pg_reload_conf()");
@@ -38,6 +44,8 @@ internal sealed class ReadOnlyLeader() : Outage("`ALTER SYSTEM` has made the lea
 
 internal sealed class ReadOnlyDatabase() : Outage("`ALTER DATABASE` has made a database read-only", "hapg psql …")
 {
+    public override Clients MayInterrupt => Clients.None;
+
     public override async Task Run(LiveCluster cluster)
     {
         await cluster.Psql("postgres", "ALTER DATABASE shop SET default_transaction_read_only = on");
@@ -48,6 +56,8 @@ internal sealed class ReadOnlyDatabase() : Outage("`ALTER DATABASE` has made a d
 
 internal sealed class BadEditConfig() : Outage("`patronictl edit-config` keeps all members from starting")
 {
+    public override Clients MayInterrupt => Clients.All;
+
     public override async Task Run(LiveCluster cluster)
     {
         await cluster.Bash("member $leader patronictl edit-config --force --quiet --pg shared_preload_libraries=timescaledb");
@@ -58,6 +68,8 @@ internal sealed class BadEditConfig() : Outage("`patronictl edit-config` keeps a
 
 internal sealed class MaintenanceAcrossReboot() : Outage("Maintenance mode was left on across a reboot", "hapg resume")
 {
+    public override Clients MayInterrupt => Clients.All;
+
     public override async Task Run(LiveCluster cluster)
     {
         await cluster.Bash(
@@ -73,6 +85,8 @@ internal sealed class MaintenanceAcrossReboot() : Outage("Maintenance mode was l
 
 internal sealed class StackRemoved() : Outage("`docker stack rm` has removed the services")
 {
+    public override Clients MayInterrupt => Clients.All;
+
     public override async Task Run(LiveCluster cluster)
     {
         await cluster.Bash(
@@ -87,6 +101,8 @@ internal sealed class StackRemoved() : Outage("`docker stack rm` has removed the
 
 internal sealed class LabelRemoved() : Outage("A node label was removed")
 {
+    public override Clients MayInterrupt => Clients.All;
+
     public override async Task Run(LiveCluster cluster)
     {
         await cluster.Bash("docker node update --label-rm orders.patroni $leader; await '[[ -z $(container $leader) ]]'");
@@ -96,6 +112,8 @@ internal sealed class LabelRemoved() : Outage("A node label was removed")
 
 internal sealed class TinyTimeout() : Outage("`ALTER ROLE ALL` has set a timeout of 1 ms", "hapg psql …")
 {
+    public override Clients MayInterrupt => Clients.Pgbench;
+
     public override async Task Run(LiveCluster cluster)
     {
         await cluster.Psql("postgres", "ALTER ROLE ALL SET statement_timeout = 1");

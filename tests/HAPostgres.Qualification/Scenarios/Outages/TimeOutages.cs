@@ -5,6 +5,8 @@ namespace HAPostgres.Qualification.Scenarios;
 
 internal sealed class CertificatesExpired() : Outage("The certificates have expired")
 {
+    public override Clients MayInterrupt => Clients.All;
+
     public override async Task Run(LiveCluster cluster)
     {
         await Expiration.Reach(cluster, withCa: false);
@@ -15,6 +17,8 @@ internal sealed class CertificatesExpired() : Outage("The certificates have expi
 
 internal sealed class CaExpired() : Outage("The CA has expired")
 {
+    public override Clients MayInterrupt => Clients.All;
+
     public override async Task Run(LiveCluster cluster)
     {
         await Expiration.Reach(cluster, withCa: true);
@@ -26,6 +30,8 @@ internal sealed class CaExpired() : Outage("The CA has expired")
 internal sealed class OneYearCertificatesExpired() : Outage("The one-year certificates of an earlier release have expired")
 {
     public override Origin Needs => new("aade93c3");
+
+    public override Clients MayInterrupt => Clients.All;
 
     public override async Task Run(LiveCluster cluster)
     {
@@ -39,6 +45,8 @@ internal sealed class OneYearCertificatesExpired() : Outage("The one-year certif
 
 internal sealed class ClockAhead() : Outage("A host's clock is a day ahead", "hapg restart --poolers", "Correct the clock.")
 {
+    public override Clients MayInterrupt => Clients.All;
+
     public override async Task Run(LiveCluster cluster)
     {
         await cluster.Bash(
@@ -56,6 +64,8 @@ internal sealed class ClockAhead() : Outage("A host's clock is a day ahead", "ha
 internal sealed class FiveYearsLater : Scenario
 {
     private const int Days = 1827;
+
+    public override Clients MayInterrupt => Clients.All;
 
     public override async Task Run(LiveCluster cluster)
     {
