@@ -23,6 +23,7 @@ internal static class ScenarioList
                 new ManualFailover(),
                 new MemberCommands(),
                 new HostsPatched(),
+                new ReplicaAwayRejoins(),
                 new ManualChanges(),
                 new KilledRollout(),
                 new PasswordRotation(),
