@@ -2,7 +2,7 @@ namespace HAPostgres.Qualification.Scenarios;
 
 internal sealed class ReplicationPasswordChanged() : Outage("The replication password was changed manually")
 {
-    public override Clients MayInterrupt => Clients.Report;
+    public override Clients MayInterrupt => Clients.None;
 
     public override async Task Run(LiveCluster cluster)
     {
@@ -82,7 +82,7 @@ internal sealed class SecretsLost() : Outage("The secrets directory is lost", "h
 
 internal sealed class OwnObjectsDropped() : Outage("Internal roles, schemas or databases were dropped or changed")
 {
-    public override Clients MayInterrupt => Clients.Report;
+    public override Clients MayInterrupt => Clients.None;
 
     public override async Task Run(LiveCluster cluster)
     {
