@@ -146,6 +146,7 @@ if [[ $what != units ]]; then
   phase "engine and images"
   build/packages.sh --why "the tests check every script with it" shellcheck
   build/packages.sh --why "the client's tests have two servers, and the tutorial uses psql and curl" postgresql curl
+  build/packages.sh --why "to test the JDBC driver" libpostgresql-jdbc-java default-jdk-headless
   build/packages.sh --why "to test ssh://" openssh-client openssh-server
   build/packages.sh --why "to test the alerts with promtool" prometheus
   start_engine
