@@ -56,14 +56,7 @@ public class MarkedDownTests
               server a 127.0.0.1:9999 check
             {string.Concat(proxies)}
             """;
-        await using Companion proxy = await Companion.Start(
-            $"hapostgres/haproxy:{ProductVersion.Text}",
-            new Dictionary<string, string> { ["/test/haproxy.cfg"] = configuration },
-            "bash",
-            "-c",
-            "haproxy -D -f /test/haproxy.cfg && touch /tmp/ready && sleep infinity"
-        );
-        await proxy.Read("/tmp/ready");
+        await using Companion proxy = await RenderedProxy.Start(configuration);
         string script = Path.Combine(Example.Root, "tests/HAPostgres.Images.Container.Tests/marked-down.py");
 
         (int code, string output) = await ToolImage.Run(

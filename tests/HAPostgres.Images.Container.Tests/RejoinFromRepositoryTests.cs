@@ -97,7 +97,7 @@ public class RejoinFromRepositoryTests
             """
         );
 
-    private static Task AcrossFailover(int version, int segments) =>
+    private static Task<string> AcrossFailover(int version, int segments) =>
         Run(
             $"""
             write 2

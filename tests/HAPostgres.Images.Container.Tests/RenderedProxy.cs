@@ -12,4 +12,18 @@ internal static class RenderedProxy
     /// <returns>What the backend says before its servers, without the lines that name one.</returns>
     public static string Backend(string name) =>
         Regex.Replace(Regex.Match(s_text, $"(?s)\nbackend {name}\n(.*?)  server ").Groups[1].Value, "(?m)^.*srv_is_up.*\n", "");
+
+    /// <summary>Returns when HAProxy listens.</summary>
+    public static async Task<Companion> Start(string configuration)
+    {
+        Companion proxy = await Companion.Start(
+            $"hapostgres/haproxy:{ProductVersion.Text}",
+            new Dictionary<string, string> { ["/test/haproxy.cfg"] = configuration },
+            "bash",
+            "-c",
+            "haproxy -D -f /test/haproxy.cfg && touch /tmp/ready && sleep infinity"
+        );
+        await proxy.Read("/tmp/ready");
+        return proxy;
+    }
 }

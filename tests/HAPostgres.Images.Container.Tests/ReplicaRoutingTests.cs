@@ -74,14 +74,7 @@ public class ReplicaRoutingTests
               server b 127.0.0.1:2002
 
             """;
-        await using Companion proxy = await Companion.Start(
-            $"hapostgres/haproxy:{ProductVersion.Text}",
-            new Dictionary<string, string> { ["/test/haproxy.cfg"] = configuration },
-            "bash",
-            "-c",
-            "haproxy -D -f /test/haproxy.cfg && touch /tmp/ready && sleep infinity"
-        );
-        await proxy.Read("/tmp/ready");
+        await using Companion proxy = await RenderedProxy.Start(configuration);
         (int code, string output) = await ToolImage.Run(
             $"hapostgres/patroni:{ProductVersion.Text}-pg17",
             "python3 /test/run.py",

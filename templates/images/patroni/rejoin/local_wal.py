@@ -87,7 +87,6 @@ class LocalWal:
         name = self.source.file_name(segment)
 
         def attempt() -> None:
-            self.require_same_replica()
             # pgBackRest 2.55.1 reads all repositories but the first as if they were not encrypted.
             command = ('pgbackrest', '--repo=1', '--no-archive-async', 'archive-get', name, self.temporary(segment))
             status, output, error = execute(*command, timeout=REPOSITORY_PATIENCE)
@@ -99,6 +98,7 @@ class LocalWal:
         try:
             retry(attempt, REPOSITORY_PATIENCE, 5)
         except Failure as error:
+            self.require_same_replica()
             raise Unavailable(f'could not read WAL segment {name} from the repository ({error})') from None
 
     def compare(self, segment: int, last: Record) -> None:
