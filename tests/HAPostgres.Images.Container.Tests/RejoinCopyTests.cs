@@ -14,7 +14,7 @@ public class RejoinCopyTests
 
     private static readonly string s_replicaSql = $"psql -XAtq -p {5400 + DefaultPorts}";
 
-    [Fact]
+    [LongFact]
     public async Task It_is_copied_again_but_not_in_maintenance_mode()
     {
         await using MemberContainers containers = await Open();
