@@ -23,7 +23,8 @@ internal class MajorUpgrade : Scenario
 
     public override Origin Needs => new(Version: 15);
 
-    public override Clients MayInterrupt => Clients.Unpooled;
+    /// <summary>The upgrade itself only delays pooled clients, but <c>deploy --finish</c> restarts the poolers.</summary>
+    public override Clients MayInterrupt => Clients.All;
 
     public override async Task Run(LiveCluster cluster)
     {
@@ -73,15 +74,11 @@ internal class MajorUpgrade : Scenario
 internal sealed class UnfinishedUpgrade : MajorUpgrade
 {
     public override Origin Needs => new("aade93c3", 15);
-
-    public override Clients MayInterrupt => Clients.All;
 }
 
 /// <summary>The leader's host loses power while pg_upgrade runs. The rollback uses the other members and loses no write.</summary>
 internal sealed class PowerLossDuringUpgrade : MajorUpgrade
 {
-    public override Clients MayInterrupt => Clients.All;
-
     public override async Task Run(LiveCluster cluster)
     {
         // The commands use the engine of node1.
