@@ -42,11 +42,12 @@ internal sealed class LabTestBed : ITestBed, IAsyncDisposable
 
     public async Task<Interruption[]> Check()
     {
-        await Cluster.Hapg("verify");
-        await Cluster.Hapg("plan");
         await Cluster.Writer.Check();
+        // A report that started while its replica did not stream can block replay for 30 s, and "verify" would report the stale reads.
         Interruption[] interruptions = await _workload!.Finish();
         await StopWorkload();
+        await Cluster.Hapg("verify");
+        await Cluster.Hapg("plan");
         return interruptions;
     }
 

@@ -3,7 +3,7 @@ using Npgsql;
 namespace HAPostgres.Qualification;
 
 /// <summary>
-/// The clients that run beside the writer. Their sessions begin before a scenario and complete after its checks, so an interruption
+/// The clients that run beside the writer. Their sessions begin before a scenario and complete at its end, so an interruption
 /// cannot be attributed to a later scenario.
 /// </summary>
 /// <param name="pool">Returns the poolers' connection string. Each session calls its function again, because credentials change.</param>
