@@ -61,7 +61,7 @@ class LocalWal:
 
     def has_room_for(self, segment: int) -> bool:
         """Reads the process title, because a replica that is not consistent yet accepts no connections."""
-        titles = execute('pgrep', '--list-full', '--full', '^postgres: .*startup')[1]
+        titles = execute('grep', '--text', '--no-messages', '^postgres: .*startup', *Path('/proc').glob('[0-9]*/cmdline'))[1]
         replaying = re.search(r'(?:recovering|waiting for) \w{8}(\w{16})', titles)
         return not replaying or replaying[1] >= self.source.file_name(max(0, segment - READ_AHEAD))[8:]
 

@@ -6,7 +6,7 @@ set -uo pipefail
 previous='' failures=0
 while sleep 5; do
   receiver=''
-  [[ ! -e $1/standby.signal ]] || receiver=$(pgrep --full '^postgres: .*walreceiver')
+  [[ ! -e $1/standby.signal ]] || receiver=$(grep --files-with-matches --no-messages '^postgres: .*walreceiver' /proc/[0-9]*/cmdline)
   # A WAL receiver that fails is replaced by a new process.
   if [[ ! -e $1/standby.signal || ! -e $1/postmaster.pid || (-n $receiver && $receiver == "$previous") ]]; then
     failures=0
