@@ -37,7 +37,8 @@ public partial class VersionTests
         string folder = Path.Combine(Samples.Root, "templates", "images");
         bool shares = File.ReadAllText(Path.Combine(folder, kind, "Dockerfile")).Contains("COPY shared/", StringComparison.Ordinal);
         string list = string.Concat(
-            new[] { kind, shares ? "shared" : kind, kind == "patroni" ? "agent/hapg_agent/common" : kind }
+            new[] { kind, shares ? "shared" : kind }
+                .Concat(kind == "patroni" ? ["agent/hapg_agent/common", "agent/hapg_agent/election"] : [])
                 .Distinct()
                 .SelectMany(f => Directory.GetFiles(Path.Combine(folder, f), "*", SearchOption.AllDirectories))
                 .Select(f => (Name: Path.GetRelativePath(folder, f).Replace('\\', '/'), Hash: Sha256(File.ReadAllBytes(f))))

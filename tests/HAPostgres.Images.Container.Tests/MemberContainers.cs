@@ -20,21 +20,30 @@ internal sealed class MemberContainers : IAsyncDisposable
     private readonly List<string> _containers = [];
     private readonly HashSet<string> _volumes = [];
 
-    private readonly ClusterTopology _topology = Example.Topology with
-    {
-        Etcd = Example.Topology.Etcd with { Members = EquatableArray.Of(Example.Topology.Etcd.Members[0]) },
-    };
+    private readonly ClusterTopology _topology;
 
     private string _etcd = "";
 
-    private MemberContainers() { }
+    private MemberContainers(ClusterTopology topology) =>
+        _topology = topology with { Etcd = topology.Etcd with { Members = EquatableArray.Of(topology.Etcd.Members[0]) } };
+
+    public ClusterTopology Topology => _topology;
 
     /// <summary>With one etcd that answers.</summary>
     public static async Task<MemberContainers> Open()
     {
+        MemberContainers containers = await Prepare(Example.Topology);
+        containers._etcd = await containers.StartEtcd("etcd");
+        await Until(containers._etcd, "etcd answers", "/usr/local/bin/entrypoint etcdctl endpoint health");
+        return containers;
+    }
+
+    /// <summary>Creates the files and secrets, but no container.</summary>
+    public static async Task<MemberContainers> Prepare(ClusterTopology topology)
+    {
         await ToolImage.Find(EtcdImage);
         await ToolImage.Find(PatroniImage);
-        MemberContainers containers = new();
+        MemberContainers containers = new(topology);
         containers.WriteFiles();
         // PostgreSQL wants its key for itself, and the folder's files are of another user.
         await Succeeded([
@@ -53,8 +62,6 @@ internal sealed class MemberContainers : IAsyncDisposable
             "-c",
             "install --owner=999 --mode=0400 /in/* /run/secrets",
         ]);
-        containers._etcd = await containers.StartEtcd("etcd");
-        await Until(containers._etcd, "etcd answers", "/usr/local/bin/entrypoint etcdctl endpoint health");
         return containers;
     }
 
@@ -62,18 +69,31 @@ internal sealed class MemberContainers : IAsyncDisposable
     public async Task<string> StartEtcd(string volume, params string[] options)
     {
         string member = _topology.Etcd.Members[0].Name;
-        YamlMappingNode environment = (YamlMappingNode)Example.Stack(_topology).At($"services/{member}/environment")!;
         return await Start([
             "--network",
             "none",
             $"--add-host={member}.{_topology.Domain}:127.0.0.1",
             $"--add-host=etcd.{_topology.Domain}:127.0.0.1",
             .. _topology.Patroni.Members.Select(m => $"--add-host={m.Name}.{_topology.Domain}:127.0.0.1"),
-            .. environment.Children.Select(static e => $"--env={e.Key}={e.Value}"),
+            .. EtcdEnvironment(),
             .. options,
             .. Volume(volume, "/var/lib/etcd"),
             EtcdImage,
         ]);
+    }
+
+    public IEnumerable<string> EtcdEnvironment()
+    {
+        var environment = (YamlMappingNode)Example.Stack(_topology).At($"services/{_topology.Etcd.Members[0].Name}/environment")!;
+        return environment.Children.Select(static e => $"--env={e.Key}={e.Value}");
+    }
+
+    /// <summary>Returns the options of <c>docker run</c> that put a text at a path.</summary>
+    public string[] Mount(string target, string text)
+    {
+        string name = $"mounted/{Guid.NewGuid():N}";
+        Write(name, text);
+        return ["--volume", $"{_folder}/{name}:{target}:ro"];
     }
 
     /// <summary>Starts a container of a member of Patroni on a volume.</summary>
@@ -171,7 +191,7 @@ internal sealed class MemberContainers : IAsyncDisposable
         Directory.Delete(_folder, recursive: true);
     }
 
-    private async Task<string> Start(IEnumerable<string> arguments)
+    public async Task<string> Start(IEnumerable<string> arguments)
     {
         (int code, string output) = await ToolImage.Docker([
             "run",
@@ -187,7 +207,7 @@ internal sealed class MemberContainers : IAsyncDisposable
         return container;
     }
 
-    private string[] Volume(string name, string target)
+    public string[] Volume(string name, string target)
     {
         // A new volume takes over owner and mode of the image's directory.
         string volume = $"{_run}-{name}";

@@ -6,8 +6,9 @@ import tempfile
 import unittest
 from pathlib import Path
 
-from hapg_agent.common import election, history
+from hapg_agent.common import history
 from hapg_agent.common.system import run
+from hapg_agent.election import comparison
 
 
 class ElectionTests(unittest.TestCase):
@@ -35,7 +36,7 @@ class ElectionTests(unittest.TestCase):
 
     def verdict(self, members='ab', **priorities):
         reports = {name: history.read(self.data(name)) | {'priority': priorities.get(name, 1), 'members': list(members)} for name in 'ab'}
-        found = election.decide(['a', 'b'], reports)
+        found = comparison.decide(['a', 'b'], reports)
         return found.candidate, '; '.join(f'{name} {reason}' for name, reason in found.obstacles.items())
 
     def test_commits_after_the_last_checkpoint_count(self):

@@ -234,6 +234,7 @@ internal sealed class InMemoryCluster : IDisposable
             ),
             ClusterRecord.Request => Record.Read(Patroni.Dynamic),
             Election.Examine request => Record.Examine(request.Member),
+            Election.Confirm => JobAnswer.Done,
             Election.Select request => Record.Select(request.Member),
             EtcdProbe.Request request => Etcd!.Health(request),
             EtcdAdministration.FreeSpace => Etcd!.FreeRoom(),

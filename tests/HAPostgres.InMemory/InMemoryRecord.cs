@@ -104,7 +104,7 @@ internal sealed class InMemoryRecord(Func<ClusterTopology> topology, Func<string
         (string? candidate, Dictionary<string, string> obstacles) = Verdict();
         string stored = Lost || configuration.Count == 0 ? "" : configuration.ToJsonString();
         string[] eligible = [.. Eligible(topology().Patroni.Members, _reports)];
-        return JobAnswer.Of(new ClusterRecord(Lost, stored, [.. _waiting], eligible, candidate, obstacles));
+        return JobAnswer.Of(new ClusterRecord(Lost, stored, [.. _waiting], eligible, candidate, obstacles, []));
     }
 
     public JobAnswer Examine(string member)
@@ -116,7 +116,7 @@ internal sealed class InMemoryRecord(Func<ClusterTopology> topology, Func<string
     public JobAnswer Select(string member)
     {
         _selected = member;
-        return JobAnswer.Done;
+        return JobAnswer.Of(true);
     }
 
     public JobAnswer RestartPatroni(string member)

@@ -165,12 +165,11 @@ public class LostRecordTests
         // The request only carries the agent's modules. Its function is replaced.
         const string Setup = """
             import json
-            from hapg_agent.common import election
-            from hapg_agent.patroni import record
+            from hapg_agent.election import comparison, jobs
             def read(members: list[str], prefix: str) -> list[str]:
-                verdicts = [election.decide(members, reports) for reports in json.loads(prefix)]
+                verdicts = [comparison.decide(members, reports) for reports in json.loads(prefix)]
                 return [' '.join([v.candidate or '', *v.obstacles.keys(), *v.obstacles.values()]) for v in verdicts]
-            record.read = read
+            jobs.read = read
             """;
 
         var real = await LocalAgent.RunAsync(
@@ -182,7 +181,7 @@ public class LostRecordTests
         Assert.Equal(real.Value, verdicts.Select(static v => string.Join(' ', [v.Candidate, .. v.Obstacles.Keys, .. v.Obstacles.Values])));
     }
 
-    [AgentJob("decide", "patroni.record.read")]
+    [AgentJob("decide", "election.jobs.read")]
     private sealed record Decide(string[] Members, string Prefix) : IAgentRequest<string[]>;
 
     /// <param name="restarts">Whether a fault may make Swarm start a member.</param>

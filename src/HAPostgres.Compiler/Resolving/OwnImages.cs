@@ -29,6 +29,9 @@ internal static class OwnImages
 
     private const string Root = "images/";
 
+    /// <summary>The parts of the agent that the Patroni image contains.</summary>
+    private static readonly string[] s_agentParts = ["agent/hapg_agent/common/", "agent/hapg_agent/election/"];
+
     /// <summary>The file that Patroni's image gets the packages of a cluster's extensions from.</summary>
     private const string Packages = "patroni/packages";
 
@@ -143,7 +146,7 @@ internal static class OwnImages
             .Where(t =>
                 t.Key.StartsWith(kind + "/", StringComparison.Ordinal)
                 || (shares && t.Key.StartsWith("shared/", StringComparison.Ordinal))
-                || (kind == "patroni" && t.Key.StartsWith("agent/hapg_agent/common/", StringComparison.Ordinal))
+                || (kind == "patroni" && s_agentParts.Any(part => t.Key.StartsWith(part, StringComparison.Ordinal)))
             )
             .OrderBy(static t => t.Key, StringComparer.Ordinal)
             .Select(t => $"{Hash(TextOf(t.Key))}  {t.Key}\n");

@@ -2,6 +2,8 @@ using System.CommandLine;
 using HAPostgres.Runtime.Cli;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Patroni;
+using HAPostgres.Runtime.Workflows.Members;
+using HAPostgres.Runtime.Workflows.Repair;
 
 namespace HAPostgres.Runtime.Commands;
 
@@ -27,9 +29,11 @@ internal static class ReinitCommand
     private static async Task<ExitCode> RunAsync(CommandContext context, ParseResult parsed, CancellationToken cancel)
     {
         string name = parsed.GetValue(s_member)!;
-        await Reinitialization.RunAsync(context, name, parsed.GetValue(s_confirm), cancel);
+        await Reinitialization.RunAsync(context, name, parsed.GetValue(s_confirm), ReleaseAsync, cancel);
         context.Report.Good("reinitialized", name);
         context.Report.Json(new { Reinitialized = name });
         return ExitCode.Success;
+
+        Task ReleaseAsync() => new MemberData(context).RunAsync(name, new Election.Release(), cancel);
     }
 }

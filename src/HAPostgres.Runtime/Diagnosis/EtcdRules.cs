@@ -6,12 +6,12 @@ using static HAPostgres.Runtime.Invocation;
 
 namespace HAPostgres.Runtime.Diagnosis;
 
-/// <summary>etcd needs a quorum, free space and its record of the cluster.</summary>
+/// <summary>etcd needs its volumes, a quorum and free space.</summary>
 internal sealed class EtcdRules(ClusterTopology manifest, ClusterState state) : Rules(manifest, state)
 {
     private const double NearQuota = 0.8;
 
-    public override IEnumerable<Finding> Find() => [.. Volumes(), .. Record(), .. Health()];
+    public override IEnumerable<Finding> Find() => [.. Volumes(), .. Health()];
 
     private IEnumerable<Finding> Volumes()
     {
@@ -24,23 +24,6 @@ internal sealed class EtcdRules(ClusterTopology manifest, ClusterState state) : 
         string names = List(empty.Select(static m => m.Name));
         Finding lost = Outage("etcd-volume-lost", names, "the etcd member has lost its volume or its membership");
         yield return Repair(lost, forces ? [new RepairStep.ForceQuorum(all.Except(empty).Single())] : []);
-    }
-
-    private IEnumerable<Finding> Record()
-    {
-        DeployedMember[] members = State.Active(Deployed);
-        // A cluster whose bootstrap has failed has no record either.
-        var readable = members.Where(m => State.Directory(m.Host, m.Data) is { HoldsDatabase: true }).Select(static m => m.Name);
-        bool hasData = readable.Any() || members.Any(m => State.Server(m.Name) is { Error: null });
-        if (State.Record.Known is not { Lost: true } record || !hasData)
-            yield break;
-        RepairStep.Rejoin step = new(members.Where(m => State.Server(m.Name) is { Primary: true }).ToList() is [var one] ? one.Name : null);
-        // The repair examines each member that has not reported its data, if its directory can be read.
-        record = record.Without(readable.Except(record.Waiting));
-        yield return step.Primary is not null || record.Obstacles.Count == 0
-            ? Repair(Outage("etcd-record-lost", "etcd", "etcd has lost the cluster's state, so no failover is possible"), step)
-            : Repair(Outage("election-blocked", "etcd", record.Reason).First(ClusterRecord.BringBack), step)
-                .Advise(ClusterRecord.AcceptLoss);
     }
 
     private IEnumerable<Finding> Health()

@@ -5,7 +5,7 @@ namespace HAPostgres.Runtime.Diagnosis;
 /// <summary>The diagnosis of a state. <c>doctor</c>, <c>verify</c>, <c>plan</c> and <c>deploy</c> are views of it.</summary>
 internal static class Findings
 {
-    /// <returns>Causes first, then by severity.</returns>
+    /// <returns>By severity. Data that could be lost is first, followed by the causes.</returns>
     public static IReadOnlyList<Finding> Of(ClusterTopology manifest, ClusterState state)
     {
         // The first cause explains the symptoms, so each set precedes those that depend on it.
@@ -19,6 +19,7 @@ internal static class Findings
             new DirectoryRules(manifest, state),
             new ServiceRules(manifest, state),
             new EtcdRules(manifest, state),
+            new ElectionRules(manifest, state),
             new SettingRules(manifest, state),
             new AccessRules(manifest, state),
             new MemberRules(manifest, state),
@@ -29,7 +30,7 @@ internal static class Findings
         ];
         List<Finding> all = [.. rules.SelectMany(static r => r.Find())];
         Finding? cause = all.Find(static f => f.Role == FindingRole.Cause) ?? all.Find(static f => f.IsCause);
-        return [.. all.Select(Explained).OrderByDescending(static f => (f.Severity, f.IsCause, f.Role != FindingRole.Symptom))];
+        return [.. all.Select(Explained).OrderByDescending(static f => (f.Severity, f.Id == ElectionRules.MemberDiverged, f.IsCause, f.Role != FindingRole.Symptom))];
 
         Finding Explained(Finding finding) =>
             (finding.Role, cause?.Role) is (FindingRole.Symptom, not null) or (FindingRole.Suspect, FindingRole.Cause)

@@ -87,7 +87,8 @@ internal sealed class MemberRules(ClusterTopology manifest, ClusterState state) 
 
     private IEnumerable<Finding> Replicas(ClusterView view)
     {
-        foreach (string name in Manifest.Patroni.Members.Select(static m => m.Name).Except(view.Members.Select(static m => m.Name)))
+        var explained = view.Members.Select(static m => m.Name).Union(State.Record.Known?.Diverged.Keys.AsEnumerable() ?? []);
+        foreach (string name in Manifest.Patroni.Members.Select(static m => m.Name).Except(explained))
             yield return Absent(name, view).Fails("replicas");
         // With a higher lag, a replica is not promoted or, in synchronous mode, serves no reads.
         ByteSize limit = Manifest.Patroni.MaximumLagOnFailover ?? Manifest.HAProxy.ReplicasMaximumLag;

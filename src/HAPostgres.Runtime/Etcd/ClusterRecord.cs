@@ -4,26 +4,29 @@ using HAPostgres.Runtime.Cluster;
 
 namespace HAPostgres.Runtime.Etcd;
 
-/// <summary>What etcd knows about the cluster. hapg_agent/common/election.py describes how a leader is selected without it.</summary>
-/// <param name="Lost">Whether etcd has no record of a leader.</param>
+/// <summary>What etcd knows about the cluster. hapg_agent/election decides which member may lead.</summary>
+/// <param name="Lost">Whether etcd has no record of a leader, or one that the waiting members cannot rely on.</param>
 /// <param name="Configuration">Patroni's dynamic configuration; empty if there is none.</param>
 /// <param name="Waiting">The members that have reported their data and have not started Patroni.</param>
 /// <param name="Eligible">The examined members that have usable data and may lead.</param>
 /// <param name="Candidate">The eligible member with the newest data.</param>
 /// <param name="Obstacles">Why other members may have newer data, by their names.</param>
+/// <param name="Diverged">Why members stay stopped with commits that the leader lacks, by their names.</param>
 internal sealed record ClusterRecord(
     bool Lost,
     string Configuration,
     string[] Waiting,
     string[] Eligible,
     string? Candidate,
-    Dictionary<string, string> Obstacles
+    Dictionary<string, string> Obstacles,
+    Dictionary<string, string> Diverged
 )
 {
+    public const string Missing = "etcd has lost the cluster's state or may have an outdated copy";
     public const string BringBack = "Bring back each of these members with its data. If noFailover excludes it, change the manifest.";
     public const string AcceptLoss = "To continue without that data, run 'failover', which can lose commits and asks for a member's name.";
 
-    public string Reason => $"etcd has lost the cluster's state, and no member may lead yet: {Risks}";
+    public string Reason => $"{Missing}, and no member may lead yet: {Risks}";
 
     public string Risks => string.Join("; ", Obstacles.Select(static o => $"{o.Key} {o.Value}"));
 
@@ -41,6 +44,6 @@ internal sealed record ClusterRecord(
             Obstacles = Obstacles.ExceptBy(members, static o => o.Key).ToDictionary(),
         };
 
-    [AgentJob("record", "patroni.record.read", Reads = true)]
+    [AgentJob("record", "election.jobs.read", Reads = true)]
     internal sealed record Request(string[] Members, string Prefix) : IAgentRequest<ClusterRecord>;
 }

@@ -1,4 +1,5 @@
 using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Etcd;
 
 namespace HAPostgres.Runtime.Patroni;
 
@@ -6,11 +7,14 @@ namespace HAPostgres.Runtime.Patroni;
 internal static class Reinitialization
 {
     /// <param name="confirm">The member's name, typed once more; null to ask for it.</param>
-    public static async Task RunAsync(CommandContext context, string name, string? confirm, CancellationToken cancel)
+    /// <param name="release">Lets a diverged member replace its data. Such a member runs no Patroni.</param>
+    public static async Task RunAsync(CommandContext context, string name, string? confirm, Func<Task> release, CancellationToken cancel)
     {
         ClusterView view = await ClusterObserver.SeeAsync(context, cancel);
-        MemberView member = CandidateChoice.Find(context.Topology, view, name);
-        if (member.IsLeader)
+        string? divergence = view.Members.Any(m => m.Name == name)
+            ? null
+            : (await ClusterRecord.ReadAsync(context, cancel)).Diverged.GetValueOrDefault(name);
+        if (divergence is null && CandidateChoice.Find(context.Topology, view, name).IsLeader)
             throw DeployException.BadUsage($"{name} is the leader. Only a replica can be reinitialized.", "Run 'switchover' first.");
         if (view.ServingLeader is not { } leader)
             throw DeployException.Failed(
@@ -18,8 +22,19 @@ internal static class Reinitialization
                 "Check 'status', and run 'failover' if no member is promoted automatically."
             );
         string source = context.Topology.Backup is null ? leader.Name : $"{leader.Name} or the latest backup";
-        context.Report.ConfirmTyped($"All data of {name} will be deleted and copied again from {source}.", name, confirm);
+        string loss = divergence is null ? "" : $"{name} may have commits that the leader lacks: {divergence}. ";
+        context.Report.ConfirmTyped($"{loss}All data of {name} will be deleted and copied again from {source}.", name, confirm);
         context.Report.Step($"Reinitializing {name}");
+        await (divergence is null ? BeginAsync(context, name, cancel) : release());
+        await context.Report.StepAsync(
+            $"reinit {name}",
+            $"Waiting for {name} to copy the data and catch up",
+            () => ClusterHealth.WaitForUnfencedAsync(context, cancel)
+        );
+    }
+
+    private static async Task BeginAsync(CommandContext context, string name, CancellationToken cancel)
+    {
         (
             await PatroniApi.AskAsync(context, "POST", "/reinitialize", """{"force":true}""", [name], TimeSpan.FromSeconds(60), cancel)
         ).Succeeded($"The reinitialization of {name}");
@@ -31,11 +46,6 @@ internal static class Reinitialization
                 (await context.Observer.LookAsync(cancel)).IsSeen(out ClusterView? now, out _)
                 && now.Members.FirstOrDefault(m => m.Name == name) is not { State: "streaming" or "running" },
             cancel
-        );
-        await context.Report.StepAsync(
-            $"reinit {name}",
-            $"Waiting for {name} to copy the data and catch up",
-            () => ClusterHealth.WaitForUnfencedAsync(context, cancel)
         );
     }
 }

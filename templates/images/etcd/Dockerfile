@@ -24,13 +24,14 @@ RUN bash /tmp/require-versions.sh etcd-server 3.5 3.6 \
 COPY shared/hold-directory.sh /usr/local/bin/hold-directory
 COPY etcd/entrypoint.sh /usr/local/bin/entrypoint
 COPY etcd/membership.sh /usr/local/bin/etcd-membership
+COPY etcd/restored.sh /usr/local/bin/etcd-restored
 COPY etcd/healthcheck.sh /usr/local/bin/healthcheck
 COPY shared/own-name.sh /usr/local/bin/own-name
 COPY etcd/yield-leadership.sh /usr/local/bin/yield-leadership
 
 # A new volume takes over owner and mode of this directory; etcd wants it for itself.
 RUN chmod 0755 /usr/local/bin/entrypoint /usr/local/bin/healthcheck /usr/local/bin/yield-leadership \
- && chmod 0644 /usr/local/bin/hold-directory /usr/local/bin/own-name /usr/local/bin/etcd-membership \
+ && chmod 0644 /usr/local/bin/hold-directory /usr/local/bin/own-name /usr/local/bin/etcd-membership /usr/local/bin/etcd-restored \
  && install --directory --owner=etcd --group=etcd --mode=0700 /var/lib/etcd
 
 COPY shared/record-usage.sh /usr/local/bin/record-usage

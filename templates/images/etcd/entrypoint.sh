@@ -31,12 +31,17 @@ done
 source "$(dirname "${BASH_SOURCE[0]}")/hold-directory"
 hold_directory "$ETCD_DATA_DIR" "$ETCD_DATA_DIR/member/held-by"
 
+# shellcheck source=/dev/null
+source "$(dirname "${BASH_SOURCE[0]}")/etcd-restored"
+discard_forced_record "$ETCD_DATA_DIR/member"
+
 # The image's own logic joins a cluster; a service that says "existing" itself knows what it does.
 if [[ -n ${ETCD_INITIAL_CLUSTER-} && ${ETCD_INITIAL_CLUSTER_STATE-new} == new ]]; then
   # shellcheck source=/dev/null
   source "$(dirname "${BASH_SOURCE[0]}")/etcd-membership"
   settle_membership
 fi
+record_identity "$ETCD_DATA_DIR/member"
 
 # Without the lock: it writes nothing.
 if [[ -n ${HAPG_MEMBERS_HERE-} ]]; then

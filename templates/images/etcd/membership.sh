@@ -127,6 +127,13 @@ end_waiting() {
   rm -rf "$ETCD_DATA_DIR/waiting"
 }
 
+set_aside() { # DATA REASON
+  [[ -d $1/wal ]] || return 0
+  echo "entrypoint: this volume contains $2; moving it to removed-member" >&2
+  rm -rf "$ETCD_DATA_DIR/removed-member"
+  mv "$1" "$ETCD_DATA_DIR/removed-member"
+}
+
 join() {
   echo "entrypoint: joining the cluster as member $id: $cluster" >&2
   # Written before the first start: from then on this data belongs to this membership.
@@ -141,18 +148,19 @@ ended_membership() { # DATA: whether the member was added again since it got thi
 }
 
 settle_membership() {
-  local data=$ETCD_DATA_DIR/member told=''
+  local data=$ETCD_DATA_DIR/member told='' state=empty
   ask_peers
-  if [[ -d $data/wal ]]; then
+  if [[ -d $data/wal ]] && is_copy "$data"; then
+    # The copy may lack later writes, so it must not be part of a quorum that decides which writes exist.
+    state="a copy, which may be outdated"
+  elif [[ -d $data/wal ]]; then
     # The usual restart. But data of a membership that ended, when the member was removed, is of no use to the one that it was added as since.
     while ended_membership "$data" && ! certain; do
       sleep 0.5
       ask_peers
     done
     if ended_membership "$data"; then
-      echo "entrypoint: this volume contains the data of a removed etcd member; moving it to removed-member" >&2
-      rm -rf "$ETCD_DATA_DIR/removed-member"
-      mv "$data" "$ETCD_DATA_DIR/removed-member"
+      set_aside "$data" "the data of a removed etcd member"
       join
     fi
     return 0
@@ -161,11 +169,16 @@ settle_membership() {
     case $(certain && echo "$verdict") in
       unstarted)
         end_waiting
+        set_aside "$data" "$state"
         join
         return 0
         ;;
       started)
-        stop "cannot start $ETCD_NAME: it is an existing etcd member ($id), but its volume is empty, so its Raft state is lost." \
+        if [[ -d $data/wal ]] && has_quorum_elsewhere; then
+          end_waiting
+          return 0
+        fi
+        stop "cannot start $ETCD_NAME: it is an existing etcd member ($id), but its volume is $state, so its Raft state is lost." \
           "Run 'deploy' to remove the member and add it again."
         ;;
       absent)
@@ -176,12 +189,13 @@ settle_membership() {
         # Every peer is heard, and none of them has data.
         if [[ -z $unheard ]]; then
           end_waiting
+          set_aside "$data" "$state"
           return 0
         fi
         ;;
     esac
     if [[ -n $unheard && $told != "$unheard" ]]; then
-      echo "entrypoint: the volume of $ETCD_NAME is empty. Bootstrapping a new cluster requires all members; waiting for:$unheard" >&2
+      echo "entrypoint: the volume of $ETCD_NAME is $state. Bootstrapping a new cluster requires all members; waiting for:$unheard" >&2
       told=$unheard
     fi
     # A cluster that knows this member does not look for one that waits.

@@ -153,12 +153,12 @@ process.start(); process.join(); sys.exit(process.exitcode)" \
 
 # Jobs bring their own code. Elections, rejoining replicas and scheduled verifications run without hapg, and need this part of it.
 COPY agent/hapg_agent/common/*.py /usr/lib/python3/dist-packages/hapg_agent/common/
+COPY agent/hapg_agent/election/*.py /usr/lib/python3/dist-packages/hapg_agent/election/
 COPY patroni/start-upgrade.py /usr/local/lib/upgrade/__main__.py
-COPY patroni/elect.sh /usr/local/bin/elect
-COPY patroni/election.py /usr/local/bin/election
+COPY patroni/pre-promote.sh /usr/local/bin/pre-promote
 COPY patroni/election.yml /etc/patroni/06-election.yml
 COPY patroni/rejoin/*.py patroni/rejoin/watch.sh /usr/local/lib/rejoin/
-RUN chmod 0644 /usr/lib/python3/dist-packages/hapg_agent/common/* /usr/local/lib/upgrade/* /usr/local/lib/rejoin/* /usr/local/bin/elect* \
+RUN chmod 0644 /usr/lib/python3/dist-packages/hapg_agent/*/* /usr/local/lib/upgrade/* /usr/local/lib/rejoin/* /usr/local/bin/pre-promote \
       /etc/patroni/*
 
 # Python cannot cache bytecode on a read-only file system. It validates these files by hash, so a derived image can replace a module.

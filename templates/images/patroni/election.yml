@@ -1,2 +1,2 @@
 postgresql:
-  pre_promote: bash /usr/local/bin/elect check
+  pre_promote: bash /usr/local/bin/pre-promote

@@ -51,10 +51,14 @@ if [[ -e $home/upgrade/settings.json ]]; then
   rm /tmp/upgrading
 fi
 
-# If etcd has no record of the cluster, the member with the newest data must start first.
+# Patroni must not start with a record that may be older than the data, or with data that the leader lacks.
 trap 'exit 143' TERM INT
-bash /usr/local/bin/elect wait &
+python3 -m hapg_agent.election wait &
 wait $!
+
+# The watcher starts after a delay, so that it does not compete with Patroni. It is restarted if it fails.
+env -i PATH="$PATH" HAPG_TIME_SCALE="${HAPG_TIME_SCALE-1}" HAPG_ENTRYPOINT=$$ \
+  bash -c 'until sleep 1; python3 -m hapg_agent.election watch; do :; done' {HAPG_LOCK_DESCRIPTOR}<&- &
 
 # Without the passwords, which are in this shell's environment by now, and without the lock: it writes nothing but a file of its own.
 env -i PATH="$PATH" python3 /usr/local/bin/watch-postmaster "$home/data" {HAPG_LOCK_DESCRIPTOR}<&- &

@@ -3,7 +3,7 @@
 # The SQL reads passwords with \getenv: as psql variables on a command line they would be in the process list.
 set -euo pipefail
 
-python3 /usr/local/bin/election check
+python3 -m hapg_agent.election promote
 
 for file in /run/secrets/*_password; do
   [[ -r $file && -s $file ]] || { echo "post-bootstrap: $file is missing, empty or not readable" >&2 && exit 1; }

@@ -14,7 +14,7 @@ internal sealed class StartWorkflow(CommandContext context) : IWorkflow<ILookup<
 {
     private const string Diagnose = "Run 'doctor' to find the cause and its repair.";
 
-    private ElectionWatch? _election;
+    private readonly ElectionWatch _election = new(context);
 
     public OperationKind Kind => OperationKind.Start;
 
@@ -35,7 +35,7 @@ internal sealed class StartWorkflow(CommandContext context) : IWorkflow<ILookup<
             if (group.Key == StopOrder.Etcd)
                 yield return new("wait", "etcd", "wait for the etcd quorum", Effect.Nothing, WaitForQuorumAsync);
             else if (group.Key == StopOrder.Leader && MemberServices.Of(context.Topology, group.First())!.Name is var leader)
-                yield return UnlessRejected(IfRecorded(shared.WaitForLeader(leader, Diagnose)), group);
+                yield return UnlessRejected(UnlessWaiting(shared.WaitForLeader(leader, Diagnose)), group);
             else if (group.Key == StopOrder.Replicas)
                 yield return UnlessRejected(shared.WaitForReplicas(), group.Concat(state[StopOrder.Leader]));
             else if (group.Key == StopOrder.Connections)
@@ -48,18 +48,12 @@ internal sealed class StartWorkflow(CommandContext context) : IWorkflow<ILookup<
     public Checkpoint Checkpoint(ILookup<StopOrder, SwarmService> state) =>
         Workflows.Checkpoint.Of($"a start of {context.Topology.Name}", "start");
 
-    /// <summary>If etcd has lost its data, no member leads before all have started.</summary>
-    private Step IfRecorded(Step wait)
-    {
-        return wait with { Run = RunAsync };
-
-        async Task RunAsync(CancellationToken cancel)
+    /// <summary>If the previous leader cannot rely on etcd's record, it waits until the other members have started.</summary>
+    private Step UnlessWaiting(Step wait) =>
+        wait with
         {
-            ClusterRecord? record = (await Observation.OfAsync(() => ClusterRecord.ReadAsync(context, cancel), cancel)).Known;
-            _election = record is { Lost: true } ? new(context) : null;
-            await (_election is null ? wait.Run(cancel) : Wait.FirstAsync(cancel, wait.Run, _election.WaitForReportAsync));
-        }
-    }
+            Run = cancel => Wait.FirstAsync(cancel, wait.Run, _election.WaitForReportAsync),
+        };
 
     /// <summary>Ends a wait if a host lacks the image of one of the services, so that the other hosts can serve clients.</summary>
     private Step UnlessRejected(Step wait, IEnumerable<SwarmService> services)
@@ -72,7 +66,7 @@ internal sealed class StartWorkflow(CommandContext context) : IWorkflow<ILookup<
             while (true)
             {
                 await Task.Delay(TimeSpan.FromSeconds(2), context.Clock, cancel);
-                await (_election?.CheckAsync(view: null, cancel) ?? Task.CompletedTask);
+                await _election.CheckAsync(view: null, cancel);
                 foreach (SwarmService service in services)
                 {
                     if (
@@ -91,6 +85,8 @@ internal sealed class StartWorkflow(CommandContext context) : IWorkflow<ILookup<
     {
         foreach (SwarmService leader in group < StopOrder.Leader ? services[StopOrder.Leader] : [])
             await StoppedService.ForgetLeaderAsync(context, leader, cancel);
+        if (group == StopOrder.Leader)
+            await _election.ConfirmRecordAsync(cancel);
         foreach (SwarmService service in services[group])
             await StoppedService.StartAsync(context, service, cancel);
     }

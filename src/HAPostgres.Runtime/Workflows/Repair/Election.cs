@@ -10,11 +10,17 @@ using HAPostgres.Runtime.Workflows.Members;
 namespace HAPostgres.Runtime.Workflows.Repair;
 
 /// <summary>
-/// Completes an election after etcd has lost its data. Members that start elect a leader automatically. A Patroni that is already running
-/// rejects an etcd whose Raft term has gone back, so it must be examined and restarted from outside.
+/// Calls hapg_agent/election, which decides which member may lead. Members that start elect a leader automatically. A Patroni that is
+/// already running rejects an etcd whose Raft term has gone back, so it must be examined and restarted from outside.
 /// </summary>
 internal sealed class Election(CommandContext context, ClusterState state)
 {
+    private const string ForceNewCluster = "ETCD_FORCE_NEW_CLUSTER=true";
+    private const string Listen = "ETCD_LISTEN_CLIENT_URLS=";
+
+    /// <summary>No member connects to this port of etcd.</summary>
+    private const int PrivatePort = 2377;
+
     private readonly EtcdAdministration _etcd = new(context);
     private readonly DeployedMember[] _members = state.Active(context.Topology);
 
@@ -28,7 +34,7 @@ internal sealed class Election(CommandContext context, ClusterState state)
     }
 
     /// <summary>Selects a leader despite obstacles, after a typed confirmation.</summary>
-    /// <returns>Null if etcd has its record, or cannot be read.</returns>
+    /// <returns>Null if etcd has a usable record, or cannot be read.</returns>
     public async Task<string?> ForceAsync(string? to, string? confirm, CancellationToken cancel)
     {
         if ((await Observation.OfAsync(() => ExamineAsync(cancel), cancel)).Known is not { Lost: true } record)
@@ -48,6 +54,26 @@ internal sealed class Election(CommandContext context, ClusterState state)
         string remedy = $"Run 'doctor' and 'logs {leader}' to find the cause.";
         await new SharedSteps(context).WaitForLeader(leader, remedy, view => view.Leader!.Name == leader).Run(cancel);
         return leader;
+    }
+
+    /// <summary>Makes one member the whole etcd cluster. Its record may be outdated, so no member may read it before it is discarded.</summary>
+    public async Task ForceQuorumAsync(DeployedMember survivor, CancellationToken cancel)
+    {
+        await RestartAsync(PrivatePort, ForceNewCluster);
+        var discarded = await new InternalJob(context).RunAsync(new Discard(survivor.Name, PrivatePort, _etcd.Prefix), cancel);
+        discarded.Need($"Could not discard the record of {survivor.Name}", "Run the command again.");
+        await RestartAsync(state.Running(context.Topology).Etcd.ClientPort);
+
+        Task RestartAsync(int port, params string[] more) =>
+            ServiceRestart.RunAsync(
+                context,
+                [survivor.Service],
+                cancel,
+                c => c.Env = [.. c.Env!.Except([ForceNewCluster]).Select(e => WithPort(e, port)), .. more]
+            );
+
+        static string WithPort(string variable, int port) =>
+            variable.StartsWith(Listen, StringComparison.Ordinal) ? $"{variable[..variable.LastIndexOf(':')]}:{port}" : variable;
     }
 
     public async Task RestartPatroniAsync(DeployedMember member, CancellationToken cancel)
@@ -93,7 +119,9 @@ internal sealed class Election(CommandContext context, ClusterState state)
     private async Task StartAsync(string leader, ClusterRecord record, CancellationToken cancel)
     {
         var selection = await new InternalJob(context).RunAsync(new Select(_etcd.Members, _etcd.Prefix, leader), cancel);
-        selection.Need($"Could not select {leader}", "Run the command again.");
+        // A member has started to lead in the meantime.
+        if (!selection.Need($"Could not select {leader}", "Run the command again."))
+            return;
         foreach (DeployedMember member in _members.Where(m => m.Name == leader))
             await ServiceScale.SetAsync(context, member.Service.Spec!.Name!, 1, cancel);
         ILookup<bool, DeployedMember> running = _members.ExceptBy(record.Waiting, static m => m.Name).ToLookup(m => m.Name == leader);
@@ -107,11 +135,20 @@ internal sealed class Election(CommandContext context, ClusterState state)
             (await Observation.OfAsync(() => ClusterRecord.ReadAsync(context, cancel), cancel)).Known is { Configuration.Length: > 0 };
     }
 
-    [AgentJob("examine", "patroni.record.examine")]
+    [AgentJob("examine", "election.jobs.examine")]
     internal sealed record Examine(string[] Members, string Prefix, string Member, int Priority) : IAgentRequest<Done>;
 
-    [AgentJob("select-leader", "patroni.record.select")]
-    internal sealed record Select(string[] Members, string Prefix, string Member) : IAgentRequest<Done>;
+    [AgentJob("select-leader", "election.jobs.select")]
+    internal sealed record Select(string[] Members, string Prefix, string Member) : IAgentRequest<bool>;
+
+    [AgentJob("confirm-record", "election.jobs.confirm")]
+    internal sealed record Confirm(string[] Members, string Prefix) : IAgentRequest<Done>;
+
+    [AgentJob("discard-record", "election.jobs.discard")]
+    internal sealed record Discard(string Member, int Port, string Prefix) : IAgentRequest<Done>;
+
+    [AgentJob("release", "election.jobs.release")]
+    internal sealed record Release : IAgentRequest<Done>;
 
     [AgentJob("restart-patroni", "host.engine.restart_patroni")]
     internal sealed record RestartPatroni(string Service) : IAgentRequest<Done>;

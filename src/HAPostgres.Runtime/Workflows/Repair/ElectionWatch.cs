@@ -15,6 +15,14 @@ internal sealed class ElectionWatch(CommandContext context)
     private string? _risks;
     private bool _helped;
 
+    /// <summary>After etcd has restarted, a member does not lead alone without this confirmation.</summary>
+    public async Task ConfirmRecordAsync(CancellationToken cancel)
+    {
+        EtcdAdministration etcd = new(context);
+        var confirmed = await new InternalJob(context).RunAsync(new Election.Confirm(etcd.Members, etcd.Prefix), cancel);
+        confirmed.Need("Could not confirm etcd's record of the cluster", "Run 'doctor' to find the cause, then run 'start' again.");
+    }
+
     /// <summary>Returns when a member waits for the others. One with the image of an earlier release never does.</summary>
     public Task WaitForReportAsync(CancellationToken cancel) =>
         Wait.UntilAsync(context.Clock, context.Options.Timeout, async () => await ReadAsync(cancel) is { Waiting.Length: > 0 }, cancel);
@@ -29,11 +37,14 @@ internal sealed class ElectionWatch(CommandContext context)
     }
 
     /// <summary>A Patroni process that started before the election must restart to register in the new etcd.</summary>
+    /// <exception cref="DeployException">A member has diverged, so it will not register.</exception>
     private async Task RegisterAsync(ClusterState state, CancellationToken cancel)
     {
         var absent = state.Active(context.Topology).ExceptBy(state.Members.Known!.Members.Select(static m => m.Name), static m => m.Name);
         if (absent.Any(m => !state.Incomplete.Contains(m.Service)))
-            state = await new StateReader(context).WithClusterAsync(state, StateParts.Access, TimeSpan.Zero, cancel);
+            state = await new StateReader(context).WithClusterAsync(state, StateParts.Access | StateParts.Record, TimeSpan.Zero, cancel);
+        if (new ElectionRules(context.Topology, state).Diverged().FirstOrDefault() is { } diverged)
+            throw diverged.Rejection();
         var steps = new MemberRules(context.Topology, state).Find().SelectMany(static f => f.Steps).Where(s => _restarted.Add(s.Subject));
         foreach (Step step in steps.Select(new RepairActions(context, state).Of))
             await context.Report.StepAsync(step.Subject, step.Title, () => step.Run(cancel));
@@ -44,7 +55,7 @@ internal sealed class ElectionWatch(CommandContext context)
         ClusterRecord? record = state.IsEtcdDown(context.Topology) ? null : await ReadAsync(cancel);
         (string? before, _risks) = (_risks, record is { Lost: true } ? record.Risks : null);
         if (_risks != before && _risks?.Length > 0)
-            context.Report.Warn("leader", $"etcd has no record of the cluster, so the members compare their data: {_risks}");
+            context.Report.Warn("leader", $"{ClusterRecord.Missing}, so the members compare their data: {_risks}");
         // A member whose task is still starting will report its data.
         if (_risks is null || _risks != before || state.Active(context.Topology).Any(m => state.Incomplete.Contains(m.Service)))
             return;

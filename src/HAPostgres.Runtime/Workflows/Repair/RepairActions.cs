@@ -15,8 +15,6 @@ namespace HAPostgres.Runtime.Workflows.Repair;
 /// <summary>Executes the steps of findings.</summary>
 internal sealed class RepairActions(CommandContext context, ClusterState state)
 {
-    private const string ForceNewCluster = "ETCD_FORCE_NEW_CLUSTER=true";
-
     public Step Of(RepairStep step) => new(step.Kind, step.Subject, step.Title, step.Effect, cancel => RunAsync(step, cancel));
 
     private Task RunAsync(RepairStep step, CancellationToken cancel) =>
@@ -26,7 +24,7 @@ internal sealed class RepairActions(CommandContext context, ClusterState state)
             RepairStep.Install => new CertificateRepair(context, state).InstallAsync(cancel),
             RepairStep.Label label => LabelAsync(label, cancel),
             RepairStep.Rebuild rebuild => RebuildAsync(rebuild.Member, rebuild.Node, cancel),
-            RepairStep.ForceQuorum force => ForceAsync(force.Member, cancel),
+            RepairStep.ForceQuorum force => new Election(context, state).ForceQuorumAsync(force.Member, cancel),
             RepairStep.Rejoin rejoin => new Election(context, state).RunAsync(rejoin.Primary, cancel),
             RepairStep.Register register => new Election(context, state).RestartPatroniAsync(register.Member, cancel),
             RepairStep.ResetAltered reset => ResetAsync(reset.NamesByMember, cancel),
@@ -49,12 +47,6 @@ internal sealed class RepairActions(CommandContext context, ClusterState state)
         await new HostPreparation([new(member.Name, member.Data)], []).RunAsync(context, node, cancel);
         // A running container still has the deleted directory mounted.
         await ServiceRestart.RunAsync(context, [member.Service], cancel);
-    }
-
-    private async Task ForceAsync(DeployedMember survivor, CancellationToken cancel)
-    {
-        await ServiceRestart.RunAsync(context, [survivor.Service], cancel, static c => c.Env = [.. c.Env!.Union([ForceNewCluster])]);
-        await ServiceRestart.RunAsync(context, [survivor.Service], cancel, static c => c.Env!.Remove(ForceNewCluster));
     }
 
     private Task ConfigureAsync(JsonObject patch, CancellationToken cancel)

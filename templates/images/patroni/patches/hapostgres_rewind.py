@@ -5,6 +5,7 @@ Patroni starts it all the same: it stays "starting" for ever, or serves what is 
 """
 import contextlib
 import os
+import sys
 
 
 def mark_of(postgresql):
@@ -27,7 +28,9 @@ def sync(directory):
 
 
 def run(postgresql, command, env, communicate):
-    """Runs pg_rewind as Patroni does. The mark stays unless it is known to have finished, or to have changed nothing."""
+    """Runs pg_rewind if the election permits it. The mark remains unless pg_rewind has finished or has changed nothing."""
+    if postgresql.cancellable.call([sys.executable, '-m', 'hapg_agent.election', 'rewind']) != 0:
+        return None
     whole = not os.path.exists(mark_of(postgresql))
     if whole:
         os.mkfifo(mark_of(postgresql), 0o600)

@@ -6,14 +6,13 @@ from pathlib import Path
 
 from hapg_agent.common import disk, history, server, sql
 from hapg_agent.common.system import Failure, execute, in_parallel, retry, tail, wait_until
-from wal_source import Record, WalSource, forks
+from hapg_agent.common.wal_source import RECORD_HEADER, Record, WalSource, forks
 
 # Seconds for which a failing repository is retried. It may be starting together with this member.
 REPOSITORY_PATIENCE = 120
 DOWNLOADS = 4
 # Segments that may wait for replay. This limits the disk space for a long gap.
 READ_AHEAD = 32
-RECORD_HEADER = 24
 
 
 class Unavailable(Exception):

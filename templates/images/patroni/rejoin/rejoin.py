@@ -16,8 +16,8 @@ from pathlib import Path
 import psycopg2  # type: ignore[import]
 from hapg_agent.common import server
 from hapg_agent.common.system import SECRETS, Failure, Json, describe, run, secret
+from hapg_agent.common.wal_source import TIMEOUT, Record, WalSource
 from local_wal import LocalWal, Unavailable, last_record
-from wal_source import TIMEOUT, Record, WalSource
 
 
 def log(text: str) -> None:

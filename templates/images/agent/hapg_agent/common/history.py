@@ -9,8 +9,37 @@ from pathlib import Path
 from hapg_agent.common import disk, server, sql
 from hapg_agent.common.system import Failure, Json, describe, run
 
-# A member with one of these files was copying from a leader, so another member has all its commits.
-INCOMPLETE = ('backup_label', 'hapostgres.rewinding')
+# While this file exists, Patroni replaces the data instead of starting it (hapostgres_rewind.py).
+UNUSABLE = 'hapostgres.rewinding'
+
+
+def is_empty(data: Path) -> bool:
+    return not data.exists() or not any(data.iterdir())
+
+
+def is_incomplete(data: Path) -> bool:
+    """Such a member was copying from a leader, so another member has all its commits."""
+    return (data / 'backup_label').exists() or (data / UNUSABLE).exists()
+
+
+def is_standby(data: Path) -> bool:
+    return (data / 'standby.signal').exists()
+
+
+def latest_timeline(data: Path) -> int:
+    """Returns the highest timeline that the member has created or received."""
+    return max((int(file.stem, 16) for file in data.glob(f"pg_wal/{'[0-9A-F]' * 8}.history")), default=1)
+
+
+def file_name(timeline: int, segment: int, segment_size: int) -> str:
+    high, low = divmod(segment, (1 << 32) // segment_size)
+    return f'{timeline:08X}{high:08X}{low:08X}'
+
+
+def position_in(line: str) -> int:
+    """Returns the position of the record in a line of pg_waldump, or 0."""
+    found = re.search(r'lsn: (\w+/\w+)', line)
+    return sql.position(found[1]) if found else 0
 
 
 def saved_configuration(data: Path) -> Json | None:
@@ -35,8 +64,8 @@ def last_record(wal: Path, segment_size: int) -> tuple[int, int]:
             end = ends.setdefault(segment.name[:8], segment.name)
             # pg_waldump reports the end of the WAL with status 1. A restore point's name can contain line breaks.
             dump = 'pg_waldump "$@" | grep --text ^rmgr: | tail -n 1; ((PIPESTATUS <= 1))'
-            if found := re.search(r'lsn: (\w+/\w+)', run('bash', '-c', dump, 'bash', '--path', wal, segment.name, end)):
-                return int(segment.name[:8], 16), sql.position(found[1])
+            if position := position_in(run('bash', '-c', dump, 'bash', '--path', wal, segment.name, end)):
+                return int(segment.name[:8], 16), position
     return 0, 0
 
 
@@ -56,15 +85,15 @@ def read(data: Path) -> Json:
     """If 'error' is not empty, nothing is known about the history."""
     found: Json = {'empty': False, 'error': '', 'system': '', 'timeline': 0, 'position': 0, 'forks': [], 'primary': False}
     try:
-        if not data.exists() or not any(data.iterdir()):
+        if is_empty(data):
             return found | {'empty': True}
-        if any((data / name).exists() for name in INCOMPLETE):
+        if is_incomplete(data):
             return found
         control = server.control(data)
         timeline, position = last_record(data / 'pg_wal', int(control['Bytes per WAL segment']))
         if position < sql.position(control[server.CHECKPOINT]):
             raise Failure('its WAL ends before its last checkpoint')
-        primary = not (data / 'standby.signal').exists()
+        primary = not is_standby(data)
         # A running primary stays ahead of a replica that is examined later.
         position = 1 << 64 if primary and is_running(data) else position
         return found | {

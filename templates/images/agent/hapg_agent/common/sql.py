@@ -38,6 +38,10 @@ def position(lsn: str) -> int:
     return (int(high, 16) << 32) + int(low, 16)
 
 
+def lsn(position: int) -> str:
+    return f'{position >> 32:X}/{position & 0xFFFFFFFF:X}'
+
+
 class Endpoint:
     def __init__(self, **parameters: str) -> None:
         self.parameters = {'dbname': 'postgres', **parameters}

@@ -2,9 +2,9 @@
 import json
 
 from hapg_agent.cluster import Cluster
-from hapg_agent.common.election import DECISION
 from hapg_agent.common.system import Json, retry
-from hapg_agent.etcd.client import Client, encode, put
+from hapg_agent.election.record import Operations
+from hapg_agent.etcd.client import Client, put
 
 
 class Keys:
@@ -23,18 +23,10 @@ class Keys:
         merged = {**json.loads(self.patroni('config')), **changes}
         return put(f'{self._prefix}/config', json.dumps({key: value for key, value in merged.items() if value is not None}))
 
-    def forget(self, *more: str) -> list[Json]:
-        """Patroni does not promote a member that is behind the position in 'status', or is missing from 'failsafe'."""
-        keys = ('leader', 'status', 'failover', 'failsafe', *more)
-        deletions = [{'request_delete_range': {'key': encode(f'{self._prefix}/{key}')}} for key in keys]
-        # The operation selects the leader, so the members must not compare their data.
-        return [*deletions, put(f'{self._prefix}/{DECISION}', '')]
-
     def hand_over(self, system_id: str, leader: str) -> list[Json]:
         """Makes Patroni reject data with any other system identifier, and elect the given member."""
         return [
-            *self.forget('history'),
-            {'request_delete_range': {'key': encode(f'{self._prefix}/members/'), 'range_end': encode(f'{self._prefix}/members0')}},
+            *Operations(self._prefix).waive('history', 'members/'),
             put(f'{self._prefix}/initialize', system_id),
             put(f'{self._prefix}/sync', json.dumps({'leader': leader, 'sync_standby': None})),
         ]
@@ -42,5 +34,4 @@ class Keys:
 
 def clear(cluster: Cluster, members: list[str], prefix: str, patience: float) -> None:
     """Makes Patroni accept data with any system identifier, and elect any member."""
-    keys = Keys(Client.of(cluster, *members), prefix)
-    retry(lambda: keys.client.call('kv/txn', success=keys.forget('sync', 'initialize')), patience)
+    retry(lambda: Client.of(cluster, *members).call('kv/txn', success=Operations(prefix).waive('sync', 'initialize')), patience)

@@ -7,12 +7,13 @@ from collections.abc import Iterator
 from typing import NamedTuple
 
 import psycopg2  # type: ignore[import]
-from hapg_agent.common import sql
+from hapg_agent.common import history, sql
 from hapg_agent.common.system import TIME_SCALE, Failure
 from psycopg2.errors import UndefinedFile  # type: ignore[import]
 from psycopg2.extras import PhysicalReplicationConnection, ReplicationCursor  # type: ignore[import]
 
 TIMEOUT = 10 * TIME_SCALE
+RECORD_HEADER = 24
 
 
 class Record(NamedTuple):
@@ -48,33 +49,39 @@ class WalSource:
         with contextlib.closing(psycopg2.connect(self.conninfo, connection_factory=PhysicalReplicationConnection, **options)) as connection:
             yield connection.cursor()
 
-    def contains(self, record: Record) -> bool:
+    def descends_from(self, record: Record) -> bool:
+        """Whether the record's timeline is in this server's history."""
         if record.system != self.system or record.timeline not in self.ends:
             return False
-        ancestors = list(self.ends).index(record.timeline)
-        return record.forks == self.forks[:ancestors] and record.position < self.ends[record.timeline]
+        return record.forks == self.forks[:list(self.ends).index(record.timeline)]
+
+    def contains(self, record: Record) -> bool:
+        return self.descends_from(record) and record.position < self.ends[record.timeline]
 
     def timeline_of(self, segment: int) -> int:
         """If a timeline ends within the segment, PostgreSQL reads the file of the next timeline."""
         return next((timeline for timeline, end in self.ends.items() if end // self.segment_size > segment), self.timeline)
 
     def file_name(self, segment: int) -> str:
-        high, low = divmod(segment, (1 << 32) // self.segment_size)
-        return f'{self.timeline_of(segment):08X}{high:08X}{low:08X}'
+        return history.file_name(self.timeline_of(segment), segment, self.segment_size)
 
-    def has(self, segment: int) -> bool:
-        """Requests the segment as the replica does."""
-        if segment >= self.ends[self.timeline] // self.segment_size:
-            return True
+    def read(self, start: int, size: int) -> bytes | None:
+        """Requests WAL of one segment as a replica does. Returns None if the server has removed it."""
+        wal = b''
         try:
             with self.connect() as cursor:
-                cursor.start_replication(start_lsn=segment * self.segment_size, timeline=self.timeline_of(segment))
-                while cursor.read_message() is None:
-                    if not select.select([cursor], [], [], TIMEOUT)[0]:
+                cursor.start_replication(start_lsn=start, timeline=self.timeline_of(start // self.segment_size))
+                while len(wal) < size:
+                    if message := cursor.read_message():
+                        wal += message.payload
+                    elif not select.select([cursor], [], [], TIMEOUT)[0]:
                         raise Failure(f'the leader sent no WAL for {TIMEOUT} s')
         except UndefinedFile:
-            return False
-        return True
+            return None
+        return wal[:size]
+
+    def has(self, segment: int) -> bool:
+        return segment >= self.ends[self.timeline] // self.segment_size or self.read(segment * self.segment_size, 1) is not None
 
     def oldest_segment(self, start: int) -> int:
         return start + bisect.bisect_left(range(start, self.ends[self.timeline] // self.segment_size), True, key=self.has)

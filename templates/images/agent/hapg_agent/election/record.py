@@ -1,0 +1,134 @@
+"""The cluster's keys in etcd.
+
+The record exists if Patroni's key 'status' exists, which only a working leader writes. Without it, each member reports its history under
+'election/members/', and all derive the same result. 'election/leader' overrides the result. If it is empty, any member may lead.
+"""
+import base64
+import json
+import re
+from collections.abc import Callable
+from pathlib import Path
+
+from hapg_agent.common import history
+from hapg_agent.common.system import Json
+from hapg_agent.election.comparison import Verdict, decide, eligible
+from hapg_agent.election.witness import Witness
+
+ELECTION = 'election/'
+DECISION = 'election/leader'
+CONFIRMATION = 'election/confirmed'
+REPORTS = 'election/members/'
+WITNESSES = 'witness/'
+# An outdated configuration or system identifier is as wrong as an outdated leader. The next leader writes all of these again.
+PATRONI = ('status', 'leader', 'sync', 'failsafe', 'failover', 'history', 'config', 'initialize', 'members/')
+# The entry of the dynamic configuration that lists the members.
+MEMBERS = 'hapostgres_members'
+
+
+class Operations:
+    """Builds the operations of a transaction. A name that ends with a slash stands for all keys below it."""
+
+    def __init__(self, prefix: str) -> None:
+        self.prefix = re.sub('/+', '/', f'/{prefix}/')
+
+    def select(self, name: str) -> Json:
+        key = (self.prefix + name).encode()
+        ends = {'key': key, 'range_end': key[:-1] + b'0'} if key.endswith(b'/') else {'key': key}
+        return {field: base64.b64encode(value).decode() for field, value in ends.items()}
+
+    def put(self, name: str, value: str) -> Json:
+        return {'request_put': self.select(name) | {'value': base64.b64encode(value.encode()).decode()}}
+
+    def delete(self, *names: str) -> list[Json]:
+        return [{'request_delete_range': self.select(name)} for name in names]
+
+    def waive(self, *more: str) -> list[Json]:
+        """Lets any member lead without a comparison, because a restore or an upgrade selects the leader.
+
+        Patroni would not promote a member that is behind the position in 'status', or is missing from 'failsafe'.
+        """
+        return [*self.delete('leader', 'status', 'failover', 'failsafe', *more), self.put(DECISION, '')]
+
+
+class Record:
+    def __init__(self, call: Callable[..., Json], prefix: str) -> None:
+        """Reads all keys at one revision. The function sends a request to etcd."""
+        self._call, self._operations = call, Operations(prefix)
+        response = call('kv/range', **self._operations.select(''))
+        self.term = int(response['header']['raft_term'])
+        self.values: dict[str, str] = {}
+        self._created: dict[str, str] = {}
+        for entry in response.get('kvs', []):
+            key, value = (base64.b64decode(entry.get(part, '')).decode(errors='replace') for part in ('key', 'value'))
+            name = key.removeprefix(self._operations.prefix)
+            self.values[name], self._created[name] = value, entry['create_revision']
+        self.reports, self.witnesses, self.members = self._directory(REPORTS), self._directory(WITNESSES), self._directory('members/')
+        self.exists, self.leader = 'status' in self.values, self.values.get('leader')
+
+    @property
+    def is_waived(self) -> bool:
+        return not self.exists and self.values.get(DECISION) == ''
+
+    @property
+    def configuration(self) -> Json:
+        return parse(self.values.get('config', ''))
+
+    def is_confirmed(self, reader: str) -> bool:
+        """Whether enough members have checked the record in this Raft term. A restored etcd always starts a new term.
+
+        A member without a witness has the image of an earlier release or was excluded from an election, so it is not awaited.
+        """
+        current = {name for name, witness in self.witnesses.items() if witness['term'] == self.term}
+        members = self.configuration.get(MEMBERS, [])
+        silent = [name for name in members if name != reader and name in self.witnesses and name not in current]
+        vouched = CONFIRMATION in self.values or any(self.witnesses[name]['confirmed'] for name in current)
+        return vouched or 2 * len(silent) <= len(members)
+
+    def verdict(self, members: list[str]) -> Verdict:
+        selected = self.values.get(DECISION)
+        return Verdict(selected, {}) if not self.exists and selected in eligible(self.reports) else decide(members, self.reports)
+
+    def report(self, name: str, data: Path, priority: int, members: list[str], waiting: bool) -> None:
+        known = {*members, *(history.saved_configuration(data) or {}).get(MEMBERS, [])}
+        facts = {'priority': priority, 'members': sorted(known), 'waiting': waiting, 'diverged': bool(Witness.load(data).diverged)}
+        self.put(REPORTS + name, json.dumps(history.read(data) | facts))
+
+    def attest(self, name: str, witness: Json) -> None:
+        self._call('kv/txn', success=[self._operations.put(WITNESSES + name, json.dumps(witness | {'term': self.term}))])
+
+    def put(self, name: str, value: str) -> None:
+        self._change(self._operations.put(name, value))
+
+    def delete(self, *names: str) -> None:
+        if present := [name for name in names if any(key == name or name.endswith('/') and key.startswith(name) for key in self.values)]:
+            self._change(*self._operations.delete(*present))
+
+    def withdraw(self, name: str) -> None:
+        """Deletes what this member's Patroni has written before a rejected promotion. It would exclude the other members."""
+        if self.leader in (name, None):
+            self.delete('leader', 'sync', 'failsafe')
+
+    def discard(self, *more: str) -> None:
+        self._change(*self._operations.delete(*PATRONI, *more))
+
+    def select(self, name: str) -> bool:
+        """Returns False if a leader has appeared. Without its witness, a member that is absent now will compare its data on its return."""
+        return self._change(*self._operations.delete(*(PATRONI if self.exists else ()), WITNESSES), self._operations.put(DECISION, name))
+
+    def _change(self, *operations: Json) -> bool:
+        """Has no effect if the record or its lock has been created or deleted since it was read."""
+        names = ('status', 'leader') if self.exists else ('status',)
+        unchanged = [self._operations.select(name) | {'target': 'CREATE', 'create_revision': self._created.get(name, 0)} for name in names]
+        return self._call('kv/txn', compare=unchanged, success=operations).get('succeeded', False)
+
+    def _directory(self, directory: str) -> dict[str, Json]:
+        return {key.removeprefix(directory): parse(value) for key, value in self.values.items() if key.startswith(directory)}
+
+
+def parse(value: str) -> Json:
+    """Patroni also ignores a value that is not a JSON object."""
+    try:
+        parsed = json.loads(value)
+    except ValueError:
+        return {}
+    return parsed if isinstance(parsed, dict) else {}
