@@ -4,14 +4,21 @@ public class ElectionTests
 {
     [Theory]
     [MemberData(nameof(PostgresVersions.WhereLong), MemberType = typeof(PostgresVersions))]
-    public async Task The_member_with_the_newest_history_is_selected(int version)
-    {
-        string tests = File.ReadAllText(Path.Combine(Example.Root, "tests/HAPostgres.Images.Container.Tests/test_election.py"));
+    public Task The_member_with_the_newest_history_is_selected(int version) => Run("test_election.py", version);
 
+    [Theory]
+    [MemberData(nameof(PostgresVersions.WhereLong), MemberType = typeof(PostgresVersions))]
+    public Task Commits_that_the_leader_lacks_are_found(int version) => Run("test_divergence.py", version);
+
+    private static async Task Run(string file, int version)
+    {
+        string tests = File.ReadAllText(Path.Combine(Example.Root, "tests/HAPostgres.Images.Container.Tests", file));
+
+        // Without a list of the members, as in the configuration of an earlier release, the election permits everything.
         (int code, string output) = await ToolImage.Run(
             $"hapostgres/patroni:{ProductVersion.Text}-pg{version}",
-            "python3 -m hapg_agent.election promote && python3 /tests/test_election.py 2>&1",
-            new Dictionary<string, string> { ["/tests/test_election.py"] = tests },
+            $"python3 -m hapg_agent.election promote && python3 /tests/{file} 2>&1",
+            new Dictionary<string, string> { [$"/tests/{file}"] = tests },
             ["--tmpfs", "/tmp:exec,mode=1777"]
         );
 

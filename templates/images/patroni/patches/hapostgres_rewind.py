@@ -7,6 +7,8 @@ import contextlib
 import os
 import sys
 
+ELECTION = os.path.join(os.path.dirname(__file__), 'hapg_agent/election')
+
 
 def mark_of(postgresql):
     """In the data directory, so that it goes with it. A named pipe, since pg_rewind deletes every file that its source lacks."""
@@ -29,7 +31,8 @@ def sync(directory):
 
 def run(postgresql, command, env, communicate):
     """Runs pg_rewind if the election permits it. The mark remains unless pg_rewind has finished or has changed nothing."""
-    if postgresql.cancellable.call([sys.executable, '-m', 'hapg_agent.election', 'rewind']) != 0:
+    # A custom image can have this patch without the election.
+    if os.path.exists(ELECTION) and postgresql.cancellable.call([sys.executable, '-m', 'hapg_agent.election', 'rewind']) != 0:
         return None
     whole = not os.path.exists(mark_of(postgresql))
     if whole:

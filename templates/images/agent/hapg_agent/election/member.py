@@ -100,7 +100,7 @@ class Member:
             witness.trust()
         elif forgotten or not record.exists:
             self.confirmed_until = 0
-            witness.doubt(self.name, history.latest_timeline(self.data))
+            witness.doubt(history.latest_timeline(self.data))
             self.save(witness)
         if forgotten and record.exists and not self.is_rewritten(record):
             self.log("etcd's record of the cluster is older than the data of this member. Discarding the record")

@@ -15,9 +15,9 @@ SIZE = 4096
 @dataclasses.dataclass
 class Witness:
     count: int = 0
-    # The counts of the other members, as last read from a current record.
+    # The counts of all members, as last read from a confirmed record.
     seen: dict[str, int] = dataclasses.field(default_factory=dict)
-    # The member's timeline and all counts at the time when etcd last lost its record.
+    # The member's timeline and those counts at the time when etcd last lost its record.
     before: Json = dataclasses.field(default_factory=lambda: {'timeline': 0, 'counts': {}})
     # Whether the data must be compared with the leader's before it follows the leader.
     unverified: bool = False
@@ -51,9 +51,9 @@ class Witness:
     def advance(self, stored: Json) -> None:
         self.count = stored['count'] if self.is_restored(stored) else self.count + 1
 
-    def doubt(self, name: str, timeline: int) -> None:
+    def doubt(self, timeline: int) -> None:
         if not self.unverified:
-            self.before = {'timeline': timeline, 'counts': self.seen | {name: self.count}}
+            self.before = {'timeline': timeline, 'counts': self.seen}
             self.seen, self.unverified = {}, True
 
     def trust(self) -> None:
