@@ -7,7 +7,6 @@ from pathlib import Path
 
 from hapg_agent.common import history
 from hapg_agent.common.system import TIME_SCALE, Json
-from hapg_agent.election import divergence
 from hapg_agent.election.comparison import Verdict
 from hapg_agent.election.connection import Connection
 from hapg_agent.election.record import DECISION, ELECTION, MEMBERS, REPORTS, Record
@@ -41,14 +40,14 @@ class Member:
 
     def may_promote(self) -> bool:
         """Changes nothing and has its own connection, so it can run beside watch."""
-        witness = Witness.load(self.data)
+        witness = self.load()
         record = Record(Connection(self.settings['etcd3']).call, self.prefix)
         if not record.exists:
             return record.is_waived or self.has_won(record)
         return not witness.unverified and not witness.is_forgotten(self.stored(record)) and self.is_confirmed(record)
 
     def may_rewind(self) -> bool:
-        witness = Witness.load(self.data)
+        witness = self.load()
         return not witness.unverified and not witness.is_forgotten(self.stored(Record(self.connection.call, self.prefix)))
 
     def may_start(self) -> bool:
@@ -73,7 +72,7 @@ class Member:
             allowed = False
         if allowed and record.exists:
             record.delete(REPORTS + self.name)
-        if allowed and (restored or witness != Witness.load(self.data)):
+        if allowed and (restored or witness != self.load()):
             self.attest(record, witness)
         return allowed
 
@@ -93,7 +92,7 @@ class Member:
 
     def observe(self) -> tuple[Record, Witness]:
         """Reads both, and discards a record that is older than this member's data."""
-        witness = Witness.load(self.data)
+        witness = self.load()
         record = Record(self.connection.call, self.prefix)
         forgotten = witness.is_forgotten(self.stored(record))
         if not record.exists and (self.has_won(record) or record.is_waived and not witness.diverged):
@@ -164,6 +163,8 @@ class Member:
             return
         # The members of a standby cluster accept no commits.
         if leader.get('role') != 'standby_leader' and not history.is_empty(self.data) and not history.is_incomplete(self.data):
+            # The import of psycopg2 would delay every start.
+            from hapg_agent.election import divergence
             source = divergence.conninfo(leader, self.settings['postgresql']['authentication']['replication'])
             known_timeline = witness.timeline_known_to(self.name, record.witnesses.get(record.leader or '', {}))
             if reason := divergence.find(self.data, source, known_timeline):
@@ -190,8 +191,14 @@ class Member:
             witness.count = count
         self.save(witness)
 
+    def load(self) -> Witness:
+        """A data directory that was copied from another member contains that member's witness."""
+        witness = Witness.load(self.data)
+        return witness if witness.member in (self.name, '') else Witness()
+
     def save(self, witness: Witness) -> None:
         """The directory can be empty or read-only, or Patroni can be replacing it."""
+        witness.member = self.name
         with contextlib.suppress(OSError):
             witness.save(self.data)
 

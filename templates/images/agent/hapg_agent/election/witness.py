@@ -15,6 +15,7 @@ SIZE = 4096
 @dataclasses.dataclass
 class Witness:
     count: int = 0
+    member: str = ''
     # The counts of all members, as last read from a confirmed record.
     seen: dict[str, int] = dataclasses.field(default_factory=dict)
     # The member's timeline and those counts at the time when etcd last lost its record.
