@@ -48,6 +48,8 @@ internal sealed class InMemoryCluster : IDisposable
         Upgrade = new InMemoryUpgrade(this, clock);
         Import = new InMemoryImport(Swarm, () => _topology!);
         Record = new InMemoryRecord(() => _topology!, TaskOf);
+        Raft = new InMemoryRaft((member, code) => Swarm.Exit($"{_topology!.Name}_{member}", (int)code)) { Replaced = Record.Lose };
+        Swarm.BeforeList = SettleEtcd;
         Patroni = new InMemoryPatroni(
             clock,
             m => Upgrade.Waits(m) || Record.Waits(m) ? null : TaskOf(m),
@@ -124,6 +126,8 @@ internal sealed class InMemoryCluster : IDisposable
     /// <summary>What an image of this name says of what it lacks and has.</summary>
     public Func<string, JobAnswer> Contents { get; set; } = static _ => JobAnswer.Of(new ImageContents([], []));
 
+    public InMemoryRaft Raft { get; }
+
     public InMemoryEtcd? Etcd { get; private set; }
 
     /// <summary>The manifest that the program was last run for.</summary>
@@ -135,7 +139,7 @@ internal sealed class InMemoryCluster : IDisposable
         RenderedManifest rendered = RenderedManifest.Of(manifest);
         (ClusterTopology topology, ArtifactsDirectory artifacts) = (rendered.Topology, rendered.Artifacts);
         (Manifest, _topology, _dynamic) = (manifest, topology, rendered.Dynamic);
-        Etcd ??= new InMemoryEtcd(topology, m => TaskOf(m) is not null, () => Patroni.Leader)
+        Etcd ??= new InMemoryEtcd(Raft, () => Patroni.Leader)
         {
             Read = key => key.EndsWith("/config", StringComparison.Ordinal) ? Patroni.Dynamic.ToJsonString() : "",
             Written = (key, value) =>
@@ -160,15 +164,9 @@ internal sealed class InMemoryCluster : IDisposable
     /// <summary>Lets etcd and Patroni notice what changed in the swarm.</summary>
     public void Settle()
     {
-        var members = MemberServices.Of(
-            _topology!,
-            Swarm.Services.Where(static s => s.Spec!.Labels?.ContainsKey(StackLabels.SwarmJob) != true)
-        );
-        if (members.FirstOrDefault(m => m.Kind == MemberKind.Etcd && TaskOf(m.Name) is not null) is { } founder)
-            Etcd!.Found(Variable(founder.Service, "ETCD_INITIAL_CLUSTER"));
-        Etcd!.Settle();
-        DeployedMember[] patroni = [.. members.Where(static m => m.Kind == MemberKind.Patroni)];
-        if (Etcd.HasQuorum)
+        SettleEtcd();
+        DeployedMember[] patroni = Members(MemberKind.Patroni);
+        if (Etcd!.HasQuorum)
             Record.Report();
         if (Upgrade.Disks.Count == 0)
             SettlePatroni();
@@ -187,6 +185,30 @@ internal sealed class InMemoryCluster : IDisposable
         );
 
     public void Dispose() => Secrets.Delete(recursive: true);
+
+    private DeployedMember[] Members(MemberKind kind) =>
+        [
+            .. MemberServices
+                .Of(_topology!, Swarm.Services.Where(static s => s.Spec!.Labels?.ContainsKey(StackLabels.SwarmJob) != true))
+                .Where(m => m.Kind == kind),
+        ];
+
+    private void SettleEtcd()
+    {
+        var containers =
+            from member in _topology is null ? [] : Members(MemberKind.Etcd)
+            from task in Swarm.Reached(member.Service.Spec!.Name!).TakeLast(1)
+            let environment = task.Spec!.ContainerSpec!.Env!
+            let peers = environment.Single(static e => e.StartsWith("ETCD_INITIAL_CLUSTER=", StringComparison.Ordinal)).Split('=', 2)[1]
+            select new InMemoryRaft.Container(
+                member.Name,
+                Swarm.Nodes.Single(n => n.ID == task.NodeID).Description!.Hostname!,
+                task.ID!,
+                peers.Split(',').Select(static p => p.Split('=', 2)).ToDictionary(static p => p[0], static p => p[1]),
+                environment.Contains("ETCD_FORCE_NEW_CLUSTER=true")
+            );
+        Raft.Settle([.. containers]);
+    }
 
     private JobAnswer Answer(JobRequest job)
     {
@@ -234,7 +256,7 @@ internal sealed class InMemoryCluster : IDisposable
             ),
             ClusterRecord.Request => Record.Read(Patroni.Dynamic),
             Election.Examine request => Record.Examine(request.Member),
-            Election.Confirm => JobAnswer.Done,
+            Election.Confirm or Election.Discard => JobAnswer.Done,
             Election.Select request => Record.Select(request.Member),
             EtcdProbe.Request request => Etcd!.Health(request),
             EtcdAdministration.FreeSpace => Etcd!.FreeRoom(),
@@ -401,9 +423,4 @@ internal sealed class InMemoryCluster : IDisposable
         : null;
 
     private string? TaskOf(string member) => Swarm.RunningTasks($"{_topology!.Name}_{member}") is [.., var task] ? task : null;
-
-    private static string Variable(SwarmService service, string name) =>
-        service.Spec!.TaskTemplate!.ContainerSpec!.Env!.Single(e => e.StartsWith(name + "=", StringComparison.Ordinal))[
-            (name.Length + 1)..
-        ];
 }

@@ -1,18 +1,16 @@
 using System.Globalization;
 using HAPostgres.Runtime.Etcd;
+using Member = HAPostgres.InMemory.EtcdLog.Member;
 
 namespace HAPostgres.InMemory;
 
-/// <summary>etcd's list of members, and who of them runs.</summary>
-/// <param name="runs">Whether a container of a member's service runs.</param>
+/// <summary>etcd's responses to the jobs.</summary>
 /// <param name="postgresLeader">The member of Patroni that leads.</param>
-internal sealed class InMemoryEtcd(ClusterTopology topology, Func<string, bool> runs, Func<string?> postgresLeader)
+internal sealed class InMemoryEtcd(InMemoryRaft raft, Func<string?> postgresLeader)
 {
-    private readonly List<Member> _members = [];
-    private ulong _lastId = 0x1000;
     private int _transfers;
 
-    public IReadOnlyList<Member> Members => _members;
+    public IReadOnlyList<Member> Members => raft.Log.Members;
 
     public List<string> DeletedKeys { get; } = [];
 
@@ -28,23 +26,7 @@ internal sealed class InMemoryEtcd(ClusterTopology topology, Func<string, bool> 
     /// <summary>Returns the value of a key.</summary>
     public Func<string, string> Read { get; set; } = static _ => "";
 
-    public bool HasQuorum => _members.Count(m => m.Votes && Healthy(m)) > _members.Count(static m => m.Votes) / 2;
-
-    /// <summary>The first members found the cluster that their settings name.</summary>
-    public void Found(string initialCluster)
-    {
-        if (_members.Count > 0)
-            return;
-        foreach (string[] member in initialCluster.Split(',').Select(static m => m.Split('=', 2)))
-            _members.Add(new Member(++_lastId, member[1]) { Name = member[0] });
-    }
-
-    /// <summary>A member that was added learns its name when its container starts.</summary>
-    public void Settle()
-    {
-        foreach (Member member in _members.Where(m => m.Name.Length == 0 && runs(NameIn(m.PeerUrl))))
-            member.Name = NameIn(member.PeerUrl);
-    }
+    public bool HasQuorum => raft.Leader is not null;
 
     public JobAnswer Health(EtcdProbe.Request request)
     {
@@ -85,25 +67,28 @@ internal sealed class InMemoryEtcd(ClusterTopology topology, Func<string, bool> 
         }
     }
 
+    public void Change(string member, Func<Member, Member> change) =>
+        raft.Commit(log => log.With(log.Members.Single(m => m.Name == member).Id, change));
+
     private string? Apply(EtcdAdministration.MemberChange change)
     {
         switch (change.Action)
         {
             case "add" or "add-learner":
                 bool votes = change.Action == "add";
-                _members.Add(new Member(++_lastId, change.Urls.Single()) { Votes = votes, StoredAsLearner = !votes });
+                raft.Commit(log => log with { Members = log.Members.Add(new(raft.NewId(), "", [change.Urls.Single()], votes, !votes)) });
                 return null;
             case "promote":
                 Member learner = ById(change.Id!);
-                if (!Healthy(learner))
+                if (!raft.Runs(learner))
                     return "etcdserver: can only promote a learner member which is in sync with leader";
-                learner.Votes = true;
+                Change(learner.Name, static m => m with { Votes = true });
                 return null;
             case "update":
-                ById(change.Id!).PeerUrls = change.Urls;
+                Change(ById(change.Id!).Name, m => m with { PeerUrls = change.Urls });
                 return null;
             case "remove":
-                _members.RemoveAll(m => $"{m.Id:x}" == change.Id);
+                raft.Commit(log => log.Without(m => $"{m.Id:x}" == change.Id));
                 return null;
             case "move-leader":
                 Lead(ById(change.Id!));
@@ -117,7 +102,7 @@ internal sealed class InMemoryEtcd(ClusterTopology topology, Func<string, bool> 
     private void YieldLeadership()
     {
         if (Leader is { } leader && postgresLeader() is { } other && HostIn(leader.Name) == HostIn(other))
-            Lead(_members.Where(m => m != leader && m.Votes && Healthy(m)).MaxBy(static m => m.Id) ?? leader);
+            Lead(Members.Where(m => m != leader && m.Votes && raft.Runs(m)).MaxBy(static m => m.Id) ?? leader);
     }
 
     private void Lead(Member member)
@@ -126,32 +111,27 @@ internal sealed class InMemoryEtcd(ClusterTopology topology, Func<string, bool> 
             return;
         if (++_transfers > 50)
             throw new InvalidOperationException("etcd's leadership goes back and forth");
-        _members.Remove(member);
-        _members.Insert(0, member);
+        raft.Lead(member.Name);
     }
 
     private static string HostIn(string name) => name[(name.IndexOf('-', StringComparison.Ordinal) + 1)..];
 
-    private Member ById(string id) => _members.Single(m => m.Id == ulong.Parse(id, NumberStyles.HexNumber, CultureInfo.InvariantCulture));
+    private Member ById(string id) => Members.Single(m => m.Id == ulong.Parse(id, NumberStyles.HexNumber, CultureInfo.InvariantCulture));
 
-    // The first voter that runs leads.
-    private Member? Leader => _members.Find(m => m.Votes && Healthy(m));
-
-    private bool Healthy(Member member) => member.Name.Length > 0 && runs(member.Name);
+    private Member? Leader => Members.FirstOrDefault(m => m.Name == raft.Leader);
 
     private EtcdProbe.State? State(string name) =>
-        _members.Find(m => m.Name == name && Healthy(m)) is { } member
+        Members.FirstOrDefault(m => m.Name == name && raft.Runs(m)) is { } member
             ? new(HasQuorum && member.Votes, member == Leader, 20480, "3.5.16", Full ? ["NOSPACE"] : [])
             : null;
 
     private JobAnswer List(IReadOnlyCollection<string> asked, bool stored)
     {
-        Settle();
-        List<Member> responding = _members.FindAll(m => asked.Contains(m.Name) && Healthy(m));
+        List<Member> responding = [.. Members.Where(m => asked.Contains(m.Name) && raft.Runs(m))];
         if (responding.Count == 0)
             return JobAnswer.Failure("no etcd member responded");
         var members =
-            from m in _members.OrderBy(static m => m.PeerUrl, StringComparer.Ordinal)
+            from m in Members.OrderBy(static m => m.PeerUrl, StringComparer.Ordinal)
             let healthy = responding.Contains(m)
             select new RegisteredMember($"{m.Id:x}", m.Name, m.PeerUrl, !m.Votes, healthy, healthy && m == Leader)
             {
@@ -166,23 +146,5 @@ internal sealed class InMemoryEtcd(ClusterTopology topology, Func<string, bool> 
                 ForgetsPromotions = true,
             }
         );
-    }
-
-    private string NameIn(string url) => new Uri(url).Host[..^(topology.Domain.Length + 1)];
-
-    internal sealed class Member(ulong id, string peerUrl)
-    {
-        public ulong Id => id;
-
-        public string PeerUrl => PeerUrls[0];
-
-        public string[] PeerUrls { get; set; } = [peerUrl];
-
-        public string Name { get; set; } = "";
-
-        public bool Votes { get; set; } = true;
-
-        /// <summary>In the database, where etcd 3.5.16 does not write a promotion.</summary>
-        public bool StoredAsLearner { get; set; }
     }
 }

@@ -1,5 +1,6 @@
 using System.Text;
 using Docker.DotNet.Models;
+using HAPostgres.Runtime.Swarm;
 using static HAPostgres.InMemory.EngineRefusals;
 
 namespace HAPostgres.InMemory;
@@ -179,6 +180,13 @@ internal sealed class InMemoryObjects(InMemorySwarm swarm)
                 return _networks.Remove(network);
             }
         );
+
+    public void RemoveStack(string stack)
+    {
+        _configs.RemoveAll(c => LabelFilters.Match(c.Spec!.Labels, Filters.Stack(stack)));
+        _secrets.RemoveAll(s => LabelFilters.Match(s.Spec!.Labels, Filters.Stack(stack)));
+        _networks.RemoveAll(n => LabelFilters.Match(n.Labels, Filters.Stack(stack)));
+    }
 
     private string? UserOf(Func<ContainerSpec, IEnumerable<string?>?> references, string? id) =>
         swarm

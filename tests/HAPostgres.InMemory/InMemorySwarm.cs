@@ -45,6 +45,9 @@ internal sealed class InMemorySwarm
     /// <summary>Called as <see cref="BeforeChange"/>, once the swarm has changed.</summary>
     public Action<string, string> AfterChange { get; set; } = static (_, _) => { };
 
+    /// <summary>Called before services or tasks are listed, so that containers can exit.</summary>
+    public Action BeforeList { get; set; } = static () => { };
+
     /// <summary>Runs the script of a one-shot service.</summary>
     public Func<JobRequest, JobAnswer> RunJob { get; set; } = static job => throw new NotSupportedException(job.Purpose);
 
@@ -151,7 +154,7 @@ internal sealed class InMemorySwarm
     /// <returns>Ids of the tasks of a service that run on nodes that are up.</returns>
     public IReadOnlyList<string> RunningTasks(string service) => [.. Reached(service).Select(static t => t.ID!)];
 
-    /// <summary>Makes the newest container of a service exit with an error.</summary>
+    /// <summary>Makes the newest container of a service exit.</summary>
     public void Exit(string service, int code)
     {
         lock (_lock)
@@ -181,6 +184,7 @@ internal sealed class InMemorySwarm
         {
             // Swarm starts what failed anew.
             _tasks.Reconcile(_services);
+            BeforeList();
             return _tasks.List(parameters, name => Find(name).ID!);
         }
     }
@@ -243,10 +247,21 @@ internal sealed class InMemorySwarm
             }
         );
 
+    /// <summary>As <c>docker stack rm</c>, which also removes the configs, secrets and networks that have the stack's label.</summary>
+    public void RemoveStack(string stack)
+    {
+        foreach (SwarmService service in Services.Where(s => LabelFilters.Match(s.Spec!.Labels, Filters.Stack(stack))))
+            RemoveService(service.ID!);
+        Objects.RemoveStack(stack);
+    }
+
     public IList<SwarmService> List(ServiceListParameters? parameters)
     {
         lock (_lock)
+        {
+            BeforeList();
             return [.. _services.Where(s => LabelFilters.Match(s.Spec!.Labels, parameters?.Filters)).Select(Shown)];
+        }
     }
 
     public SwarmService Inspect(string name)
@@ -310,7 +325,8 @@ internal sealed class InMemorySwarm
         );
     }
 
-    private List<TaskResponse> Reached(string service)
+    /// <returns>The tasks of a service that run on nodes that are up.</returns>
+    public List<TaskResponse> Reached(string service)
     {
         lock (_lock)
         {
@@ -376,6 +392,13 @@ internal sealed class InMemorySwarm
 
     /// <summary>Every change has a time of its own.</summary>
     public DateTime Now() => _clock.GetUtcNow().UtcDateTime + TimeSpan.FromTicks((long)_version);
+
+    /// <summary>The product sorts tasks by their times, so each has its own.</summary>
+    public DateTime NewTime()
+    {
+        _version++;
+        return Now();
+    }
 
     private ObjectVersion Next() => new() { Index = ++_version };
 

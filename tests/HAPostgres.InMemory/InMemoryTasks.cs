@@ -12,6 +12,9 @@ namespace HAPostgres.InMemory;
 /// <summary>Tasks of the services of an <see cref="InMemorySwarm"/>: where they are placed, and what becomes of them.</summary>
 internal sealed class InMemoryTasks(InMemorySwarm swarm)
 {
+    /// <summary>Swarm's default number of tasks per slot.</summary>
+    private const int HistoryLimit = 5;
+
     private readonly List<TaskResponse> _tasks = [];
     private readonly Dictionary<string, byte[]> _logs = [];
     private int _attached;
@@ -39,8 +42,10 @@ internal sealed class InMemoryTasks(InMemorySwarm swarm)
 
     public void Exit(SwarmService service, int code)
     {
-        TaskResponse task = _tasks.Last(t => t.ServiceID == service.ID);
-        (task.DesiredState, task.Status!.State, task.Status.ContainerStatus!.ExitCode) = (TaskState.Shutdown, TaskState.Failed, code);
+        List<TaskResponse> all = _tasks.FindAll(t => t.ServiceID == service.ID);
+        (all[^1].DesiredState, all[^1].Status!.State) = (TaskState.Shutdown, code == 0 ? TaskState.Complete : TaskState.Failed);
+        all[^1].Status!.ContainerStatus!.ExitCode = code;
+        _tasks.RemoveAll(all[..^Math.Min(all.Count, HistoryLimit)].Contains);
     }
 
     public void Forget(SwarmService service) => _tasks.RemoveAll(t => t.ServiceID == service.ID);
@@ -143,7 +148,7 @@ internal sealed class InMemoryTasks(InMemorySwarm swarm)
             // A job is never updated.
             Spec = IsJob(spec) ? spec.TaskTemplate : InMemorySwarm.Copy(spec.TaskTemplate!),
             Labels = new Dictionary<string, string>(spec.Labels ?? new Dictionary<string, string>()),
-            CreatedAt = swarm.Now(),
+            CreatedAt = swarm.NewTime(),
             DesiredState = TaskState.Running,
             Status = new SwarmTaskStatus { State = TaskState.Pending, Message = "pending task scheduling" },
             NetworksAttachments = Attach(spec),

@@ -10,25 +10,32 @@ namespace HAPostgres.Runtime.Tests;
 /// <summary>A member of etcd has lost its volume where its container says so last, and not where one said so before it ran.</summary>
 public class EtcdLostDataTests
 {
-    private const int Lost = EtcdMembership.RefusedExitCode;
+    private const int Lost = (int)EtcdExit.Refused;
 
     private static readonly DateTime s_updated = new(2026, 1, 1, 0, 0, 0, DateTimeKind.Utc);
 
     [Fact]
     public void What_the_last_container_that_ended_says_counts()
     {
-        Assert.True(EtcdMembership.Refuses(s_updated, [Task(TaskState.Failed, Lost)]));
-        Assert.True(EtcdMembership.Refuses(s_updated, [Task(TaskState.Starting), Task(TaskState.Failed, Lost)]));
-        Assert.False(EtcdMembership.Refuses(s_updated, [Task(TaskState.Failed, 1), Task(TaskState.Failed, Lost)]));
-        Assert.False(EtcdMembership.Refuses(s_updated, []));
+        Assert.Equal(EtcdExit.Refused, EtcdExits.Of(s_updated, [Task(TaskState.Failed, Lost)]));
+        Assert.Equal(EtcdExit.Refused, EtcdExits.Of(s_updated, [Task(TaskState.Starting), Task(TaskState.Failed, Lost)]));
+        Assert.Null(EtcdExits.Of(s_updated, [Task(TaskState.Failed, 1), Task(TaskState.Failed, Lost)]));
+        Assert.Null(EtcdExits.Of(s_updated, []));
+    }
+
+    [Theory, InlineData(TaskState.Failed, 2), InlineData(TaskState.Complete, 0)]
+    public void A_panic_or_a_normal_exit_counts_only_if_it_repeats(TaskState state, int code)
+    {
+        Assert.Null(EtcdExits.Of(s_updated, [Task(state, code), Task(TaskState.Shutdown)]));
+        Assert.Equal((EtcdExit)code, EtcdExits.Of(s_updated, [Task(TaskState.Starting), Task(state, code), Task(state, code)]));
     }
 
     [Fact]
     public void A_member_that_ran_since_has_its_volume()
     {
-        Assert.False(EtcdMembership.Refuses(s_updated, [Task(TaskState.Running), Task(TaskState.Failed, Lost)]));
+        Assert.Null(EtcdExits.Of(s_updated, [Task(TaskState.Running), Task(TaskState.Failed, Lost)]));
         // Stopped by hand, as by docker service scale.
-        Assert.False(EtcdMembership.Refuses(s_updated, [Task(TaskState.Shutdown), Task(TaskState.Failed, Lost)]));
+        Assert.Null(EtcdExits.Of(s_updated, [Task(TaskState.Shutdown), Task(TaskState.Failed, Lost)]));
     }
 
     [Fact]
@@ -37,9 +44,9 @@ public class EtcdLostDataTests
         // Scaled to nothing: Swarm removes the task that ran, and keeps those that failed.
         TaskResponse before = Task(TaskState.Failed, Lost);
         before.CreatedAt = s_updated.AddMinutes(-5);
-        Assert.False(EtcdMembership.Refuses(s_updated, [before]));
-        Assert.False(EtcdMembership.Refuses(s_updated, [Task(TaskState.Starting), before]));
-        Assert.True(EtcdMembership.Refuses(s_updated, [Task(TaskState.Failed, Lost), before]));
+        Assert.Null(EtcdExits.Of(s_updated, [before]));
+        Assert.Null(EtcdExits.Of(s_updated, [Task(TaskState.Starting), before]));
+        Assert.Equal(EtcdExit.Refused, EtcdExits.Of(s_updated, [Task(TaskState.Failed, Lost), before]));
     }
 
     [Theory]
@@ -64,6 +71,7 @@ public class EtcdLostDataTests
         VirtualTime.Run(static async clock =>
         {
             using InMemoryCluster cluster = await ReplaceHostAsync(clock, TimeSpan.FromSeconds(20));
+            cluster.Raft.Volumes[("d", "etcd-c")] = cluster.Raft.Volumes[("c", "etcd-c")];
             using CommandContext context = cluster.Open(InMemoryRun.Manifest);
 
             Task<IReadOnlyList<EtcdStep>> plan = new EtcdMembership(context).PlanAsync(remove: false, CancellationToken.None);

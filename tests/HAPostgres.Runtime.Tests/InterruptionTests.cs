@@ -127,7 +127,7 @@ public class InterruptionTests
         return $"{spec.Name}: {container.Image} {JsonSerializer.Serialize(spec.TaskTemplate.Resources)} {string.Join(' ', configs)}";
     }
 
-    private static string EtcdMember(InMemoryEtcd.Member member) => member.Votes ? member.Name : $"{member.Name} (learner)";
+    private static string EtcdMember(EtcdLog.Member member) => member.Votes ? member.Name : $"{member.Name} (learner)";
 
     private sealed record Edit(string? Before, string After)
     {

@@ -225,7 +225,7 @@ public class MembershipDeployTests
                 { "name": "orders", "hosts": ["a", "b", "c"], "patroni": { "synchronousMode": "on" }, "etcd": { "image": "registry/etcd:ours" } }
                 """;
             using InMemoryCluster cluster = await InMemoryRun.UpAsync(clock, InMemoryRun.Manifest, "a", "b", "c");
-            cluster.Etcd!.Members.Single(static m => m.Name == "etcd-b").StoredAsLearner = true;
+            cluster.Etcd!.Change("etcd-b", static m => m with { StoredAsLearner = true });
             // While somebody else's learner is there, the deployment itself does not put it right.
             EtcdAdministration.MemberChange learner = new("add-learner", null, "https://etcd-x.orders.internal:2380");
             cluster.Etcd.Administer(new EtcdAdministration.ChangeMembers(["etcd-a"], learner, 0));
@@ -234,7 +234,7 @@ public class MembershipDeployTests
             Assert.Contains("etcd-b as a learner", refused.Message, StringComparison.Ordinal);
             Assert.DoesNotContain(changes, static c => c.StartsWith("update orders_etcd", StringComparison.Ordinal));
 
-            cluster.Etcd.Members.Single(static m => m.Name == "etcd-b").StoredAsLearner = false;
+            cluster.Etcd.Change("etcd-b", static m => m with { StoredAsLearner = false });
             await cluster.DeployAsync(Other);
             Assert.Contains("update orders_etcd-b", changes);
         });

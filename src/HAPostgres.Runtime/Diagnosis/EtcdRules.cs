@@ -6,27 +6,12 @@ using static HAPostgres.Runtime.Invocation;
 
 namespace HAPostgres.Runtime.Diagnosis;
 
-/// <summary>etcd needs its volumes, a quorum and free space.</summary>
+/// <summary>etcd needs a quorum and free space.</summary>
 internal sealed class EtcdRules(ClusterTopology manifest, ClusterState state) : Rules(manifest, state)
 {
     private const double NearQuota = 0.8;
 
-    public override IEnumerable<Finding> Find() => [.. Volumes(), .. Health()];
-
-    private IEnumerable<Finding> Volumes()
-    {
-        DeployedMember[] all = State.Active(Deployed, MemberKind.Etcd),
-            empty = Array.FindAll(all, m => EtcdMembership.Refuses(m.Service.UpdatedAt, State.TasksOf(m.Service)));
-        if (empty.Length == 0)
-            yield break;
-        // No other member has data, so no second quorum can exist.
-        bool forces = all.Length == empty.Length + 1 && State is { IsAsked: true, Deployed: not null };
-        string names = List(empty.Select(static m => m.Name));
-        Finding lost = Outage("etcd-volume-lost", names, "the etcd member has lost its volume or its membership");
-        yield return Repair(lost, forces ? [new RepairStep.ForceQuorum(all.Except(empty).Single())] : []);
-    }
-
-    private IEnumerable<Finding> Health()
+    public override IEnumerable<Finding> Find()
     {
         IReadOnlyList<EtcdView> members = State.Etcd.Known ?? [];
         foreach (EtcdView member in members.Where(static m => !m.Healthy))

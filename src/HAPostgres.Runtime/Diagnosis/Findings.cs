@@ -18,6 +18,7 @@ internal static class Findings
             new NetworkRules(manifest, state),
             new DirectoryRules(manifest, state),
             new ServiceRules(manifest, state),
+            new EtcdVolumeRules(manifest, state),
             new EtcdRules(manifest, state),
             new ElectionRules(manifest, state),
             new SettingRules(manifest, state),

@@ -33,7 +33,13 @@ internal abstract record RepairStep(string Kind, string Subject, string Title, E
         : RepairStep("rebuild", Member.Name, $"create the directory of {Member.Name}", Effect.RestartOfReplica);
 
     internal sealed record ForceQuorum(DeployedMember Member)
-        : RepairStep("force-quorum", Member.Name, $"make {Member.Name} the only etcd member", Effect.Restart);
+        : RepairStep("force-quorum", Member.Name, $"make {Member.Name} the only etcd member", Effect.Restart)
+    {
+        public const string Variable = "ETCD_FORCE_NEW_CLUSTER=true";
+    }
+
+    internal sealed record EndForcedQuorum(DeployedMember Member)
+        : RepairStep("restart", Member.Name, $"restart {Member.Name} as an ordinary etcd member", Effect.Restart);
 
     /// <param name="Primary">The member that is still serving; null if the data must be compared.</param>
     internal sealed record Rejoin(string? Primary)

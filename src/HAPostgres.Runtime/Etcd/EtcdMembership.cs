@@ -10,11 +10,6 @@ namespace HAPostgres.Runtime.Etcd;
 /// </summary>
 internal sealed class EtcdMembership(CommandContext context)
 {
-    /// <summary>
-    /// With which the image's entrypoint refuses to start a member that the cluster does not expect with its volume (EX_CONFIG).
-    /// </summary>
-    public const int RefusedExitCode = 78;
-
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(15);
 
     /// <summary>How long a container may need to start and to compare its volume with the member list.</summary>
@@ -249,7 +244,7 @@ internal sealed class EtcdMembership(CommandContext context)
             async () =>
             {
                 IReadOnlyList<TaskResponse> tasks = await context.Swarm.TasksAsync(member.Service.ID!, cancel);
-                refuses = Refuses(member.Service.UpdatedAt, tasks);
+                refuses = EtcdExits.Of(member.Service.UpdatedAt, tasks) is not null;
                 return refuses || !await IsOnReplacementAsync(tasks, cancel) || await HasJoinedAsync();
             },
             cancel
@@ -268,18 +263,6 @@ internal sealed class EtcdMembership(CommandContext context)
         return nodes.Any(n => n.Ready && n.Id == current)
             && tasks.Any(t => t.Status?.State == TaskState.Running && nodes.Any(n => !n.Ready && n.Id == t.NodeID));
     }
-
-    /// <summary>
-    /// Whether a member's container last ended because it has lost its volume. The entrypoint has looked at both, the volume and the list;
-    /// nobody else sees into the volume. What it refused before it ran again, or before somebody stopped it, is of the past: a service
-    /// that is scaled to nothing keeps the tasks that failed, and not the one that ran.
-    /// </summary>
-    /// <param name="updated">When the service was changed last, by the managers' clock, as is the creation of its tasks.</param>
-    /// <param name="tasks">Of the member's service, the newest first.</param>
-    internal static bool Refuses(DateTime? updated, IEnumerable<TaskResponse> tasks) =>
-        tasks.FirstOrDefault(static t => t.Status?.State is >= TaskState.Running)
-            is { Status: { State: not TaskState.Running, ContainerStatus.ExitCode: RefusedExitCode } } ended
-        && (updated is null || ended.CreatedAt >= updated);
 
     private async Task<IReadOnlyList<DeployedMember>> DeployedAsync(CancellationToken cancel) =>
         [

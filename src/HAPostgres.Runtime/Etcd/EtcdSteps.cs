@@ -249,5 +249,5 @@ internal sealed record WantedEtcdMember(string Name, string Host, string PeerUrl
 
 /// <summary>What is known of a member's service.</summary>
 /// <param name="Host">The host that it is pinned to now.</param>
-/// <param name="LostData">Its container refuses to start, because the volume is empty and the cluster knows the member with data.</param>
+/// <param name="LostData">Whether its container ends with an <see cref="EtcdExit"/>.</param>
 internal sealed record EtcdService(string Host, bool LostData);

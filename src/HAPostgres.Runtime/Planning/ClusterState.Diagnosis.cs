@@ -69,6 +69,13 @@ internal sealed partial record ClusterState
     public DeployedMember[] Active(ClusterTopology topology, MemberKind kind = MemberKind.Patroni) =>
         [.. MemberServices.Of(topology, Services).Where(m => m.Kind == kind && !m.IsFenced)];
 
+    /// <summary>The etcd members that cannot run with their volumes, by name.</summary>
+    public Dictionary<string, EtcdExit> EtcdExits(ClusterTopology topology) =>
+        Active(topology, MemberKind.Etcd)
+            .Select(m => (m.Name, Exit: Runtime.Etcd.EtcdExits.Of(m.Service.UpdatedAt, TasksOf(m.Service))))
+            .Where(static m => m.Exit is not null)
+            .ToDictionary(static m => m.Name, static m => m.Exit!.Value);
+
     public IEnumerable<TaskResponse> TasksOf(SwarmService service) => Tasks.Where(t => t.ServiceID == service.ID);
 
     public TaskResponse? LastTask(SwarmService service, SwarmNode node, TaskState reached) =>

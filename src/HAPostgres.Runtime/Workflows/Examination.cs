@@ -78,16 +78,20 @@ internal sealed class Examination(CommandContext context, StateParts parts)
     }
 
     private static bool IsReadable(ClusterState state) =>
-        state is { Services.Count: > 0, IsOffline: false, IsTlsDown: false, Local.Missing: [] } && !state.HostsWithoutImages.Any();
+        state is { Services.Count: > 0, IsTlsDown: false, Local.Missing: [] } && !state.HostsWithoutImages.Any();
 
     private StateParts Urgent(ClusterState state)
     {
         ClusterTopology deployed = state.Running(context.Topology);
-        if (!IsReadable(state) || !parts.HasFlag(ForRepair))
-            return parts & StateParts.Hosts;
+        // Every operation needs a quorum, so each repair must know whether to force one.
+        StateParts etcd = IsReadable(state) && state.EtcdExits(deployed).Count > 0 ? StateParts.Etcd : 0;
+        if (!IsReadable(state) || state.IsOffline || !parts.HasFlag(ForRepair))
+            return etcd | (parts & StateParts.Hosts);
         bool runs = state.MembersRun(deployed);
-        StateParts wanted = (parts & First) | (!runs || state.Incomplete.Any() || state.Active(deployed).Any(Fails) ? Causes : 0);
-        return wanted & ~(runs ? 0 : StateParts.Access) & ~(state.IsEtcdDown(deployed) ? StateParts.Record : 0);
+        StateParts wanted = etcd | (parts & First) | (!runs || state.Incomplete.Any() || state.Active(deployed).Any(Fails) ? Causes : 0);
+        // After a forced quorum, one member is enough.
+        bool hasQuorum = !state.IsEtcdDown(deployed) || state.Etcd.Known?.Any(static m => m.Healthy) == true;
+        return wanted & ~(runs ? 0 : StateParts.Access) & ~(hasQuorum ? 0 : StateParts.Record);
 
         bool Fails(DeployedMember member) =>
             (state.Access.IsAsked && state.Server(member.Name)?.IsImpaired(deployed) != false)

@@ -1,5 +1,7 @@
 using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Etcd;
 using HAPostgres.Runtime.Output;
+using HAPostgres.Runtime.Planning;
 using HAPostgres.Runtime.Rollout;
 using HAPostgres.Runtime.Workflows.Images;
 using HAPostgres.Runtime.Workflows.Import;
@@ -14,8 +16,7 @@ internal sealed class DeploySequence(CommandContext context, DeployOptions optio
 {
     private readonly WorkflowRunner _runner = new(context);
 
-    // With --finish, --unchecked applies only to the upgrade or the import.
-    private readonly DeployWorkflow _deployment = new(context, options with { Unchecked = options is { Unchecked: true, Finish: false } });
+    private DeployWorkflow _deployment = NewDeployment(context, options);
 
     /// <summary>The last line of the command.</summary>
     public (string Subject, string Text) Result { get; private set; }
@@ -29,7 +30,48 @@ internal sealed class DeploySequence(CommandContext context, DeployOptions optio
     private string Cluster => context.Topology.Name;
 
     /// <returns>The steps that were executed or, in a dry run, planned.</returns>
+    /// <remarks>The loss of an etcd volume shows only after its service has started, so the repair may have to run again.</remarks>
     public async Task<IReadOnlyList<Step>> RunAsync(bool rebuild)
+    {
+        HashSet<string> refusing = [.. await RefusingAsync()];
+        while (true)
+        {
+            try
+            {
+                return await RepairAndDeployAsync(rebuild);
+            }
+            catch (DeployException e) when (Repairs && !rebuild && !options.Finish && e.ExitCode == ExitCode.Failed)
+            {
+                if (await RefusingAsync() is var now && refusing.IsSupersetOf(now))
+                    throw;
+                refusing.UnionWith(now);
+                context.Report.Warn("etcd", $"{e.Message} The deployment resumes with a repair.");
+                _deployment.Dispose();
+                _deployment = NewDeployment(context, options);
+            }
+        }
+    }
+
+    public void Dispose()
+    {
+        context.PlannedImages = [];
+        _deployment.Dispose();
+    }
+
+    // With --finish, --unchecked applies only to the upgrade or the import.
+    private static DeployWorkflow NewDeployment(CommandContext context, DeployOptions options) =>
+        new(context, options with { Unchecked = options is { Unchecked: true, Finish: false } });
+
+    private async Task<string[]> RefusingAsync()
+    {
+        var swarm = await Observation.OfAsync(() => new StateReader(context).SwarmAsync(cancel), cancel);
+        return
+        [
+            .. (swarm.Known?.EtcdExits(context.Topology) ?? []).Where(static e => e.Value == EtcdExit.Refused).Select(static e => e.Key),
+        ];
+    }
+
+    private async Task<IReadOnlyList<Step>> RepairAndDeployAsync(bool rebuild)
     {
         if (Repairs)
         {
@@ -70,12 +112,6 @@ internal sealed class DeploySequence(CommandContext context, DeployOptions optio
         return _runner.Steps;
 
         string Runs(int version) => $"{Cluster} runs PostgreSQL {version}";
-    }
-
-    public void Dispose()
-    {
-        context.PlannedImages = [];
-        _deployment.Dispose();
     }
 
     private async Task<IReadOnlyList<Step>> DeployAsync(Stage[] finish, bool rebuild, bool imports)

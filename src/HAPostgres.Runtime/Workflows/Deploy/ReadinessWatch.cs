@@ -34,6 +34,7 @@ internal sealed class ReadinessWatch(CommandContext context, DesiredState desire
         while (true)
         {
             state = state.WithSwarmOf(await SwarmAsync(cancel));
+            RequireEtcdVolumes(state);
             bool converged = Awaited()?.Part != ReadinessPart.Services;
 
             // Its look waits for members that are starting, and the others need not wait for it. A quorum is not asked for again.
@@ -187,6 +188,13 @@ internal sealed class ReadinessWatch(CommandContext context, DesiredState desire
         return there && last.IsSeen(out T? seen, out _)
             ? seen
             : throw new ServiceFailure(suspect(last), ExitCode.TimedOut, late(missing(last)), Again);
+    }
+
+    /// <summary>A refusal does not pass, so the deployment need not wait for more failed tasks.</summary>
+    private void RequireEtcdVolumes(ClusterState state)
+    {
+        if (state.EtcdExits(Topology).FirstOrDefault(static e => e.Value == EtcdExit.Refused).Key is { } member)
+            throw DeployException.Failed($"{member} has lost its data or its etcd membership.", "Run 'doctor' to see the repair.");
     }
 
     /// <summary>One look at the services and their tasks, which ends the wait where it is in vain.</summary>

@@ -1,5 +1,6 @@
 using HAPostgres.Runtime.Agent;
 using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Diagnosis;
 using HAPostgres.Runtime.Etcd;
 using HAPostgres.Runtime.Hosts;
 using HAPostgres.Runtime.Patroni;
@@ -15,7 +16,6 @@ namespace HAPostgres.Runtime.Workflows.Repair;
 /// </summary>
 internal sealed class Election(CommandContext context, ClusterState state)
 {
-    private const string ForceNewCluster = "ETCD_FORCE_NEW_CLUSTER=true";
     private const string Listen = "ETCD_LISTEN_CLIENT_URLS=";
 
     /// <summary>No member connects to this port of etcd.</summary>
@@ -59,22 +59,14 @@ internal sealed class Election(CommandContext context, ClusterState state)
     /// <summary>Makes one member the whole etcd cluster. Its record may be outdated, so no member may read it before it is discarded.</summary>
     public async Task ForceQuorumAsync(DeployedMember survivor, CancellationToken cancel)
     {
-        await RestartAsync(PrivatePort, ForceNewCluster);
+        await RestartEtcdAsync(survivor, PrivatePort, [RepairStep.ForceQuorum.Variable], cancel);
         var discarded = await new InternalJob(context).RunAsync(new Discard(survivor.Name, PrivatePort, _etcd.Prefix), cancel);
         discarded.Need($"Could not discard the record of {survivor.Name}", "Run the command again.");
-        await RestartAsync(state.Running(context.Topology).Etcd.ClientPort);
-
-        Task RestartAsync(int port, params string[] more) =>
-            ServiceRestart.RunAsync(
-                context,
-                [survivor.Service],
-                cancel,
-                c => c.Env = [.. c.Env!.Except([ForceNewCluster]).Select(e => WithPort(e, port)), .. more]
-            );
-
-        static string WithPort(string variable, int port) =>
-            variable.StartsWith(Listen, StringComparison.Ordinal) ? $"{variable[..variable.LastIndexOf(':')]}:{port}" : variable;
+        await EndForcedQuorumAsync(survivor, cancel);
     }
+
+    public Task EndForcedQuorumAsync(DeployedMember member, CancellationToken cancel) =>
+        RestartEtcdAsync(member, state.Running(context.Topology).Etcd.ClientPort, [], cancel);
 
     public async Task RestartPatroniAsync(DeployedMember member, CancellationToken cancel)
     {
@@ -82,6 +74,19 @@ internal sealed class Election(CommandContext context, ClusterState state)
             return;
         var result = await new AgentClient(context).RunAsync(new RestartPatroni(member.Service.Spec!.Name!), HostJob.On(node), cancel);
         result.Need($"Could not restart Patroni on {member.Name}", "Fix the cause, then run the command again.");
+    }
+
+    private Task RestartEtcdAsync(DeployedMember member, int port, string[] more, CancellationToken cancel)
+    {
+        return ServiceRestart.RunAsync(
+            context,
+            [member.Service],
+            cancel,
+            c => c.Env = [.. c.Env!.Except([RepairStep.ForceQuorum.Variable]).Select(WithPort), .. more]
+        );
+
+        string WithPort(string variable) =>
+            variable.StartsWith(Listen, StringComparison.Ordinal) ? $"{variable[..variable.LastIndexOf(':')]}:{port}" : variable;
     }
 
     private async Task RequireNoPrimaryAsync(CancellationToken cancel)

@@ -25,6 +25,7 @@ internal sealed class RepairActions(CommandContext context, ClusterState state)
             RepairStep.Label label => LabelAsync(label, cancel),
             RepairStep.Rebuild rebuild => RebuildAsync(rebuild.Member, rebuild.Node, cancel),
             RepairStep.ForceQuorum force => new Election(context, state).ForceQuorumAsync(force.Member, cancel),
+            RepairStep.EndForcedQuorum end => new Election(context, state).EndForcedQuorumAsync(end.Member, cancel),
             RepairStep.Rejoin rejoin => new Election(context, state).RunAsync(rejoin.Primary, cancel),
             RepairStep.Register register => new Election(context, state).RestartPatroniAsync(register.Member, cancel),
             RepairStep.ResetAltered reset => ResetAsync(reset.NamesByMember, cancel),
