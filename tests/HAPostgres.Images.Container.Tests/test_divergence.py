@@ -94,6 +94,19 @@ class DivergenceTests(unittest.TestCase):
         self.assertRegex(self.find(), 'was removed, so it cannot be compared$')
         self.assertEqual('', self.find(known_timeline=1))
 
+    def test_a_crashed_primary_is_a_snapshot_only_if_its_timeline_continues(self):
+        self.write_member(COMMIT)
+        shutil.rmtree(self.leader)
+        shutil.copytree(self.member, self.leader)
+        self.start(self.leader, COMMIT, promote=True)
+        self.assertFalse(divergence.is_snapshot_of_primary(self.member, f'host={self.root}'))
+
+        run('pg_ctl', 'stop', '-D', self.leader, '-m', 'immediate')
+        shutil.rmtree(self.leader)
+        shutil.copytree(self.member, self.leader)
+        self.start(self.leader, COMMIT)
+        self.assertTrue(divergence.is_snapshot_of_primary(self.member, f'host={self.root}'))
+
     def test_an_unreachable_leader_gives_no_result(self):
         self.assertRaisesRegex(Failure, "could not read the leader's WAL", self.find)
 

@@ -63,5 +63,5 @@ def recover(ha):
             unmark(ha.state_handler)
         return copied
 
-    message = 'pg_rewind was interrupted: reinitializing the member'
+    message = 'pg_rewind was interrupted or is not possible: reinitializing the member'
     return ha._async_executor.try_run_async(message, copy, args=(ha.cluster,)) or message

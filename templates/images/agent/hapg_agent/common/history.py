@@ -22,6 +22,12 @@ def is_incomplete(data: Path) -> bool:
     return (data / 'backup_label').exists() or (data / UNUSABLE).exists()
 
 
+def mark_unusable(data: Path) -> None:
+    if not (data / UNUSABLE).exists():
+        os.mkfifo(data / UNUSABLE, 0o600)
+        disk.fsync(data)
+
+
 def is_standby(data: Path) -> bool:
     return (data / 'standby.signal').exists()
 

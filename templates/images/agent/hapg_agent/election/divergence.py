@@ -1,5 +1,7 @@
 """Compares a member's WAL with the leader's. Patroni compares only timeline numbers, and rewinds whatever the leader lacks."""
+import contextlib
 import urllib.parse
+from collections.abc import Iterator
 from pathlib import Path
 
 import psycopg2  # type: ignore[import]
@@ -12,6 +14,10 @@ from psycopg2.extensions import make_dsn  # type: ignore[import]
 COMPARED = 1024
 
 
+class Unreadable(Exception):
+    """The member's own history is unknown."""
+
+
 def conninfo(leader: Json, login: Json) -> str:
     """The arguments are the leader's key in etcd and Patroni's settings for the replication user."""
     url = urllib.parse.urlsplit(leader['conn_url'])
@@ -19,15 +25,16 @@ def conninfo(leader: Json, login: Json) -> str:
     return make_dsn(host=url.hostname, port=url.port, user=login['username'], password=secret('replication_password'), **options)
 
 
-def read_before(data: Path, timeline: int, end: int, segment_size: int) -> bytes:
-    """Returns the member's WAL that precedes a position, within one segment. It is empty if that segment was removed."""
-    segment, last = divmod(end - 1, segment_size)
-    file = data / 'pg_wal' / history.file_name(timeline, segment, segment_size)
-    if not file.exists():
-        return b''
-    with file.open('rb') as wal:
-        wal.seek(max(0, last + 1 - COMPARED))
-        return wal.read(last + 1 - wal.tell())
+def is_equal(data: Path, timeline: int, source: WalSource, start: int, end: int) -> bool | None:
+    """Compares the part of the range that is in its last segment. Returns None if either server lacks that segment."""
+    segment = (end - 1) // source.segment_size
+    start = max(start, segment * source.segment_size)
+    file = data / 'pg_wal' / history.file_name(timeline, segment, source.segment_size)
+    if not file.exists() or (theirs := source.read(start, end - start)) is None:
+        return None
+    with file.open('rb') as own:
+        own.seek(start % source.segment_size)
+        return own.read(end - start) == theirs
 
 
 def count_commits(data: Path, last: Record, start: int) -> int | None:
@@ -54,11 +61,23 @@ def explain(data: Path, last: Record, source: WalSource, known_timeline: int) ->
             amount = 'WAL' if commits is None else '1 commit' if commits == 1 else f'{commits} commits'
             return f'it has {amount} after {sql.lsn(fork)}, where the leader left timeline {last.timeline}'
     end = min(fork, last.position + RECORD_HEADER)
-    own = read_before(data, last.timeline, end, source.segment_size)
-    theirs = source.read(end - len(own), len(own)) if own else None
-    if theirs is None:
+    equal = is_equal(data, last.timeline, source, end - COMPARED, end)
+    if equal is None:
         return '' if known_timeline else f'the WAL before {sql.lsn(end)} was removed, so it cannot be compared'
-    return '' if own == theirs else f"its WAL before {sql.lsn(end)} differs from the leader's, although both are timeline {last.timeline}"
+    return '' if equal else f"its WAL before {sql.lsn(end)} differs from the leader's, although both are timeline {last.timeline}"
+
+
+@contextlib.contextmanager
+def compare(data: Path, leader: str) -> Iterator[tuple[Record, WalSource]]:
+    """A streaming replica advances, so it is read before the leader."""
+    found = history.read(data)
+    if found['error']:
+        raise Unreadable(found['error'])
+    last = Record(found['system'], found['forks'], found['timeline'], found['position'])
+    try:
+        yield last, WalSource(leader, int(server.control(data)['Bytes per WAL segment']))
+    except psycopg2.Error as error:
+        raise Failure(f"could not read the leader's WAL: {describe(error)}") from None
 
 
 def find(data: Path, leader: str, known_timeline: int) -> str:
@@ -66,12 +85,23 @@ def find(data: Path, leader: str, known_timeline: int) -> str:
 
     The leader is a connection string. Witness.timeline_known_to describes the timeline.
     """
-    # A streaming replica advances, so it is read before the leader.
-    found = history.read(data)
-    if found['error']:
-        return f"its data cannot be read ({found['error']})"
-    last = Record(found['system'], found['forks'], found['timeline'], found['position'])
     try:
-        return explain(data, last, WalSource(leader, int(server.control(data)['Bytes per WAL segment'])), known_timeline)
-    except psycopg2.Error as error:
-        raise Failure(f"could not read the leader's WAL: {describe(error)}") from None
+        with compare(data, leader) as (last, source):
+            return explain(data, last, source, known_timeline)
+    except Unreadable as error:
+        return f'its data cannot be read ({error})'
+
+
+def is_snapshot_of_primary(data: Path, leader: str) -> bool:
+    """Whether the member crashed as a primary, although its timeline continues on the leader.
+
+    Patroni's crash recovery would then write other records at the same positions, and pg_rewind could not detect that.
+    """
+    if history.is_standby(data):
+        return False
+    with contextlib.suppress(Unreadable), compare(data, leader) as (last, source):
+        if server.control(data)[server.STATE] != 'shut down' and source.contains(last):
+            fork = source.ends[last.timeline]
+            in_one_segment = (fork - 1) // source.segment_size == last.position // source.segment_size
+            return not (in_one_segment and is_equal(data, last.timeline, source, last.position, fork))
+    return False

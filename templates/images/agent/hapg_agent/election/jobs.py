@@ -1,9 +1,8 @@
 """The part that hapg takes in an election."""
 import dataclasses
-import os
 
 from hapg_agent.cluster import Cluster
-from hapg_agent.common import disk, history
+from hapg_agent.common import history
 from hapg_agent.common.system import Failure, Json, retry
 from hapg_agent.election.comparison import eligible
 from hapg_agent.election.record import CONFIRMATION, ELECTION, WITNESSES, Record
@@ -58,6 +57,4 @@ def release() -> None:
     """Makes a diverged member start Patroni, which replaces the data without starting PostgreSQL."""
     if not Witness.load(DATA).diverged:
         raise Failure('the member has not diverged')
-    if not history.is_incomplete(DATA):
-        os.mkfifo(DATA / history.UNUSABLE, 0o600)
-        disk.fsync(DATA)
+    history.mark_unusable(DATA)

@@ -25,7 +25,7 @@ class Member:
         self.confirmed_until = 0.0
         # The record for which this process has reported, and the leader with which it has compared its data.
         self.reported: bool | None = None
-        self.compared: tuple[str | None, str | None] | None = None
+        self.compared: tuple[str, int | None] | None = None
         self.logged = ''
 
     @property
@@ -65,7 +65,8 @@ class Member:
         elif not (witness.unverified or restored) and self.is_confirmed(record):
             allowed = True
         elif self.follows_leader(record):
-            self.verify(record, witness)
+            if witness.unverified or restored:
+                self.verify(record, witness)
             allowed = not witness.unverified
         else:
             self.await_leader(record, witness)
@@ -158,20 +159,25 @@ class Member:
 
     def verify(self, record: Record, witness: Witness) -> None:
         """A diverged member is compared again only after the leader or its timeline has changed."""
-        leader = record.members[record.leader or '']
-        if not witness.unverified or witness.diverged and self.compared == (record.leader, leader.get('timeline')):
+        # The import of psycopg2 would delay every start.
+        from hapg_agent.election import divergence
+
+        name = record.leader or ''
+        leader = record.members[name]
+        if witness.diverged and self.compared == (name, leader.get('timeline')):
             return
         # The members of a standby cluster accept no commits.
         if leader.get('role') != 'standby_leader' and not history.is_empty(self.data) and not history.is_incomplete(self.data):
-            # The import of psycopg2 would delay every start.
-            from hapg_agent.election import divergence
             source = divergence.conninfo(leader, self.settings['postgresql']['authentication']['replication'])
-            known_timeline = witness.timeline_known_to(self.name, record.witnesses.get(record.leader or '', {}))
-            if reason := divergence.find(self.data, source, known_timeline):
-                witness.diverged, self.compared = reason, (record.leader, leader.get('timeline'))
+            known_timeline = witness.timeline_known_to(self.name, record.witnesses.get(name, {}))
+            if witness.unverified and (reason := divergence.find(self.data, source, known_timeline)):
+                witness.diverged, self.compared = reason, (name, leader.get('timeline'))
                 self.save(witness)
-                self.log(f"this member has diverged from {record.leader}: {reason}. It stays stopped to keep its data. Run 'doctor'")
+                self.log(f"this member has diverged from {name}: {reason}. It stays stopped to keep its data. Run 'doctor'")
                 return
+            if divergence.is_snapshot_of_primary(self.data, source):
+                self.log(f'the data is an earlier copy of a running primary, and {name} has all of it. Patroni replaces it')
+                history.mark_unusable(self.data)
         witness.trust()
 
     def attest(self, record: Record, witness: Witness) -> None:
