@@ -43,6 +43,7 @@ internal sealed class ElectionCluster(MemberContainers containers, string idle) 
         ElectionCluster cluster = await Open();
         await cluster.Start(1, 2, 3);
         int leader = await cluster.UntilHealthy();
+        await Until(cluster.Etcd, "both replicas are recorded", "entrypoint etcdctl get /service/orders/sync | grep ',patroni-node'");
         await cluster.Sql(leader, "CREATE TABLE kept (id int)");
         return (cluster, leader, (leader % 3) + 1, ((leader + 1) % 3) + 1);
     }
@@ -114,10 +115,10 @@ internal sealed class ElectionCluster(MemberContainers containers, string idle) 
         await Until(this[member], "the witness advances", $"(({Count} >= {count} + 2))");
     }
 
-    /// <summary>Waits for a leader from which the given number of replicas stream, one of them synchronously.</summary>
+    /// <summary>Waits for a leader from which the given number of synchronous replicas stream.</summary>
     public async Task<int> UntilHealthy(int replicas = 2)
     {
-        string streaming = $"SELECT count(*) = {replicas} AND bool_or(sync_state <> 'async') FROM pg_stat_replication WHERE state = 'streaming'";
+        string streaming = $"SELECT count(*) = {replicas} AND bool_and(sync_state = 'quorum') FROM pg_stat_replication WHERE state = 'streaming'";
         DateTime end = DateTime.UtcNow + TimeSpan.FromMinutes(4);
         while (true)
         {

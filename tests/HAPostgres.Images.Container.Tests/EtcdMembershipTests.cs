@@ -226,6 +226,61 @@ public class EtcdMembershipTests
         );
 
     [LongFact]
+    public Task A_copied_volume_joins_a_quorum_but_does_not_form_one() =>
+        Members(
+            """
+            kill -KILL "$(pid etcd1)" "$(pid etcd2)" "$(pid etcd3)"
+            wait
+            mv /tmp/etcd1 /tmp/original && cp --archive /tmp/original /tmp/etcd1
+            start etcd1 etcd2
+            ends_with_78 etcd1 "volume is a copy"
+            start etcd3
+            healthy etcd2 etcd3
+            start etcd1
+            healthy etcd1
+            [[ $(ctl etcd1 get key --print-value-only) == kept ]] || die "the data is gone"
+            """
+        );
+
+    /// <summary>etcd2 is overwritten in place, as by rsync. The files of etcd3 only get new attributes at first, as by a relabeling.</summary>
+    [LongFact]
+    public Task Copies_of_all_volumes_are_replaced_by_a_new_cluster() =>
+        Members(
+            """
+            kill -KILL "$(pid etcd1)" "$(pid etcd2)" "$(pid etcd3)"
+            wait
+            cp --archive /tmp/etcd2/member/wal /tmp/wal
+            sleep 4
+            cp --archive /tmp/wal/. /tmp/etcd2/member/wal
+            chmod -R u+r /tmp/etcd3
+            (source /usr/local/bin/etcd-restored; ! is_copy /tmp/etcd3/member) || die "new attributes count as a copy"
+            for name in etcd1 etcd3; do mv /tmp/$name /tmp/$name.original && cp -r /tmp/$name.original /tmp/$name; done
+            start etcd1 etcd2 etcd3
+            healthy etcd1 etcd2 etcd3
+            [[ -z $(ctl etcd1 get key --print-value-only) && -d /tmp/etcd2/removed-member ]] || die "a copy was used"
+            """
+        );
+
+    /// <summary>hapg takes this exit code for a lost volume.</summary>
+    [LongFact]
+    public Task A_member_whose_log_went_back_exits_with_code_2() =>
+        Members(
+            """
+            stop etcd3
+            cp --archive /tmp/etcd3 /tmp/earlier
+            start etcd3
+            healthy etcd3
+            ctl etcd3 put key later >/dev/null || die put
+            stop etcd3
+            rm -r /tmp/etcd3 && mv /tmp/earlier /tmp/etcd3
+            start etcd3
+            wait "$(pid etcd3)"
+            [[ $? == 2 ]] || die "etcd3 has another exit code"
+            says etcd3 'is out of range'
+            """
+        );
+
+    [LongFact]
     public Task A_peer_that_hangs_is_waited_for() =>
         Members(
             """

@@ -97,14 +97,17 @@ public class OutdatedRecordTests
     {
         (ElectionCluster cluster, int old, int first, int second) = await Up();
         await using ElectionCluster _ = cluster;
+        // The leader must not record that its replicas are gone before the snapshot is taken.
+        await ToolImage.Docker("pause", cluster[old]);
         await Crash(cluster[first], cluster[second]);
-        await cluster.Etcdctl("del /service/orders/leader");
         await cluster.Snapshot("etcd", cluster.Etcd);
+        await ToolImage.Docker("unpause", cluster[old]);
         await cluster.Sql(old, $"SET synchronous_commit = local; {Insert}");
         await cluster.UntilWitnessed(old);
         await Crash(cluster[old], cluster.Etcd);
         await cluster.Restore("etcd");
         await cluster.StartEtcd();
+        await cluster.Etcdctl("del /service/orders/leader");
         await cluster.Start(first, second);
         await cluster.UntilHealthy(replicas: 1);
 
