@@ -79,6 +79,49 @@ public class ClusterLockTests
         });
 
     [Fact]
+    public void A_command_that_exits_before_it_notices_the_takeover_leaves_the_lock() =>
+        VirtualTime.Run(static async clock =>
+        {
+            InMemorySwarm swarm = InMemorySwarm.With(clock, "a");
+            ClusterLock first = await TakeAsync(swarm, breakLock: false);
+            await using ClusterLock second = await TakeAsync(swarm, breakLock: true);
+
+            await first.DisposeAsync();
+            await clock.PassAsync(s_bound);
+
+            Assert.Single(swarm.Services);
+            Assert.False(second.Lost);
+        });
+
+    // The previous holder may already have read the ID that it is about to remove.
+    [Fact]
+    public void A_takeover_gives_the_lock_a_new_ID() =>
+        VirtualTime.Run(static async clock =>
+        {
+            InMemorySwarm swarm = InMemorySwarm.With(clock, "a");
+            await using ClusterLock first = await TakeAsync(swarm, breakLock: false);
+            string? id = swarm.Services[0].ID;
+
+            await using ClusterLock second = await TakeAsync(swarm, breakLock: true);
+
+            Assert.NotEqual(id, Assert.Single(swarm.Services).ID);
+        });
+
+    // Earlier releases take the lock by updating its labels.
+    [Fact]
+    public void A_command_does_not_remove_a_lock_that_has_another_owner() =>
+        VirtualTime.Run(static async clock =>
+        {
+            InMemorySwarm swarm = InMemorySwarm.With(clock, "a");
+            ClusterLock held = await TakeAsync(swarm, breakLock: false);
+            swarm.Services[0].Spec!.Labels!["hapostgres.lock.owner"] = "another";
+
+            await held.DisposeAsync();
+
+            Assert.Single(swarm.Services);
+        });
+
+    [Fact]
     public void The_lock_is_given_back_also_by_a_command_that_fails() =>
         VirtualTime.Run(static async clock =>
         {

@@ -100,9 +100,13 @@ internal sealed class ClusterLock : IAsyncDisposable
             using CancellationTokenSource limit = new(TimeSpan.FromSeconds(15 * _context.Swarm.Scale));
             try
             {
-                await _context.Swarm.Api.Swarm.RemoveServiceAsync(_name, limit.Token);
+                // Another command can have taken the lock since the last renewal.
+                SwarmService? found = await ReadAsync(_context, limit.Token);
+                if (Label(found, OwnerLabel) == _context.RunId)
+                    await RemoveAsync(found!, limit.Token);
             }
-            catch (Exception e) when (e is DockerApiException or OperationCanceledException or HttpRequestException or IOException)
+            catch (Exception e)
+                when (e is DockerApiException or OperationCanceledException or HttpRequestException or IOException or JsonException)
             {
                 // A lock that is not renewed is taken over by the next command.
             }
@@ -152,8 +156,10 @@ internal sealed class ClusterLock : IAsyncDisposable
                         + "immediately and abort the other command, use --break-lock."
                 );
         }
-        bool mine = now is null ? await CreateAsync(cancel) : await RenewAsync(now, cancel);
-        if (!mine)
+        // Swarm has no conditional removal. The new service has another ID, so the previous holder cannot remove it.
+        if (now is not null)
+            await RemoveAsync(now, cancel);
+        if (!await CreateAsync(cancel))
             throw DeployException.Failed(
                 $"Another command has just started on {cluster}. Nothing was changed.",
                 "Wait for it to finish, then check 'status' and 'plan'."
@@ -211,6 +217,18 @@ internal sealed class ClusterLock : IAsyncDisposable
         catch (DockerApiException e) when (StaleVersion.Is(e))
         {
             return false;
+        }
+    }
+
+    private async Task RemoveAsync(SwarmService service, CancellationToken cancel)
+    {
+        try
+        {
+            await _context.Swarm.Api.Swarm.RemoveServiceAsync(service.ID!, cancel);
+        }
+        catch (DockerApiException e) when (e.StatusCode == HttpStatusCode.NotFound)
+        {
+            // Another command has removed it.
         }
     }
 
