@@ -4,6 +4,8 @@ namespace HAPostgres.Images.Tests;
 public class PromotionTests
 {
     private const string StartMembers = """
+        postmaster() { head -n 1 /tmp/m$1/data/postmaster.pid; }
+        crash() { kill -KILL $(postmaster $1) $(pgrep -P $(postmaster $1)); }
         member 1
         within 60 leads /tmp/m1 || die "no first leader"
         member 2
@@ -34,8 +36,8 @@ public class PromotionTests
             kill -STOP $receivers
             sql 1 -qc "begin; create table large as select repeat(md5(i::text), 10) from generate_series(1, 300000) i; select pg_sleep(100)" >/dev/null 2>&1 &
             within 14 holds 1 "all(x.get('lag', 0) > 40000000 for x in m if x['role'] != 'leader')" || die "the replicas do not lag"
-            postmaster=$(head -n 1 /tmp/m1/data/postmaster.pid)
-            kill -KILL $pid_1 $postmaster $(pgrep -P $postmaster)
+            kill -KILL $pid_1
+            crash 1
             kill -CONT $receivers
             for ((try = 0; try < 240; try++)); do
               for n in 2 3; do
@@ -65,20 +67,70 @@ public class PromotionTests
             {{StartMembers}}
             within 30 holds 1 "sum(x['role'] == 'quorum_standby' for x in m) == 2" || die "a replica is not in the quorum"
             sql 1 -qc 'create table kept (id int)' && within 30 sql 2 -c 'table kept' || die "member 2 lacks the table"
-            postmaster() { head -n 1 /tmp/m$1/data/postmaster.pid; }
             kill -KILL $pid_1 $pid_2 $pid_3
             pkill -STOP -P $(postmaster 2) -f walreceiver
             sql 1 -qc 'insert into kept values (1)' || die "the insert failed"
-            for n in 1 2 3; do kill -KILL $(postmaster $n) $(pgrep -P $(postmaster $n)); done
+            for n in 1 2 3; do crash $n; done
 
             member 2
             member 3
-            within 60 grep -E 'm3 is ahead|Got quorum vote' /tmp/m2/log || die "no election"
+            compared() { sed -n '/Got response from m3 .*"xlog"/,$p' /tmp/m2/log | grep -E 'not the healthiest|Got quorum vote'; }
+            within 60 compared || die "no election"
             {{proceed}}
             elected() { for n in 1 2 3; do leads /tmp/m$n && return; done; }
             within 60 elected || die "no member was promoted"
             [[ $(sql $n -c 'table kept') == 1 ]] || die "member $n leads without the acknowledged row"
             ((n == {{leader}})) || die "member $n leads"
+            echo done
+            """,
+            """{ "synchronousMode": "quorum", "loopWait": "3s" }"""
+        );
+
+    /// <summary>Member 2 has confirmed every commit and needs no vote. An apply delay keeps member 3 in the state "starting".</summary>
+    [LongFact]
+    public Task A_starting_replica_does_not_prevent_a_failover_that_has_enough_votes() =>
+        PatroniContainer.Run(
+            $$"""
+            mkdir -p /tmp/m3/conf
+            echo '{ postgresql: { recovery_conf: { recovery_min_apply_delay: 1h } }, tags: { failover_priority: 2 } }' >/tmp/m3/conf/30.yml
+            {{StartMembers}}
+            quorum() {
+              curl -s http://127.0.0.1:2379/v3/kv/range -d "{\"key\": \"$(printf /service/orders/sync | base64)\"}" |
+                python3 -c "import base64, json, sys; print(base64.b64decode(json.load(sys.stdin)['kvs'][0]['value']).decode())"
+            }
+            both_confirm() { [[ $(quorum) == *'"quorum":0'* && $(quorum) == *m2,m3* ]]; }
+            within 30 both_confirm || die "a replica is not synchronous: $(quorum)"
+            sql 1 -qc 'create table kept (id int)' -c 'insert into kept values (1)' || die "the insert failed"
+            kill -KILL $pid_1 $pid_2 $pid_3
+            for n in 1 3; do crash $n; done
+
+            member 3
+            starting() { curl -s http://127.0.0.3:8008/patroni | grep '"state": "starting".*"xlog"'; }
+            within 60 starting || die "member 3 reports no position"
+            member 2
+            within 20 leads /tmp/m2 || die "member 2 was not promoted"
+            grep 'Got response from m3 .*"starting".*"xlog"' /tmp/m2/log || die "member 3 took no part in the election"
+            [[ $(sql 2 -c 'table kept') == 1 ]] || die "the acknowledged row is lost"
+            echo done
+            """,
+            """{ "synchronousMode": "quorum", "synchronousNodeCount": 2, "loopWait": "3s" }"""
+        );
+
+    /// <summary>Member 2 has the most WAL, but rejects the local replication connection with which Patroni reads its timeline.</summary>
+    [LongFact]
+    public Task A_replica_that_cannot_query_its_timeline_is_promoted() =>
+        PatroniContainer.Run(
+            $$"""
+            {{StartMembers}}
+            within 30 holds 1 "sum(x['role'] == 'quorum_standby' for x in m) == 2" || die "a replica is not in the quorum"
+            sed -i -e '1i local replication all reject' -e '1i host replication all all reject' /tmp/m2/data/pg_hba.conf
+            sql 2 -c 'select pg_reload_conf()'
+            kill -STOP $(sql 1 -c "select pid from pg_stat_replication where application_name = 'm3'")
+            sql 1 -qc 'create table kept (id int)' || die "the commit failed"
+            kill -KILL $pid_1
+            crash 1
+            within 20 leads /tmp/m2 || die "member 2 was not promoted"
+            grep 'Can not fetch local timeline' /tmp/m2/log || die "member 2 could query its timeline"
             echo done
             """,
             """{ "synchronousMode": "quorum", "loopWait": "3s" }"""
