@@ -8,11 +8,23 @@ public class HandoverTests
     [InlineData("the replica has all of it at the eleventh look", "[False] * 10 + [True]", 0, "True after 11, ended walsender")]
     [InlineData("PostgreSQL ends before", "[False, False, None]", 0, "False after 3")]
     [InlineData("the replica never has all of it, and the stop has a limit", "[False]", 30, "False after 10")]
-    public Task A_leader_asks_again_whether_a_replica_has_its_last_record(string what, string looks, int limit, string expected) =>
+    [InlineData("an unreachable replica delays each look, and the stop has a limit", "[False]", 30, "False after 2", 2)]
+    public Task A_leader_asks_again_whether_a_replica_has_its_last_record(
+        string what,
+        string looks,
+        int limit,
+        string expected,
+        int delay = 0
+    ) =>
         Prints(
             what,
             $$"""
             looks = {{looks}}
+            class Clock:
+                now = 0
+                def monotonic(self): return self.now
+                def sleep(self, seconds): self.now = round(self.now + seconds, 1)
+            clock = hapostgres_handover.time = Clock()
             class Process:
                 def __init__(self, title): self.title = title
                 def cmdline(self): return ['postgres: main: ' + self.title]
@@ -27,6 +39,7 @@ public class HandoverTests
                 def is_failover_possible(self, cluster_lsn):
                     assert cluster_lsn == 42
                     self.asked += 1
+                    clock.sleep({{delay}})
                     return bool(looks[min(self.asked, len(looks)) - 1])
             leader = Leader()
             print(hapostgres_handover.prepare(leader, cluster_lsn=42), 'after', f'{leader.asked}{leader.ended}')
@@ -34,15 +47,17 @@ public class HandoverTests
             expected
         );
 
-    [Fact]
-    public Task A_leader_whose_PostgreSQL_has_just_ended_has_no_replication_to_end() =>
+    // Only psutil 5.9, which Debian 12 has, raises NoSuchProcess here. Later releases find no children.
+    [Theory]
+    [InlineData("PostgreSQL has just exited", "psutil.NoSuchProcess(42)")]
+    [InlineData("the processes cannot be read", "OSError(24, 'Too many open files')")]
+    public Task A_failure_to_end_replication_does_not_stop_the_handover(string what, string error) =>
         Prints(
-            "it was running a moment ago",
-            """
+            what,
+            $$"""
             import psutil
             class Postmaster:
-                # As psutil 5.9 does, which Debian 12 and its PostgreSQL 15 have; later ones find no children.
-                def children(self): raise psutil.NoSuchProcess(42)
+                def children(self): raise {{error}}
             hapostgres_handover.end_replication(Postmaster())
             print('no error')
             """,

@@ -165,14 +165,20 @@ internal sealed class MemberContainers : IAsyncDisposable
     }
 
     /// <summary>Waits until a container's log has a text.</summary>
-    public static async Task UntilLogged(string container, string text)
+    public static Task UntilLogged(string container, string text) =>
+        UntilLog(container, text, log => log.Contains(text, StringComparison.Ordinal));
+
+    /// <summary>Waits until a container's log meets a condition, and returns the log.</summary>
+    public static async Task<string> UntilLog(string container, string what, Func<string, bool> condition)
     {
         DateTime end = DateTime.UtcNow + s_bound;
-        while (!(await Log(container)).Contains(text, StringComparison.Ordinal))
+        string log;
+        while (!condition(log = await Log(container)))
         {
-            Assert.True(DateTime.UtcNow < end, $"not logged within {s_bound}: {text}\n{await Log(container)}");
+            Assert.True(DateTime.UtcNow < end, $"not logged within {s_bound}: {what}\n{log}");
             await Task.Delay(100);
         }
+        return log;
     }
 
     /// <summary>Waits until a container's Patroni leads and its PostgreSQL takes writes.</summary>

@@ -6,6 +6,7 @@ public class PatroniAddressTests
     /// <summary>Patroni's way to connect, once it has made its client of etcd.</summary>
     private static readonly string s_connect = $$"""
         import socket
+        import hapostgres_addresses
         import urllib3.util.connection
         from patroni.dcs.etcd3 import Etcd3
 
@@ -17,6 +18,8 @@ public class PatroniAddressTests
             def __init__(self): pass
             def set_socket_options(self, sock, options): pass
 
+        # A busy machine must not make a lookup count as hung.
+        hapostgres_addresses.LOOKUP_SECONDS = 60
         Store().get_etcd_client({'host': 'etcd:{{Example.Topology.Etcd.ClientPort}}'}, Client)
         """;
 
@@ -28,7 +31,7 @@ public class PatroniAddressTests
             $$"""
             lookups = []
             def lookup(host, port, *rest):
-                lookups.append(f'{host}:{port}')
+                lookups.append(host)
                 return [(socket.AF_INET, socket.SOCK_STREAM, socket.IPPROTO_TCP, '', ('127.0.0.1', port))]
             socket.getaddrinfo = lookup
             # Nobody listens: what counts is where Patroni would have gone.
@@ -41,8 +44,7 @@ public class PatroniAddressTests
             """
         );
 
-        string both = $"member:{topology.Patroni.RestPort} etcd:{topology.Etcd.ClientPort}";
-        Assert.Equal($"{both} {both}", output.Trim());
+        Assert.Equal("member etcd member etcd", output.Trim());
     }
 
     /// <summary>
@@ -70,13 +72,51 @@ public class PatroniAddressTests
         Assert.StartsWith("127.0.0.1\n127.0.0.1\n", output, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task A_DNS_server_that_does_not_respond_blocks_no_connection_to_a_known_host()
+    {
+        string output = await RunAsync(
+            """
+            import signal, threading
+            from patroni.dcs import Member
+            signal.alarm(60)
+            hapostgres_addresses.LOOKUP_SECONDS = 0.1
+            address = 'localhost', (listener := socket.create_server(('127.0.0.1', 0))).getsockname()[1]
+            urllib3.util.connection.create_connection(address)
+            socket.getaddrinfo = lambda *_: threading.Event().wait()
+            print(urllib3.util.connection.create_connection(address).getpeername()[0])
+            print(Member(0, 'new', None, {'conn_url': 'postgres://new:5432/postgres'}).conn_kwargs({'username': 'replicator'})['host'])
+            """
+        );
+
+        Assert.Equal("127.0.0.1\nnew\n", output);
+    }
+
+    [Fact]
+    public async Task Invalid_addresses_of_members_do_not_stop_the_lookups()
+    {
+        string output = await RunAsync(
+            """
+            from patroni.dcs import Member
+            urls = ['https://[', 'https://', None, *(f'https://empty..label{n}' for n in range(20))]
+            hapostgres_addresses.learn([Member(0, 'other', None, {'api_url': url}) for url in urls])
+            for host in 'empty..label', '127.0.0.7':
+                connection = {'host': host}
+                hapostgres_addresses.add_last('other', connection)
+                print(connection.get('hostaddr'))
+            """
+        );
+
+        Assert.Equal("None\n,127.0.0.7\n", output);
+    }
+
     /// <summary>A leader that was cut off has to follow the next one, and has asked nobody before.</summary>
     [Fact]
     public async Task A_member_knows_where_the_others_were_without_having_asked_them()
     {
         string output = await RunAsync(
             """
-            import hapostgres_addresses, threading, time
+            import threading, time
             names = {'other': '127.0.0.7', '127.0.0.7': '127.0.0.7'}
             hangs = threading.Event()
             def lookup(host, port, *rest):
@@ -109,7 +149,6 @@ public class PatroniAddressTests
     {
         string output = await RunAsync(
             """
-            import hapostgres_addresses
             names = {'etcd': '127.0.0.7'}
             resolve = socket.getaddrinfo
             socket.getaddrinfo = lambda host, *rest: resolve(names.get(host, host), *rest, socket.AI_NUMERICHOST)

@@ -9,7 +9,7 @@ from pathlib import Path
 from unittest.mock import MagicMock, patch
 
 import patroni.postgresql  # Must be first because of circular imports.
-from patroni import api, ha, utils
+from patroni import api, ha, thread_pool, utils
 from patroni.__main__ import Patroni
 from patroni.dcs import Member, RemoteMember, etcd
 from patroni.postgresql.config import ConfigHandler
@@ -78,7 +78,7 @@ class Patches(unittest.TestCase):
 
     def test_07_shutdown(self) -> None:
         daemon = MagicMock()
-        with patch('patroni.thread_pool'):
+        with patch.object(thread_pool, 'get_executor'):
             Patroni._shutdown(daemon)
         self.assertEqual(['ha.shutdown', 'api.shutdown'], [name for name, *_ in daemon.mock_calls if name.endswith('shutdown')])
 

@@ -89,7 +89,12 @@ SQL
 }
 
 case $1 in
-  write) write_always "$2" ;;
+  write)
+    # Bash exits with status 254 if it cannot fork. Perl waits and restarts this script without a fork.
+    data=$2
+    trap '(($? != 254)) || exec perl -e "sleep $interval; exec @ARGV" bash "$0" write "$data"' EXIT
+    write_always "$data"
+    ;;
   read) ask --field-separator='|' --command="SELECT number, encode(chain, 'hex') FROM public.heartbeat ORDER BY number DESC LIMIT 1" ;;
   compare) compare "$2" "$3" "$4" ;;
 esac

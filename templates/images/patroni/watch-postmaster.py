@@ -187,7 +187,6 @@ def give_up() -> None:
 
 def main(data: str) -> None:
     disk = Disk(data)
-    disk.start()
     attempts = looks = 0
     while True:
         time.sleep(PAUSE)
@@ -195,6 +194,12 @@ def main(data: str) -> None:
         before, attempts = attempts, disk.attempts
         looks = looks + 1 if attempts == before else 0
         try:
+            # If the thread has failed or could not start, the missing writes say nothing about the disk.
+            if not disk.is_alive():
+                disk = Disk(data)
+                attempts = looks = 0
+                with contextlib.suppress(RuntimeError):
+                    disk.start()
             server = Server.ready(data)
             if server and looks and looks % STUCK == 0 and not os.path.exists(os.path.join(data, 'standby.signal')):
                 give_up()
@@ -203,6 +208,8 @@ def main(data: str) -> None:
         except (OSError, ValueError):
             # It ended between two looks, or its file is just being written: what there is next time is looked at then.
             pass
+        except Exception as error:
+            say(f'the check failed and will be repeated: {error!r}')
 
 
 if __name__ == '__main__':

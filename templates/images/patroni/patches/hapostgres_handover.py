@@ -1,6 +1,5 @@
 """How a leader hands over to the next one: Patroni sleeps for fixed times where this looks whether it may go on."""
 import contextlib
-import itertools
 import logging
 import os
 import threading
@@ -9,6 +8,7 @@ from typing import Any
 
 import psutil
 import urllib3
+from patroni import thread_pool
 
 # Docker Engine kills its containers 10 s after it begins to stop. The rest of that time is needed to release the lock.
 CHECKPOINT_SECONDS = 5
@@ -25,16 +25,22 @@ def shut_down(patroni):
     patroni.api.check_access = lambda request, **_: request.send_error(503, 'This member is being stopped')
     led = patroni.ha.is_leader()
     end = time.monotonic() + float(os.environ.get('HAPG_PROXY_NOTICE', 0))
+    stopped = threading.Event()
     if led and patroni.ha.primary_stop_timeout() and not patroni.ha.is_paused():
-        threading.Thread(target=abort_slow_checkpoint, args=[patroni.ha], daemon=True).start()
-    patroni.ha.shutdown()
+        # The threads of the pool already exist. Starting a new one could fail.
+        thread_pool.get_executor().submit(abort_slow_checkpoint, patroni.ha, stopped)
+    try:
+        patroni.ha.shutdown()
+    finally:
+        stopped.set()
     if led:
         time.sleep(max(0, end - time.monotonic()))
 
 
-def abort_slow_checkpoint(ha: Any) -> None:
+def abort_slow_checkpoint(ha: Any, stopped: threading.Event) -> None:
     """Kills a leader that stops slowly if a synchronous replica can take over. Patroni then releases the lock."""
-    time.sleep(CHECKPOINT_SECONDS)
+    if stopped.wait(CHECKPOINT_SECONDS):
+        return
     postgresql = ha.state_handler
     if not (postmaster := postgresql.is_running()) or not ha.is_failover_possible():
         return
@@ -73,24 +79,28 @@ def prepare(ha, cluster_lsn):
     PostgreSQL also waits for replicas that lack the end of the WAL, for one that is frozen until `wal_sender_timeout`, and commits on the
     next leader may wait for this member to follow. The next leader has what they lack, so their connections are ended.
     """
-    for look in itertools.count(1):
-        time.sleep(0.1 if look <= 10 else 1)
+    end = time.monotonic() + 1
+    late = False
+    while True:
+        time.sleep(1 if late else 0.1)
+        # An unreachable replica delays each check by seconds, so the limit is a time and not a number of checks.
+        late = time.monotonic() >= end
         if ha.is_failover_possible(cluster_lsn=cluster_lsn):
             end_replication(ha.state_handler.is_running())
             return True
         # Without PostgreSQL Patroni gives up the lock, whoever has what; the replicas find out among themselves. And where its stop has a
         # limit, the time for it begins after this.
-        if not ha.state_handler.is_running() or (look == 10 and ha.primary_stop_timeout()):
+        if not ha.state_handler.is_running() or (late and ha.primary_stop_timeout()):
             return False
 
 
 def end_replication(postmaster):
     """Ends the connections of replicas to a PostgreSQL that shuts down; it has no others left."""
-    # Each ends by itself once its replica has everything, and then PostgreSQL, perhaps just now.
-    gone = contextlib.suppress(psutil.NoSuchProcess)
-    with gone:
+    # A process can exit at any moment. No failure here may prevent the release of the lock.
+    optional = contextlib.suppress(psutil.Error, OSError)
+    with optional:
         for process in postmaster.children() if postmaster else ():
-            with gone:
+            with optional:
                 if 'walsender ' in ' '.join(process.cmdline()):
                     process.terminate()
 

@@ -6,6 +6,8 @@ import shutil
 import ssl
 import threading
 
+_reading = threading.Lock()
+
 
 def series(name, meaning, values):
     """The lines of one metric. values: by their labels, such as 'kind="full"'; None for what is not known."""
@@ -28,7 +30,13 @@ def disks(**paths):
 
 
 def member(data: str) -> list[str]:
-    return disks(data=data, wal=f'{data}/pg_wal') + upgrade(f'{os.path.dirname(data)}/upgrade')
+    """A hung disk must not occupy every thread of the REST API, which also answers health checks and the leader's failsafe requests."""
+    if not _reading.acquire(timeout=1):
+        return []
+    try:
+        return disks(data=data, wal=f'{data}/pg_wal') + upgrade(f'{os.path.dirname(data)}/upgrade')
+    finally:
+        _reading.release()
 
 
 def upgrade(work: str) -> list[str]:

@@ -3,8 +3,12 @@
 # Use: watch.sh DATA_DIRECTORY
 set -uo pipefail
 
+# Bash exits with status 254 if it cannot fork. Perl waits and restarts this script without a fork.
+trap '(($? != 254)) || exec perl -e "sleep 5; exec @ARGV" bash "$0" "$@"' EXIT
+
 previous='' failures=0
-while sleep 5; do
+while :; do
+  sleep 5
   receiver=''
   [[ ! -e $1/standby.signal ]] || receiver=$(grep --files-with-matches --no-messages '^postgres: .*walreceiver' /proc/[0-9]*/cmdline)
   # A WAL receiver that fails is replaced by a new process.
