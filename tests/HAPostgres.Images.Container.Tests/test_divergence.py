@@ -117,6 +117,9 @@ class DivergenceTests(unittest.TestCase):
             leader.doubt(2)
         self.assertEqual([2, 0, 0], [member.timeline_known_to('a', leader) for leader in (vars(current), vars(outdated), {})])
 
+        # The member's data is a snapshot, which can be from a history that was abandoned.
+        self.assertEqual(0, member.timeline_known_to('a', {'before': {'timeline': 2, 'counts': {'a': 50}}}))
+
         # The member was absent from the comparison that gave the leader its next timeline.
         current.trust()
         current.doubt(3)

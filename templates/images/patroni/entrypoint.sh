@@ -56,9 +56,9 @@ trap 'exit 143' TERM INT
 python3 -m hapg_agent.election wait &
 wait $!
 
-# The watcher starts after a delay, so that it does not compete with Patroni. It is restarted if it fails.
+# The delay keeps the watcher from competing with Patroni's start. Perl restarts it, because Bash exits if it cannot fork.
 env -i PATH="$PATH" HAPG_TIME_SCALE="${HAPG_TIME_SCALE-1}" HAPG_ENTRYPOINT=$$ \
-  bash -c 'until sleep 1; python3 -m hapg_agent.election watch; do :; done' {HAPG_LOCK_DESCRIPTOR}<&- &
+  perl -e 'do { sleep 1 } while system @ARGV' python3 -m hapg_agent.election watch {HAPG_LOCK_DESCRIPTOR}<&- &
 
 # Without the passwords, which are in this shell's environment by now, and without the lock: it writes nothing but a file of its own.
 env -i PATH="$PATH" python3 /usr/local/bin/watch-postmaster "$home/data" {HAPG_LOCK_DESCRIPTOR}<&- &

@@ -54,8 +54,12 @@ class Member:
         """Runs before Patroni, repeatedly until it returns True."""
         record, witness = self.observe()
         restored = witness.is_restored(self.stored(record))
-        # Restored data must not replace etcd's count while it waits, because that count is the only evidence.
-        if not restored:
+        # A snapshot can be from an abandoned history. Data without any count is new, for example after an upgrade.
+        if restored and record.exists and witness.count:
+            witness.doubt(history.latest_timeline(self.data))
+            self.save(witness)
+        # Restored data must not count as a confirmation of the record, or replace etcd's count while it waits.
+        if not restored or witness.diverged:
             self.attest(record, witness)
         if not record.exists:
             allowed = self.elect(record, witness)
@@ -142,10 +146,10 @@ class Member:
         if self.has_won(record) and all(report['waiting'] for report in record.reports.values()) and record.leader in (None, self.name):
             self.log("no member can rely on etcd's record of the cluster. Discarding the record")
             record.discard(DECISION)
-        elif witness.unverified:
-            self.log("waiting for a leader, because the data of this member must be compared with the leader's")
         elif witness.is_restored(self.stored(record)):
             self.log('waiting for a leader, because the data of this member is older than when it last ran')
+        elif witness.unverified:
+            self.log("waiting for a leader, because the data of this member must be compared with the leader's")
         else:
             self.log('waiting for another member, because etcd has restarted and its record of the cluster may be outdated')
 

@@ -66,4 +66,6 @@ class Witness:
         Every promotion up to that timeline was decided with a record that was at least as new as this member's data.
         """
         theirs = leader.get('before', {'counts': {}})
-        return theirs['timeline'] if theirs['counts'].get(name, -1) >= self.before['counts'].get(name, self.count) else 0
+        ahead = theirs['counts'].get(name, -1) - self.before['counts'].get(name, self.count)
+        # A member reads its count before it writes the next one. If the leader saw much more, this data is an earlier snapshot.
+        return theirs['timeline'] if 0 <= ahead <= 2 else 0
