@@ -143,6 +143,27 @@ public class OutdatedRecordTests
         Assert.Equal("00", await cluster.Sql(first, Rows) + await cluster.Sql(second, Rows));
     }
 
+    [LongFact]
+    public async Task A_promotion_needs_no_watcher_but_needs_the_record()
+    {
+        (ElectionCluster cluster, int leader, int first, _) = await Up();
+        await using ElectionCluster disposed = cluster;
+        const string Hook = "bash -c 'bash /usr/local/bin/pre-promote; exit' 2>/dev/null; echo $?";
+        const string Watcher = "'^python3 -m hapg_agent.election watch'";
+        await cluster.UntilWitnessed(first);
+        await Until(cluster[first], "the watcher answers", "PATH=/tmp; /bin/ln -sf /usr/bin/curl /tmp; /bin/bash /usr/local/bin/pre-promote");
+
+        await Ask(cluster[first], $"pkill -STOP -f {Watcher}");
+        Assert.Equal("0", await Ask(cluster[first], Hook));
+        await Ask(cluster[first], $"pkill -KILL -f {Watcher}");
+        await cluster.UntilWitnessed(first);
+
+        await ToolImage.Docker("pause", cluster[leader]);
+        await cluster.Etcdctl("del /service/orders/status");
+        // The hook's parent is ended by SIGUSR1.
+        Assert.EndsWith("138", await Ask(cluster[first], Hook), StringComparison.Ordinal);
+    }
+
     [Theory, InlineData(false), InlineData(true)]
     public async Task Etcd_serves_no_record_from_a_copied_volume_or_a_forced_quorum(bool forced)
     {

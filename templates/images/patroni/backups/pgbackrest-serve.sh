@@ -6,6 +6,9 @@ set -uo pipefail
 [[ ! -r /run/secrets/superuser_password ]] || PGPASSWORD=$(</run/secrets/superuser_password)
 export PGPASSWORD
 
+# Bash exits with status 254 if it cannot fork. Perl waits and restarts this script without a fork.
+trap '(($? != 254)) || exec perl -e "sleep 5; exec @ARGV" bash "$0"' EXIT
+
 while :; do
   pgbackrest server
   echo "pgbackrest-serve: the server exited with code $?; restarting it in 5 s" >&2
