@@ -160,8 +160,8 @@ public class OutdatedRecordTests
 
         await ToolImage.Docker("pause", cluster[leader]);
         await cluster.Etcdctl("del /service/orders/status");
-        // The hook's parent is ended by SIGUSR1.
-        Assert.EndsWith("138", await Ask(cluster[first], Hook), StringComparison.Ordinal);
+        // The hook ends its parent with SIGUSR1.
+        Assert.Contains("138", (await Ask(cluster[first], Hook)).Split('\n'));
     }
 
     [Theory, InlineData(false), InlineData(true)]
