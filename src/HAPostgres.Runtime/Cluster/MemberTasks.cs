@@ -23,4 +23,8 @@ internal static class MemberTasks
         )
             ? null
             : $"no running container ({(tasks.Count == 0 ? "no task" : TaskFailure.Describe(tasks[0]))})";
+
+    /// <param name="tasks">A service's tasks, newest first.</param>
+    public static bool FailsRepeatedly(IEnumerable<TaskResponse> tasks) =>
+        tasks.Where(static t => t.Status?.State is >= TaskState.Running).Take(2).Count(TaskFailure.HasFailed) == 2;
 }

@@ -30,7 +30,8 @@ internal sealed class DoctorOutput(Reporter report, RunOptions options)
             })
         );
         ILookup<bool, Finding> explained = Findings.Grouped(findings).ToLookup(static f => f.Cause is not null);
-        foreach ((int index, Finding finding) in explained[false].Index())
+        Finding? cause = explained[false].FirstOrDefault(static f => f.IsCause);
+        foreach (Finding finding in explained[false])
         {
             Action<string, string> write = finding.Severity switch
             {
@@ -41,7 +42,7 @@ internal sealed class DoctorOutput(Reporter report, RunOptions options)
             write(finding.Where, $"{finding.SeverityName}: {finding.What}. What to do: {finding.Remedy}");
             if (finding.Severity == Severity.Problem && CommandOf(finding) is { } command)
                 report.Line("  command", command);
-            foreach (Finding symptom in index == 0 ? explained[true] : [])
+            foreach (Finding symptom in finding == cause ? explained[true] : [])
                 report.Line("  related", $"{symptom.Where}: {symptom.What}");
         }
 

@@ -140,6 +140,8 @@ internal static class StatusCommand
             report.Warn("stopped", $"{status.Cluster} is stopped; run 'start' to start it");
         foreach (OperationStatus operation in status.Unfinished.IsSeen(out IReadOnlyList<OperationStatus>? all, out _) ? all : [])
             report.Bad(operation.Operation, $"{operation.Description}. {operation.Remedy}");
+        foreach ((string member, string reason) in status.Diverged)
+            report.Bad(member, $"has diverged and stays stopped: {reason}. Run 'doctor' to see how to keep its data.");
         if (status.Import is { } import)
         {
             if (import is { RelayWorks: false } or { Failure: not null })

@@ -2,25 +2,20 @@ using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Etcd;
 using HAPostgres.Runtime.Planning;
 using static HAPostgres.Runtime.Diagnosis.Finding;
-using static HAPostgres.Runtime.Invocation;
 
 namespace HAPostgres.Runtime.Diagnosis;
 
 /// <summary>etcd's record must be current, and the leader must have every member's commits.</summary>
 internal sealed class ElectionRules(ClusterTopology manifest, ClusterState state) : Rules(manifest, state)
 {
-    public const string MemberDiverged = "member-diverged";
-
     public override IEnumerable<Finding> Find() => [.. Diverged(), .. Record()];
 
     public IEnumerable<Finding> Diverged() =>
         from member in State.Active(Deployed)
         let reason = State.Record.Known?.Diverged.GetValueOrDefault(member.Name)
         where reason is not null
-        select Problem(MemberDiverged, member.Name, $"the member stays stopped, because it may have commits that the leader lacks: {reason}")
-            .First($"To keep them, copy {member.Data} on {member.Host}, and dump the copy as described in docs/disaster-recovery.md.")
-            .Run(Hapg($"reinit {member.Name}"), "to replace the member's data with the leader's")
-            .Fails("replicas");
+        let what = $"the member stays stopped, because it may have commits that the leader lacks: {reason}"
+        select KeepCommits(Problem("member-diverged", member.Name, what).Fails("replicas"));
 
     private IEnumerable<Finding> Record()
     {
@@ -32,7 +27,7 @@ internal sealed class ElectionRules(ClusterTopology manifest, ClusterState state
             yield break;
         RepairStep.Rejoin step = new(members.Where(m => State.Server(m.Name) is { Primary: true }).ToList() is [var one] ? one.Name : null);
         // The repair examines each member that has not reported its data, if its directory can be read.
-        record = record.Without(readable.Except(record.Waiting));
+        record = record.Without(readable.Intersect(record.FindUnexamined()));
         yield return step.Primary is not null || record.Obstacles.Count == 0
             ? Repair(Outage("etcd-record-lost", "etcd", $"{ClusterRecord.Missing}, so no failover is possible"), step)
             : Repair(Outage("election-blocked", "etcd", record.Reason).First(ClusterRecord.BringBack), step)

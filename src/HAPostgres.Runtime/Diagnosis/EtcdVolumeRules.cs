@@ -22,7 +22,11 @@ internal sealed class EtcdVolumeRules(ClusterTopology manifest, ClusterState sta
     /// <summary>If the member is still the only one with data, its record may not have been discarded yet.</summary>
     private Finding Interrupted(DeployedMember member) =>
         Repair(
-            Outage("etcd-quorum-forced", member.Name, "a repair was interrupted while it forced a quorum, so etcd does not serve the cluster"),
+            Outage(
+                "etcd-quorum-forced",
+                member.Name,
+                "a repair was interrupted while it forced a quorum, so etcd does not serve the cluster"
+            ),
             Runs(member) && _exits.Count > 0 && _members.Count(Runs) < Quorum
                 ? new RepairStep.ForceQuorum(member)
                 : new RepairStep.EndForcedQuorum(member)
@@ -39,10 +43,13 @@ internal sealed class EtcdVolumeRules(ClusterTopology manifest, ClusterState sta
             return Repair(
                 lost.First($"Bring back {List(away)}. If the host is lost, replace it. If 'logs' shows damaged data, delete the volume.")
             );
-        // The members that may have data must be too few for a second quorum after the first of them has left.
-        int withData = _members.Length - _exits.Values.Count(static e => e == EtcdExit.Refused);
-        bool forces = hasNoQuorum && !others.Any() && !IsServiceMissing() && running.Count < Quorum && withData <= Quorum;
-        return Repair(lost, forces && running is [var survivor, ..] ? [new RepairStep.ForceQuorum(survivor)] : []);
+        if (!hasNoQuorum || others.Any() || IsServiceMissing() || running is not [var survivor, ..] || running.Count >= Quorum)
+            return Repair(lost);
+        // The other members that have data must be too few for a second quorum.
+        string[] removed = [.. _exits.Keys.Where(m => _exits[m] == EtcdExit.Removed)];
+        return running.Count - 1 + removed.Length < Quorum
+            ? Repair(lost, new RepairStep.ForceQuorum(survivor))
+            : Repair(lost.First($"Delete the etcd volumes of {List(removed)}, which belong to another etcd cluster than {survivor.Name}."));
     }
 
     private static bool IsForced(DeployedMember member) =>
@@ -52,9 +59,7 @@ internal sealed class EtcdVolumeRules(ClusterTopology manifest, ClusterState sta
         State.TasksOf(member.Service).Any(t => t.Status?.State == TaskState.Running && State.Nodes.Any(n => n.Ready && n.Id == t.NodeID));
 
     private bool Fails(DeployedMember member) =>
-        member.Service.ServiceStatus?.DesiredTasks > 0
-        && State.TasksOf(member.Service).FirstOrDefault(static t => t.Status?.State >= TaskState.Running)?.Status!.State
-            == TaskState.Failed;
+        member.Service.ServiceStatus?.DesiredTasks > 0 && MemberTasks.FailsRepeatedly(State.TasksOf(member.Service));
 
     private bool IsHostDown(DeployedMember member) => State.NodeOf(Deployed, member.Host) is not { Availability: "active" };
 

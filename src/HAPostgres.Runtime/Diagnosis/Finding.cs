@@ -15,6 +15,9 @@ internal sealed record Finding(string Id, Severity Severity, string Where, strin
     /// <summary>Whether a person must act before <see cref="Command"/> can succeed.</summary>
     public bool NeedsPerson { get; init; }
 
+    /// <summary>Whether a member may have commits that the leader lacks. Such a finding precedes all others.</summary>
+    public bool EndangersCommits { get; init; }
+
     public FindingRole Role { get; init; }
 
     /// <summary>The finding that explains this symptom; null if none does.</summary>

@@ -31,7 +31,11 @@ internal static class Findings
         ];
         List<Finding> all = [.. rules.SelectMany(static r => r.Find())];
         Finding? cause = all.Find(static f => f.Role == FindingRole.Cause) ?? all.Find(static f => f.IsCause);
-        return [.. all.Select(Explained).OrderByDescending(static f => (f.Severity, f.Id == ElectionRules.MemberDiverged, f.IsCause, f.Role != FindingRole.Symptom))];
+        return
+        [
+            .. all.Select(Explained)
+                .OrderByDescending(static f => (f.Severity, f.EndangersCommits, f.IsCause, f.Role != FindingRole.Symptom)),
+        ];
 
         Finding Explained(Finding finding) =>
             (finding.Role, cause?.Role) is (FindingRole.Symptom, not null) or (FindingRole.Suspect, FindingRole.Cause)

@@ -25,10 +25,16 @@ internal sealed class MemberRules(ClusterTopology manifest, ClusterState state) 
             bool isReplica = View is { ServingLeader: not null } && View.Replicas.Any(r => r.Name == service);
             bool isDown = error.Kind != LogErrorKind.Replication && State.Server(service) is not { Error: null };
             string effect = isReplica ? "the replica does not stream" : "the service fails";
+            // The data of a standby cluster may conflict with its primary cluster instead.
+            bool isOwnFault = isReplica && (!View!.IsStandby || State.History.Known is { Follows: true });
             if (error.Kind == LogErrorKind.Unread)
                 yield return ReadRules.Unread([$"the log of {service}: {error.Text}"]).Single();
-            // The data of a standby cluster may conflict with its primary cluster instead.
-            else if (isReplica && error.Kind == LogErrorKind.Data && (!View!.IsStandby || State.History.Known is { Follows: true }))
+            // The members of a standby cluster accept no commits.
+            else if (isReplica && error.Kind == LogErrorKind.Diverged && !View!.IsStandby)
+                yield return KeepCommits(
+                    Problem("replica-data", service, $"the replica may have commits that the leader lacks: {error.Text}")
+                );
+            else if (isOwnFault && error.Kind is LogErrorKind.Data or LogErrorKind.Diverged)
                 yield return Problem("replica-data", service, $"the replica cannot continue with its data: {error.Text}")
                     .Advise("If it only lacks WAL that the leader has removed, it rejoins automatically.")
                     .For("member", static (f, member) => f.Run(Hapg($"reinit {member}"), "to replace its data with the leader's"))

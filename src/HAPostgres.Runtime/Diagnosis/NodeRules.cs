@@ -16,7 +16,8 @@ internal sealed class NodeRules(ClusterTopology manifest, ClusterState state) : 
 
     private Finding? Of(SwarmNode node)
     {
-        bool isHost = State.Services.Count > 0 && Deployed.Hosts.Any(h => NodeLabels.IsHost(Deployed, h.Name, node));
+        // A deployment needs every host, so one that is down is also a cause if the stack was removed.
+        bool isHost = (State.Services.Count > 0 || !node.Ready) && Deployed.Hosts.Any(h => NodeLabels.IsHost(Deployed, h.Name, node));
         string name = node.Hostname;
         if (!node.Ready && State.Nodes.Any(n => n.Ready && n.Hostname == name))
             return Advice("node-duplicate", name, "the node has joined the swarm again, and its previous entry remains")

@@ -32,6 +32,10 @@ internal abstract record RepairStep(string Kind, string Subject, string Title, E
     internal sealed record Rebuild(DeployedMember Member, SwarmNode Node)
         : RepairStep("rebuild", Member.Name, $"create the directory of {Member.Name}", Effect.RestartOfReplica);
 
+    /// <param name="Deployed">The deployment that has the service.</param>
+    internal sealed record CreateService(DesiredState Deployed, string Name)
+        : RepairStep("create", Name, $"create {Name} again", Effect.Nothing);
+
     internal sealed record ForceQuorum(DeployedMember Member)
         : RepairStep("force-quorum", Member.Name, $"make {Member.Name} the only etcd member", Effect.Restart)
     {

@@ -24,6 +24,18 @@ internal abstract class Rules(ClusterTopology manifest, ClusterState state)
 
     protected bool During(params OperationKind[] kinds) => Unfinished.Any(o => kinds.Contains(o.Kind));
 
+    /// <summary>Advises on a member that may have commits that the leader lacks.</summary>
+    protected Finding KeepCommits(Finding finding)
+    {
+        DeployedMember member = MemberServices.Of(Deployed, state.Services).Single(m => m.Name == finding.Where);
+        finding = (finding with { EndangersCommits = true }).First(
+            $"To keep them, copy {member.Data} on {member.Host}, and dump the copy as described in docs/disaster-recovery.md."
+        );
+        return View?.ServingLeader is null
+            ? finding.Advise("The member can be rebuilt only from a leader, so repair the other problems first.")
+            : finding.Run(Hapg($"reinit {member.Name}"), "to replace the member's data with the leader's");
+    }
+
     /// <summary>Recommends 'deploy' or, if that would be rejected, the command that may run instead.</summary>
     protected Finding Repair(Finding finding, params RepairStep[] steps)
     {

@@ -15,7 +15,8 @@ internal sealed class ServiceRules(ClusterTopology manifest, ClusterState state)
     /// <summary>128 plus the number of SIGKILL.</summary>
     private const int Killed = 137;
 
-    public override IEnumerable<Finding> Find() => [.. Stack(), .. Operations(), .. State.Services.SelectMany(Tasks), .. Images()];
+    public override IEnumerable<Finding> Find() =>
+        [.. Stack(), .. RemovedWhileStopped(), .. Operations(), .. State.Services.SelectMany(Tasks), .. Images()];
 
     private IEnumerable<Finding> Stack()
     {
@@ -51,10 +52,20 @@ internal sealed class ServiceRules(ClusterTopology manifest, ClusterState state)
         }
     }
 
+    /// <summary>'start' may need these services for a quorum, and 'deploy' cannot run before it.</summary>
+    private IEnumerable<Finding> RemovedWhileStopped() =>
+        from name in State.LastRecord?.State.Services.Select(static s => s.Name!) ?? []
+        where (State.IsStopped || During(OperationKind.Start)) && State.Spec(name) is null
+        where ServiceKinds.Of(Deployed, name) == ServiceKind.Etcd
+        select Repair(
+            Outage("service-removed", name, "the service was removed"),
+            new RepairStep.CreateService(State.LastRecord!.State, name)
+        );
+
     private IEnumerable<Finding> Operations()
     {
-        // Finishing an upgrade or an import is the operator's decision, not a repair.
-        foreach (UnfinishedOperation operation in Unfinished.Where(static o => o.Kind != OperationKind.Repair))
+        // The newest operation must finish first. Finishing an upgrade or an import is the operator's decision, not a repair.
+        foreach (UnfinishedOperation operation in Unfinished.Where(static o => o.Kind != OperationKind.Repair).Reverse())
             yield return Problem("operation-unfinished", operation.Word, $"{operation}")
                 .Advise(operation.Remedy, operation.Serves ? null : operation.Command)
                 .As(Conflicts.IsOffline(operation) ? FindingRole.Cause : FindingRole.Independent);

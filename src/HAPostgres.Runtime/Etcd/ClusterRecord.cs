@@ -38,6 +38,10 @@ internal sealed record ClusterRecord(
 
     public JsonObject? ParseConfiguration() => Configuration.Length == 0 ? null : JsonNode.Parse(Configuration) as JsonObject;
 
+    /// <summary>The members that are obstacles only because their data is unknown.</summary>
+    public IEnumerable<string> FindUnexamined() =>
+        Obstacles.Where(static o => o.Value == "has not been examined").Select(static o => o.Key);
+
     public ClusterRecord Without(IEnumerable<string> members) =>
         this with
         {

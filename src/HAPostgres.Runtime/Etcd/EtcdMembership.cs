@@ -229,7 +229,11 @@ internal sealed class EtcdMembership(CommandContext context)
         foreach (DeployedMember member in deployed)
         {
             bool silent = live.Members.Any(m => m.Name == member.Name && !m.Healthy);
-            services[member.Name] = new EtcdService(member.Host, LostData: silent && await RefusesAsync(member, deployed, cancel));
+            services[member.Name] = new EtcdService(
+                member.Host,
+                LostData: silent && await RefusesAsync(member, deployed, cancel),
+                IsScaledDown: member.Service.Spec!.Mode?.Replicated?.Replicas == 0
+            );
         }
         return services;
     }

@@ -106,6 +106,8 @@ internal static class EtcdSteps
                         $"it must join on {member.Host} instead of {service.Host}"
                     );
             }
+            if (registered is null && Stopped(wanted, live, services) is { } start)
+                return start;
             if (registered is null)
                 return live.Voters.FirstOrDefault(static v => !v.Healthy) is not { } silent
                     ? new EtcdStep(live.Voters.Count() % 2 == 0 ? EtcdStepKind.AddVoter : EtcdStepKind.Add, member.Name)
@@ -121,6 +123,14 @@ internal static class EtcdSteps
         }
         return null;
     }
+
+    /// <summary>Starts a voter whose service was removed or scaled to zero, because etcd adds no member while a voter is down.</summary>
+    private static EtcdStep? Stopped(IReadOnlyList<WantedEtcdMember> wanted, EtcdCluster live, Dictionary<string, EtcdService> services) =>
+        wanted
+            .Where(w => live.At(w.PeerUrl) is { Learner: false, Healthy: false })
+            .Where(w => services.GetValueOrDefault(w.Name) is null or { IsScaledDown: true })
+            .Select(w => new EtcdStep(EtcdStepKind.Start, w.Name, live.At(w.PeerUrl)!.Id))
+            .FirstOrDefault();
 
     // Nothing of etcd 3.5.16 rewrites the entry, so the member leaves and joins anew. With an even number of others it joins with its vote;
     // otherwise it would be promoted again, to the same end. One that does not answer would be missed meanwhile.
@@ -250,4 +260,4 @@ internal sealed record WantedEtcdMember(string Name, string Host, string PeerUrl
 /// <summary>What is known of a member's service.</summary>
 /// <param name="Host">The host that it is pinned to now.</param>
 /// <param name="LostData">Whether its container ends with an <see cref="EtcdExit"/>.</param>
-internal sealed record EtcdService(string Host, bool LostData);
+internal sealed record EtcdService(string Host, bool LostData, bool IsScaledDown = false);

@@ -13,10 +13,15 @@ internal static class ClusterHealth
     public static Task<ClusterView> WaitAsync(CommandContext context, CancellationToken cancel) => WaitAsync(context, s_nobody, cancel);
 
     /// <summary>Does not wait for a member that an unfinished upgrade keeps stopped.</summary>
-    public static async Task<ClusterView> WaitForUnfencedAsync(CommandContext context, CancellationToken cancel)
+    /// <param name="away">Other members that are not awaited.</param>
+    public static async Task<ClusterView> WaitForUnfencedAsync(
+        CommandContext context,
+        CancellationToken cancel,
+        params IEnumerable<string> away
+    )
     {
         var members = MemberServices.Of(context.Topology, await context.Swarm.ServicesAsync(context.Topology.Name, cancel));
-        return await WaitAsync(context, members.Where(static m => m.IsFenced).Select(static m => m.Name).ToHashSet(), cancel);
+        return await WaitAsync(context, members.Where(static m => m.IsFenced).Select(static m => m.Name).Union(away).ToHashSet(), cancel);
     }
 
     /// <param name="away">Names of members that may be away.</param>

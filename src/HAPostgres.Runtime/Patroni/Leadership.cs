@@ -1,6 +1,5 @@
 using Docker.DotNet.Models;
 using HAPostgres.Runtime.Cluster;
-using HAPostgres.Runtime.Swarm;
 
 namespace HAPostgres.Runtime.Patroni;
 
@@ -97,10 +96,7 @@ internal abstract record Leadership
             .Of(topology, await context.Swarm.ServicesAsync(topology.Name, cancel))
             .ToLookup(
                 static m => m.Kind,
-                m =>
-                    m.Service.ServiceStatus?.DesiredTasks == 0
-                    || tasks[m.Service.ID].Where(static t => t.Status?.State is >= TaskState.Running).Take(2).Count(TaskFailure.HasFailed)
-                        == 2
+                m => m.Service.ServiceStatus?.DesiredTasks == 0 || MemberTasks.FailsRepeatedly(tasks[m.Service.ID])
             );
         return failing[MemberKind.Patroni].All(static f => f)
             || 2 * failing[MemberKind.Etcd].Count(static f => f) >= failing[MemberKind.Etcd].Count();

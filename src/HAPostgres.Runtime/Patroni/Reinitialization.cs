@@ -11,9 +11,9 @@ internal static class Reinitialization
     public static async Task RunAsync(CommandContext context, string name, string? confirm, Func<Task> release, CancellationToken cancel)
     {
         ClusterView view = await ClusterObserver.SeeAsync(context, cancel);
-        string? divergence = view.Members.Any(m => m.Name == name)
-            ? null
-            : (await ClusterRecord.ReadAsync(context, cancel)).Diverged.GetValueOrDefault(name);
+        bool isComplete = context.Topology.Patroni.Members.All(m => view.Members.Any(v => v.Name == m.Name));
+        Dictionary<string, string> diverged = isComplete ? [] : (await ClusterRecord.ReadAsync(context, cancel)).Diverged;
+        string? divergence = diverged.GetValueOrDefault(name);
         if (divergence is null && CandidateChoice.Find(context.Topology, view, name).IsLeader)
             throw DeployException.BadUsage($"{name} is the leader. Only a replica can be reinitialized.", "Run 'switchover' first.");
         if (view.ServingLeader is not { } leader)
@@ -29,7 +29,7 @@ internal static class Reinitialization
         await context.Report.StepAsync(
             $"reinit {name}",
             $"Waiting for {name} to copy the data and catch up",
-            () => ClusterHealth.WaitForUnfencedAsync(context, cancel)
+            () => ClusterHealth.WaitForUnfencedAsync(context, cancel, diverged.Keys.Except([name]))
         );
     }
 

@@ -9,6 +9,9 @@ internal enum LogErrorKind
     /// <summary>The member's own data is corrupt, or cannot follow the leader's.</summary>
     Data,
 
+    /// <summary>The member has WAL that the leader lacks.</summary>
+    Diverged,
+
     /// <summary>The connection to the source of the WAL fails.</summary>
     Replication,
     Startup,
@@ -44,17 +47,25 @@ internal sealed partial record LogError(LogErrorKind Kind, string Text)
     {
         string[] lines = [.. log.Reverse().TakeWhile(static l => !Recovered().IsMatch(l))];
         IEnumerable<string> sinceStart = lines.TakeWhile(static l => !l.Contains("postmaster pid=", StringComparison.Ordinal));
-        return Quote(lines, OwnData()) is { } data ? new(LogErrorKind.Data, data)
+        return Quote(lines, Diverged()) is { } diverged ? new(LogErrorKind.Diverged, diverged)
+            : Quote(lines, OwnData()) is { } data ? new(LogErrorKind.Data, data)
             : Quote(sinceStart, Replication()) is { } replication ? new(LogErrorKind.Replication, replication)
             : Quote(lines.Where(static l => !Incidental().IsMatch(l)), Fatal()) is { } fatal ? new(LogErrorKind.Startup, fatal)
             : null;
     }
 
     [GeneratedRegex(
-        "(FATAL|PANIC): .*(has already been removed|this server's history|ahead of the WAL flush|valid checkpoint|invalid page"
+        "(FATAL|PANIC): .*(this server's history|ahead of the WAL flush).*|new timeline .* forked off.*"
+            + "|(this replica's WAL|WAL segment) .*so the leader may lack.*",
+        RegexOptions.NonBacktracking
+    )]
+    private static partial Regex Diverged();
+
+    [GeneratedRegex(
+        "(FATAL|PANIC): .*(has already been removed|valid checkpoint|invalid page"
             + "|control file|identifier differs|no longer access replication slot|directory .* does not exist"
             + "|could not open (file|directory) \"(base|global|pg_).*No such file|could not read block).*"
-            + "|new timeline .* forked off.*|data dir for the cluster is not empty.*"
+            + "|data dir for the cluster is not empty.*"
             + "|pg_rewind: error: could not (find (previous WAL|common ancestor)|read WAL|restore file).*",
         RegexOptions.NonBacktracking
     )]

@@ -34,7 +34,16 @@ internal sealed class StatusCollector(CommandContext context)
                 UsesRecordedFacts = true,
                 MembersRead = members => MembersRead?.Invoke(StatusReport.Of(Topology, state with { Members = members })),
             };
-            return await CollectAsync(state, () => reader.WithClusterAsync(state, Parts, TimeSpan.Zero, cancel), cancel);
+            return await CollectAsync(state, ReadAsync, cancel);
+
+            async Task<ClusterState> ReadAsync()
+            {
+                ClusterState read = await reader.WithClusterAsync(state, Parts, TimeSpan.Zero, cancel);
+                // The container of a diverged member runs without Patroni.
+                var running = read.Active(Topology).Where(m => !read.Incomplete.Contains(m.Service)).Select(static m => m.Name);
+                bool isAbsent = read.Members.Known is { } view && running.Except(view.Members.Select(static m => m.Name)).Any();
+                return await reader.WithClusterAsync(read, isAbsent ? StateParts.Record : StateParts.None, TimeSpan.Zero, cancel);
+            }
         });
 
     /// <param name="state">What the managers know.</param>

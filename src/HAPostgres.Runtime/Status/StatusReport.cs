@@ -35,6 +35,7 @@ public sealed record StatusReport
             Tasks,
             Etcd = OrNull(Etcd),
             Members = OrNull(Members),
+            Diverged,
             Standby = OrNull(Standby),
             Pools = OrNull(Pools),
             Connections = OrNull(Connections),
@@ -64,6 +65,9 @@ public sealed record StatusReport
     public required Observation<IReadOnlyList<EtcdView>> Etcd { get; init; }
 
     public required Observation<IReadOnlyList<MemberStatus>> Members { get; init; }
+
+    /// <summary>Why members stay stopped with commits that the leader lacks, by their names.</summary>
+    internal IReadOnlyDictionary<string, string> Diverged { get; init; } = new Dictionary<string, string>();
 
     /// <summary>The cluster that this one follows; empty where it follows none.</summary>
     public Observation<IReadOnlyList<StandbyStatus>> Standby { get; init; } = Observation.Seen<IReadOnlyList<StandbyStatus>>([]);
@@ -128,6 +132,7 @@ public sealed record StatusReport
             ],
             Etcd = cluster.Etcd,
             Members = members,
+            Diverged = cluster.Record.Known?.Diverged ?? [],
             Standby = standby,
             Certificates = certificates,
             Pools = Observation.Seen<IReadOnlyList<PoolStatus>>([]),
@@ -147,6 +152,7 @@ public sealed record StatusReport
                 .. state.Services.Count == 0 ? [$"{topology.Name} has no services in the swarm (run 'deploy')"] : Array.Empty<string>(),
                 .. cluster.Etcd.Unseen("etcd"),
                 .. members.Unseen("Patroni members"),
+                .. cluster.Record.Failed("the cluster's record in etcd"),
                 .. standby.Unseen("the primary cluster's timeline history"),
                 .. backups.Unseen("backups"),
                 .. certificates.Unseen("certificates"),

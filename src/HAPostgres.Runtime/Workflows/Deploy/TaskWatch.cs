@@ -17,18 +17,20 @@ internal sealed class TaskWatch
     private readonly HashSet<string> _wanted;
     private readonly TaskFailures _failures;
 
-    private TaskWatch(CommandContext context, DesiredState desired, TaskFailures failures)
+    private TaskWatch(CommandContext context, DesiredState desired, ClusterState before)
     {
         _context = context;
-        _wanted = [.. desired.Services.Select(static s => s.Name!)];
-        _failures = failures;
+        // An etcd member that has lost its volume keeps failing until its own steps have added it again.
+        var lost = before.EtcdExits(context.Topology).Keys.Select(member => $"{context.Topology.Name}_{member}");
+        _wanted = [.. desired.Services.Select(static s => s.Name!).Except(lost)];
+        _failures = new(before.Tasks);
     }
 
     /// <summary>
     /// Begins a watch: tasks that have failed by now are of no concern to it. No clock is asked, since the swarm's is another machine's.
     /// </summary>
     public static async Task<TaskWatch> BeginAsync(CommandContext context, DesiredState desired, CancellationToken cancel) =>
-        new(context, desired, new TaskFailures(await context.Swarm.StackTasksAsync(context.Topology.Name, cancel)));
+        new(context, desired, await new StateReader(context).SwarmAsync(cancel));
 
     /// <summary>Says which tasks have failed since the last look; what left the stack is no reason to stop.</summary>
     /// <exception cref="ServiceFailure">Waiting will not heal it.</exception>

@@ -49,11 +49,7 @@ internal sealed class StartWorkflow(CommandContext context) : IWorkflow<ILookup<
         Workflows.Checkpoint.Of($"a start of {context.Topology.Name}", "start");
 
     /// <summary>If the previous leader cannot rely on etcd's record, it waits until the other members have started.</summary>
-    private Step UnlessWaiting(Step wait) =>
-        wait with
-        {
-            Run = cancel => Wait.FirstAsync(cancel, wait.Run, _election.WaitForReportAsync),
-        };
+    private Step UnlessWaiting(Step wait) => wait with { Run = cancel => Wait.FirstAsync(cancel, wait.Run, _election.WaitForReportAsync) };
 
     /// <summary>Ends a wait if a host lacks the image of one of the services, so that the other hosts can serve clients.</summary>
     private Step UnlessRejected(Step wait, IEnumerable<SwarmService> services)
@@ -66,7 +62,7 @@ internal sealed class StartWorkflow(CommandContext context) : IWorkflow<ILookup<
             while (true)
             {
                 await Task.Delay(TimeSpan.FromSeconds(2), context.Clock, cancel);
-                await _election.CheckAsync(view: null, cancel);
+                await _election.CheckAsync(cancel);
                 foreach (SwarmService service in services)
                 {
                     if (
@@ -91,22 +87,29 @@ internal sealed class StartWorkflow(CommandContext context) : IWorkflow<ILookup<
             await StoppedService.StartAsync(context, service, cancel);
     }
 
+    /// <summary>The loss of an etcd volume shows only after its service has started, so the repair runs again.</summary>
     private async Task WaitForQuorumAsync(CancellationToken cancel)
     {
-        (TimeSpan limit, int quorum) = (context.Options.Timeout, context.Topology.Etcd.Quorum);
-        Observation<int> look = await Observation.PatientlyAsync(
-            context.Clock,
-            limit,
-            () => Observation.OfAsync(async () => (await EtcdProbe.LookAsync(context, cancel)).Count(static m => m.Healthy), cancel),
-            cancel,
-            healthy => healthy >= quorum
-        );
-        if (!look.IsSeen(out int healthy, out string? reason) || healthy < quorum)
+        HashSet<string> lost = [];
+        string? reason = null;
+        if (!await Wait.UntilAsync(context.Clock, context.Options.Timeout, HasQuorumAsync, cancel))
             throw new DeployException(
                 ExitCode.TimedOut,
-                $"etcd has no quorum {limit.TotalSeconds:0} s after it was started, so no leader can be elected: "
-                    + $"{reason ?? $"only {healthy} of {context.Topology.Etcd.Members.Count} members are healthy"}.",
+                $"etcd has no quorum {context.Options.Timeout.TotalSeconds:0} s after it was started, so no leader can be elected: "
+                    + $"{reason ?? "no member is healthy"}.",
                 "Run 'doctor' to find the cause, then run 'start' again."
             );
+
+        async Task<bool> HasQuorumAsync()
+        {
+            var look = await Observation.OfAsync(() => EtcdProbe.LookAsync(context, cancel), cancel);
+            if (look.IsSeen(out IReadOnlyList<EtcdView>? members, out reason) && members.Any(static m => m.Healthy))
+                return true;
+            int known = lost.Count;
+            lost.UnionWith((await new StateReader(context).SwarmAsync(cancel)).EtcdExits(context.Topology).Keys);
+            if (lost.Count > known)
+                await new ClusterRepair(context, RepairScope.Infrastructure).RunAsync(new(context), [], cancel);
+            return false;
+        }
     }
 }

@@ -68,6 +68,11 @@ internal sealed class ClusterRepair(CommandContext context, RepairScope scope)
     public async Task RunAsync(WorkflowRunner runner, IReadOnlyList<string> typed, CancellationToken cancel)
     {
         await PlanAsync(cancel);
+        if (!context.Options.DryRun && IsEtcdUndecided(_state))
+        {
+            await context.Report.StepAsync("etcd", "Waiting for the etcd members that are starting", () => WaitForEtcdAsync(cancel));
+            await PlanAsync(cancel);
+        }
         RequireCertificates();
         while (Steps.Count > 0)
         {
@@ -149,6 +154,23 @@ internal sealed class ClusterRepair(CommandContext context, RepairScope scope)
             context.Report.Warn("images", failure);
         return steps.Known ?? [];
     }
+
+    /// <summary>Whether a member has lost its volume while another is still starting. The repair depends on that member's data.</summary>
+    private bool IsEtcdUndecided(ClusterState state) =>
+        state.EtcdExits(context.Topology) is { Count: > 0 } exits
+        && state
+            .Active(context.Topology, MemberKind.Etcd)
+            .ExceptBy(exits.Keys, static m => m.Name)
+            .Select(m => state.TasksOf(m.Service))
+            .Any(static tasks => tasks.Any(MemberTasks.IsStarting) && !MemberTasks.FailsRepeatedly(tasks));
+
+    private Task<bool> WaitForEtcdAsync(CancellationToken cancel) =>
+        Wait.UntilAsync(
+            context.Clock,
+            context.Options.Timeout,
+            async () => !IsEtcdUndecided(await new StateReader(context).SwarmAsync(cancel)),
+            cancel
+        );
 
     private async Task WaitForLeaderAsync(CancellationToken cancel)
     {

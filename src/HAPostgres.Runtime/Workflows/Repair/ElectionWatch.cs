@@ -15,6 +15,8 @@ internal sealed class ElectionWatch(CommandContext context)
     private string? _risks;
     private bool _helped;
 
+    private bool IsDue => context.Clock.GetElapsedTime(_checked) >= s_interval;
+
     /// <summary>After etcd has restarted, a member does not lead alone without this confirmation.</summary>
     public async Task ConfirmRecordAsync(CancellationToken cancel)
     {
@@ -27,9 +29,15 @@ internal sealed class ElectionWatch(CommandContext context)
     public Task WaitForReportAsync(CancellationToken cancel) =>
         Wait.UntilAsync(context.Clock, context.Options.Timeout, async () => await ReadAsync(cancel) is { Waiting.Length: > 0 }, cancel);
 
+    public async Task CheckAsync(CancellationToken cancel)
+    {
+        if (IsDue)
+            await CheckAsync((await context.Observer.LookAsync(cancel)).Known, cancel);
+    }
+
     public async Task CheckAsync(ClusterView? view, CancellationToken cancel)
     {
-        if (context.Clock.GetElapsedTime(_checked) < s_interval)
+        if (!IsDue)
             return;
         ClusterState state = await new StateReader(context).StackAsync(cancel);
         await (view?.Leader is null ? ElectAsync(state, cancel) : RegisterAsync(state with { Members = Observation.Seen(view) }, cancel));

@@ -8,6 +8,7 @@ using HAPostgres.Runtime.Hosts;
 using HAPostgres.Runtime.Patroni;
 using HAPostgres.Runtime.Planning;
 using HAPostgres.Runtime.Swarm;
+using HAPostgres.Runtime.Workflows.Deploy;
 using HAPostgres.Runtime.Workflows.Members;
 
 namespace HAPostgres.Runtime.Workflows.Repair;
@@ -24,6 +25,7 @@ internal sealed class RepairActions(CommandContext context, ClusterState state)
             RepairStep.Install => new CertificateRepair(context, state).InstallAsync(cancel),
             RepairStep.Label label => LabelAsync(label, cancel),
             RepairStep.Rebuild rebuild => RebuildAsync(rebuild.Member, rebuild.Node, cancel),
+            RepairStep.CreateService create => CreateAsync(create.Deployed, create.Name, cancel),
             RepairStep.ForceQuorum force => new Election(context, state).ForceQuorumAsync(force.Member, cancel),
             RepairStep.EndForcedQuorum end => new Election(context, state).EndForcedQuorumAsync(end.Member, cancel),
             RepairStep.Rejoin rejoin => new Election(context, state).RunAsync(rejoin.Primary, cancel),
@@ -48,6 +50,13 @@ internal sealed class RepairActions(CommandContext context, ClusterState state)
         await new HostPreparation([new(member.Name, member.Data)], []).RunAsync(context, node, cancel);
         // A running container still has the deleted directory mounted.
         await ServiceRestart.RunAsync(context, [member.Service], cancel);
+    }
+
+    private async Task CreateAsync(DesiredState deployed, string service, CancellationToken cancel)
+    {
+        StackApplier applier = new(context);
+        await applier.PrepareAsync(deployed, state, cancel);
+        await applier.CreateAsync(deployed.Services.Single(s => s.Name == service), cancel);
     }
 
     private Task ConfigureAsync(JsonObject patch, CancellationToken cancel)
