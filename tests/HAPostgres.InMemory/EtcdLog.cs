@@ -7,6 +7,8 @@ namespace HAPostgres.InMemory;
 /// <param name="Removed">The IDs of former members.</param>
 internal sealed record EtcdLog(int Term, long Index, ImmutableList<EtcdLog.Member> Members, ImmutableHashSet<ulong> Removed)
 {
+    public RecordKeys Keys { get; init; } = new();
+
     public (int, long) Progress => (Term, Index);
 
     public EtcdLog With(ulong id, Func<Member, Member> change) =>

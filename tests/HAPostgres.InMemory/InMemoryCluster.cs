@@ -47,8 +47,8 @@ internal sealed class InMemoryCluster : IDisposable
         Swarm.RunJob = Answer;
         Upgrade = new InMemoryUpgrade(this, clock);
         Import = new InMemoryImport(Swarm, () => _topology!);
-        Record = new InMemoryRecord(() => _topology!, TaskOf);
-        Raft = new InMemoryRaft((member, code) => Swarm.Exit($"{_topology!.Name}_{member}", (int)code)) { Replaced = Record.Lose };
+        Raft = new InMemoryRaft((member, code) => Swarm.Exit($"{_topology!.Name}_{member}", (int)code));
+        Record = new InMemoryRecord(clock, Raft, () => _topology!, m => Upgrade.Waits(m) ? null : TaskOf(m));
         Swarm.BeforeList = SettleEtcd;
         Patroni = new InMemoryPatroni(
             clock,
@@ -166,16 +166,32 @@ internal sealed class InMemoryCluster : IDisposable
     {
         SettleEtcd();
         DeployedMember[] patroni = Members(MemberKind.Patroni);
-        if (Etcd!.HasQuorum)
-            Record.Report();
         if (Upgrade.Disks.Count == 0)
             SettlePatroni();
         else
             Upgrade.Settle([.. patroni.Where(m => TaskOf(m.Name) is not null)], SettlePatroni);
-        Record.Settle(Patroni.Leader, Patroni.Running);
         Roles.Settle();
 
-        void SettlePatroni() => Patroni.Settle(patroni.Select(static m => m.Name), () => _dynamic!.DeepClone().AsObject());
+        void SettlePatroni()
+        {
+            // The selected member leads in one round, and the others follow it in the next.
+            for (int round = 0; round == 0 || (round < 3 && Record.AnyWaits); round++)
+            {
+                Record.Elect(patroni.Select(static m => m.Name));
+                Patroni.Settle(patroni.Select(static m => m.Name), () => _dynamic!.DeepClone().AsObject());
+                Record.Settle(Patroni.Leader, [.. Patroni.Running]);
+            }
+        }
+    }
+
+    /// <summary>A client commits a transaction.</summary>
+    /// <returns>Its ID; null if no member accepts writes.</returns>
+    public int? Commit()
+    {
+        Settle();
+        int? commit = Record.Primary is null ? null : Record.Write(commit: true);
+        Settle();
+        return commit;
     }
 
     /// <summary>Removes the record of the certificates, which earlier releases did not write.</summary>
@@ -199,14 +215,7 @@ internal sealed class InMemoryCluster : IDisposable
             from member in _topology is null ? [] : Members(MemberKind.Etcd)
             from task in Swarm.Reached(member.Service.Spec!.Name!).TakeLast(1)
             let environment = task.Spec!.ContainerSpec!.Env!
-            let peers = environment.Single(static e => e.StartsWith("ETCD_INITIAL_CLUSTER=", StringComparison.Ordinal)).Split('=', 2)[1]
-            select new InMemoryRaft.Container(
-                member.Name,
-                Swarm.Nodes.Single(n => n.ID == task.NodeID).Description!.Hostname!,
-                task.ID!,
-                peers.Split(',').Select(static p => p.Split('=', 2)).ToDictionary(static p => p[0], static p => p[1]),
-                environment.Contains("ETCD_FORCE_NEW_CLUSTER=true")
-            );
+            select new InMemoryRaft.Container(member.Name, HostOf(task.NodeID!), task.ID!, environment, _topology!.Etcd.ClientPort);
         Raft.Settle([.. containers]);
     }
 
@@ -251,12 +260,14 @@ internal sealed class InMemoryCluster : IDisposable
         job.Request switch
         {
             Election.RestartPatroni request => Record.RestartPatroni(ServiceKinds.KeyOf(_topology!, request.Service)),
-            ClusterRecord.Request or Election.Examine or Election.Select when !Etcd!.HasQuorum => JobAnswer.Failure(
+            ClusterRecord.Request or Election.Examine or Election.Select or Election.Confirm when !Etcd!.HasQuorum => JobAnswer.Failure(
                 "no etcd member responded"
             ),
             ClusterRecord.Request => Record.Read(Patroni.Dynamic),
             Election.Examine request => Record.Examine(request.Member),
-            Election.Confirm or Election.Discard => JobAnswer.Done,
+            Election.Confirm => Record.Confirm(),
+            Election.Discard request => Record.Discard(request.Member),
+            Election.Release => Record.Release(Members(MemberKind.Patroni).Single(m => m.Host == HostOf(job.NodeId!)).Name),
             Election.Select request => Record.Select(request.Member),
             EtcdProbe.Request request => Etcd!.Health(request),
             EtcdAdministration.FreeSpace => Etcd!.FreeRoom(),
@@ -419,8 +430,10 @@ internal sealed class InMemoryCluster : IDisposable
 
     private int? DataVersion(string member) =>
         Upgrade.Disks.TryGetValue(member, out InMemoryUpgrade.Disk? disk) ? disk.Version
-        : Patroni.Starts.Contains(member) && !Record.IsEmpty(member) ? _topology!.Postgres.Version
+        : Patroni.Starts.Contains(member) && !Record.DiskOf(member).IsEmpty ? _topology!.Postgres.Version
         : null;
+
+    private string HostOf(string node) => Swarm.Nodes.Single(n => n.ID == node).Description!.Hostname!;
 
     private string? TaskOf(string member) => Swarm.RunningTasks($"{_topology!.Name}_{member}") is [.., var task] ? task : null;
 }

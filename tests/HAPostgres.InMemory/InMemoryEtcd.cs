@@ -26,7 +26,7 @@ internal sealed class InMemoryEtcd(InMemoryRaft raft, Func<string?> postgresLead
     /// <summary>Returns the value of a key.</summary>
     public Func<string, string> Read { get; set; } = static _ => "";
 
-    public bool HasQuorum => raft.Leader is not null;
+    public bool HasQuorum => raft.Serves;
 
     public JobAnswer Health(EtcdProbe.Request request)
     {
@@ -60,6 +60,7 @@ internal sealed class InMemoryEtcd(InMemoryRaft raft, Func<string?> postgresLead
                 return JobAnswer.Done;
             case EtcdAdministration.ClearKeys clear:
                 string[] keys = ["leader", "status", "sync", "failover", "failsafe", "initialize"];
+                raft.Commit(static log => log with { Keys = log.Keys.Waive() });
                 DeletedKeys.AddRange(keys.Select(key => $"{clear.Prefix}/{key}"));
                 return JobAnswer.Done;
             default:

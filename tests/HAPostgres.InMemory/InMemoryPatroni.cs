@@ -93,6 +93,9 @@ internal sealed class InMemoryPatroni(TimeProvider clock, Func<string, string?> 
         string? standby = Synchronous.FirstOrDefault(there.Contains) ?? Replicas.FirstOrDefault(there.Contains);
         foreach (string gone in _members.Keys.Where(m => !there.Contains(m) || _members[m].Task != task(m)).ToList())
             _members.Remove(gone);
+        // In failsafe mode, a leader without etcd needs a response from every member.
+        if (!hasQuorum() && !Paused && names.Any(n => !IsMember(n)))
+            Leader = null;
         if (!hasQuorum())
             return;
         if (Dynamic.Count == 0 && there.Count > 0)
@@ -104,14 +107,13 @@ internal sealed class InMemoryPatroni(TimeProvider clock, Func<string, string?> 
             };
         foreach ((string name, InMemoryMember member) in _members)
             Settle(name, member);
-        // In failsafe mode, a leader without etcd needs a response from every member.
         if (Leader is not null && record.Rejects(Leader) && !Paused && names.Any(n => !IsMember(n)))
             Leader = null;
         bool vacant = clock.GetUtcNow() < LeaderlessUntil;
-        if (!vacant && Leader is not null && (Runs(Leader) || KeepsRole(Leader)))
+        if (!vacant && Leader is not null && (Runs(Leader) ? record.Promotes(Leader) : KeepsRole(Leader)))
             return;
         Leader = null;
-        if (!vacant && !Paused && Running.Where(record.MayLead).OrderBy(m => m != standby).FirstOrDefault() is { } next)
+        if (!vacant && !Paused && Running.OrderBy(m => m != standby).FirstOrDefault(record.Promotes) is { } next)
             Elect(next);
     }
 
@@ -150,6 +152,7 @@ internal sealed class InMemoryPatroni(TimeProvider clock, Func<string, string?> 
     {
         string? before = Leader;
         (Leader, _lastLeader) = (name, name);
+        record.HandOver(name);
         Timeline++;
         if (before is not null && before != name)
             Restart(before);

@@ -13,6 +13,9 @@ internal sealed class InMemoryRaft(Action<string, EtcdExit> exit)
     private readonly Dictionary<ulong, long> _acknowledged = [];
     private ulong _lastId = 0x1000;
 
+    /// <summary>Whether the last <see cref="Settle"/> has seen the current member list.</summary>
+    private bool _settled;
+
     /// <summary>The volumes that have data.</summary>
     public Dictionary<(string Host, string Member), EtcdVolume> Volumes { get; } = [];
 
@@ -22,8 +25,9 @@ internal sealed class InMemoryRaft(Action<string, EtcdExit> exit)
     /// <summary>Null if there is no quorum.</summary>
     public string? Leader { get; private set; }
 
-    /// <summary>Called if a cluster is founded again, or a quorum is forced.</summary>
-    public Action Replaced { get; set; } = static () => { };
+    /// <summary>Whether clients reach a quorum. A member on a private port does not serve them.</summary>
+    public bool Serves =>
+        Leader is not null && _processes.Any(p => !p.Value.IsPrivate && Log.Members.Exists(m => m.Name == p.Key && Runs(m)));
 
     public ulong NewId() => ++_lastId;
 
@@ -33,6 +37,8 @@ internal sealed class InMemoryRaft(Action<string, EtcdExit> exit)
     /// <param name="containers">The running containers of etcd's services.</param>
     public void Settle(IReadOnlyList<Container> containers)
     {
+        if (_settled && containers.Count == _processes.Count && containers.All(c => _processes.GetValueOrDefault(c.Name)?.Task == c.Task))
+            return;
         foreach (string gone in _processes.Where(p => containers.All(c => c.Task != p.Value.Task)).Select(static p => p.Key).ToList())
             Stop(gone);
         ILookup<bool, Container> starting = containers
@@ -45,6 +51,7 @@ internal sealed class InMemoryRaft(Action<string, EtcdExit> exit)
             StartWithoutData(other, containers);
         foreach (string removed in _processes.Keys.Where(m => Logs.Any(l => l.Removed.Contains(VolumeOf(m).Id))).ToList())
             Exit(removed, EtcdExit.Removed);
+        _settled = true;
         Elect();
         Commit(static log => log);
     }
@@ -55,7 +62,9 @@ internal sealed class InMemoryRaft(Action<string, EtcdExit> exit)
         if (Leader is null)
             return;
         List<string> followers = [.. _processes.Keys.Where(m => Log.Members.Exists(e => e.Id == VolumeOf(m).Id))];
-        Log = change(Log) with { Index = Log.Index + 1 };
+        EtcdLog changed = change(Log) with { Index = Log.Index + 1 };
+        _settled &= changed.Members == Log.Members;
+        Log = changed;
         foreach ((string name, EtcdVolume volume) in followers.ConvertAll(m => (m, VolumeOf(m))))
         {
             if (volume.Log.Index < _acknowledged.GetValueOrDefault(volume.Id))
@@ -63,6 +72,14 @@ internal sealed class InMemoryRaft(Action<string, EtcdExit> exit)
             else
                 (Volumes[_processes[name].Volume], _acknowledged[volume.Id]) = (new(volume.Id, Log), Log.Index);
         }
+    }
+
+    /// <summary>Changes every member's data, even without a quorum.</summary>
+    public void Rewrite(Func<EtcdLog, EtcdLog> change)
+    {
+        Log = change(Log);
+        foreach (((string, string) key, EtcdVolume volume) in Volumes.ToList())
+            Volumes[key] = volume with { Log = change(volume.Log) };
     }
 
     /// <summary>Starts a term.</summary>
@@ -80,7 +97,7 @@ internal sealed class InMemoryRaft(Action<string, EtcdExit> exit)
 
     /// <summary>A member that was added but has not started yet.</summary>
     private EtcdLog.Member? Added(Container container) =>
-        Logs.MaxBy(static l => l.Progress)?.Members.Find(m => m.PeerUrl == container.PeerUrl && m.Name.Length == 0);
+        Logs.MaxBy(static l => l.Progress)?.Members.Find(m => m.Name.Length == 0 && m.PeerUrl == container.PeerUrl);
 
     private void Start(Container container)
     {
@@ -88,14 +105,7 @@ internal sealed class InMemoryRaft(Action<string, EtcdExit> exit)
         if (Added(container) is { } added && added.Id != volume.Id)
             volume = new(added.Id, Logs.MaxBy(static l => l.Progress)! with { Term = 0, Index = 0 });
         else if (container.Forces)
-        {
-            // The entrypoint runs this member alone first, to discard the record.
-            volume = volume with
-            {
-                Log = volume.Log.Without(m => m.Id != volume.Id) with { Term = volume.Log.Term + 1 },
-            };
-            Replaced();
-        }
+            volume = volume with { Log = volume.Log.Without(m => m.Id != volume.Id) with { Keys = new() } };
         (Volumes[container.Volume], _processes[container.Name]) = (volume, container);
     }
 
@@ -103,7 +113,8 @@ internal sealed class InMemoryRaft(Action<string, EtcdExit> exit)
     {
         if (Added(container) is not null)
             Volumes.TryAdd(container.Volume, new(0, Log));
-        if (Added(container) is not null || (Leader is not null && Volumes.ContainsKey(container.Volume)))
+        bool isListed = Leader is not null && Log.Members.Exists(m => m.PeerUrl == container.PeerUrl);
+        if (Added(container) is not null || (isListed && Volumes.ContainsKey(container.Volume)))
             Start(container);
         else if (_processes.Count > 0)
             exit(container.Name, EtcdExit.Refused);
@@ -111,22 +122,22 @@ internal sealed class InMemoryRaft(Action<string, EtcdExit> exit)
             Found(container.InitialCluster, containers);
     }
 
-    private void Found(IReadOnlyDictionary<string, string> peers, IReadOnlyList<Container> containers)
+    private void Found(Dictionary<string, string> peers, IReadOnlyList<Container> containers)
     {
-        EtcdLog log = new(1, 0, [.. peers.Select(p => new EtcdLog.Member(NewId(), p.Key, [p.Value]))], []);
+        // etcd derives the first IDs from the settings, so a cluster that is founded again has the same ones.
+        EtcdLog log = new(1, 0, [.. peers.Select(static (p, index) => new EtcdLog.Member(0x100 + (ulong)index, p.Key, [p.Value]))], []);
         foreach (EtcdLog.Member member in log.Members)
         {
             Container container = _processes[member.Name] = containers.Single(c => c.Name == member.Name);
             Volumes[container.Volume] = new(member.Id, log);
         }
-        if (Log.Term > 0)
-            Replaced();
     }
 
     private void Elect()
     {
-        List<string> candidates = [.. _processes.Keys.Where(m => Voters(m) is not null)];
-        if (candidates.Any(a => candidates.Any(b => !Voters(a)!.Intersect(Voters(b)!).Any())))
+        var voters = _processes.Keys.ToDictionary(static m => m, Voters);
+        List<string> candidates = [.. _processes.Keys.Where(m => voters[m] is not null)];
+        if (candidates.Any(a => candidates.Any(b => !voters[a]!.Exists(voters[b]!.Contains))))
             throw new InvalidOperationException($"etcd has two quorums: {string.Join(", ", candidates)}");
         if (Leader is null || !candidates.Contains(Leader) || Logs.Any(l => l.Term > Log.Term))
         {
@@ -162,15 +173,29 @@ internal sealed class InMemoryRaft(Action<string, EtcdExit> exit)
     private void Stop(string member)
     {
         _processes.Remove(member);
+        _settled = false;
         Leader = Leader == member ? null : Leader;
     }
 
-    /// <param name="InitialCluster">The peer URLs by member.</param>
-    /// <param name="Forces">Whether ETCD_FORCE_NEW_CLUSTER is set.</param>
-    internal sealed record Container(string Name, string Host, string Task, IReadOnlyDictionary<string, string> InitialCluster, bool Forces)
+    /// <param name="ClientPort">The port that etcd's clients use.</param>
+    internal sealed record Container(string Name, string Host, string Task, IList<string> Environment, int ClientPort)
     {
         public (string, string) Volume => (Host, Name);
 
+        /// <summary>The peer URLs by member.</summary>
+        public Dictionary<string, string> InitialCluster =>
+            Variable("ETCD_INITIAL_CLUSTER")!
+                .Split(',')
+                .Select(static p => p.Split('=', 2))
+                .ToDictionary(static p => p[0], static p => p[1]);
+
         public string PeerUrl => InitialCluster[Name];
+
+        public bool Forces => Variable("ETCD_FORCE_NEW_CLUSTER") == "true";
+
+        public bool IsPrivate { get; } = !Environment.Contains($"ETCD_LISTEN_CLIENT_URLS=https://0.0.0.0:{ClientPort}");
+
+        private string? Variable(string name) =>
+            Environment.FirstOrDefault(e => e.StartsWith($"{name}=", StringComparison.Ordinal))?[(name.Length + 1)..];
     }
 }

@@ -66,6 +66,9 @@ internal sealed class InMemorySwarm
     /// <summary>From the placement of a task to the first health check that passes; one-shot services take no time.</summary>
     public TimeSpan StartTime { get; set; }
 
+    /// <summary>The tasks of these services do not become healthy before the given times.</summary>
+    public Dictionary<string, DateTime> HeldUntil { get; } = [];
+
     /// <summary>Whether the manager lists its nodes, with which every look begins.</summary>
     public bool ManagerAnswers { get; set; } = true;
 
@@ -140,6 +143,8 @@ internal sealed class InMemorySwarm
         {
             NodeListResponse node = _nodes.Single(n => n.Description!.Hostname == host);
             node.Status!.State = state;
+            if (InMemoryTasks.IsReady(node))
+                _tasks.Return(node);
             _tasks.Reconcile(_services);
         }
     }
@@ -158,7 +163,11 @@ internal sealed class InMemorySwarm
     public void Exit(string service, int code)
     {
         lock (_lock)
+        {
             _tasks.Exit(Services.Single(s => s.Spec!.Name == service), code);
+            // The next task gets a later time, by which the product sorts.
+            _version++;
+        }
     }
 
     /// <summary>Whether a container of the service runs, also one that was told to stop.</summary>
@@ -392,13 +401,6 @@ internal sealed class InMemorySwarm
 
     /// <summary>Every change has a time of its own.</summary>
     public DateTime Now() => _clock.GetUtcNow().UtcDateTime + TimeSpan.FromTicks((long)_version);
-
-    /// <summary>The product sorts tasks by their times, so each has its own.</summary>
-    public DateTime NewTime()
-    {
-        _version++;
-        return Now();
-    }
 
     private ObjectVersion Next() => new() { Index = ++_version };
 

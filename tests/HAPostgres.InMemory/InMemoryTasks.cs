@@ -48,6 +48,13 @@ internal sealed class InMemoryTasks(InMemorySwarm swarm)
         _tasks.RemoveAll(all[..^Math.Min(all.Count, HistoryLimit)].Contains);
     }
 
+    /// <summary>A node that returns ends the containers that Swarm has replaced in the meantime.</summary>
+    public void Return(NodeListResponse node)
+    {
+        foreach (TaskResponse task in _tasks.Where(t => t.NodeID == node.ID && !IsLive(t) && t.Status!.State <= TaskState.Running))
+            _ends.TryAdd(task, swarm.Now());
+    }
+
     public void Forget(SwarmService service) => _tasks.RemoveAll(t => t.ServiceID == service.ID);
 
     /// <summary>As a manager answers: silence to whom follows, else a frame of the stream for its own errors, which is number 3.</summary>
@@ -148,7 +155,7 @@ internal sealed class InMemoryTasks(InMemorySwarm swarm)
             // A job is never updated.
             Spec = IsJob(spec) ? spec.TaskTemplate : InMemorySwarm.Copy(spec.TaskTemplate!),
             Labels = new Dictionary<string, string>(spec.Labels ?? new Dictionary<string, string>()),
-            CreatedAt = swarm.NewTime(),
+            CreatedAt = swarm.Now(),
             DesiredState = TaskState.Running,
             Status = new SwarmTaskStatus { State = TaskState.Pending, Message = "pending task scheduling" },
             NetworksAttachments = Attach(spec),
@@ -167,7 +174,9 @@ internal sealed class InMemoryTasks(InMemorySwarm swarm)
         {
             State = TaskState.Starting,
             Message = "starting",
-            Timestamp = swarm.Now() + (IsJob(spec) ? TimeSpan.Zero : swarm.StartTime),
+            Timestamp = IsJob(spec)
+                ? swarm.Now()
+                : new[] { swarm.Now() + swarm.StartTime, swarm.HeldUntil.GetValueOrDefault(spec.Name!) }.Max(),
             ContainerStatus = new ContainerStatus { ContainerID = $"container-{task.ID}" },
         };
         if (IsJob(spec) && spec.TaskTemplate!.ContainerSpec!.Labels![StackLabels.JobPurpose] != OverlayTest.Purpose)

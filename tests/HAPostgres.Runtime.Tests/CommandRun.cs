@@ -175,7 +175,7 @@ internal sealed record CommandAnswer(ExitCode ExitCode, JsonElement Json, string
     public IEnumerable<string> StepNumbers => Regex.Matches(Said, @"step \d+ of \d+").Select(static m => m.Value);
 
     /// <summary>The problems that <c>doctor</c> has found, except that no published port responds in the simulator.</summary>
-    public IEnumerable<JsonElement> Problems =>
+    public IEnumerable<JsonElement> Problems() =>
         Json.EnumerateArray().Where(static f => $"{f.GetProperty("severity")}" == "problem" && $"{f.GetProperty("id")}" != "pooler-login");
 
     /// <summary>A property that is a list of strings.</summary>

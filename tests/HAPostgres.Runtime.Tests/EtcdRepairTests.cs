@@ -1,6 +1,8 @@
 using System.Text.Json;
 using HAPostgres.InMemory;
+using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Commands;
+using HAPostgres.Runtime.Hosts;
 using Xunit;
 
 namespace HAPostgres.Runtime.Tests;
@@ -52,6 +54,22 @@ public class EtcdRepairTests
             await AssertHealthyAsync(cluster, 5);
         });
 
+    [Theory, InlineData(false), InlineData(true)]
+    public void A_stopped_voter_is_started_before_a_member_is_added_again(bool removed) =>
+        VirtualTime.Run(async clock =>
+        {
+            using InMemoryCluster cluster = await InMemoryRun.UpAsync(clock, FiveMembers, "a", "b", "c", "d", "e");
+            using CommandContext context = cluster.Open(cluster.Manifest);
+            await ServiceScale.SetAsync(context, "orders_etcd-e", 0, CancellationToken.None);
+            if (removed)
+                cluster.Swarm.RemoveService("orders_etcd-e");
+            Prune(cluster, "c");
+
+            await RepairTests.RunAsync(cluster, "deploy");
+
+            await AssertHealthyAsync(cluster, 5);
+        });
+
     [Fact]
     public void No_quorum_is_forced_while_another_member_may_return() =>
         VirtualTime.Run(static async clock =>
@@ -69,6 +87,20 @@ public class EtcdRepairTests
             Assert.Equal(3, cluster.Etcd!.Members.Count);
             cluster.Swarm.SetState("c", "ready");
             await RepairTests.FollowAdviceAsync(cluster, Lost, "deploy");
+            await AssertHealthyAsync(cluster, 3);
+        });
+
+    [Fact]
+    public void The_repair_waits_for_a_member_that_is_starting() =>
+        VirtualTime.Run(static async clock =>
+        {
+            using InMemoryCluster cluster = await CommandRun.UpAsync(clock);
+            cluster.Swarm.HeldUntil["orders_etcd-c"] = cluster.Swarm.Now().AddSeconds(120);
+            cluster.Swarm.Exit("orders_etcd-c", 1);
+            Prune(cluster, "b");
+
+            await RepairTests.FollowAdviceAsync(cluster, Lost, "deploy");
+
             await AssertHealthyAsync(cluster, 3);
         });
 
@@ -118,6 +150,47 @@ public class EtcdRepairTests
             await AssertHealthyAsync(cluster, 3);
         });
 
+    [Fact]
+    public void A_stopped_cluster_starts_after_two_volumes_were_pruned() =>
+        VirtualTime.Run(static async clock =>
+        {
+            using InMemoryCluster cluster = await CommandRun.UpAsync(clock);
+            await cluster.StopUntilAsync(CancellationToken.None);
+            Prune(cluster, "bc");
+
+            await RepairTests.FollowAdviceAsync(cluster, "is stopped", "start");
+            await RepairTests.FollowAdviceAsync(cluster, Lost, "deploy");
+
+            await AssertHealthyAsync(cluster, 3);
+        });
+
+    [Fact]
+    public void A_stopped_cluster_starts_after_two_etcd_services_were_removed() =>
+        VirtualTime.Run(static async clock =>
+        {
+            using InMemoryCluster cluster = await CommandRun.UpAsync(clock);
+            await cluster.StopUntilAsync(CancellationToken.None);
+            cluster.Swarm.RemoveService("orders_etcd-a");
+            cluster.Swarm.RemoveService("orders_etcd-b");
+
+            await RepairTests.FollowAdviceAsync(cluster, "was removed", "start");
+
+            await AssertHealthyAsync(cluster, 3);
+        });
+
+    [Fact]
+    public void A_host_that_is_down_precedes_the_deployment_of_a_removed_stack() =>
+        VirtualTime.Run(static async clock =>
+        {
+            using InMemoryCluster cluster = await CommandRun.UpAsync(clock);
+            cluster.Swarm.SetState("a", "down");
+            cluster.Swarm.RemoveStack("orders");
+
+            JsonElement first = (await cluster.RunAsync(DoctorCommand.Definition)).Json[0];
+
+            Assert.Equal(("node-down", true), (first.GetProperty("id").GetString(), first.GetProperty("needsPerson").GetBoolean()));
+        });
+
     private static void Prune(InMemoryCluster cluster, string hosts)
     {
         foreach (char host in hosts.Where(h => cluster.Swarm.HasContainer($"orders_etcd-{h}")))
@@ -130,7 +203,7 @@ public class EtcdRepairTests
     private static async Task AssertHealthyAsync(InMemoryCluster cluster, int members)
     {
         CommandAnswer doctor = await cluster.RunAsync(DoctorCommand.Definition);
-        Assert.Empty(doctor.Problems);
+        Assert.Empty(doctor.Problems());
         Assert.Equal(members, cluster.Etcd!.Members.Count(m => m.Votes && cluster.Raft.Runs(m)));
     }
 }

@@ -1,6 +1,4 @@
-using System.Text.Json;
 using HAPostgres.InMemory;
-using HAPostgres.Runtime.Agent;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Commands;
 using HAPostgres.Runtime.Hosts;
@@ -31,7 +29,7 @@ public class LostRecordTests
             if (paused)
                 await cluster.RefusesAsync(ExitCode.Failed, "is in maintenance mode", DeployCommand.Definition, "--yes");
             await cluster.RefusesAsync(ExitCode.Failed, "is running as the leader", FailoverCommand.Definition, "--confirm", "patroni-b");
-            Assert.True(cluster.Record.Lost);
+            Assert.False(cluster.Record.Keys.Exists);
 
             await RepairTests.FollowAdviceAsync(cluster, Lost, command);
 
@@ -45,15 +43,33 @@ public class LostRecordTests
         {
             using InMemoryCluster cluster = await CommandRun.UpAsync(clock, NoFailover);
             cluster.Record.HasEarlierImage = earlierImage;
-            Commit(cluster);
-            cluster.Record.Write(commits: 0, bytes: 1 << 20);
+            cluster.Commit();
+            for (int record = 0; record < 5; record++)
+                cluster.Record.Write(commit: false, streams: false);
             await ScaleAsync(cluster, "patroni-a", 0);
-            Commit(cluster);
+            cluster.Commit();
             cluster.Record.Lose();
 
             await RepairTests.RunAsync(cluster, "deploy");
 
-            Assert.Equal(("patroni-c", 2), (cluster.Patroni.Leader, cluster.Record.Of("patroni-a").Commits));
+            Assert.Equal(("patroni-c", 2), (cluster.Patroni.Leader, cluster.Record.DiskOf("patroni-a").Wal.Commits.Count()));
+        });
+
+    [Fact]
+    public void Doctor_asks_for_a_person_if_an_examined_member_blocks_the_election() =>
+        VirtualTime.Run(static async clock =>
+        {
+            using InMemoryCluster cluster = await CommandRun.UpAsync(clock, NoFailover);
+            await ScaleAsync(cluster, "patroni-c", 0);
+            MemberDisk earlier = cluster.Record.DiskOf("patroni-a");
+            cluster.Commit();
+            await ScaleAsync(cluster, "patroni-a", 0);
+            cluster.Record.Disks["patroni-a"] = earlier;
+            cluster.Record.Lose();
+
+            await Assert.ThrowsAsync<DeployException>(() => RepairTests.RunAsync(cluster, "deploy"));
+
+            Assert.Equal("election-blocked", (await cluster.RunAsync(DoctorCommand.Definition)).Json[0].GetProperty("id").GetString());
         });
 
     [Fact]
@@ -85,7 +101,7 @@ public class LostRecordTests
             cluster.Record.Lose();
             if (emptied)
             {
-                cluster.Record.Empty("patroni-c");
+                cluster.Record.Disks.Remove("patroni-c");
                 await cluster.RefusesAsync(ExitCode.Failed, "patroni-c has no data", StartCommand.Definition);
             }
 
@@ -104,11 +120,11 @@ public class LostRecordTests
             bool earlier = cluster.Record.HasEarlierImage = seed % 4 == 0;
             for (int round = 0; round < 2; round++)
             {
-                Commit(cluster);
+                cluster.Commit();
                 for (int fault = random.Next(1, 4); fault > 0; fault--)
                 {
                     await InjectAsync(cluster, random, restarts: !earlier);
-                    Commit(cluster);
+                    cluster.Commit();
                 }
                 if (round == 0 || random.Next(2) == 0)
                     cluster.Record.Lose();
@@ -119,70 +135,17 @@ public class LostRecordTests
                     cluster.Swarm.SetState(host, "ready");
                 await TryAsync("resume --timeout 2min");
                 await RepairTests.RunAsync(cluster, "deploy");
-                Assert.All(CommandRun.Members, m => Assert.Equal(cluster.Record.Acknowledged, cluster.Record.Of(m).Commits));
+                Assert.Empty(cluster.Record.Deleted);
+                Assert.Equal(CommandRun.Members, cluster.Patroni.Running);
             }
 
             // A command may be rejected in this state, but must not lose a commit.
             async Task TryAsync(string command)
             {
                 Assert.True(await Record.ExceptionAsync(() => RepairTests.RunAsync(cluster, command)) is null or DeployException);
-                Commit(cluster);
+                cluster.Commit();
             }
         });
-
-    [Fact]
-    public async Task The_simulator_elects_as_the_image_does()
-    {
-        var members = RenderedManifest.Of(NoFailover).Topology.Patroni.Members;
-        InMemoryRecord.History?[] histories = [null, new(0, 0, 0), new(1, 5, 0), new(1, 5, 0, Primary: true), new(1, 9, 0), new(2, 7, 0)];
-        var cases =
-            from a in histories
-            from b in histories
-            from c in histories
-            where a?.Timeline > 0 || b?.Timeline > 0 || c?.Timeline > 0
-            select CommandRun
-                .Members.Zip([a, b, c])
-                .Where(static r => r.Second is not null)
-                .ToDictionary(static r => r.First, static r => r.Second!);
-        var reports = cases.Select(static all =>
-            all.ToDictionary(
-                static r => r.Key,
-                static r => new
-                {
-                    r.Value.Timeline,
-                    r.Value.Position,
-                    r.Value.Primary,
-                    Empty = r.Value.Timeline == 0,
-                    Priority = r.Key == "patroni-b" ? 0 : 1,
-                    Error = "",
-                    System = "",
-                    Forks = "",
-                    CommandRun.Members,
-                }
-            )
-        );
-
-        // The request only carries the agent's modules. Its function is replaced.
-        const string Setup = """
-            import json
-            from hapg_agent.election import comparison, jobs
-            def read(members: list[str], prefix: str) -> list[str]:
-                verdicts = [comparison.decide(members, reports) for reports in json.loads(prefix)]
-                return [' '.join([v.candidate or '', *v.obstacles.keys(), *v.obstacles.values()]) for v in verdicts]
-            jobs.read = read
-            """;
-
-        var real = await LocalAgent.RunAsync(
-            new Decide(CommandRun.Members, JsonSerializer.Serialize(reports, JsonSerializerOptions.Web)),
-            Setup
-        );
-
-        var verdicts = cases.Select(all => InMemoryRecord.Decide(members, all));
-        Assert.Equal(real.Value, verdicts.Select(static v => string.Join(' ', [v.Candidate, .. v.Obstacles.Keys, .. v.Obstacles.Values])));
-    }
-
-    [AgentJob("decide", "election.jobs.read")]
-    private sealed record Decide(string[] Members, string Prefix) : IAgentRequest<string[]>;
 
     /// <param name="restarts">Whether a fault may make Swarm start a member.</param>
     private static async Task InjectAsync(InMemoryCluster cluster, Random random, bool restarts)
@@ -194,8 +157,8 @@ public class LostRecordTests
         {
             case 0 or 1 when exists:
                 // The leader's last WAL has reached no replica.
-                if (cluster.Patroni.Leader == member)
-                    cluster.Record.Write(commits: 0, bytes: 1 << 20);
+                if (cluster.Record.Primary == member)
+                    cluster.Record.Write(commit: false, streams: false);
                 await ScaleAsync(cluster, member, 0);
                 break;
             case 2:
@@ -215,20 +178,10 @@ public class LostRecordTests
                 foreach (var service in cluster.Swarm.Services)
                     cluster.Swarm.RemoveService(service.Spec!.Name!);
                 break;
-            case 7 when !cluster.Record.Lost:
+            case 7 when cluster.Record.Keys.Exists:
                 cluster.Patroni.Paused = true;
                 break;
         }
-    }
-
-    private static void Commit(InMemoryCluster cluster)
-    {
-        cluster.Settle();
-        if (cluster.Patroni.Leader is not { } leader || !cluster.Patroni.Runs(leader))
-            return;
-        Assert.Equal(cluster.Record.Acknowledged, cluster.Record.Of(leader).Commits);
-        cluster.Record.Write(commits: 1, bytes: 100);
-        cluster.Settle();
     }
 
     private static async Task ScaleAsync(InMemoryCluster cluster, string member, ulong tasks)

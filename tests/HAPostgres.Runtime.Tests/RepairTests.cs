@@ -180,5 +180,8 @@ public class RepairTests
     }
 
     internal static Task RunAsync(InMemoryCluster cluster, string line) =>
-        cluster.RunAsync(CommandLine.Commands.Single(c => c.Name == line.Split(' ')[0]), [.. line.Split(' ')[1..].Union(["--yes"])]);
+        cluster.RunAsync(
+            CommandLine.Commands.Single(c => c.Name == line.Split(' ')[0]),
+            [.. line.Split(' ')[1..].Where(static a => a != "--yes"), "--yes"]
+        );
 }

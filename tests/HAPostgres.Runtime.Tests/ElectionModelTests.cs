@@ -1,0 +1,170 @@
+using System.Collections.Immutable;
+using System.Text.Json;
+using HAPostgres.InMemory;
+using HAPostgres.Runtime.Agent;
+using Xunit;
+using Report = HAPostgres.InMemory.Comparison.Report;
+
+namespace HAPostgres.Runtime.Tests;
+
+/// <summary>The simulator's election gives the same results as the functions of hapg_agent/election.</summary>
+public class ElectionModelTests
+{
+    private const int Term = 2;
+
+    private static readonly string[] s_members = CommandRun.Members;
+
+    private static readonly Report?[] s_reports =
+    [
+        null,
+        new(0, 0, [], 1) { Empty = true, Waiting = true },
+        new(0, 0, [], 1),
+        new(1, 5, [], 1) { Waiting = true },
+        new(1, 5, [], 1, Primary: true),
+        new(1, 5, [], 2),
+        new(1, 9, [], 0),
+        new(2, 7, ["1\t5"], 1) { Waiting = true },
+        new(2, 7, ["1\t6"], 1),
+        new(2, 8, ["1\t5"], 1) { Diverged = true, Waiting = true },
+    ];
+
+    [Fact]
+    public Task The_simulator_elects_as_the_image_does() =>
+        CompareAsync(
+            from a in s_reports
+            from b in s_reports
+            from c in s_reports
+            select s_members
+                .Zip([a, b, c])
+                .Where(static r => r.Second is not null)
+                .ToDictionary(static r => r.First, static r => r.Second!),
+            static reports => Text(Comparison.Decide(s_members, reports)),
+            """
+            def evaluate(case):
+                return text(comparison.decide(MEMBERS, {name: report(value) for name, value in case.items()}))
+            """
+        );
+
+    [Fact]
+    public Task The_simulator_reads_and_confirms_a_record_as_the_image_does()
+    {
+        Random random = new(1);
+        return CompareAsync(
+            Enumerable.Range(0, 300).Select(_ => RandomKeys()),
+            static keys =>
+                string.Join(
+                    ' ',
+                    [
+                        keys.Read(s_members, "").Lost,
+                        .. s_members.Select(m => keys.IsConfirmed(m, Term, s_members)).Cast<object>(),
+                        Text(keys.Verdict(s_members)),
+                    ]
+                ),
+            """
+            def evaluate(case):
+                values = {
+                    'status': '{}' if case['exists'] else None, 'leader': case['leader'], record.DECISION: case['decision'],
+                    'config': json.dumps({record.MEMBERS: MEMBERS}) if case['hasConfiguration'] else None,
+                    'initialize': '1' if case['isInitialized'] else None, record.CONFIRMATION: '' if case['hasConfirmation'] else None,
+                    **{f'members/{name}': '{}' for name in case['members']},
+                    **{record.REPORTS + name: json.dumps(report(value)) for name, value in case['reports'].items()},
+                    **{record.WITNESSES + name: json.dumps(value) for name, value in case['witnesses'].items()},
+                }
+                kvs = [{'key': encode(f'/p/{k}'), 'value': encode(v), 'create_revision': 1} for k, v in values.items() if v is not None]
+                found = record.Record(lambda *_, **__: {'header': {'raft_term': TERM}, 'kvs': kvs}, 'p')
+                jobs.open_record = lambda *_: found
+                lost = real_read(types.SimpleNamespace(members=MEMBERS), [], '')['lost']
+                return ' '.join([str(lost), *(str(found.is_confirmed(name)) for name in MEMBERS), text(found.verdict(MEMBERS))])
+            """
+        );
+
+        bool Chance(int oneIn) => random.Next(oneIn) == 0;
+
+        RecordKeys RandomKeys() =>
+            new()
+            {
+                Exists = Chance(2),
+                Leader = Chance(3) ? s_members[0] : null,
+                HasConfiguration = !Chance(4),
+                IsInitialized = Chance(2),
+                HasConfirmation = Chance(8),
+                Decision = random.GetItems<string?>([null, "", s_members[1]], 1)[0],
+                Members = [.. s_members.Where(_ => Chance(4))],
+                Reports = s_members
+                    .Where(_ => Chance(2))
+                    .ToImmutableSortedDictionary(static m => m, _ => s_reports[random.Next(1, s_reports.Length)]!, StringComparer.Ordinal),
+                Witnesses = s_members
+                    .Where(_ => !Chance(4))
+                    .ToImmutableDictionary(
+                        static m => m,
+                        _ => new Witness(Diverged: Chance(3) ? "why" : "", Term: Chance(3) ? Term : 1, Confirmed: Chance(3))
+                    ),
+            };
+    }
+
+    [Fact]
+    public Task The_simulator_compares_witnesses_as_the_image_does() =>
+        CompareAsync(
+            from unverified in (bool[])[false, true]
+            from count in Enumerable.Range(2, 5)
+            from seen in Enumerable.Range(2, 7)
+            from own in (ImmutableDictionary<string, int>[])
+                [
+                    [],
+                    ImmutableDictionary<string, int>.Empty.Add("a", 3),
+                ]
+            let before = new Witness.Earlier(7, seen == 2 ? [] : ImmutableDictionary<string, int>.Empty.Add("a", seen))
+            select new
+            {
+                Disk = new Witness(4, unverified) { Seen = own },
+                Stored = count == 2 ? null : new Witness(count) { Before = before },
+            },
+            static c =>
+                $"{c.Disk.IsForgotten(c.Stored)} {c.Disk.IsRestored(c.Stored)} {c.Disk.Advance(c.Stored).Count} "
+                + $"{c.Disk.Doubt(3).Before.Timeline} {c.Disk.Doubt(3).TimelineKnownTo("a", c.Stored)}",
+            """
+            def evaluate(case):
+                stored = case['stored'] or {}
+                fields = {name: case['disk'][name] for name in ('count', 'seen', 'unverified')}
+                own, advanced, doubted = (witness.Witness(**fields) for _ in range(3))
+                advanced.advance(stored)
+                doubted.doubt(3)
+                known = doubted.timeline_known_to('a', stored)
+                return f"{own.is_forgotten(stored)} {own.is_restored(stored)} {advanced.count} {doubted.before['timeline']} {known}"
+            """
+        );
+
+    private static string Text(Comparison.Verdict verdict) =>
+        string.Join(' ', [verdict.Candidate, .. verdict.Obstacles.Keys, .. verdict.Obstacles.Values]);
+
+    /// <param name="python">Defines the function 'evaluate'.</param>
+    private static async Task CompareAsync<T>(IEnumerable<T> cases, Func<T, string> simulate, string python)
+    {
+        List<T> all = [.. cases];
+        string file = Path.GetTempFileName();
+        await File.WriteAllTextAsync(file, JsonSerializer.Serialize(all, JsonSerializerOptions.Web), TestContext.Current.CancellationToken);
+        // The request only carries the agent's modules. Its function is replaced.
+        string setup = $$"""
+            import json, pathlib, types
+            from hapg_agent.election import comparison, jobs, record, witness
+            from hapg_agent.etcd.client import encode
+            MEMBERS, TERM, real_read = {{JsonSerializer.Serialize(s_members)}}, {{Term}}, jobs.read
+            def report(value):
+                return value | {'error': '', 'system': '', 'members': MEMBERS}
+            def text(verdict):
+                return ' '.join([verdict.candidate or '', *verdict.obstacles.keys(), *verdict.obstacles.values()])
+            {{python}}
+            def read(file: str) -> list[str]:
+                return [evaluate(case) for case in json.loads(pathlib.Path(file).read_text())]
+            jobs.read = read
+            """;
+
+        var real = await LocalAgent.RunAsync(new Evaluate(file), setup);
+
+        File.Delete(file);
+        Assert.Equal(real.Value, all.Select(simulate));
+    }
+
+    [AgentJob("evaluate", "election.jobs.read")]
+    private sealed record Evaluate(string File) : IAgentRequest<string[]>;
+}
