@@ -91,6 +91,19 @@ public class EtcdRepairTests
         });
 
     [Fact]
+    public void A_removed_service_is_created_while_empty_members_wait_for_it() =>
+        VirtualTime.Run(static async clock =>
+        {
+            using InMemoryCluster cluster = await CommandRun.UpAsync(clock);
+            cluster.Swarm.RemoveService("orders_etcd-c");
+            Prune(cluster, "abc");
+
+            await RepairTests.FollowAdviceAsync(cluster, "was removed", "deploy");
+
+            await AssertHealthyAsync(cluster, 3);
+        });
+
+    [Fact]
     public void The_repair_waits_for_a_member_that_is_starting() =>
         VirtualTime.Run(static async clock =>
         {

@@ -61,6 +61,7 @@ internal sealed class DeployWorkflow(CommandContext command, DeployOptions optio
         if (
             leadership is Leadership.Led
             && !state.Before.IsEtcdDown(Context.Topology)
+            && !AwaitsEtcdMember(state.Before)
             && state.Before is { IsAsked: true, UnseenForOrder: { Count: > 0 } unseen }
         )
             throw DeployException.Failed(
@@ -140,6 +141,12 @@ internal sealed class DeployWorkflow(CommandContext command, DeployOptions optio
     public Task<bool> UndoAsync(Deployment state) => Task.FromResult(!_changed);
 
     public void Dispose() => _rollback?.Dispose();
+
+    /// <summary>Members with empty volumes run, but form no quorum until the deployment has started all others.</summary>
+    private bool AwaitsEtcdMember(ClusterState state) =>
+        state.Etcd.Known is { } members
+        && !members.Any(static m => m.Healthy)
+        && members.Any(m => state.Service($"{Cluster}_{m.Name}").Desired == 0);
 
     /// <summary>A rolling update would stop a second member. The drained host may be replaced or removed.</summary>
     private async Task RequireNoDrainAsync(CancellationToken cancel)
