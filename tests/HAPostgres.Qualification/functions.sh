@@ -11,6 +11,10 @@ on() { # HOST COMMAND...
   tests/lab/lab.sh exec "$@"
 }
 
+engine() { # HOST: prints the address of its Docker Engine
+  echo "${DOCKER_HOST/node?/$1}"
+}
+
 container() { # HOST: prints the ID of its member's container
   on "$1" docker ps --quiet --filter name=orders_patroni
 }
@@ -39,12 +43,49 @@ other() { # HOST: prints another host
   tr 123 231 <<<"$1"
 }
 
+others() { # HOST: prints the other two hosts
+  echo "$(other "$1") $(other "$(other "$1")")"
+}
+
+# Holds the directory locks of the other members in the background, until the condition has been true for 20 s.
+delay_others() { # HOST CONDITION
+  local host
+  rm -f "$work/released"
+  for host in $(others "$1"); do
+    await "[[ -e $work/released ]]" | on "$host" flock "/var/lib/patroni/$host" cat &
+  done
+  (await "$2" && sleep 20 && touch "$work/released") &
+}
+
+directory() { # HOST etcd|patroni
+  case $2 in
+    etcd) echo "/var/lib/docker/volumes/orders_etcd-$1-data/_data" ;;
+    patroni) echo "/var/lib/patroni/$1" ;;
+  esac
+}
+
+# The container is paused, so that the copy is consistent.
+save() { # HOST etcd|patroni
+  local id
+  id=$(on "$1" docker ps --quiet --filter "name=orders_$2")
+  on "$1" docker pause "$id"
+  on "$1" cp --archive "$(directory "$@")" "/var/tmp/saved-$2"
+  on "$1" docker unpause "$id"
+}
+
+restore() { # HOST etcd|patroni
+  on "$1" find "$(directory "$@")" -mindepth 1 -delete
+  on "$1" cp --archive "/var/tmp/saved-$2/." "$(directory "$@")"
+  on "$1" rm -r "/var/tmp/saved-$2"
+}
+
 # The spare host reboots too. Otherwise, it can announce the others' previous gossip IDs, and Docker Engine then evicts the current ones
 # from the overlay networks: https://github.com/moby/moby/pull/53688
-reboot_all() {
+reboot_all() { # [MANAGER...]: if managers are given, the others stay off
   local host
   for host in node{1..4}; do tests/lab/lab.sh kill-engine "$host"; done
-  tests/lab/lab.sh start-engine node{1..3}
+  (($#)) || set -- node{1..3}
+  tests/lab/lab.sh start-engine "$@"
   # If a worker starts before the managers accept gossip, it joins the overlay networks a minute later.
   tests/lab/lab.sh start-engine node4
 }

@@ -159,24 +159,25 @@ internal sealed class VolumesPrunedAfterStop : Scenario
 /// <summary>The member after the leader lacks 1,000 acknowledged rows, and so does the archive.</summary>
 internal static class StaleReplica
 {
-    /// <summary>Holds the directory locks of the other members in the background, until the stale one has run alone for 20 s.</summary>
-    public const string DelayOthers = """
-        rm -f $work/released
-        for host in $leader $(other $(other $leader)); do
-          await '[[ -e $work/released ]]' | on $host flock /var/lib/patroni/$host cat &
-        done
-        (await 'member $(other $leader) healthcheck'; sleep 20; touch $work/released) &
+    public const string DelayOthers = "delay_others $(other $leader) 'member $(other $leader) healthcheck'";
+
+    private const string StopReplica = """
+        docker service scale --detach orders_patroni-$(other $leader)=0
+        await '[[ -z $(container $(other $leader)) ]]'
         """;
 
-    public static async Task Create(LiveCluster cluster)
+    /// <param name="stop">A script that stops the members that must miss the rows.</param>
+    public static async Task Create(LiveCluster cluster, string stop = StopReplica)
     {
         await cluster.Psql("shop", "CREATE TABLE acknowledged (id int)");
         await cluster.Bash(
-            """
-            docker service scale --detach orders_patroni-$(other $leader)=0 orders_backup-node3=0
-            await '[[ -z $(container $(other $leader); on node3 docker ps --quiet --filter name=orders_backup) ]]'
+            $"""
+            docker service scale --detach orders_backup-node3=0
+            await '[[ -z $(on node3 docker ps --quiet --filter name=orders_backup) ]]'
+            {stop}
             """
         );
+        await cluster.Writer.WaitForRows(5);
         await cluster.Psql("shop", "INSERT INTO acknowledged SELECT generate_series(1, 1000)");
     }
 
