@@ -95,12 +95,11 @@ internal sealed class ElectionCluster(MemberContainers containers, string idle) 
     }
 
     /// <param name="asDiskImage">Whether etcd's entrypoint cannot tell the copy from the original.</param>
-    public Task Restore(string volume, bool asDiskImage = true) =>
-        OnVolumes(
-            $"find {volume} -mindepth 1 -delete; cp --archive /tmp/{volume}/. {volume}{(asDiskImage ? $"; rm -f {volume}/member/identity" : "")}"
-        );
-
-    public Task<string> OnVolumes(string script) => Ask(idle, $"set -e; cd /volumes; {script}");
+    public Task Restore(string volume, bool asDiskImage = true)
+    {
+        string script = $"set -e; cd /volumes/{volume}; find . -mindepth 1 -delete; cp --archive /tmp/{volume}/. .";
+        return Ask(idle, asDiskImage ? $"{script}; rm -f member/identity" : script);
+    }
 
     public Task<string> Sql(int member, string statement) => Ask(this[member], Psql(statement));
 
@@ -118,7 +117,8 @@ internal sealed class ElectionCluster(MemberContainers containers, string idle) 
     /// <summary>Waits for a leader from which the given number of synchronous replicas stream.</summary>
     public async Task<int> UntilHealthy(int replicas = 2)
     {
-        string streaming = $"SELECT count(*) = {replicas} AND bool_and(sync_state = 'quorum') FROM pg_stat_replication WHERE state = 'streaming'";
+        string streaming =
+            $"SELECT count(*) = {replicas} AND bool_and(sync_state = 'quorum') FROM pg_stat_replication WHERE state = 'streaming'";
         DateTime end = DateTime.UtcNow + TimeSpan.FromMinutes(4);
         while (true)
         {

@@ -242,7 +242,9 @@ public class EtcdMembershipTests
             """
         );
 
-    /// <summary>etcd2 is overwritten in place, as by rsync. The files of etcd3 only get new attributes at first, as by a relabeling.</summary>
+    /// <summary>
+    /// etcd2 is overwritten in place, as by rsync. The files of etcd3 only get new attributes at first, as by a relabeling.
+    /// </summary>
     [LongFact]
     public Task Copies_of_all_volumes_are_replaced_by_a_new_cluster() =>
         Members(

@@ -91,7 +91,9 @@ public class OutdatedRecordTests
         Assert.Equal((second, "1"), (await cluster.UntilHealthy(), await cluster.Sql(second, Rows)));
     }
 
-    /// <summary>Both outdated members agree with the restored record, so nothing shows that it is outdated until the third returns.</summary>
+    /// <summary>
+    /// Both outdated members agree with the restored record, so nothing shows that it is outdated until the third returns.
+    /// </summary>
     [Fact]
     public async Task A_member_with_commits_that_the_leader_lacks_keeps_them_until_it_is_released()
     {
@@ -121,7 +123,9 @@ public class OutdatedRecordTests
         Assert.Equal("0", await cluster.Sql(old, Rows));
     }
 
-    /// <summary>The member's Patroni is already running when it meets the new leader, so only the check before pg_rewind protects it.</summary>
+    /// <summary>
+    /// The member's Patroni is already running when it meets the new leader, so only the check before pg_rewind protects it.
+    /// </summary>
     [LongFact]
     public async Task A_running_member_is_not_rewound_after_etcd_has_forgotten_it()
     {
@@ -151,7 +155,11 @@ public class OutdatedRecordTests
         const string Hook = "bash -c 'bash /usr/local/bin/pre-promote; exit' 2>/dev/null; echo $?";
         const string Watcher = "'^python3 -m hapg_agent.election watch'";
         await cluster.UntilWitnessed(first);
-        await Until(cluster[first], "the watcher answers", "PATH=/tmp; /bin/ln -sf /usr/bin/curl /tmp; /bin/bash /usr/local/bin/pre-promote");
+        await Until(
+            cluster[first],
+            "the watcher answers",
+            "PATH=/tmp; /bin/ln -sf /usr/bin/curl /tmp; /bin/bash /usr/local/bin/pre-promote"
+        );
 
         await Ask(cluster[first], $"pkill -STOP -f {Watcher}");
         Assert.Equal("0", await Ask(cluster[first], Hook));

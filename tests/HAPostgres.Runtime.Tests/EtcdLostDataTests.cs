@@ -31,6 +31,15 @@ public class EtcdLostDataTests
     }
 
     [Fact]
+    public void Two_reboots_are_no_removal()
+    {
+        TaskResponse stopped = Task(TaskState.Complete);
+        stopped.Status!.Timestamp = stopped.CreatedAt + TimeSpan.FromDays(1);
+
+        Assert.Null(EtcdExits.Of(s_updated, [Task(TaskState.Starting), stopped, stopped]));
+    }
+
+    [Fact]
     public void A_member_that_ran_since_has_its_volume()
     {
         Assert.Null(EtcdExits.Of(s_updated, [Task(TaskState.Running), Task(TaskState.Failed, Lost)]));

@@ -35,7 +35,9 @@ internal sealed class RandomFaults(InMemoryCluster cluster, VirtualTime clock, R
             _ => StopAsync(),
         };
 
-    /// <summary>Lets Swarm restart failed tasks and the members react, commits, and keeps the state of the disks for a later restore.</summary>
+    /// <summary>
+    /// Lets Swarm restart failed tasks and the members react, commits, and keeps the state of the disks for a later restore.
+    /// </summary>
     public async Task PassAsync(int seconds)
     {
         cluster.Settle();

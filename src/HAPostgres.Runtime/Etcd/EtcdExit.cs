@@ -17,6 +17,9 @@ internal enum EtcdExit
 
 internal static class EtcdExits
 {
+    /// <summary>A removed member exits at once. One that has run for longer was stopped, for example by a reboot.</summary>
+    private static readonly TimeSpan s_shortRun = TimeSpan.FromMinutes(2);
+
     /// <summary>
     /// Ignores the tasks from before the last change of the service, because a service that is scaled to zero keeps its failed tasks.
     /// Only a refusal counts the first time, because the other exit codes also have temporary causes.
@@ -35,7 +38,7 @@ internal static class EtcdExits
     private static EtcdExit? Of(TaskResponse task) =>
         (task.Status!.State, (EtcdExit?)task.Status.ContainerStatus?.ExitCode) switch
         {
-            (TaskState.Complete, _) => EtcdExit.Removed,
+            (TaskState.Complete, _) when !(task.Status.Timestamp - task.CreatedAt > s_shortRun) => EtcdExit.Removed,
             (not TaskState.Running, EtcdExit.Refused) => EtcdExit.Refused,
             (TaskState.Failed, EtcdExit.Panicked) => EtcdExit.Panicked,
             _ => null,

@@ -46,7 +46,7 @@ internal sealed class Election(CommandContext context, ClusterState state)
             throw DeployException.BadUsage($"{leader} is not a member that has usable data and may lead.", "Omit --to.");
         string risks = $"{(leader == record.Candidate ? "" : $"{record.Candidate} has the newest data; ")}{record.Risks}".TrimEnd(' ', ';');
         if (risks.Length > 0)
-            context.Report.ConfirmTyped($"Acknowledged commits that {leader} lacks will be permanently lost: {risks}.", leader, confirm);
+            context.Report.ConfirmTyped($"The cluster will lose any acknowledged commits that {leader} lacks: {risks}.", leader, confirm);
         else
             context.Report.Confirm($"Promote {leader}? It has the newest data.", context.Options.Yes);
         await RequireNoPrimaryAsync(cancel);
@@ -56,7 +56,9 @@ internal sealed class Election(CommandContext context, ClusterState state)
         return leader;
     }
 
-    /// <summary>Makes one member the whole etcd cluster. Its record may be outdated, so no member may read it before it is discarded.</summary>
+    /// <summary>
+    /// Makes one member the whole etcd cluster. Its record may be outdated, so no member may read it before it is discarded.
+    /// </summary>
     public async Task ForceQuorumAsync(DeployedMember survivor, CancellationToken cancel)
     {
         await RestartEtcdAsync(survivor, PrivatePort, [RepairStep.ForceQuorum.Variable], cancel);

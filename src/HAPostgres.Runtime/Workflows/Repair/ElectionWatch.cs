@@ -22,7 +22,8 @@ internal sealed class ElectionWatch(CommandContext context)
     {
         EtcdAdministration etcd = new(context);
         var confirmed = await new InternalJob(context).RunAsync(new Election.Confirm(etcd.Members, etcd.Prefix), cancel);
-        confirmed.Need("Could not confirm etcd's record of the cluster", "Run 'doctor' to find the cause, then run 'start' again.");
+        if (!confirmed.Succeeded)
+            context.Report.Warn("etcd", $"could not confirm the record, so the leader waits for the other members: {confirmed.Error}");
     }
 
     /// <summary>Returns when a member waits for the others. One with the image of an earlier release never does.</summary>
