@@ -69,7 +69,7 @@ internal sealed class TwoEtcdVolumesLost() : Outage("Two of three etcd volumes a
             for host in $lost; do await 'docker service ps --no-trunc orders_etcd-$host | grep exit..78'; done
             """
         );
-        await Repair(cluster, "etcd-node2, etcd-node3: .*lost its volume");
+        await Repair(cluster, "etcd-node2, etcd-node3: .*lost its data");
     }
 }
 

@@ -172,8 +172,8 @@ internal sealed class MemberDiverged()
             done
             fails hapg failover --yes |& tee $work/refusal
             hapg failover $(grep --only-matching -e '--confirm patroni-node.' $work/refusal)
-            tests/lab/lab.sh start-engine $leader
             docker service scale --detach orders_backup-node3=1
+            tests/lab/lab.sh start-engine $leader
             await 'on $leader docker logs $(container $leader) |& grep "this member has diverged"'
             """
         );
