@@ -14,6 +14,7 @@ is_copy() { # DATA
 # A full disk must not prevent the start. The volume is then taken for the original.
 record_identity() { # DATA
   rm -f "$1/identity"
+  # shellcheck disable=SC2094 # stat reads the inode, not the contents.
   { install -d -m 0700 "$1" && touch "$1/identity" && stat --format '%i %W' "$1/identity" >"$1/identity"; } || true
 }
 
