@@ -76,9 +76,8 @@ internal sealed class EtcdVolumesRestored : Scenario
             docker service scale --detach orders_backup-node3=1
             """
         );
-        await cluster.Writer.WaitForRows(5);
-        await StaleReplica.AssertRows(cluster);
         await cluster.WaitForRecovery();
+        await StaleReplica.AssertRows(cluster);
     }
 }
 
