@@ -6,6 +6,7 @@ using HAPostgres.Runtime.Commands.Checking;
 using HAPostgres.Runtime.Dev;
 using HAPostgres.Runtime.Output;
 using HAPostgres.Runtime.Patroni;
+using HAPostgres.Runtime.Workflows.Leaders;
 using Npgsql;
 
 namespace HAPostgres.Testing;

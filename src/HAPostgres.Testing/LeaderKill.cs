@@ -2,6 +2,7 @@ using HAPostgres.Runtime;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Patroni;
 using HAPostgres.Runtime.Workflows.Drill;
+using HAPostgres.Runtime.Workflows.Leaders;
 
 namespace HAPostgres.Testing;
 

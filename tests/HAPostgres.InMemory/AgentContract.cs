@@ -12,6 +12,7 @@ using HAPostgres.Runtime.Swarm;
 using HAPostgres.Runtime.Workflows.DatabaseRestore;
 using HAPostgres.Runtime.Workflows.Deploy;
 using HAPostgres.Runtime.Workflows.Import;
+using HAPostgres.Runtime.Workflows.Leaders;
 using HAPostgres.Runtime.Workflows.Members;
 using HAPostgres.Runtime.Workflows.Restore;
 using HAPostgres.Runtime.Workflows.Rotation;

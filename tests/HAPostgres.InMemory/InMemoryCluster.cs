@@ -18,6 +18,7 @@ using HAPostgres.Runtime.Status;
 using HAPostgres.Runtime.Swarm;
 using HAPostgres.Runtime.Workflows.Deploy;
 using HAPostgres.Runtime.Workflows.Import;
+using HAPostgres.Runtime.Workflows.Leaders;
 using HAPostgres.Runtime.Workflows.Members;
 using HAPostgres.Runtime.Workflows.Repair;
 using HAPostgres.Runtime.Workflows.Restore;

@@ -1,5 +1,6 @@
 using System.Net;
 using HAPostgres.Runtime.Patroni;
+using HAPostgres.Runtime.Workflows.Leaders;
 
 namespace HAPostgres.InMemory;
 

@@ -8,6 +8,7 @@ using HAPostgres.Runtime.Planning;
 using HAPostgres.Runtime.Proxies;
 using HAPostgres.Runtime.Swarm;
 using HAPostgres.Runtime.Workflows.Drill;
+using HAPostgres.Runtime.Workflows.Leaders;
 using Xunit;
 
 namespace HAPostgres.Runtime.Tests;

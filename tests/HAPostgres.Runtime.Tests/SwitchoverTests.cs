@@ -2,6 +2,7 @@ using HAPostgres.Runtime.Agent;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Patroni;
 using HAPostgres.Runtime.Switchovers;
+using HAPostgres.Runtime.Workflows.Leaders;
 using Xunit;
 
 namespace HAPostgres.Runtime.Tests;

@@ -3,11 +3,11 @@ using HAPostgres.Runtime.Cli;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Commands;
 using HAPostgres.Runtime.Output;
-using HAPostgres.Runtime.Patroni;
 using HAPostgres.Runtime.Planning;
 using HAPostgres.Runtime.Rollout;
 using HAPostgres.Runtime.Status;
 using HAPostgres.Runtime.Switchovers;
+using HAPostgres.Runtime.Workflows.Leaders;
 using HAPostgres.Runtime.Workflows.Setup;
 
 namespace HAPostgres.Runtime.Client;

@@ -1,8 +1,8 @@
 using System.CommandLine;
 using HAPostgres.Runtime.Cli;
 using HAPostgres.Runtime.Cluster;
-using HAPostgres.Runtime.Patroni;
 using HAPostgres.Runtime.Planning;
+using HAPostgres.Runtime.Workflows.Leaders;
 using HAPostgres.Runtime.Workflows.Repair;
 
 namespace HAPostgres.Runtime.Commands;

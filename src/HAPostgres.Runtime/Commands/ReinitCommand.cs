@@ -1,7 +1,6 @@
 using System.CommandLine;
 using HAPostgres.Runtime.Cli;
 using HAPostgres.Runtime.Cluster;
-using HAPostgres.Runtime.Patroni;
 using HAPostgres.Runtime.Workflows.Members;
 using HAPostgres.Runtime.Workflows.Repair;
 

@@ -1,8 +1,8 @@
 using System.CommandLine;
 using HAPostgres.Runtime.Cli;
 using HAPostgres.Runtime.Cluster;
-using HAPostgres.Runtime.Patroni;
 using HAPostgres.Runtime.Switchovers;
+using HAPostgres.Runtime.Workflows.Leaders;
 
 namespace HAPostgres.Runtime.Commands;
 

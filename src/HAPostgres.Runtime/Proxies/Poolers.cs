@@ -1,16 +1,18 @@
 using HAPostgres.Runtime.Agent;
 using HAPostgres.Runtime.Cluster;
-using HAPostgres.Runtime.Patroni;
 
 namespace HAPostgres.Runtime.Proxies;
 
 /// <summary>The state of every pooler, and the way back for those that a killed switchover left paused.</summary>
 internal static class Poolers
 {
+    /// <summary>The purpose of the job that pauses the poolers.</summary>
+    public const string SwitchoverJob = "switchover";
+
     /// <summary>Resumes every paused pooler, unless a switchover is at work.</summary>
     /// <returns>How many were resumed.</returns>
     public static async Task<int> ResumeAsync(CommandContext context, CancellationToken cancel) =>
-        await context.Jobs.RunningAsync(Switchover.Purpose, cancel) is null
+        await context.Jobs.RunningAsync(SwitchoverJob, cancel) is null
             ? (await RunAsync(context, resume: true, cancel)).Count(static p => p.State == "resumed")
             : 0;
 

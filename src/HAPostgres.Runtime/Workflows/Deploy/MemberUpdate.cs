@@ -3,6 +3,7 @@ using Docker.DotNet.Models;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Patroni;
 using HAPostgres.Runtime.Switchovers;
+using HAPostgres.Runtime.Workflows.Leaders;
 
 namespace HAPostgres.Runtime.Workflows.Deploy;
 

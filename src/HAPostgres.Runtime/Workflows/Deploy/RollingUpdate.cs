@@ -2,12 +2,12 @@ using System.Text.Json;
 using Docker.DotNet.Models;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Etcd;
-using HAPostgres.Runtime.Hosts;
 using HAPostgres.Runtime.Patroni;
 using HAPostgres.Runtime.Planning;
 using HAPostgres.Runtime.Postgres;
 using HAPostgres.Runtime.Rollout;
 using HAPostgres.Runtime.Swarm;
+using HAPostgres.Runtime.Workflows.Members;
 
 namespace HAPostgres.Runtime.Workflows.Deploy;
 

@@ -4,6 +4,7 @@ using HAPostgres.Runtime.Hosts;
 using HAPostgres.Runtime.Patroni;
 using HAPostgres.Runtime.Planning;
 using HAPostgres.Runtime.Swarm;
+using HAPostgres.Runtime.Workflows.Leaders;
 
 namespace HAPostgres.Runtime.Workflows.Drain;
 

@@ -6,6 +6,7 @@ using HAPostgres.Runtime.Patroni;
 using HAPostgres.Runtime.Planning;
 using HAPostgres.Runtime.Postgres;
 using HAPostgres.Runtime.Swarm;
+using HAPostgres.Runtime.Workflows.Leaders;
 using Npgsql;
 
 namespace HAPostgres.Runtime.Workflows.Drill;

@@ -3,6 +3,7 @@ using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Patroni;
 using HAPostgres.Runtime.Planning;
 using HAPostgres.Runtime.Workflows.Deploy;
+using HAPostgres.Runtime.Workflows.Leaders;
 
 namespace HAPostgres.Runtime.Workflows.Lifecycle;
 

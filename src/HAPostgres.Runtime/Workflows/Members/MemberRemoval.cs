@@ -1,10 +1,12 @@
 using Docker.DotNet;
 using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Hosts;
 using HAPostgres.Runtime.Membership;
 using HAPostgres.Runtime.Patroni;
 using HAPostgres.Runtime.Swarm;
+using HAPostgres.Runtime.Workflows.Leaders;
 
-namespace HAPostgres.Runtime.Hosts;
+namespace HAPostgres.Runtime.Workflows.Members;
 
 /// <summary>
 /// Takes members that left the manifest out of a cluster that is healthy without them. A member's service is removed last, since it is the

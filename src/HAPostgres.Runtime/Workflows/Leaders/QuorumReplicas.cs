@@ -1,6 +1,6 @@
 using HAPostgres.Runtime.Cluster;
 
-namespace HAPostgres.Runtime.Patroni;
+namespace HAPostgres.Runtime.Workflows.Leaders;
 
 /// <summary>
 /// When a member can be taken away. During a failover each replica may be the next leader. With quorum commit, a commit waits for any of

@@ -1,9 +1,11 @@
 using HAPostgres.Runtime.Agent;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Output;
+using HAPostgres.Runtime.Patroni;
+using HAPostgres.Runtime.Proxies;
 using HAPostgres.Runtime.Switchovers;
 
-namespace HAPostgres.Runtime.Patroni;
+namespace HAPostgres.Runtime.Workflows.Leaders;
 
 /// <summary>
 /// Hands the leader's role to a replica as planned. With transaction pooling the poolers hold their clients' queries back meanwhile:
@@ -12,7 +14,7 @@ namespace HAPostgres.Runtime.Patroni;
 /// </summary>
 internal static class Switchover
 {
-    public const string Purpose = "switchover";
+    public const string Purpose = Poolers.SwitchoverJob;
 
     /// <summary>Ten times what a switchover takes; then the poolers are resumed, whatever the state.</summary>
     private static readonly TimeSpan s_moveLimit = TimeSpan.FromSeconds(60);

@@ -1,7 +1,8 @@
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Etcd;
+using HAPostgres.Runtime.Patroni;
 
-namespace HAPostgres.Runtime.Patroni;
+namespace HAPostgres.Runtime.Workflows.Members;
 
 /// <summary>Deletes a replica's data and waits until Patroni has rebuilt it.</summary>
 internal static class Reinitialization

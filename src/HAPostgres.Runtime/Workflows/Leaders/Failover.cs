@@ -1,7 +1,8 @@
 using System.Text.Json;
 using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Patroni;
 
-namespace HAPostgres.Runtime.Patroni;
+namespace HAPostgres.Runtime.Workflows.Leaders;
 
 /// <summary>Promotes a replica in a cluster without a leader.</summary>
 internal static class Failover
