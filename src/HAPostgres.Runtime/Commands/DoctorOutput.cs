@@ -29,9 +29,8 @@ internal sealed class DoctorOutput(Reporter report, RunOptions options)
                 f.Id,
             })
         );
-        ILookup<bool, Finding> explained = Findings.Grouped(findings).ToLookup(static f => f.Cause is not null);
-        Finding? cause = explained[false].FirstOrDefault(static f => f.IsCause);
-        foreach (Finding finding in explained[false])
+        Finding[] unexplained = [.. Findings.Grouped(findings.Where(static f => f.Cause is null))];
+        foreach (Finding finding in unexplained)
         {
             Action<string, string> write = finding.Severity switch
             {
@@ -42,12 +41,12 @@ internal sealed class DoctorOutput(Reporter report, RunOptions options)
             write(finding.Where, $"{finding.SeverityName}: {finding.What}. What to do: {finding.Remedy}");
             if (finding.Severity == Severity.Problem && CommandOf(finding) is { } command)
                 report.Line("  command", command);
-            foreach (Finding symptom in finding == cause ? explained[true] : [])
+            foreach (Finding symptom in Findings.SymptomsOf(finding, findings))
                 report.Line("  related", $"{symptom.Where}: {symptom.What}");
         }
 
-        int problems = explained[false].Count(static f => f.Severity == Severity.Problem),
-            others = explained[false].Count() - problems;
+        int problems = unexplained.Count(static f => f.Severity == Severity.Problem),
+            others = unexplained.Length - problems;
         if (problems == 0)
             report.Good("doctor", others == 0 ? "no problems found" : $"no problems, {Plural.Of(others, "other finding")}");
         else

@@ -18,8 +18,12 @@ internal sealed class DatabaseRules(ClusterTopology manifest, ClusterState state
     private IEnumerable<Finding> Poolers()
     {
         foreach ((string node, string error) in State.PoolerLogins.Known ?? [])
-            yield return Symptom("pooler-login", $"pooler on {node}", $"logins from this machine fail: {error}")
-                .Advise($"Check that this machine can reach port {Deployed.PgBouncer.Port}, and run 'logs pgbouncer' for details.");
+            yield return (
+                Symptom("pooler-login", $"pooler on {node}", $"logins from this machine fail: {error}") with
+                {
+                    Subject = node,
+                }
+            ).Advise($"Check that this machine can reach port {Deployed.PgBouncer.Port}, and run 'logs pgbouncer' for details.");
         foreach ((string address, string status) in (State.Poolers.Known ?? []).Where(static p => p.State != "active"))
         {
             string where = $"pooler at {address}";
@@ -85,7 +89,9 @@ internal sealed class DatabaseRules(ClusterTopology manifest, ClusterState state
         if (Manifest.Patroni.Members.FirstOrDefault(m => m.SlotName == slot.Name) is { } member)
         {
             bool isFenced = MemberServices.Of(Manifest, State.Services).Any(m => m.Name == member.Name && m.IsFenced);
-            return finding.As(FindingRole.Symptom).Advise(isFenced ? MemberRules.Fenced : "Bring back the slot's member.");
+            return (finding with { Subject = member.Name })
+                .As(FindingRole.Symptom)
+                .Advise(isFenced ? MemberRules.Fenced : "Bring back the slot's member.");
         }
         return Manifest.Patroni.Slots.Any(s => s.Name == slot.Name)
             ? finding.Advise("If the slot is no longer needed, remove it from patroni.slots and deploy. Otherwise, Patroni recreates it.")

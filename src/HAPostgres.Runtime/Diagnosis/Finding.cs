@@ -5,6 +5,9 @@ namespace HAPostgres.Runtime.Diagnosis;
 /// <param name="Where">A host, member or service.</param>
 internal sealed record Finding(string Id, Severity Severity, string Where, string What)
 {
+    /// <summary>The host, member or service, if <see cref="Where"/> does not name it directly.</summary>
+    public string Subject { get; init; } = Where;
+
     public string Remedy { get; init; } = "";
 
     /// <summary>Replaces a remedy that names a single member or host if several of them share the finding.</summary>
@@ -80,13 +83,13 @@ internal enum FindingRole
 {
     Independent,
 
-    /// <summary>It explains the symptoms.</summary>
+    /// <summary>It explains the symptoms that <see cref="Causes"/> permits.</summary>
     Cause,
 
-    /// <summary>It is the cause if no other cause is known, and a symptom otherwise.</summary>
+    /// <summary>It is a symptom if a cause can explain it, and a cause otherwise.</summary>
     Suspect,
 
-    /// <summary>A failed member, task or read. Its remedy applies only if no cause is known.</summary>
+    /// <summary>A failed member, task or read. Its remedy applies only if no cause explains it.</summary>
     Symptom,
 }
 

@@ -8,7 +8,7 @@ internal static class Findings
     /// <returns>By severity. Data that could be lost is first, followed by the causes.</returns>
     public static IReadOnlyList<Finding> Of(ClusterTopology manifest, ClusterState state)
     {
-        // The first cause explains the symptoms, so each set precedes those that depend on it.
+        // If several causes can explain a symptom, the first one is used. Each set therefore precedes those that depend on it.
         Rules[] rules =
         [
             new HostRules(manifest, state),
@@ -30,7 +30,7 @@ internal static class Findings
             new ReadRules(manifest, state),
         ];
         List<Finding> all = [.. rules.SelectMany(static r => r.Find())];
-        Finding? cause = all.Find(static f => f.Role == FindingRole.Cause) ?? all.Find(static f => f.IsCause);
+        Causes causes = new(state.Running(manifest), state);
         return
         [
             .. all.Select(Explained)
@@ -38,23 +38,42 @@ internal static class Findings
         ];
 
         Finding Explained(Finding finding) =>
-            (finding.Role, cause?.Role) is (FindingRole.Symptom, not null) or (FindingRole.Suspect, FindingRole.Cause)
+            CauseOf(finding) is { } cause
                 ? new(finding.Id, finding.Severity, finding.Where, finding.What)
                 {
+                    Subject = finding.Subject,
                     Role = FindingRole.Symptom,
                     Checks = finding.Checks,
                     Cause = cause,
-                    Remedy = cause!.Remedy,
+                    Remedy = cause.Remedy,
                     Command = cause.Command,
                     NeedsPerson = cause.NeedsPerson,
                 }
                 : finding;
+
+        Finding? CauseOf(Finding finding) =>
+            finding.Role switch
+            {
+                FindingRole.Suspect => First(FindingRole.Cause, finding),
+                FindingRole.Symptom => First(FindingRole.Cause, finding)
+                    ?? (First(FindingRole.Suspect, finding) is { } suspect ? CauseOf(suspect) ?? suspect : null),
+                _ => null,
+            };
+
+        Finding? First(FindingRole role, Finding symptom) => all.Find(f => f.Role == role && causes.CanExplain(f, symptom));
     }
 
     /// <summary>Merges findings that differ only in their host, member or service. For display only: JSON lists each finding.</summary>
     public static IEnumerable<Finding> Grouped(IEnumerable<Finding> findings) =>
         from finding in findings
-        group finding by (finding.Id, finding.Severity, finding.What, Remedy: finding.SharedRemedy ?? finding.Remedy) into same
+        group finding by KeyOf(finding) into same
         let places = same.Select(static f => f.Where).Distinct().ToList()
         select places.Count == 1 ? same.First() : same.First() with { Where = string.Join(", ", places), Remedy = same.Key.Remedy };
+
+    /// <summary>The symptoms of a finding that <see cref="Grouped"/> has returned.</summary>
+    public static IEnumerable<Finding> SymptomsOf(Finding group, IEnumerable<Finding> findings) =>
+        Grouped(findings.Where(f => f.Cause is { } cause && KeyOf(cause) == KeyOf(group)));
+
+    private static (string Id, Severity Severity, string What, string Remedy) KeyOf(Finding finding) =>
+        (finding.Id, finding.Severity, finding.What, finding.SharedRemedy ?? finding.Remedy);
 }

@@ -28,7 +28,7 @@ internal sealed class MemberRules(ClusterTopology manifest, ClusterState state) 
             // The data of a standby cluster may conflict with its primary cluster instead.
             bool isOwnFault = isReplica && (!View!.IsStandby || State.History.Known is { Follows: true });
             if (error.Kind == LogErrorKind.Unread)
-                yield return ReadRules.Unread([$"the log of {service}: {error.Text}"]).Single();
+                yield return ReadRules.UnreadOn(service, $"the log of {service}: {error.Text}").Single();
             // The members of a standby cluster accept no commits.
             else if (isReplica && error.Kind == LogErrorKind.Diverged && !View!.IsStandby)
                 yield return KeepCommits(

@@ -25,18 +25,22 @@ internal sealed class ReadRules(ClusterTopology manifest, ClusterState state) : 
                 .. State.Database.Failed("the database"),
                 .. State.Dynamic.Failed("the dynamic configuration"),
                 .. State.Backups.Known?.Unseen ?? State.Backups.Failed("backups"),
-                .. State.Hosts.SelectMany(static h => h.Value.Failed(h.Key)),
-                .. State.Overlay.SelectMany(static h => h.Value.Failed($"the overlay network on {h.Key}")),
                 .. State.Access.Failed("logins"),
-                .. from server in State.Access.Known ?? []
-                where server.Error is not null && State.Serves(Deployed, server.Name)
-                select $"logins on {server.Name}: {server.Error}",
                 .. State.Errors.Failed("the logs"),
                 .. State.Upkeep.Failed("the swarm's settings"),
                 .. State.Updates.Failed("security updates"),
                 .. State.Unfinished.Failed(UnfinishedOperation.Subject),
             ]),
+            .. State.Hosts.SelectMany(static h => UnreadOn(h.Key, h.Value.Failed(h.Key))),
+            .. State.Overlay.SelectMany(static h => UnreadOn(h.Key, h.Value.Failed($"the overlay network on {h.Key}"))),
+            .. (State.Access.Known ?? [])
+                .Where(s => s.Error is not null && State.Serves(Deployed, s.Name))
+                .SelectMany(static s => UnreadOn(s.Name, $"logins on {s.Name}: {s.Error}")),
         ];
+
+    /// <param name="subject">The host or member that could not be read.</param>
+    public static IEnumerable<Finding> UnreadOn(string subject, params string[] reasons) =>
+        Unread(reasons).Select(finding => finding with { Subject = subject });
 
     public static IEnumerable<Finding> Unread(IEnumerable<string> reasons, params string[] checks) =>
         from reason in reasons
