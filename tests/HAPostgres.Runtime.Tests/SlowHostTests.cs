@@ -1,4 +1,5 @@
 using HAPostgres.InMemory;
+using HAPostgres.Runtime.Cli;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Hosts;
 using HAPostgres.Runtime.Planning;
@@ -47,6 +48,41 @@ public class SlowHostTests
                 Assert.Equal(variable, container.Env?.SingleOrDefault(static e => e.Contains("SCALE", StringComparison.Ordinal)));
             }
         );
+
+    [Theory]
+    [InlineData("20s", 30, 30, 10)]
+    [InlineData("90s", 10, 40, 40)]
+    [InlineData("90s", 60, 60, 40)]
+    public void The_timeout_raises_only_the_limits_of_Docker(string ttl, int minutes, int docker, int response)
+    {
+        var scale = new RunOptions { Timeout = TimeSpan.FromMinutes(minutes) }.ScaleFor(RenderedManifest.Of(Manifest(ttl)).Topology);
+
+        Assert.Equal(docker, scale.Of(ScaledLimit.Docker(TimeSpan.FromSeconds(10))).TotalSeconds);
+        Assert.Equal(response, scale.Of(ScaledLimit.Response(TimeSpan.FromSeconds(10))).TotalSeconds);
+    }
+
+    [Theory]
+    [InlineData(-TimeSpan.TicksPerMillisecond)]
+    [InlineData(100 * TimeSpan.TicksPerDay)]
+    [InlineData(long.MaxValue)]
+    public void An_infinite_or_huge_timeout_gives_limits_that_timers_accept(long ticks)
+    {
+        RunOptions options = new(new ClusterOptions { Timeout = new(ticks) });
+        TimeSpan scaled = options.ScaleFor(RenderedManifest.Of(Manifest("20s")).Topology).Of(ScaledLimit.Docker(new(ticks)));
+
+        using CancellationTokenSource timer = new(options.Timeout);
+        using HttpClient client = new() { Timeout = scaled };
+        Assert.Equal((TimeSpan.FromDays(24), TimeSpan.FromDays(24)), (options.Timeout, client.Timeout));
+    }
+
+    [Fact]
+    public void A_timeout_option_beyond_the_range_of_a_time_span_is_reduced()
+    {
+        System.CommandLine.Command command = new("status");
+        command.Add(GlobalOptions.All.Single(static o => o.Name == "--timeout"));
+
+        Assert.Equal(TimeSpan.FromDays(24), GlobalOptions.Read(command.Parse("--timeout 999999999d")).Timeout);
+    }
 
     private static string Manifest(string ttl) =>
         $$"""{ "name": "orders", "hosts": ["a"], "patroni": { "ttl": "{{ttl}}" }, "monitoring": { "prometheus": "a" } }""";

@@ -60,7 +60,7 @@ internal static class AgentProtocol
         return new(parts)
         {
             ["HAPG_AGENT"] = AgentBundle.For(AgentJobAttribute.Of(request).Function),
-            [TimeScale.Variable] = $"{cluster.ResponseScale}",
+            [TimeScale.Variable] = cluster.TimeScaleVariable,
         };
     }
 

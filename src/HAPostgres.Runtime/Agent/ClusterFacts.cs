@@ -20,8 +20,8 @@ internal sealed class ClusterFacts(ClusterTopology topology, IReadOnlyList<strin
     public Frontend Poolers => Of(ServiceNames.PgBouncer, ContainerPorts.Pool);
     public Frontend Proxies => Of(ServiceNames.HAProxy, ContainerPorts.Primary);
 
-    /// <summary>The agent reads it from its environment, as it does in a member's container.</summary>
-    internal int ResponseScale => TimeScale.Of(topology);
+    /// <summary>The agent reads this factor from its environment, as it does in a member's container.</summary>
+    internal string TimeScaleVariable => $"{TimeScale.Of(topology)}";
 
     private Frontend Of(string service, int port) => new($"tasks.{Name}_{service}", $"{service}.{Domain}", port);
 

@@ -10,7 +10,7 @@ internal static class AuditLog
 
     private const int LongestCommand = 200;
 
-    private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(5);
+    private static readonly ScaledLimit s_limit = ScaledLimit.Docker(TimeSpan.FromSeconds(5));
 
     /// <returns>The oldest first.</returns>
     public static Task<IReadOnlyList<AuditRecord>> ReadAsync(CommandContext context, CancellationToken cancel) =>
@@ -68,7 +68,7 @@ internal static class AuditLog
     /// <summary>Also after Ctrl-C. A record that cannot be written keeps nobody from repairing the cluster.</summary>
     private static async Task WriteAsync(CommandContext context, AuditRecord begun, AuditRecord record)
     {
-        using CancellationTokenSource limit = new(s_limit, context.Clock);
+        using CancellationTokenSource limit = new(context.Scale.Of(s_limit), context.Clock);
         if (!(await Observation.OfAsync(StoreAsync, CancellationToken.None)).IsSeen(out _, out string? reason))
             context.Report.Warn("history", $"this command could not be recorded: {reason}");
 

@@ -17,10 +17,10 @@ namespace HAPostgres.Runtime.Cli;
 /// </summary>
 internal static class ClusterGuard
 {
-    private static readonly TimeSpan s_updatePatience = TimeSpan.FromSeconds(30);
+    private static readonly ScaledLimit s_updatePatience = ScaledLimit.Docker(TimeSpan.FromSeconds(30));
 
     /// <summary>The time for a running command to notice that its lock was broken, and to remove its own jobs.</summary>
-    private static readonly TimeSpan s_abortPatience = TimeSpan.FromSeconds(10);
+    private static readonly ScaledLimit s_abortPatience = ScaledLimit.Docker(TimeSpan.FromSeconds(10));
 
     /// <param name="work">The command, which gets the token that ends with the lock.</param>
     public static Task<T> RunAsync<T>(
@@ -92,7 +92,7 @@ internal static class ClusterGuard
         if (request.BreakLock && previousOwner is not null)
             await Wait.UntilAsync(
                 context.Clock,
-                s_abortPatience,
+                context.Scale.Of(s_abortPatience),
                 async () => await context.Jobs.LeftoversAsync(previousOwner, cancel) is [],
                 cancel
             );
@@ -221,7 +221,7 @@ internal static class ClusterGuard
         bool told = false;
         bool quiet = await Wait.UntilAsync(
             context.Clock,
-            s_updatePatience,
+            context.Scale.Of(s_updatePatience),
             async () =>
             {
                 updating = Updating(

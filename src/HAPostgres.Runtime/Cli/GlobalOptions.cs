@@ -79,7 +79,7 @@ internal static class GlobalOptions
             Host = parsed.GetValue(s_host),
             Artifacts = parsed.GetValue(s_artifacts),
             Secrets = parsed.GetValue(s_secrets),
-            Timeout = parsed.GetValue(s_timeout) ?? TimeSpan.FromMinutes(10),
+            Timeout = ScaledLimit.Saturate(parsed.GetValue(s_timeout) ?? new ClusterOptions().Timeout),
             Yes = parsed.GetValue(s_yes),
             DryRun = parsed.GetValue(GuardOptions.DryRun),
             Json = parsed.GetValue(s_json),

@@ -12,7 +12,7 @@ internal static class MaintenanceMode
     /// <summary>
     /// From the start of a first deployment's containers to Patroni's first answer: 15 to 25 s were seen on three hosts, more under load.
     /// </summary>
-    private static readonly TimeSpan s_starting = TimeSpan.FromSeconds(90);
+    private static readonly ScaledLimit s_starting = ScaledLimit.Docker(TimeSpan.FromSeconds(90));
 
     /// <summary>
     /// Whether the cluster is in it. A swarm without members of Patroni has no maintenance mode. Members that are starting are waited for:
@@ -49,7 +49,7 @@ internal static class MaintenanceMode
             context.Report.Line("maintenance", "members are starting; waiting for a member to report the cluster state");
             await Wait.UntilAsync(
                 context.Clock,
-                s_starting * context.Swarm.Scale,
+                context.Scale.Of(s_starting),
                 async () =>
                 {
                     // Asked first: members that have started since then may answer the look.

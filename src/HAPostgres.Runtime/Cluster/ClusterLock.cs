@@ -26,6 +26,8 @@ internal sealed class ClusterLock : IAsyncDisposable
     /// <summary>Several renewals: a busy holder is not a dead one.</summary>
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(18);
 
+    private static readonly ScaledLimit s_releaseLimit = ScaledLimit.Docker(TimeSpan.FromSeconds(15));
+
     private readonly CommandContext _context;
     private readonly string _name;
     private readonly Dictionary<string, string> _labels;
@@ -97,7 +99,7 @@ internal sealed class ClusterLock : IAsyncDisposable
         _context.Swarm.Retries.IsLockExpired = null;
         if (!Lost)
         {
-            using CancellationTokenSource limit = new(TimeSpan.FromSeconds(15 * _context.Swarm.Scale));
+            using CancellationTokenSource limit = new(_context.Scale.Of(s_releaseLimit));
             try
             {
                 // Another command can have taken the lock since the last renewal.

@@ -10,10 +10,10 @@ namespace HAPostgres.Runtime.Cluster;
 internal sealed class ClusterObserver : IDisposable
 {
     /// <summary>A proxy answers in milliseconds, or while a member restarts in a few seconds.</summary>
-    private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(8);
+    private static readonly ScaledLimit s_limit = ScaledLimit.Response(TimeSpan.FromSeconds(8));
 
     /// <summary>How long after a failure of all ports the members are asked first: a firewall does not come and go.</summary>
-    private static readonly TimeSpan s_unreachable = TimeSpan.FromSeconds(30);
+    private static readonly ScaledLimit s_unreachable = ScaledLimit.Response(TimeSpan.FromSeconds(30));
 
     private readonly CommandContext _context;
     private readonly StatusPort _port;
@@ -41,13 +41,7 @@ internal sealed class ClusterObserver : IDisposable
             );
         }
         HAProxyTopology proxy = context.Topology.HAProxy;
-        _port = new StatusPort(
-            context.Swarm.Transport,
-            context.Secrets.CaPath,
-            proxy.StatsUser,
-            passwords,
-            s_limit * context.ResponseScale
-        );
+        _port = new StatusPort(context.Swarm.Transport, context.Secrets.CaPath, proxy.StatsUser, passwords, context.Scale.Of(s_limit));
     }
 
     /// <summary>Whether the last look at the status ports brought nothing, so that the view comes from inside.</summary>
@@ -64,7 +58,7 @@ internal sealed class ClusterObserver : IDisposable
     /// <summary>The view that a status port shows; where none does, the members' own, asked from inside the cluster's network.</summary>
     public async Task<Observation<ClusterView>> LookAsync(CancellationToken cancel)
     {
-        bool asked = _failed is not { } failed || _context.Clock.GetElapsedTime(failed) > s_unreachable * _context.ResponseScale;
+        bool asked = _failed is not { } failed || _context.Clock.GetElapsedTime(failed) > _context.Scale.Of(s_unreachable);
         Observation<ClusterView> ports = asked
             ? await LookAtPortsAsync(cancel)
             : Observation.NotSeen<ClusterView>("skipped after a recent failure");

@@ -1,4 +1,3 @@
-using HAPostgres.Estimates;
 using HAPostgres.Runtime.Output;
 using HAPostgres.Runtime.Secrets;
 using HAPostgres.Runtime.Swarm;
@@ -52,8 +51,8 @@ internal sealed record CommandContext(
     /// <summary>What all waits for the cluster go by.</summary>
     public TimeProvider Clock => Swarm.Clock;
 
-    /// <summary>The factor for the time in which the cluster's services must respond.</summary>
-    public int ResponseScale => TimeScale.Of(Compiled);
+    /// <summary>Turns a <see cref="ScaledLimit"/> into a duration.</summary>
+    public ScaledLimit.Scale Scale => Swarm.Scale.WithServicesOf(Compiled);
 
     /// <summary>Unique to this run of the program: marks its lock and its one-shot services.</summary>
     public string RunId => Jobs.Owner;

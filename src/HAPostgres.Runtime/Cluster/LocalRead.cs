@@ -10,7 +10,7 @@ namespace HAPostgres.Runtime.Cluster;
 /// </remarks>
 internal sealed class LocalRead(CommandContext context) : IDisposable
 {
-    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(6);
+    private static readonly ScaledLimit s_timeout = ScaledLimit.Response(TimeSpan.FromSeconds(6));
 
     private readonly List<AgentSession> _sessions = [];
 
@@ -29,7 +29,7 @@ internal sealed class LocalRead(CommandContext context) : IDisposable
         AgentSession session = SessionIn(container);
         string json = AgentProtocol.Write(request, await new AgentClient(context).FactsAsync(cancel));
         var read = await Observation.OfAsync(
-            () => session.AskAsync(json).WaitAsync(s_timeout * context.ResponseScale, context.Clock, cancel),
+            () => session.AskAsync(json).WaitAsync(context.Scale.Of(s_timeout), context.Clock, cancel),
             cancel
         );
         return read.IsSeen(out string? output, out _) ? AgentProtocol.Read<T>(new(true, 0, output, "")) : null;

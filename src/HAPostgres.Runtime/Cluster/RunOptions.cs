@@ -1,5 +1,3 @@
-using HAPostgres.Estimates;
-
 namespace HAPostgres.Runtime.Cluster;
 
 /// <summary>What the command line said, for every command.</summary>
@@ -8,7 +6,7 @@ internal sealed record RunOptions : ClusterOptions
     public RunOptions() { }
 
     public RunOptions(ClusterOptions options)
-        : base(options) { }
+        : base(options) => Timeout = ScaledLimit.Saturate(options.Timeout);
 
     public bool Yes { get; init; }
 
@@ -18,6 +16,5 @@ internal sealed record RunOptions : ClusterOptions
 
     public bool Verbose { get; init; }
 
-    /// <summary>The factor for the limits of Docker's work, which a longer <c>--timeout</c> also raises.</summary>
-    public int ScaleFor(ClusterTopology topology) => Math.Max(TimeScale.Of(topology), TimeScale.Of(Timeout, new ClusterOptions().Timeout));
+    public ScaledLimit.Scale ScaleFor(ClusterTopology topology) => new(topology, Timeout, new ClusterOptions().Timeout);
 }

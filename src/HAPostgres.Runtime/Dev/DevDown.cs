@@ -11,6 +11,8 @@ namespace HAPostgres.Runtime.Dev;
 /// <summary>Removes what <see cref="DevUp"/> created, wherever it was interrupted. It needs no image and no secret.</summary>
 internal sealed class DevDown(DevSession session)
 {
+    private static readonly ScaledLimit s_removalLimit = ScaledLimit.Docker(TimeSpan.FromSeconds(15));
+
     private SwarmClient Swarm => session.Engine.Swarm;
 
     /// <returns>Whether the cluster existed.</returns>
@@ -97,7 +99,7 @@ internal sealed class DevDown(DevSession session)
         if (
             !await Wait.UntilAsync(
                 Swarm.Clock,
-                TimeSpan.FromSeconds(15),
+                Swarm.Scale.Of(s_removalLimit),
                 async () => (left = await ObjectsAsync(cancel)).Length == 0,
                 cancel
             )

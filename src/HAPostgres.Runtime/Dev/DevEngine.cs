@@ -23,7 +23,7 @@ internal sealed class DevEngine(SwarmClient swarm, string id)
 
     private IDockerClient Api => swarm.Api;
 
-    public static async Task<DevEngine> ConnectAsync(string? host, int scale, CancellationToken cancel)
+    public static async Task<DevEngine> ConnectAsync(string? host, ScaledLimit.Scale scale, CancellationToken cancel)
     {
         SwarmClient swarm = SwarmClient.Open(host, scale);
         try

@@ -38,7 +38,7 @@ internal sealed record DevSession(ClusterTopology Source, DevEngine Engine, RunO
     public CommandContext Context(ClusterTopology topology) =>
         new(topology, Artifacts, Secrets, Engine.Swarm, Report, Options)
         {
-            Engines = new(new LocalPrograms(), Engine.Swarm.Endpoint, Engine.Swarm.NodeId),
+            Engines = new(new LocalPrograms(Engine.Swarm.Scale), Engine.Swarm.Endpoint, Engine.Swarm.NodeId, Engine.Swarm.Scale),
         };
 
     /// <summary>The topology of the last <c>dev up</c>, or null if this user has not run it.</summary>

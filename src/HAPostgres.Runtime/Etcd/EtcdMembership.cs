@@ -13,7 +13,7 @@ internal sealed class EtcdMembership(CommandContext context)
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(15);
 
     /// <summary>How long a container may need to start and to compare its volume with the member list.</summary>
-    private static readonly TimeSpan s_startup = TimeSpan.FromSeconds(90);
+    private static readonly ScaledLimit s_startup = ScaledLimit.Docker(TimeSpan.FromSeconds(90));
 
     private readonly EtcdAdministration _etcd = new(context);
 
@@ -244,7 +244,7 @@ internal sealed class EtcdMembership(CommandContext context)
         bool refuses = false;
         await Wait.UntilAsync(
             context.Clock,
-            s_startup * context.Swarm.Scale,
+            context.Scale.Of(s_startup),
             async () =>
             {
                 IReadOnlyList<TaskResponse> tasks = await context.Swarm.TasksAsync(member.Service.ID!, cancel);

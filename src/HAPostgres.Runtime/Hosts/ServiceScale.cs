@@ -6,6 +6,8 @@ namespace HAPostgres.Runtime.Hosts;
 /// <summary>How many tasks a service should have.</summary>
 internal static class ServiceScale
 {
+    private static readonly ScaledLimit s_stopMargin = ScaledLimit.Docker(TimeSpan.FromMinutes(1));
+
     public static Task SetAsync(CommandContext context, string service, ulong replicas, CancellationToken cancel) =>
         context.Swarm.UpdateServiceAsync(
             service,
@@ -22,7 +24,7 @@ internal static class ServiceScale
     /// <summary>Waits until no container of the service runs on a host that can be reached.</summary>
     public static async Task EndedAsync(CommandContext context, string service, CancellationToken cancel)
     {
-        TimeSpan limit = context.Topology.Patroni.StopGracePeriod.TimeSpan + TimeSpan.FromMinutes(context.Swarm.Scale);
+        TimeSpan limit = context.Topology.Patroni.StopGracePeriod.TimeSpan + context.Scale.Of(s_stopMargin);
         bool ended = await Wait.UntilAsync(
             context.Clock,
             limit,

@@ -13,7 +13,7 @@ internal sealed partial class StateReader
     private const StateParts PlanParts =
         StateParts.Members | StateParts.Etcd | StateParts.EtcdSteps | StateParts.Dynamic | StateParts.Settings | StateParts.Objects;
 
-    private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(20);
+    private static readonly ScaledLimit s_patience = ScaledLimit.Response(TimeSpan.FromSeconds(20));
 
     /// <summary>Makes three requests to a manager, which is cheap enough for a loop.</summary>
     public async Task<ClusterState> SwarmAsync(CancellationToken cancel) =>
@@ -31,7 +31,12 @@ internal sealed partial class StateReader
             return basis;
         // Without what it logs in with nothing would be seen, at whatever patience.
         _ = context.Observer;
-        basis = await WithClusterAsync(basis, PlanParts, basis.IsEtcdDown(context.Topology) ? TimeSpan.Zero : s_patience, cancel);
+        basis = await WithClusterAsync(
+            basis,
+            PlanParts,
+            basis.IsEtcdDown(context.Topology) ? TimeSpan.Zero : context.Scale.Of(s_patience),
+            cancel
+        );
         if (LostPackages.Of(context.Topology, basis).Count > 0)
             basis = basis with { PackageUse = await Observation.OfAsync(() => PackageUse.ReadAsync(context, cancel), cancel) };
         return basis with { PortsFailed = context.Observer.PortsFailed };

@@ -7,7 +7,7 @@ namespace HAPostgres.Runtime.Postgres;
 /// <summary>Logs in as the monitor role, over TLS, at any published port.</summary>
 internal sealed class Database
 {
-    private const int CommandSeconds = 30;
+    private static readonly ScaledLimit s_commandLimit = ScaledLimit.Response(TimeSpan.FromSeconds(30));
 
     /// <summary>For PgBouncer's new connection to the leader.</summary>
     private static readonly TimeSpan s_connecting = TimeSpan.FromSeconds(1);
@@ -30,7 +30,7 @@ internal sealed class Database
             );
     }
 
-    public int ConnectSeconds { get; init; } = 20;
+    public ScaledLimit ConnectLimit { get; init; } = ScaledLimit.Response(TimeSpan.FromSeconds(20));
 
     /// <summary>Where every host with a pooler publishes it.</summary>
     public int PoolerPort => _context.Topology.PgBouncer.Port;
@@ -101,8 +101,8 @@ internal sealed class Database
             RootCertificate = _context.Secrets.CaPath,
             Pooling = false,
             GssEncryptionMode = GssEncryptionMode.Disable,
-            Timeout = ConnectSeconds * _context.ResponseScale,
-            CommandTimeout = CommandSeconds * _context.ResponseScale,
+            Timeout = (int)_context.Scale.Of(ConnectLimit).TotalSeconds,
+            CommandTimeout = (int)_context.Scale.Of(s_commandLimit).TotalSeconds,
             ApplicationName = "hapostgres",
         };
         return _context.Swarm.Transport.OpenAsync(settings, cancel);

@@ -12,10 +12,10 @@ namespace HAPostgres.Runtime.Probes;
 /// <summary>Tests the cluster as a client. Every test runs, whatever the others find.</summary>
 internal sealed class ClientChecks(CommandContext context, CancellationToken cancel)
 {
-    private readonly TimeSpan _replication = TimeSpan.FromSeconds(15 * context.ResponseScale);
+    private static readonly ScaledLimit s_replication = ScaledLimit.Response(TimeSpan.FromSeconds(15));
 
     /// <summary>A standby cluster polls the repository every 5 s, and then replays all new WAL files.</summary>
-    private static readonly TimeSpan s_archive = TimeSpan.FromMinutes(1);
+    private static readonly ScaledLimit s_archive = ScaledLimit.Response(TimeSpan.FromMinutes(1));
 
     private readonly Database _database = new(context);
 
@@ -97,12 +97,12 @@ internal sealed class ClientChecks(CommandContext context, CancellationToken can
             retried = oldFailure ? " (the first login returned a cached error)" : "";
         clock.Restart();
         bool arrived =
-            await UntilAsync(read, $"to_regclass('{Table}') IS NOT NULL", _replication)
-            && await UntilAsync(read, $"EXISTS (SELECT FROM {Table} WHERE id = '{id}')", _replication);
+            await UntilAsync(read, $"to_regclass('{Table}') IS NOT NULL", s_replication)
+            && await UntilAsync(read, $"EXISTS (SELECT FROM {Table} WHERE id = '{id}')", s_replication);
         await Database.ExecuteAsync(write, $"DELETE FROM {Table} WHERE id = '{id}' OR written < now() - interval '1 day'", cancel);
         return arrived
             ? (true, $"{written}, read back after {Reporter.Seconds(clock.Elapsed)}{retried}")
-            : (false, $"the row did not reach the replica within {_replication.TotalSeconds:0} s");
+            : (false, $"the row did not reach the replica within {context.Scale.Of(s_replication).TotalSeconds:0} s");
     }
 
     private async Task<(bool, string)> FollowsAsync(NpgsqlConnection leader)
@@ -118,8 +118,13 @@ internal sealed class ClientChecks(CommandContext context, CancellationToken can
         return (replayed, $"{(replayed ? "has" : "has not")} replayed the archived WAL, last transaction: {last}");
     }
 
-    private Task<bool> UntilAsync(NpgsqlConnection connection, string condition, TimeSpan limit) =>
-        Wait.UntilAsync(context.Clock, limit, () => Database.ScalarAsync<bool>(connection, $"SELECT {condition}", cancel), cancel);
+    private Task<bool> UntilAsync(NpgsqlConnection connection, string condition, ScaledLimit limit) =>
+        Wait.UntilAsync(
+            context.Clock,
+            context.Scale.Of(limit),
+            () => Database.ScalarAsync<bool>(connection, $"SELECT {condition}", cancel),
+            cancel
+        );
 
     private Task<Check> ExpectAsync(string name, SwarmNode proxy, int port, string query, string prefix)
     {

@@ -10,7 +10,7 @@ internal sealed class OverlayTest(CommandContext context, IReadOnlyDictionary<st
     public const string Purpose = "echo";
 
     /// <summary>A host that has just joined the swarm or the network learns the other containers' addresses with a delay.</summary>
-    private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(12);
+    private static readonly ScaledLimit s_patience = ScaledLimit.Docker(TimeSpan.FromSeconds(12));
 
     /// <returns>The results by the host that sent the packets.</returns>
     /// <exception cref="DeployException">A target did not start.</exception>
@@ -26,7 +26,7 @@ internal sealed class OverlayTest(CommandContext context, IReadOnlyDictionary<st
             List<OverlayProbe.Target> targets = [];
             Paths paths = [];
             await Wait.UntilAsync(context.Clock, TimeSpan.FromDays(1), HaveStartedAsync, cancel, eager: true);
-            await Wait.UntilAsync(context.Clock, s_patience * context.Swarm.Scale, PassAsync, cancel);
+            await Wait.UntilAsync(context.Clock, context.Scale.Of(s_patience), PassAsync, cancel);
             await RequireTargetsAsync();
             return paths;
 

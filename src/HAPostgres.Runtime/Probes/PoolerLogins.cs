@@ -10,14 +10,14 @@ namespace HAPostgres.Runtime.Probes;
 internal static partial class PoolerLogins
 {
     /// <summary>A pooler without a server keeps its clients waiting for minutes.</summary>
-    private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(10);
+    private static readonly ScaledLimit s_limit = ScaledLimit.Response(TimeSpan.FromSeconds(10));
 
     /// <returns>The errors by host name.</returns>
     public static async Task<Dictionary<string, string>> FailuresAsync(CommandContext context, CancellationToken cancel)
     {
         Database database = new(context);
         using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        limit.CancelAfter(s_limit * context.ResponseScale);
+        limit.CancelAfter(context.Scale.Of(s_limit));
         var all = await Task.WhenAll((await context.ReadyNodesAsync(ServiceNames.PgBouncer, cancel)).Select(FailureAsync));
         return all.Where(static f => f.Error.Length > 0).DistinctBy(static f => f.Node).ToDictionary();
 

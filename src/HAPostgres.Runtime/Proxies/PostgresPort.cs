@@ -8,7 +8,7 @@ namespace HAPostgres.Runtime.Proxies;
 /// </summary>
 internal static class PostgresPort
 {
-    private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(8);
+    private static readonly ScaledLimit s_limit = ScaledLimit.Response(TimeSpan.FromSeconds(8));
 
     // Length 8 and the code of SSLRequest, 80877103.
     private static readonly byte[] s_request = [0, 0, 0, 8, 4, 210, 22, 47];
@@ -17,7 +17,7 @@ internal static class PostgresPort
     public static async Task<string?> SilenceAsync(CommandContext context, string address, int port, CancellationToken cancel)
     {
         using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        limit.CancelAfter(s_limit * context.ResponseScale);
+        limit.CancelAfter(context.Scale.Of(s_limit));
         try
         {
             using Stream stream = await context.Swarm.Transport.ConnectAsync(address, port, limit.Token);
@@ -30,7 +30,7 @@ internal static class PostgresPort
         catch (Exception e) when (!cancel.IsCancellationRequested && e is SocketException or IOException or OperationCanceledException)
         {
             return e is OperationCanceledException
-                ? $"no response within {s_limit.TotalSeconds * context.ResponseScale:0} s"
+                ? $"no response within {context.Scale.Of(s_limit).TotalSeconds:0} s"
                 : e.GetBaseException().Message.TrimEnd('.');
         }
     }

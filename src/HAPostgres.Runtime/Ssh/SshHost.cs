@@ -14,8 +14,8 @@ internal sealed partial record SshHost(string Address, IReadOnlyList<string> Log
     /// <summary>The path of the engine's socket; empty for the default.</summary>
     public string Socket => Syntax().Match(Address).Groups["socket"].Value;
 
-    /// <summary>The factor for the time limits of a connection.</summary>
-    public int Scale { get; init; } = 1;
+    /// <summary>Scales the time limits of a connection.</summary>
+    public ScaledLimit.Scale Scale { get; init; }
 
     public static bool HasScheme(string address) => address.StartsWith("ssh:", StringComparison.OrdinalIgnoreCase);
 

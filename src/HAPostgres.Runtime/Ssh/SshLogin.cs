@@ -30,8 +30,12 @@ internal static class SshLogin
     ];
 
     /// <summary>The options that limit the wait for a server that does not respond.</summary>
-    public static string[] Timeouts(int connectSeconds, int scale) =>
-        [$"-oConnectTimeout={connectSeconds * scale}", $"-oServerAliveInterval={10 * scale}"];
+    public static string[] Timeouts(int connectSeconds, ScaledLimit.Scale scale)
+    {
+        return [$"-oConnectTimeout={Scaled(connectSeconds)}", $"-oServerAliveInterval={Scaled(10)}"];
+
+        int Scaled(int seconds) => (int)scale.Of(ScaledLimit.Docker(TimeSpan.FromSeconds(seconds))).TotalSeconds;
+    }
 
     /// <summary>Returns when the remote command starts or ssh exits. The output of the user's shell startup files is discarded.</summary>
     /// <param name="arguments">Options, "--", the host, and the words of a shell command.</param>

@@ -6,6 +6,8 @@ namespace HAPostgres.Runtime.Ssh;
 /// <summary>Sends the Docker client's requests over a pool of SSH connections.</summary>
 internal sealed class SshTransport : IDockerHandlerFactory<SshHost>
 {
+    private static readonly ScaledLimit s_loginLimit = ScaledLimit.Docker(TimeSpan.FromMinutes(1));
+
     /// <summary>A placeholder for request URLs. The name is never resolved.</summary>
     public static Uri Endpoint { get; } = new("http://docker.invalid");
 
@@ -31,7 +33,7 @@ internal sealed class SshTransport : IDockerHandlerFactory<SshHost>
                 // accumulate until sshd rejects this machine.
                 ConnectCallback = async (_, _) =>
                 {
-                    using CancellationTokenSource limit = new(TimeSpan.FromMinutes(host.Scale));
+                    using CancellationTokenSource limit = new(host.Scale.Of(s_loginLimit));
                     return await SshConnection.OpenAsync(host, [], lifetime, limit.Token);
                 },
             };

@@ -97,7 +97,7 @@ internal sealed class StatusCollector(CommandContext context)
     private async Task<IReadOnlyList<ConnectionStatus>> ConnectionsAsync(IReadOnlyList<SwarmNode> nodes, CancellationToken cancel)
     {
         // A pooler without a leader holds every login until this timeout.
-        Database database = new(context) { ConnectSeconds = 8 };
+        Database database = new(context) { ConnectLimit = ScaledLimit.Response(TimeSpan.FromSeconds(8)) };
         List<Task<ConnectionStatus>> tests = [];
         foreach (SwarmNode node in nodes.Where(static n => n.Ready))
         {

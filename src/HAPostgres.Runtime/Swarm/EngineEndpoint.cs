@@ -11,6 +11,8 @@ namespace HAPostgres.Runtime.Swarm;
 /// <summary>Finds the engine in the order of the docker CLI: option, DOCKER_HOST, docker context, default socket.</summary>
 internal static class EngineEndpoint
 {
+    private static readonly ScaledLimit s_requestLimit = ScaledLimit.Docker(TimeSpan.FromSeconds(100));
+
     private static readonly string[] s_schemes = ["unix", "tcp", "http", "https"];
 
     private static readonly string[] s_files = ["ca.pem", "cert.pem", "key.pem"];
@@ -18,7 +20,7 @@ internal static class EngineEndpoint
     private static string Default => OperatingSystem.IsWindows() ? "npipe:////./pipe/docker_engine" : "unix:///var/run/docker.sock";
 
     /// <param name="registry">Credentials for what the engine asks a registry itself; the client library has no parameter for them.</param>
-    public static (IDockerClient Api, string Endpoint) Open(string? host, AuthConfig? registry = null, int scale = 1)
+    public static (IDockerClient Api, string Endpoint) Open(string? host, AuthConfig? registry = null, ScaledLimit.Scale scale = default)
     {
         Dictionary<string, string> headers = registry is null ? [] : new() { ["X-Registry-Auth"] = RegistryCredentials.Header(registry) };
         host ??= Environment.GetEnvironmentVariable("DOCKER_HOST") is { Length: > 0 } variable ? variable : null;
@@ -57,8 +59,8 @@ internal static class EngineEndpoint
     internal static DockerClient OverSsh(SshHost host, Dictionary<string, string> headers) =>
         Builder(headers, host.Scale).WithEndpoint(SshTransport.Endpoint).WithTransportOptions(new SshTransport(), host).Build();
 
-    private static DockerClientBuilder Builder(Dictionary<string, string> headers, int scale) =>
-        new DockerClientBuilder().WithHeaders(headers).WithTimeout(TimeSpan.FromSeconds(100 * scale));
+    private static DockerClientBuilder Builder(Dictionary<string, string> headers, ScaledLimit.Scale scale) =>
+        new DockerClientBuilder().WithHeaders(headers).WithTimeout(scale.Of(s_requestLimit));
 
     private static string CertificateDirectory() =>
         Environment.GetEnvironmentVariable("DOCKER_CERT_PATH") is { Length: > 0 } path

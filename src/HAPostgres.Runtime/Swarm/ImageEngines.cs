@@ -6,7 +6,7 @@ namespace HAPostgres.Runtime.Swarm;
 
 /// <summary>Finds the engine that builds images, and the engines of the nodes.</summary>
 /// <param name="manager">The address of the manager's engine.</param>
-internal sealed class ImageEngines(ILocalPrograms programs, string manager, string? managerId, int scale = 1)
+internal sealed class ImageEngines(ILocalPrograms programs, string manager, string? managerId, ScaledLimit.Scale scale = default)
 {
     private const string DockerHost = LocalPrograms.DockerHost;
 

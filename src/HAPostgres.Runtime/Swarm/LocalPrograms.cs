@@ -21,7 +21,7 @@ internal interface ILocalPrograms
 
 /// <summary>All SSH logins go through <see cref="SshLogin"/>, including those for a docker command with an ssh:// address.</summary>
 /// <param name="scale">See <see cref="SwarmClient.Scale"/>.</param>
-internal sealed class LocalPrograms(int scale = 1) : ILocalPrograms
+internal sealed class LocalPrograms(ScaledLimit.Scale scale = default) : ILocalPrograms
 {
     public const string DockerHost = "DOCKER_HOST";
 

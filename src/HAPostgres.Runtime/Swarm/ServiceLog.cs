@@ -12,7 +12,7 @@ internal static class ServiceLog
     private const string Refusal = "Unknown stream type: '3'";
 
     /// <summary>How long a manager may take to hand on what it has.</summary>
-    public static readonly TimeSpan Limit = TimeSpan.FromSeconds(15);
+    public static readonly ScaledLimit Limit = ScaledLimit.Docker(TimeSpan.FromSeconds(15));
 
     /// <summary>
     /// The ID with which <c>GetServiceLogsAsync</c> requests <c>/tasks/ID/logs</c>. Docker.DotNet has no method for that endpoint.

@@ -9,18 +9,18 @@ namespace HAPostgres.Runtime.Swarm;
 internal sealed class SwarmClient(IDockerClient api, string endpoint, TimeProvider clock) : IDisposable
 {
     /// <summary>A manager that has just come back answers only when it has found the others: more than 10 s were seen.</summary>
-    private static readonly TimeSpan s_connectTimeout = TimeSpan.FromSeconds(30);
+    private static readonly ScaledLimit s_connectTimeout = ScaledLimit.Docker(TimeSpan.FromSeconds(30));
 
     /// <summary>A registry that is cut off does not answer at all, and the deployment can go on without it.</summary>
-    private static readonly TimeSpan s_registryTimeout = TimeSpan.FromSeconds(15);
+    private static readonly ScaledLimit s_registryTimeout = ScaledLimit.Docker(TimeSpan.FromSeconds(15));
 
     /// <summary>A manager that is busy, or whose majority is about to be found, takes its time.</summary>
-    private static readonly TimeSpan s_creationTimeout = TimeSpan.FromMinutes(1);
+    private static readonly ScaledLimit s_creationTimeout = ScaledLimit.Docker(TimeSpan.FromMinutes(1));
 
     public IDockerClient Api { get; } = api;
 
-    /// <summary>The factor for the limits of jobs, SSH logins and requests to the engine.</summary>
-    public int Scale { get; set; } = 1;
+    /// <summary>Scales the limits of jobs, SSH logins and requests to the engine.</summary>
+    public ScaledLimit.Scale Scale { get; set; }
 
     public RequestRetries Retries { get; } = new(clock);
 
@@ -49,7 +49,7 @@ internal sealed class SwarmClient(IDockerClient api, string endpoint, TimeProvid
 
     /// <param name="host">"ssh://…", "unix://…" or "tcp://…"; null for DOCKER_HOST, the docker context or the default socket.</param>
     /// <exception cref="DeployException">The engine does not answer, has no swarm, or is a worker.</exception>
-    public static async Task<SwarmClient> ConnectAsync(string? host, CancellationToken cancel, int scale = 1)
+    public static async Task<SwarmClient> ConnectAsync(string? host, CancellationToken cancel, ScaledLimit.Scale scale = default)
     {
         SwarmClient client = Open(host, scale);
         try
@@ -65,7 +65,7 @@ internal sealed class SwarmClient(IDockerClient api, string endpoint, TimeProvid
     }
 
     /// <summary>Selects the engine without connecting to it.</summary>
-    public static SwarmClient Open(string? host, int scale = 1)
+    public static SwarmClient Open(string? host, ScaledLimit.Scale scale = default)
     {
         (IDockerClient api, string endpoint) = EngineEndpoint.Open(host, scale: scale);
         return new(api, endpoint, TimeProvider.System) { Host = host, Scale = scale };
@@ -164,7 +164,7 @@ internal sealed class SwarmClient(IDockerClient api, string endpoint, TimeProvid
             () =>
                 Api
                     .Swarm.CreateServiceAsync(create, CancellationToken.None)
-                    .WaitAsync(s_creationTimeout * Scale, Clock, CancellationToken.None),
+                    .WaitAsync(Scale.Of(s_creationTimeout), Clock, CancellationToken.None),
             HttpStatusCode.Conflict,
             cancel
         );
@@ -208,7 +208,7 @@ internal sealed class SwarmClient(IDockerClient api, string endpoint, TimeProvid
             async () =>
             {
                 using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-                limit.CancelAfter(s_registryTimeout);
+                limit.CancelAfter(Scale.Of(s_registryTimeout));
                 AuthConfig? credentials = await RegistryCredentials.OfAsync(image, ConfigDirectory, limit.Token);
                 using IDockerClient? own = credentials is null ? null : EngineEndpoint.Open(Host, credentials, Scale).Api;
                 return (await (own ?? Api).Distribution.InspectAsync(image, limit.Token)).Descriptor?.Digest is { Length: > 0 } digest
@@ -233,7 +233,7 @@ internal sealed class SwarmClient(IDockerClient api, string endpoint, TimeProvid
     public async Task<SystemInfoResponse> InfoAsync(CancellationToken cancel)
     {
         using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        limit.CancelAfter(s_connectTimeout * Scale);
+        limit.CancelAfter(Scale.Of(s_connectTimeout));
         try
         {
             return await Api.System.GetSystemInfoAsync(limit.Token);
@@ -242,7 +242,7 @@ internal sealed class SwarmClient(IDockerClient api, string endpoint, TimeProvid
         {
             string reason =
                 e is OperationCanceledException
-                    ? $"no response within {(s_connectTimeout * Scale).TotalSeconds.ToString(CultureInfo.InvariantCulture)} s"
+                    ? $"no response within {Scale.Of(s_connectTimeout).TotalSeconds.ToString(CultureInfo.InvariantCulture)} s"
                     : EngineFailure.Reason(e, Endpoint);
             throw new DeployException(
                 ExitCode.EngineUnreachable,

@@ -41,7 +41,7 @@ internal sealed record SwarmJob
 
     public IReadOnlyList<SwarmConfigReference> Configs { get; init; } = [];
 
-    /// <summary>From creation to end, including the pull of an image. It is multiplied by <see cref="SwarmClient.Scale"/>.</summary>
+    /// <summary>From creation to end, including the pull of an image. The runner scales it as <see cref="ScaledLimit.Docker"/>.</summary>
     public TimeSpan Limit { get; init; } = TimeSpan.FromMinutes(2);
 
     /// <summary>The command's timeout, if the command cannot continue without this job on this node.</summary>

@@ -20,13 +20,13 @@ internal sealed record SwarmJobLog(string Output, string Error, int? ExitCode)
     /// A host that has just joined, or whose manager has changed, gives no log for some seconds, and has it all the same: seen for more
     /// than 7 s on a swarm that had just been made.
     /// </summary>
-    private static readonly TimeSpan s_patience = TimeSpan.FromMinutes(1);
+    private static readonly ScaledLimit s_patience = ScaledLimit.Docker(TimeSpan.FromMinutes(1));
 
     /// <summary>For a log that may have no end: its script was killed, or never began.</summary>
-    private static readonly TimeSpan s_shortPatience = TimeSpan.FromSeconds(6);
+    private static readonly ScaledLimit s_shortPatience = ScaledLimit.Docker(TimeSpan.FromSeconds(6));
 
     /// <summary>A connection to a manager that is gone may stay silent.</summary>
-    private static readonly TimeSpan s_connection = TimeSpan.FromSeconds(15);
+    private static readonly ScaledLimit s_connection = ScaledLimit.Docker(TimeSpan.FromSeconds(15));
 
     private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(300);
 
@@ -51,11 +51,17 @@ internal sealed record SwarmJobLog(string Output, string Error, int? ExitCode)
     /// <param name="hasEnd">Whether the script is known to have come to its end.</param>
     public static async Task<Observation<SwarmJobLog>> ReadAsync(SwarmClient swarm, string service, bool hasEnd, CancellationToken cancel)
     {
-        TimeSpan patience = (hasEnd ? s_patience : s_shortPatience) * swarm.Scale;
+        TimeSpan patience = swarm.Scale.Of(hasEnd ? s_patience : s_shortPatience);
         long since = swarm.Clock.GetTimestamp();
         while (true)
         {
-            Observation<SwarmJobLog> log = await FollowAsync(swarm, service, hasEnd ? s_connection * swarm.Scale : patience, "all", cancel);
+            Observation<SwarmJobLog> log = await FollowAsync(
+                swarm,
+                service,
+                hasEnd ? swarm.Scale.Of(s_connection) : patience,
+                "all",
+                cancel
+            );
             if (log.IsSeen(out SwarmJobLog? seen, out _) && seen.ExitCode is not null || swarm.Clock.GetElapsedTime(since) >= patience)
                 return log;
             await Task.Delay(s_pause, swarm.Clock, cancel);

@@ -24,7 +24,7 @@ internal sealed class SwarmJobRunner(SwarmClient swarm, string cluster)
     /// <summary>A job with a higher limit survives an outage of the manager, and its limit is not scaled.</summary>
     private static readonly TimeSpan s_longJob = TimeSpan.FromMinutes(30);
 
-    private static readonly TimeSpan s_removalLimit = TimeSpan.FromSeconds(15);
+    private static readonly ScaledLimit s_removalLimit = ScaledLimit.Docker(TimeSpan.FromSeconds(15));
 
     /// <summary>After a job's limit its program still reads its log, for 75 s at most, and removes it.</summary>
     private static readonly TimeSpan s_afterLimit = TimeSpan.FromMinutes(6);
@@ -44,7 +44,7 @@ internal sealed class SwarmJobRunner(SwarmClient swarm, string cluster)
     public Task<SwarmJobResult> RunAsync(SwarmJob job, CancellationToken cancel) =>
         job.Limit > s_longJob
             ? swarm.Retries.DuringAsync(() => RunOnAnyNodeAsync(job, cancel), null, cancel)
-            : RunOnAnyNodeAsync(job with { Limit = new[] { job.Limit * swarm.Scale, job.LeastLimit }.Max() }, cancel);
+            : RunOnAnyNodeAsync(job with { Limit = new[] { swarm.Scale.Of(ScaledLimit.Docker(job.Limit)), job.LeastLimit }.Max() }, cancel);
 
     /// <summary>Swarm may choose a node that lacks the image or disk space. A job for any node then tries each node.</summary>
     private async Task<SwarmJobResult> RunOnAnyNodeAsync(SwarmJob job, CancellationToken cancel)
@@ -349,7 +349,7 @@ internal sealed class SwarmJobRunner(SwarmClient swarm, string cluster)
 
         async Task AttemptAsync()
         {
-            using CancellationTokenSource limit = new(s_removalLimit * swarm.Scale);
+            using CancellationTokenSource limit = new(swarm.Scale.Of(s_removalLimit));
             await swarm.Api.Swarm.RemoveServiceAsync(name, limit.Token);
         }
     }

@@ -30,7 +30,7 @@ internal static class TaskLog
                     Tail = count.ToString(CultureInfo.InvariantCulture),
                 };
                 using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-                limit.CancelAfter(ServiceLog.Limit * swarm.Scale);
+                limit.CancelAfter(swarm.Scale.Of(ServiceLog.Limit));
                 using MultiplexedStream stream = await swarm.Api.Swarm.GetServiceLogsAsync(service, false, parameters, limit.Token);
                 (string output, string error) = await ServiceLog.ReadAsync(service, () => stream.ReadOutputToEndAsync(limit.Token));
                 return Read(output + "\n" + error, task, count);

@@ -28,7 +28,7 @@ internal sealed class Examination(CommandContext context, StateParts parts)
     /// <summary>These are read when no job is running.</summary>
     private const StateParts Last = StateParts.PoolerLogins | StateParts.Upkeep | StateParts.OpenPorts | StateParts.Tests;
 
-    private static readonly TimeSpan s_outageLimit = TimeSpan.FromSeconds(22);
+    private static readonly ScaledLimit s_outageLimit = ScaledLimit.Docker(TimeSpan.FromSeconds(22));
     private static readonly TimeSpan s_grace = TimeSpan.FromSeconds(3);
 
     /// <summary>Whether to skip and abandon reads once the cause of an outage is known.</summary>
@@ -52,7 +52,7 @@ internal sealed class Examination(CommandContext context, StateParts parts)
             Finding? cause = Hurries ? Findings.Of(context.Topology, state).FirstOrDefault(static f => f.IsCause) : null;
             // A suspect may have a deeper cause, which the first reads would show.
             if (cause is not null && (cause.Role == FindingRole.Cause || pending.Count == 0))
-                deadline.CancelAfter(new[] { (s_outageLimit * context.Swarm.Scale) - context.Clock.GetElapsedTime(begin), s_grace }.Max());
+                deadline.CancelAfter(new[] { context.Scale.Of(s_outageLimit) - context.Clock.GetElapsedTime(begin), s_grace }.Max());
             StateParts next = Urgent(state) & ~started;
             if (next == StateParts.None && pending.Count == 0 && !deadline.IsCancellationRequested)
                 next = Remaining(state, cause) & ~started;

@@ -26,10 +26,10 @@ internal sealed class StatusFeed(CommandContext context, bool inSwarm = false)
     private static readonly TimeSpan s_quiet = TimeSpan.FromMinutes(4);
 
     /// <summary>A manager answers in milliseconds, or is gone.</summary>
-    private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(5);
+    private static readonly ScaledLimit s_limit = ScaledLimit.Docker(TimeSpan.FromSeconds(5));
 
     /// <summary>A one-shot service answers in some seconds; what was seen before is marked as old where it does not.</summary>
-    private static readonly TimeSpan s_limitInside = TimeSpan.FromSeconds(20);
+    private static readonly ScaledLimit s_limitInside = ScaledLimit.Docker(TimeSpan.FromSeconds(20));
 
     /// <summary>How often a browser gets a sign of life. The page takes the connection for lost after twice as long.</summary>
     private static readonly TimeSpan s_sign = TimeSpan.FromSeconds(5);
@@ -119,9 +119,9 @@ internal sealed class StatusFeed(CommandContext context, bool inSwarm = false)
         return swarm with { Members = members };
     }
 
-    private async Task<T> WithinAsync<T>(TimeSpan limit, Func<CancellationToken, Task<T>> look, CancellationToken cancel)
+    private async Task<T> WithinAsync<T>(ScaledLimit limit, Func<CancellationToken, Task<T>> look, CancellationToken cancel)
     {
-        using CancellationTokenSource timeout = new(limit, context.Clock);
+        using CancellationTokenSource timeout = new(context.Scale.Of(limit), context.Clock);
         using CancellationTokenSource end = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancel);
         return await look(end.Token);
     }

@@ -38,7 +38,7 @@ internal sealed record QueryReport(Statement[]? Statements, IReadOnlyList<Sessio
     /// <summary>Bypasses the poolers, which may be exhausted or paused.</summary>
     public static async Task<QueryReport> ReadAsync(CommandContext context, CancellationToken cancel)
     {
-        Database database = new(context) { ConnectSeconds = 5 };
+        Database database = new(context) { ConnectLimit = ScaledLimit.Response(TimeSpan.FromSeconds(5)) };
         List<string> failures = [];
         foreach (SwarmNode host in await context.ReadyNodesAsync(ServiceNames.HAProxy, cancel))
         {

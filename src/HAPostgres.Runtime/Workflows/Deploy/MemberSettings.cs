@@ -12,7 +12,7 @@ namespace HAPostgres.Runtime.Workflows.Deploy;
 internal sealed class MemberSettings(CommandContext context)
 {
     /// <summary>Time for several looks: each is a one-shot service, which takes some seconds.</summary>
-    private static readonly TimeSpan s_margin = TimeSpan.FromSeconds(30);
+    private static readonly ScaledLimit s_margin = ScaledLimit.Docker(TimeSpan.FromSeconds(30));
 
     /// <param name="dynamic">The dynamic configuration that the members shall have.</param>
     public async Task ApplyAsync(JsonObject dynamic, CancellationToken cancel)
@@ -30,7 +30,7 @@ internal sealed class MemberSettings(CommandContext context)
         // A change wakes every member; one that missed it looks in its next loop.
         bool taken = await Wait.UntilAsync(
             context.Clock,
-            context.Topology.Patroni.LoopWait.TimeSpan + s_margin,
+            context.Topology.Patroni.LoopWait.TimeSpan + context.Scale.Of(s_margin),
             async () =>
             {
                 // A look that fails is followed by another one; it must not end the rollout.

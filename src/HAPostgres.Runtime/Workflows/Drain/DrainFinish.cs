@@ -10,7 +10,7 @@ namespace HAPostgres.Runtime.Workflows.Drain;
 /// <remarks>The state is the node's ID, or null if the host has been removed from the manifest.</remarks>
 internal sealed class DrainFinish(CommandContext context, string host) : IWorkflow<string?>
 {
-    private static readonly TimeSpan s_verifyLimit = TimeSpan.FromMinutes(2);
+    private static readonly ScaledLimit s_verifyLimit = ScaledLimit.Docker(TimeSpan.FromMinutes(2));
 
     /// <summary>The unfinished drain of another host, which must stay recorded.</summary>
     private UnfinishedOperation? _other;
@@ -96,7 +96,7 @@ internal sealed class DrainFinish(CommandContext context, string host) : IWorkfl
     private async Task VerifyAsync(CancellationToken cancel)
     {
         Check[] failed = [];
-        if (!await Wait.UntilAsync(context.Clock, _isHeld ? TimeSpan.MinValue : s_verifyLimit * context.Swarm.Scale, PassesAsync, cancel))
+        if (!await Wait.UntilAsync(context.Clock, _isHeld ? TimeSpan.MinValue : context.Scale.Of(s_verifyLimit), PassesAsync, cancel))
             throw DeployException.Failed(
                 $"{host} accepts tasks, but 'verify' fails: "
                     + $"{string.Join("; ", Checklist.Grouped(failed).Select(static c => $"{c.Name}: {c.Detail}"))}.",

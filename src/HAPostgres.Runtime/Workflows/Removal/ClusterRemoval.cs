@@ -12,6 +12,9 @@ namespace HAPostgres.Runtime.Workflows.Removal;
 /// <summary>Removes the stack with all its records and, on request, its data on every host.</summary>
 internal sealed class ClusterRemoval(CommandContext context)
 {
+    private static readonly ScaledLimit s_stopMargin = ScaledLimit.Docker(TimeSpan.FromMinutes(1));
+    private static readonly ScaledLimit s_networkLimit = ScaledLimit.Docker(TimeSpan.FromSeconds(30));
+
     /// <summary>What a person has to type before data is deleted.</summary>
     public const string Confirmation = "DELETE ALL DATA";
 
@@ -114,7 +117,7 @@ internal sealed class ClusterRemoval(CommandContext context)
             await IgnoreMissing(context.Swarm.Api.Swarm.RemoveServiceAsync(service.ID!, cancel));
             context.Report.Detail("service", $"{service.Spec!.Name} removed");
         }
-        TimeSpan limit = context.Topology.Patroni.StopGracePeriod.TimeSpan + TimeSpan.FromMinutes(context.Swarm.Scale);
+        TimeSpan limit = context.Topology.Patroni.StopGracePeriod.TimeSpan + context.Scale.Of(s_stopMargin);
         IReadOnlyList<TaskResponse> left = [];
         bool gone = await Wait.UntilAsync(
             context.Clock,
@@ -153,7 +156,7 @@ internal sealed class ClusterRemoval(CommandContext context)
         string reason = "";
         bool gone = await Wait.UntilAsync(
             context.Clock,
-            TimeSpan.FromSeconds(30),
+            context.Scale.Of(s_networkLimit),
             async () =>
             {
                 try

@@ -12,7 +12,7 @@ namespace HAPostgres.Runtime.Workflows.Repair;
 internal sealed class ClusterRepair(CommandContext context, RepairScope scope)
 {
     /// <summary>After this time the command continues, because its own steps may be the rest of the repair.</summary>
-    public static readonly TimeSpan LeaderLimit = TimeSpan.FromMinutes(2);
+    public static readonly ScaledLimit LeaderLimit = ScaledLimit.Response(TimeSpan.FromMinutes(2));
 
     private readonly HashSet<string> _done = [];
     private IReadOnlyList<Finding> _findings = [];
@@ -175,8 +175,8 @@ internal sealed class ClusterRepair(CommandContext context, RepairScope scope)
     private async Task WaitForLeaderAsync(CancellationToken cancel)
     {
         WaitProgress progress = new(context.Report, context.Clock);
-        if (!await Wait.UntilAsync(context.Clock, LeaderLimit, HasLeaderAsync, cancel))
-            context.Report.Warn("repair", $"no leader was found within {LeaderLimit.TotalSeconds:0} s");
+        if (!await Wait.UntilAsync(context.Clock, context.Scale.Of(LeaderLimit), HasLeaderAsync, cancel))
+            context.Report.Warn("repair", $"no leader was found within {context.Scale.Of(LeaderLimit).TotalSeconds:0} s");
 
         async Task<bool> HasLeaderAsync()
         {

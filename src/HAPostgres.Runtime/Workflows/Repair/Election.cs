@@ -133,10 +133,13 @@ internal sealed class Election(CommandContext context, ClusterState state)
             await ServiceScale.SetAsync(context, member.Service.Spec!.Name!, 1, cancel);
         ILookup<bool, DeployedMember> running = _members.ExceptBy(record.Waiting, static m => m.Name).ToLookup(m => m.Name == leader);
         await Task.WhenAll(running[true].Select(m => RestartPatroniAsync(m, cancel)));
-        if (await Wait.UntilAsync(context.Clock, ClusterRepair.LeaderLimit, HasRegisteredAsync, cancel))
+        if (await Wait.UntilAsync(context.Clock, context.Scale.Of(ClusterRepair.LeaderLimit), HasRegisteredAsync, cancel))
             await Task.WhenAll(running[false].Select(m => RestartPatroniAsync(m, cancel)));
         else
-            context.Report.Warn(leader, $"has not registered in etcd within {ClusterRepair.LeaderLimit.TotalSeconds:0} s");
+            context.Report.Warn(
+                leader,
+                $"has not registered in etcd within {context.Scale.Of(ClusterRepair.LeaderLimit).TotalSeconds:0} s"
+            );
 
         async Task<bool> HasRegisteredAsync() =>
             (await Observation.OfAsync(() => ClusterRecord.ReadAsync(context, cancel), cancel)).Known is { Configuration.Length: > 0 };

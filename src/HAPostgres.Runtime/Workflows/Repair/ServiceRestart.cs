@@ -7,7 +7,7 @@ namespace HAPostgres.Runtime.Workflows.Repair;
 /// <summary>Replaces the tasks of several services at the same time. It is for services that are already unusable.</summary>
 internal static class ServiceRestart
 {
-    private static readonly TimeSpan s_startLimit = TimeSpan.FromMinutes(1);
+    private static readonly ScaledLimit s_startLimit = ScaledLimit.Docker(TimeSpan.FromMinutes(1));
 
     /// <summary>Returns when the new tasks run. A service that has another fault only causes a warning.</summary>
     /// <param name="change">Changes the container's specification in the same update.</param>
@@ -25,7 +25,7 @@ internal static class ServiceRestart
         if (
             !await Wait.UntilAsync(
                 context.Clock,
-                context.Topology.Patroni.StopGracePeriod.TimeSpan + (s_startLimit * context.Swarm.Scale),
+                context.Topology.Patroni.StopGracePeriod.TimeSpan + context.Scale.Of(s_startLimit),
                 IsDoneAsync,
                 cancel
             )

@@ -19,7 +19,7 @@ internal sealed class NetworkCreation(
 {
     private const int DefaultMtu = 1500;
 
-    private static readonly TimeSpan s_allocation = TimeSpan.FromSeconds(20);
+    private static readonly ScaledLimit s_allocation = ScaledLimit.Docker(TimeSpan.FromSeconds(20));
 
     private ClusterTopology Topology => context.Topology;
 
@@ -101,7 +101,7 @@ internal sealed class NetworkCreation(
             fitted.Options[ComposeNetwork.MtuOption] = mtu.ToString(CultureInfo.InvariantCulture);
         await context.Swarm.Api.Networks.CreateNetworkAsync(fitted, cancel);
         // Swarm lists the driver and the subnet only after it has allocated them, which never happens if the subnet is taken.
-        if (await Wait.UntilAsync(context.Clock, s_allocation * context.Swarm.Scale, IsAllocatedAsync, cancel, eager: true))
+        if (await Wait.UntilAsync(context.Clock, context.Scale.Of(s_allocation), IsAllocatedAsync, cancel, eager: true))
             return subnet;
         await context.Swarm.Api.Networks.DeleteNetworkAsync(network.Name, cancel);
         throw DeployException.Failed(
