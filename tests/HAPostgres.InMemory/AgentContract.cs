@@ -94,6 +94,7 @@ internal sealed class AgentContract(CommandContext context, CancellationToken ca
                 && primary.Name == leader
                 && primary.WrongPasswords.SequenceEqual(wrong.Keys)
         );
+        await ReturnsAsync(new MemberWork.Request(), static r => r.Values.Values.Count(static w => !w.ReplayPaused) == 3);
         await ReturnsAsync(
             new ServerSettings.Request(),
             static r =>

@@ -301,6 +301,7 @@ internal sealed class InMemoryCluster : IDisposable
         job.Request switch
         {
             ServerAccess.Request request => Access(job, request),
+            MemberWork.Request => Patroni.Work.Read(job.Members, Patroni.Runs),
             AccessRepair.Request request => Restore(request),
             DatabaseFacts.Request => JobAnswer.Of(new DatabaseFacts([], [], new(0, TimeSpan.Zero), "7000000000000000001")),
             ServerSettings.Request => Patroni.Settings(job.Members, Roles.MonitorError(job)),

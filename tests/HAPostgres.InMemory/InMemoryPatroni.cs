@@ -20,6 +20,8 @@ internal sealed class InMemoryPatroni(TimeProvider clock, Func<string, string?> 
 
     public JsonObject Dynamic { get; private set; } = [];
 
+    public InMemoryWork Work { get; } = new();
+
     public string? Leader { get; private set; }
 
     public long Timeline { get; private set; } = 1;
@@ -269,7 +271,10 @@ internal sealed class InMemoryPatroni(TimeProvider clock, Func<string, string?> 
         if (Runs(name))
             member["timeline"] = Timeline;
         if (name != Leader)
+        {
             member["lag"] = Runs(name) ? 0 : "unknown";
+            member["replay_lag"] = Runs(name) ? Work.Backlog.GetValueOrDefault(name) : "unknown";
+        }
         return member;
     }
 

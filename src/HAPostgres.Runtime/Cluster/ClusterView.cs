@@ -32,9 +32,12 @@ internal sealed record ClusterView(IReadOnlyList<MemberView> Members, bool Pause
 
 /// <param name="Role">"leader", "standby_leader", "replica", "sync_standby" or "quorum_standby".</param>
 /// <param name="State">"running" for a leader, "streaming" for a replica that receives.</param>
-/// <param name="Lag">Bytes of WAL that are not replayed yet; null where unknown.</param>
+/// <param name="Lag">Bytes of WAL that are not replayed yet; null if unknown. Each member publishes its position once per loopWait.</param>
 internal sealed record MemberView(string Name, string Role, string State, long? Timeline, long? Lag, bool PendingRestart)
 {
+    /// <summary>Bytes of WAL that the replica has not received yet, which a promotion would lose; null if unknown.</summary>
+    public long? ReceiveLag { get; init; } = Lag;
+
     public bool IsLeader => LeadsAs(Role);
 
     public bool IsSynchronous => Role is "sync_standby" || IsOfQuorum;
@@ -65,9 +68,14 @@ internal sealed record MemberView(string Name, string Role, string State, long? 
             Text(member, "role"),
             Text(member, "state"),
             member.Number("timeline"),
-            member.Number("lag"),
+            // A member with a Patroni before 4.1 publishes only the received position.
+            member.Number("replay_lag") ?? member.Number("lag"),
             member.IsTrue("pending_restart") && !(isStandby && InheritsLimits(member))
-        );
+        )
+        {
+            // Unlike "receive_lag", this includes WAL that was restored from an archive.
+            ReceiveLag = member.Number("lag"),
+        };
 
     public override string ToString() =>
         string.Create(

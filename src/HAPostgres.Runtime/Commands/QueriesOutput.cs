@@ -30,7 +30,7 @@ internal static class QueriesOutput
         {
             report.Console.WriteLine(title);
             foreach (string line in lines.DefaultIfEmpty("none"))
-                report.Console.WriteLine($"  {QueryText.Escape(line)}");
+                report.Console.WriteLine($"  {PlainText.Escape(line)}");
             report.Console.WriteLine();
         }
     }

@@ -23,6 +23,7 @@ internal static class Findings
             new ElectionRules(manifest, state),
             new SettingRules(manifest, state),
             new AccessRules(manifest, state),
+            new ReplayRules(manifest, state),
             new MemberRules(manifest, state),
             new DatabaseRules(manifest, state),
             new WraparoundRules(manifest, state),

@@ -26,6 +26,7 @@ internal sealed class ReadRules(ClusterTopology manifest, ClusterState state) : 
                 .. State.Dynamic.Failed("the dynamic configuration"),
                 .. State.Backups.Known?.Unseen ?? State.Backups.Failed("backups"),
                 .. State.Access.Failed("logins"),
+                .. State.Work.Failed("the sessions"),
                 .. State.Errors.Failed("the logs"),
                 .. State.Upkeep.Failed("the swarm's settings"),
                 .. State.Updates.Failed("security updates"),
@@ -36,6 +37,9 @@ internal sealed class ReadRules(ClusterTopology manifest, ClusterState state) : 
             .. (State.Access.Known ?? [])
                 .Where(s => s.Error is not null && State.Serves(Deployed, s.Name))
                 .SelectMany(static s => UnreadOn(s.Name, $"logins on {s.Name}: {s.Error}")),
+            .. (State.Work.Known?.Errors ?? [])
+                .Where(e => State.Serves(Deployed, e.Key) && State.Server(e.Key)?.Error is null)
+                .SelectMany(static e => UnreadOn(e.Key, $"the sessions on {e.Key}: {e.Value}")),
         ];
 
     /// <param name="subject">The host or member that could not be read.</param>

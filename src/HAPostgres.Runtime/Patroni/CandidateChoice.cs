@@ -6,8 +6,8 @@ namespace HAPostgres.Runtime.Patroni;
 internal static class CandidateChoice
 {
     /// <param name="to">The member asked for; null for the best one.</param>
-    /// <returns>A replica that streams on the leader's timeline, is synchronous where the cluster is, and has next to nothing left to
-    /// replay.</returns>
+    /// <returns>A replica that streams on the leader's timeline, is synchronous where the cluster is, and has received nearly all WAL.
+    /// The switchover waits for its replay.</returns>
     /// <exception cref="DeployException">There is none, or the one asked for is not fit, with the reason.</exception>
     public static MemberView ForSwitchover(ClusterTopology topology, ClusterView view, string? to)
     {
@@ -65,7 +65,7 @@ internal static class CandidateChoice
             // No commit of the cluster that a standby cluster follows waits for it.
             : patroni.SynchronousMode != SynchronousMode.Off && leader.Role != MemberView.StandbyLeader && !replica.IsSynchronous
                 ? "is not synchronous, so acknowledged commits could be lost"
-            : replica.Lag is not { } lag ? "has an unknown replication lag"
+            : replica.ReceiveLag is not { } lag ? "has an unknown replication lag"
             : patroni.MaximumLagOnFailover is ByteSize limit && lag > limit.Bytes
                 ? $"lags by {lag} bytes, which exceeds maximumLagOnFailover ({limit})"
             // Nothing would be lost, but writes would stop until the leader has sent it all: no reason to give up a leader that works.

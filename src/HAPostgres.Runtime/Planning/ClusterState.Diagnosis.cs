@@ -1,4 +1,5 @@
 using Docker.DotNet.Models;
+using HAPostgres.Runtime.Agent;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Etcd;
 using HAPostgres.Runtime.Hosts;
@@ -20,6 +21,8 @@ internal sealed partial record ClusterState
         Observation.NotYet<IReadOnlyList<UnfinishedOperation>>();
 
     public Observation<ServerAccess[]> Access { get; init; } = Observation.NotYet<ServerAccess[]>();
+
+    public Observation<Readings<MemberWork>> Work { get; init; } = Observation.NotYet<Readings<MemberWork>>();
 
     public Observation<ClusterRecord> Record { get; init; } = Observation.NotYet<ClusterRecord>();
 

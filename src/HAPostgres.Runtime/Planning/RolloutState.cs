@@ -242,9 +242,10 @@ internal sealed record RolloutState
                                     Role = next.Role,
                                     State = next.State,
                                     Lag = next.Lag,
+                                    ReceiveLag = next.ReceiveLag,
                                     PendingRestart = m.PendingRestart && Shrinks,
                                 }
-                            : m == next ? m with { Role = before.Role, State = before.State, Lag = null }
+                            : m == next ? m with { Role = before.Role, State = before.State, Lag = null, ReceiveLag = null }
                             : m
                         ),
                     ],

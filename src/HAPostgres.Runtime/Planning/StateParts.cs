@@ -27,6 +27,7 @@ internal enum StateParts
     Overlay = 1 << 17,
     PoolerLogins = 1 << 18,
     Upkeep = 1 << 19,
+    Work = 1 << 26,
 
     /// <summary>Extends <see cref="Upkeep"/>. It is meaningless inside the swarm.</summary>
     OpenPorts = 1 << 20,

@@ -53,6 +53,7 @@ internal sealed partial class StateReader(CommandContext context)
         Read(StateParts.Objects, c => DeclaredObjects.ReadAsync(context, c), static (s, o) => s with { Objects = o });
         Read(StateParts.Certificates, c => CertificateProbe.ReadAsync(context, c), static (s, o) => s with { Certificates = o });
         Read(StateParts.Access, c => ServerAccess.ReadAsync(context, deployed, roles, c), static (s, o) => s with { Access = o });
+        Read(StateParts.Work, c => MemberWork.ReadAsync(context, c), static (s, o) => s with { Work = o });
         Read(StateParts.Record, c => ClusterRecord.ReadAsync(context, c), static (s, o) => s with { Record = o });
         Read(StateParts.Errors, c => ErrorsAsync(state, c), static (s, o) => s with { Errors = o });
         Read(StateParts.PoolerLogins, c => PoolerLogins.FailuresAsync(context, c), static (s, o) => s with { PoolerLogins = o });

@@ -18,7 +18,8 @@ internal sealed class Examination(CommandContext context, StateParts parts)
         Common | Services | StateParts.Applications | StateParts.Hosts | StateParts.PoolerLogins | StateParts.Upkeep;
     public const StateParts ForDoctor = ForPage | StateParts.Overlay | StateParts.OpenPorts;
 
-    private const StateParts Common = ForRepair | StateParts.Etcd | StateParts.History | StateParts.Objects | StateParts.Certificates;
+    private const StateParts Common =
+        ForRepair | StateParts.Etcd | StateParts.History | StateParts.Objects | StateParts.Certificates | StateParts.Work;
     private const StateParts Services =
         StateParts.Dynamic | StateParts.Learners | StateParts.Poolers | StateParts.Database | StateParts.Backups;
     private const StateParts First = ForRepair | StateParts.Applications | StateParts.Hosts | StateParts.Overlay;

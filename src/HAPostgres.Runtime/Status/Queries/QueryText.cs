@@ -22,8 +22,6 @@ internal static partial class QueryText
         return string.Join(' ', text.Split([' ', '\t', '\r', '\n'], StringSplitOptions.RemoveEmptyEntries));
     }
 
-    public static string Escape(string text) => Controls().Replace(text, static c => $"\\u{(int)c.Value[0]:x4}");
-
     // A token that is truncated, dollar-quoted or nested, or that has a backslash, extends to the end of the statement.
     [GeneratedRegex(
         """
@@ -35,7 +33,4 @@ internal static partial class QueryText
         matchTimeoutMilliseconds: 5000
     )]
     private static partial Regex Tokens();
-
-    [GeneratedRegex(@"[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]", RegexOptions.None, matchTimeoutMilliseconds: 5000)]
-    private static partial Regex Controls();
 }

@@ -89,7 +89,7 @@ internal static class Failover
             .OrderByDescending(static r => r.IsSynchronous)
             .ThenByDescending(r => wal.Positions.GetValueOrDefault(r.Name))
             .ThenByDescending(static r => r.Timeline ?? 0)
-            .ThenBy(static r => r.Lag ?? long.MaxValue)
+            .ThenBy(static r => r.ReceiveLag ?? long.MaxValue)
             .ThenBy(static r => r.Name, StringComparer.Ordinal)
             .FirstOrDefault()
         ?? throw DeployException.Failed(
