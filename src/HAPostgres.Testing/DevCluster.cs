@@ -4,8 +4,9 @@ using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Commands;
 using HAPostgres.Runtime.Commands.Checking;
 using HAPostgres.Runtime.Dev;
+using HAPostgres.Runtime.Diagnosis;
 using HAPostgres.Runtime.Output;
-using HAPostgres.Runtime.Patroni;
+using HAPostgres.Runtime.Workflows;
 using HAPostgres.Runtime.Workflows.Leaders;
 using Npgsql;
 
@@ -127,7 +128,7 @@ public sealed class DevCluster : IDisposable
         InTurnAsync(
             async token =>
             {
-                await ClusterHealth.WaitAsync(_context, token);
+                await GateWait.ForMembersAsync(_context, Gate.Members, token);
                 return await ClusterGuard.RunAsync(
                     _context,
                     new(command.Name, command.Guard, BreakLock: false, MaintenanceUnseen: false),

@@ -1,8 +1,8 @@
 using HAPostgres.Runtime;
 using HAPostgres.Runtime.Cluster;
-using HAPostgres.Runtime.Patroni;
+using HAPostgres.Runtime.Diagnosis;
+using HAPostgres.Runtime.Workflows;
 using HAPostgres.Runtime.Workflows.Drill;
-using HAPostgres.Runtime.Workflows.Leaders;
 
 namespace HAPostgres.Testing;
 
@@ -11,7 +11,7 @@ internal static class LeaderKill
     public static async Task<LeaderChange> RunAsync(CommandContext context, CancellationToken cancel)
     {
         MemberView old =
-            (await QuorumReplicas.WaitAsync(context, cancel)).ServingLeader
+            (await GateWait.ForQuorumAsync(context, cancel)).ServingLeader
             ?? throw DeployException.Failed("There is no leader to kill.", "Run 'hapg dev doctor'.");
         await new FaultDrill(context).KillMemberAsync(old, FaultDrill.ContainerFault, cancel);
         // Patroni reports the old state for some time. Every promotion starts a new timeline.
@@ -24,7 +24,7 @@ internal static class LeaderKill
             cancel
         );
         return promoted
-            ? new(old.Name, (await ClusterHealth.WaitAsync(context, cancel)).Leader!.Name)
+            ? new(old.Name, (await GateWait.ForMembersAsync(context, Gate.Members, cancel)).Leader!.Name)
             : throw new DeployException(
                 ExitCode.TimedOut,
                 $"No promotion was observed after {old.Name} was killed.",

@@ -1,5 +1,4 @@
 using System.Net;
-using HAPostgres.Runtime.Patroni;
 using HAPostgres.Runtime.Workflows.Leaders;
 
 namespace HAPostgres.InMemory;

@@ -1,5 +1,6 @@
 using Mono.Cecil;
 using Xunit;
+using static HAPostgres.Layers.RuntimeCalls;
 
 namespace HAPostgres.Layers;
 
@@ -16,8 +17,6 @@ public class TimeLimitTests
         ["Reinitialization"] = "A fast rebuild may finish unobserved, so the wait for its start can take the whole limit.",
         ["DrillWriter"] = "A longer attempt on a dead host would add to the measured downtime.",
     };
-
-    private static readonly ILookup<string, MethodReference> s_calls = ReadCalls();
 
     [Fact]
     public void Only_the_scale_and_the_agents_environment_read_the_factor() =>
@@ -45,21 +44,4 @@ public class TimeLimitTests
 
     private static bool ReadsAdjustableLimit(MethodReference method) =>
         (method.DeclaringType.Name, method.Name) is ("Scale", "Of") or ("ClusterOptions", "get_Timeout") or ("Duration", "get_TimeSpan");
-
-    private static IEnumerable<string> Callers(Func<MethodReference, bool> selected) =>
-        s_calls.Where(type => type.Any(selected)).Select(static type => type.Key);
-
-    private static ILookup<string, MethodReference> ReadCalls()
-    {
-        using var runtime = ModuleDefinition.ReadModule(System.Reflection.Assembly.Load("HAPostgres.Runtime").Location);
-        return (
-            from type in runtime.GetTypes()
-            from method in type.Methods
-            where method.HasBody
-            from called in method.Body.Instructions.Select(static i => i.Operand).OfType<MethodReference>()
-            select (Type: Outermost(type).Name, Called: called)
-        ).ToLookup(static call => call.Type, static call => call.Called);
-    }
-
-    private static TypeDefinition Outermost(TypeDefinition type) => type.DeclaringType is { } outer ? Outermost(outer) : type;
 }

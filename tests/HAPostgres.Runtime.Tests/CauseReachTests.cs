@@ -76,6 +76,20 @@ public class CauseReachTests
             Assert.Equal("node-down c", CauseOf(await cluster.RunAsync(DoctorCommand.Definition), "patroni-c"));
         });
 
+    [Theory, InlineData(5, ""), InlineData(60, "the node may be down")]
+    public void A_node_is_not_down_because_the_managers_have_just_elected_a_leader(int seconds, string expected) =>
+        VirtualTime.Run(async clock =>
+        {
+            using InMemoryCluster cluster = await CommandRun.UpAsync(clock);
+            DateTimeOffset reports = clock.GetUtcNow().AddSeconds(seconds);
+            cluster.Swarm.BeforeRequest = _ => cluster.Swarm.Nodes[2].Status!.State = clock.GetUtcNow() < reports ? "unknown" : "ready";
+
+            CommandAnswer answer = await cluster.RunAsync(DoctorCommand.Definition);
+
+            var down = answer.Json.EnumerateArray().Where(static f => f.GetProperty("id").GetString() == "node-down");
+            Assert.Equal(expected, string.Concat(down.Select(static f => f.GetProperty("what").GetString()!.Split(',')[0])));
+        });
+
     private static void Run(Func<InMemoryCluster, Task> test) =>
         VirtualTime.Run(async clock =>
         {

@@ -31,6 +31,30 @@ public class CauseTests
         });
 
     [Fact]
+    public void A_plan_does_not_list_the_network_of_the_overlay_test() =>
+        VirtualTime.Run(static async clock =>
+        {
+            using InMemoryCluster cluster = await CommandRun.UpAsync(clock);
+            using var swarm = cluster.Swarm.Connect();
+            Dictionary<string, string> labels = new() { ["com.docker.stack.namespace"] = "orders" };
+            foreach (string name in (string[])["hapostgres-test-1", "orders_unused"])
+                await swarm.Api.Networks.CreateNetworkAsync(
+                    new()
+                    {
+                        Name = name,
+                        Driver = "overlay",
+                        Labels = labels,
+                    },
+                    default
+                );
+
+            string plan = (await cluster.RunAsync(DeployCommand.Definition, "--dry-run")).Said;
+
+            Assert.Contains("orders_unused", plan, StringComparison.Ordinal);
+            Assert.DoesNotContain("hapostgres-test-", plan, StringComparison.Ordinal);
+        });
+
+    [Fact]
     public void A_host_that_cannot_run_the_overlay_test_is_unknown() =>
         VirtualTime.Run(static async clock =>
         {

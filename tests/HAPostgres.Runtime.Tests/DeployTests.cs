@@ -356,6 +356,6 @@ public class DeployTests
             await cluster.InterruptAsync(InMemoryRun.Manifest, after: "create orders_haproxy");
             DeployException refused = await Assert.ThrowsAsync<DeployException>(() => cluster.DeployAsync(InMemoryRun.Manifest));
             Assert.Equal(ExitCode.TimedOut, refused.ExitCode);
-            Assert.Contains("orders_etcd-a is not running (starting", refused.Message, StringComparison.Ordinal);
+            Assert.Contains("orders_etcd-a: 0 of 1 tasks are running (newest task: starting", refused.Message, StringComparison.Ordinal);
         });
 }

@@ -39,7 +39,7 @@ public class DrainTests
             await Refused(cluster, "deploy", "'drain a --finish'");
 
             cluster.Swarm.SetState("a", "down");
-            await Refused(cluster, "drain a --finish", "its node is down");
+            await Refused(cluster, "drain a --finish", "a: Swarm reports that the node is down");
             cluster.Swarm.SetState("a", "ready");
             await Finish(cluster);
         });
@@ -68,7 +68,7 @@ public class DrainTests
         {
             await Refused(cluster, "drain x", "a, b, c");
             cluster.Swarm.SetState("b", "down");
-            await Refused(cluster, "drain c", "b is down");
+            await Refused(cluster, "drain c", "b: Swarm reports that the node is down");
             cluster.Swarm.SetState("b", "ready");
             using SwarmClient swarm = cluster.Swarm.Connect();
             await swarm.UpdateNodeAsync(cluster.Swarm.Nodes[1].ID, static spec => spec.Availability = "drain", default);
@@ -82,7 +82,7 @@ public class DrainTests
         {
             cluster.Swarm.FailureOf = static (spec, _) => spec.Name == "orders_patroni-b" ? "it fails" : null;
             cluster.Swarm.Exit("orders_patroni-b", 1);
-            await Refused(cluster, "drain c", "patroni-b has no running task");
+            await Refused(cluster, "drain c", "orders_patroni-b: 0 of 1 tasks are running");
             Assert.All(cluster.Swarm.Nodes, static n => Assert.Equal("active", n.Spec!.Availability));
         });
 
@@ -92,6 +92,87 @@ public class DrainTests
     [InlineData(""" "patroni": { "members": ["a"] } """, "no other member")]
     public void A_host_that_a_quorum_needs_is_refused(string settings, string reason) =>
         Run(cluster => Refused(cluster, "drain a", reason), $$"""{ "name": "orders", "hosts": ["a", "b", "c"], {{settings}} }""");
+
+    [Theory, InlineData(2, false), InlineData(200, true)]
+    public void A_lag_prevents_the_drain_only_if_doctor_reports_it(long megabytes, bool reported) =>
+        Run(async cluster =>
+        {
+            cluster.Patroni.Work.Backlog["patroni-b"] = megabytes << 20;
+            string finding = $"replication lag is {megabytes << 20} bytes";
+
+            Assert.Equal(reported, (await RunAsync(cluster, "doctor")).Said.Contains(finding, StringComparison.Ordinal));
+            if (reported)
+                await Refused(cluster, "drain c", $"patroni-b: {finding}");
+            else
+                Assert.Contains("c can be rebooted", (await RunAsync(cluster, "drain c")).Said, StringComparison.Ordinal);
+        });
+
+    [Fact]
+    public void A_report_that_delays_replay_does_not_prevent_the_drain() =>
+        Run(static async cluster =>
+        {
+            cluster.Patroni.Work.Block("patroni-b");
+
+            Assert.Matches("patroni-b: warning: WAL replay is blocked .* lag of 167772160 bytes", (await RunAsync(cluster, "doctor")).Said);
+            Assert.Contains("c can be rebooted", (await RunAsync(cluster, "drain c")).Said, StringComparison.Ordinal);
+        });
+
+    [Fact]
+    public void Members_that_are_not_deployed_do_not_count_toward_a_quorum() =>
+        Run(
+            static cluster =>
+            {
+                cluster.Open(InMemoryRun.Manifest).Dispose();
+                return Refused(cluster, "drain a", "etcd would lose its quorum");
+            },
+            """{ "name": "orders", "hosts": ["a", "b", "c"], "etcd": { "members": ["a"] } }"""
+        );
+
+    [Fact]
+    public void Members_that_are_not_deployed_are_not_waited_for() =>
+        Run(static async cluster =>
+        {
+            cluster.Open(InMemoryRun.Five).Dispose();
+
+            Assert.Contains("patroni-d, patroni-e: problem: the member is not deployed", (await RunAsync(cluster, "doctor")).Said);
+            await RunAsync(cluster, "switchover");
+            await RunAsync(cluster, "restart");
+            Assert.Contains("a can be rebooted", (await RunAsync(cluster, "drain a")).Said, StringComparison.Ordinal);
+        });
+
+    [Theory, InlineData(false), InlineData(true)]
+    public void A_repair_during_a_drain_is_reported_as_a_change(bool edited) =>
+        Run(async cluster =>
+        {
+            await RunAsync(cluster, "drain c");
+            using SwarmClient swarm = cluster.Swarm.Connect();
+            await swarm.UpdateNodeAsync(cluster.Swarm.Nodes[1].ID, static spec => spec.Labels.Remove("orders.haproxy"), default);
+            if (edited)
+            {
+                cluster.Open(InMemoryRun.Reloads).Dispose();
+                var failure = await Assert.ThrowsAsync<DeployException>(() => RunAsync(cluster, "deploy"));
+                Assert.Matches("^A repair was applied.*a drain of c", failure.Message);
+                Assert.DoesNotContain("Nothing was changed", failure.Message, StringComparison.Ordinal);
+            }
+            else
+                Assert.Contains("was not compared with the manifest", (await RunAsync(cluster, "deploy")).Said, StringComparison.Ordinal);
+
+            Assert.Contains("orders.haproxy", cluster.Swarm.Nodes[1].Spec!.Labels.Keys);
+        });
+
+    [Fact]
+    public void A_repair_that_needs_a_deployment_is_advised_after_the_drain() =>
+        Run(static async cluster =>
+        {
+            await RunAsync(cluster, "drain c");
+            cluster.Swarm.RemoveService("orders_pgbouncer");
+
+            Assert.Matches("removed. What to do: Run 'drain c --finish' .* then 'deploy'", (await RunAsync(cluster, "doctor")).Said);
+            await Refused(cluster, "drain c --finish", "accepts tasks");
+            await RunAsync(cluster, "deploy");
+
+            Assert.True(cluster.Swarm.HasContainer("orders_pgbouncer"));
+        });
 
     [Fact]
     public void An_election_of_the_managers_does_not_stop_the_return() =>

@@ -14,9 +14,9 @@ namespace HAPostgres.Runtime.Tests;
 public class DrillCommandTests
 {
     [Theory]
-    [InlineData("starting", "healthy cluster: patroni-c is starting")]
-    [InlineData("down", "healthy cluster: patroni-c is down")]
-    [InlineData("leader", "healthy cluster: the leader patroni-a is starting")]
+    [InlineData("starting", "healthy cluster: patroni-c: the replica is not streaming (state starting)")]
+    [InlineData("down", "healthy cluster: patroni-c: the member is down")]
+    [InlineData("leader", "healthy cluster: patroni-a: PostgreSQL is not running on the leader")]
     public void A_drill_is_refused_on_a_cluster_that_is_not_healthy(string fault, string words) =>
         VirtualTime.Run(async clock =>
         {

@@ -30,6 +30,20 @@ public class EtcdRepairTests
         });
 
     [Fact]
+    public void The_total_of_the_steps_does_not_drop_while_members_rejoin() =>
+        VirtualTime.Run(static async clock =>
+        {
+            using InMemoryCluster cluster = await CommandRun.UpAsync(clock);
+            Prune(cluster, "bc");
+
+            CommandAnswer answer = await cluster.RunAsync(DeployCommand.Definition, "--yes");
+
+            int[] totals = [.. answer.StepNumbers.Select(static s => int.Parse(s.Split(' ')[^1], null))];
+            Assert.Contains("recorded as a learner", answer.Said, StringComparison.Ordinal);
+            Assert.Equal(totals.Order(), totals);
+        });
+
+    [Fact]
     public void A_quorum_is_forced_during_an_unfinished_deployment() =>
         VirtualTime.Run(static async clock =>
         {

@@ -206,7 +206,7 @@ public class FailoverCommandTests
             cluster.Once(before: false, "orders-api-", () => cluster.Patroni.Broken.Add("patroni-c"));
             await cluster.RefusesAsync(
                 ExitCode.TimedOut,
-                "The cluster is not healthy after 60 s: patroni-c is starting",
+                "The cluster is not healthy after 60 s: patroni-c: the replica is not streaming (state starting)",
                 FailoverCommand.Definition,
                 "--yes",
                 "--timeout",

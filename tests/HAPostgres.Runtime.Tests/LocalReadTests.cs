@@ -106,7 +106,7 @@ public class LocalReadTests
         );
 
     private static async Task<IEnumerable<bool>> HealthAsync(CommandContext context) =>
-        (await EtcdProbe.LookAsync(context, CancellationToken.None)).Select(static m => m.Healthy);
+        (await EtcdProbe.WaitAsync(context, context.Topology, TimeSpan.Zero, [], CancellationToken.None)).Select(static m => m.Healthy);
 
     private static void Run(Func<InMemoryCluster, CommandContext, InMemoryExec, Task> test) =>
         VirtualTime.Run(async clock =>

@@ -25,7 +25,7 @@ public class LogicalSlotCopiesTests
 
             DeployException failure = await Assert.ThrowsAsync<DeployException>(() => cluster.RunAsync(DeployCommand.Definition, "--yes"));
 
-            Assert.Contains("1 of 2 streaming", failure.Message, StringComparison.Ordinal);
+            Assert.Contains("patroni-c: the replica is not streaming", failure.Message, StringComparison.Ordinal);
         });
 
     [Fact]

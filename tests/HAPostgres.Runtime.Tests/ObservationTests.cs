@@ -149,7 +149,9 @@ public class ObservationTests
             using InMemoryCluster cluster = await CommandRun.UpAsync(clock);
             using CommandContext context = cluster.Open(cluster.Manifest);
             cluster.Swarm.RunJob = static _ => JobAnswer.Of(new Dictionary<string, EtcdProbe.State>());
-            DeployException failure = await Assert.ThrowsAsync<DeployException>(() => EtcdProbe.LookAsync(context, CancellationToken.None));
+            DeployException failure = await Assert.ThrowsAsync<DeployException>(() =>
+                EtcdProbe.WaitAsync(context, context.Topology, TimeSpan.Zero, [], CancellationToken.None)
+            );
             Assert.Contains("etcd-a", failure.Message, StringComparison.Ordinal);
         });
 

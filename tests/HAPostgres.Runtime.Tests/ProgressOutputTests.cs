@@ -20,7 +20,7 @@ public class ProgressOutputTests
             string output = await DeployAsync(cluster, InMemoryRun.RestartsTasks, verbose);
             Assert.Matches(@"step \d+ of \d+: .*patroni-c", output);
             Assert.All(
-                ["1/1", "quorum 3/3", "orders_patroni-c updated"],
+                ["1/1", "orders_patroni-c updated"],
                 detail => Assert.Equal(verbose, output.Contains(detail, StringComparison.Ordinal))
             );
             Assert.DoesNotContain("waiting: ", output, StringComparison.Ordinal);

@@ -110,7 +110,7 @@ public class ReinitCommandTests
             cluster.Patroni.CopyTime = TimeSpan.FromDays(1);
             await cluster.RefusesAsync(
                 ExitCode.TimedOut,
-                "The cluster is not healthy after 300 s: patroni-c is creating replica",
+                "The cluster is not healthy after 300 s: patroni-c: the replica is not streaming (state creating replica)",
                 ReinitCommand.Definition,
                 [.. s_replica, "--timeout", "5min"]
             );

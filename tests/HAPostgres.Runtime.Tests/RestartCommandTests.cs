@@ -186,7 +186,7 @@ public class RestartCommandTests
             cluster.Once(before: false, "orders-api-", () => cluster.Patroni.Broken.Add("patroni-c"));
             await cluster.RefusesAsync(
                 ExitCode.TimedOut,
-                "The cluster is not healthy after 60 s: patroni-c is starting",
+                "The cluster is not healthy after 60 s: patroni-c: the replica is not streaming (state starting)",
                 RestartCommand.Definition,
                 "--yes",
                 "--timeout",

@@ -179,7 +179,7 @@ public class SwitchoverCommandTests
             cluster.Once(before: false, "orders-switchover-", () => cluster.Patroni.Broken.Add("patroni-a"));
             await cluster.RefusesAsync(
                 ExitCode.TimedOut,
-                "The cluster is not healthy after 60 s: patroni-a is starting",
+                "The cluster is not healthy after 60 s: patroni-a: the replica is not streaming (state starting)",
                 SwitchoverCommand.Definition,
                 "--yes",
                 "--timeout",

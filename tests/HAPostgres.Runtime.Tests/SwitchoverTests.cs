@@ -81,26 +81,6 @@ public class SwitchoverTests
         Assert.Contains(words, failure.Message, StringComparison.Ordinal);
     }
 
-    [Theory]
-    [InlineData("\"replica\"", "\"replica\"", null)]
-    [InlineData("\"leader\", \"state\": \"running\"", "\"leader\", \"state\": \"starting\"", "is starting")]
-    [InlineData("patroni-b", "patroni-d", "patroni-b is down")]
-    [InlineData(
-        "\"timeline\": 3, \"lag\": 0",
-        "\"timeline\": 2, \"lag\": 0",
-        "patroni-b is on timeline 2, but the leader is on timeline 3"
-    )]
-    [InlineData("\"timeline\": 3, \"lag\": 0", "\"timeline\": 3, \"lag\": 9000000", "patroni-b lags by 9000000 bytes")]
-    [InlineData("sync_standby", "replica", "0 of 1 replicas are synchronous")]
-    public void What_a_cluster_lacks_to_be_healthy_is_named(string good, string bad, string? words)
-    {
-        string? missing = ClusterHealth.Missing(Example.Topology, ClusterView.Parse(Healthy.Replace(good, bad, StringComparison.Ordinal)));
-        if (words is null)
-            Assert.Null(missing);
-        else
-            Assert.Contains(words, missing, StringComparison.Ordinal);
-    }
-
     private static ClusterTopology Asynchronous { get; } =
         Example.Topology with
         {

@@ -82,7 +82,7 @@ public class UpgradeChecksTests
                 .RefusesAsync(Upgrade, "the changes to orders_etcd-a");
             await cluster.Edit(18, NoFailover).RefusesAsync(Upgrade, "HAPG3208");
             cluster.Edit(18).Patroni.Broken.Add("patroni-b");
-            await cluster.RefusesAsync(Upgrade, "requires a healthy cluster, but patroni-b is starting");
+            await cluster.RefusesAsync(Upgrade, "requires a healthy cluster: patroni-b: the replica is not streaming (state starting)");
             cluster.Patroni.Broken.Clear();
             cluster.Refuse("settings");
             await cluster.RefusesAsync(Upgrade, "Could not read member settings");

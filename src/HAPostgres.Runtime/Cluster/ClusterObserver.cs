@@ -50,10 +50,11 @@ internal sealed class ClusterObserver : IDisposable
     /// <summary>Reads the view once, for a command that needs it.</summary>
     /// <exception cref="DeployException">No source shows the cluster.</exception>
     public static async Task<ClusterView> SeeAsync(CommandContext context, CancellationToken cancel) =>
-        (await context.Observer.LookAsync(cancel)).Need(
-            "The cluster state",
-            "Run 'status' to check the services. If the cluster is not deployed yet, run 'deploy'."
-        );
+        Need(await context.Observer.LookAsync(cancel));
+
+    /// <exception cref="DeployException">The read has failed.</exception>
+    public static ClusterView Need(Observation<ClusterView> view) =>
+        view.Need("The cluster state", "Run 'status' to check the services. If the cluster is not deployed yet, run 'deploy'.");
 
     /// <summary>The view that a status port shows; where none does, the members' own, asked from inside the cluster's network.</summary>
     public async Task<Observation<ClusterView>> LookAsync(CancellationToken cancel)

@@ -55,7 +55,7 @@ internal sealed record MemberView(string Name, string Role, string State, long? 
         LeadsAs(role) && (state == "running" || (role == StandbyLeader && state is "streaming" or FromArchive));
 
     /// <summary>The state of a member that replays WAL from an archive, and receives none.</summary>
-    private const string FromArchive = "in archive recovery";
+    public const string FromArchive = "in archive recovery";
 
     /// <summary>The role of a leader that follows another cluster's.</summary>
     public const string StandbyLeader = "standby_leader";

@@ -2,9 +2,8 @@ using HAPostgres.Artifacts;
 using HAPostgres.Artifacts.Writing;
 using HAPostgres.Runtime.Cli;
 using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Diagnosis;
 using HAPostgres.Runtime.Hosts;
-using HAPostgres.Runtime.Patroni;
-using HAPostgres.Runtime.Proxies;
 using HAPostgres.Runtime.Swarm;
 using HAPostgres.Runtime.Workflows;
 using HAPostgres.Runtime.Workflows.Deploy;
@@ -60,8 +59,8 @@ internal sealed class DevUp(DevSession session, IReadOnlyDictionary<string, stri
             if (Reuse && existing is not null && await IsDeployedAsync(topology, cancel))
             {
                 await gateway.StartAsync(cancel);
-                await ClusterHealth.WaitAsync(context, cancel);
-                await new PublishedPorts(context).WaitAsync($"{topology.Name} is running", cancel);
+                await GateWait.ForMembersAsync(context, Gate.Members, cancel);
+                await GateWait.ForPortsAsync(context, $"{topology.Name} is running", cancel);
                 return topology;
             }
             Directory.CreateDirectory(session.Directory);

@@ -30,7 +30,7 @@ internal static class Checklist
             .Select(static g => g.Key with { Name = string.Join(", ", g.Select(static c => c.Name)) });
 
     private static string Describe(Finding finding, string check) =>
-        (finding.Where == check || finding.Id == "unread" ? finding.What : $"{finding.Where}: {finding.What}")
+        (finding.Where == check ? finding.What : finding.Quote)
         + (finding.Role == FindingRole.Symptom || finding.Remedy.Length == 0 ? "" : $". {finding.Remedy.TrimEnd('.')}");
 
     private static IEnumerable<(string Name, string Detail)> Subjects(ClusterTopology topology, ClusterState state)

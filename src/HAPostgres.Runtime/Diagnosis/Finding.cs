@@ -34,6 +34,9 @@ internal sealed record Finding(string Id, Severity Severity, string Where, strin
 
     public bool IsCause => Role is FindingRole.Cause or FindingRole.Suspect;
 
+    /// <summary>The place and the text as <c>doctor</c> prints them, for the message of another command.</summary>
+    public string Quote => Id == "unread" ? What : $"{Where}: {What}";
+
     public string SeverityName => Severity.ToString().ToLowerInvariant();
 
     public static Finding Problem(string id, string where, string what) => new(id, Severity.Problem, where, what);
@@ -47,7 +50,7 @@ internal sealed record Finding(string Id, Severity Severity, string Where, strin
     public static Finding Advice(string id, string where, string what) => new(id, Severity.Advice, where, what);
 
     /// <summary>The error of a command that cannot succeed while this finding holds.</summary>
-    public DeployException Rejection() => DeployException.PreconditionMissing($"{Where}: {What}.", Remedy);
+    public DeployException Rejection() => DeployException.PreconditionMissing($"{Quote}.", Remedy);
 
     public Finding As(FindingRole role) => this with { Role = role };
 

@@ -25,6 +25,7 @@ internal static class Findings
             new AccessRules(manifest, state),
             new ReplayRules(manifest, state),
             new MemberRules(manifest, state),
+            new PortRules(manifest, state),
             new DatabaseRules(manifest, state),
             new WraparoundRules(manifest, state),
             new BackupRules(manifest, state),

@@ -12,7 +12,78 @@ internal sealed class MemberRules(ClusterTopology manifest, ClusterState state) 
 {
     public const string Fenced = "Do not start the member manually. Run 'status' to see how to complete the unfinished operation.";
 
-    public override IEnumerable<Finding> Find() => [.. Errors(), .. View is { } view ? Leader(view).Concat(Replicas(view)) : []];
+    public override IEnumerable<Finding> Find() =>
+        [.. Errors(), .. Maintenance(), .. Leader(), .. PendingRestarts(), .. Synchronous(), .. Replicas()];
+
+    public IEnumerable<Finding> Maintenance()
+    {
+        const string Paused = "maintenance mode is on, so Patroni does not fail over or start a stopped PostgreSQL server";
+        if (View is not { Paused: true } view)
+            yield break;
+        bool isDown = view.ServingLeader is null || view.Members.Any(static m => m.State == "stopped");
+        yield return (isDown ? Outage("maintenance", "patroni", Paused) : Warning("maintenance", "patroni", Paused))
+            .Run(Hapg("resume"), "to leave maintenance mode")
+            .Fails("pause");
+    }
+
+    public IEnumerable<Finding> Leader()
+    {
+        if (View is { Leader: null })
+            yield return Symptom("no-leader", "patroni", "the cluster has no leader and cannot accept writes")
+                .Advise("Check the members' 'logs' for the cause.")
+                .Advise("Only if the member with the latest commits is permanently lost, run 'failover --to <member>'.")
+                .Advise("That command can lose commits.")
+                .Advise(Manifest.StandbyOf is { } other ? $"If {other.Cluster} has been restored, run 'demote --discard-writes'." : "")
+                .Fails("leader");
+        else if (View is { Leader: { } leader, ServingLeader: null })
+            yield return Symptom("leader-down", leader.Name, $"PostgreSQL is not running on the leader (state {leader.State})")
+                .SeeLog("member")
+                .Advise("If the leader does not recover and a replica is eligible, run 'failover --to <member>'.")
+                .Fails("leader");
+    }
+
+    /// <param name="awaited">Whether to report only a shortage that ends without action, because a suitable replica streams.</param>
+    public IEnumerable<Finding> Synchronous(bool awaited = false)
+    {
+        if (View is not { } view)
+            yield break;
+        int actual = view.Members.Count(static m => m.IsSynchronous),
+            wanted = view.IsStandby ? 0 : Deployed.Patroni.SynchronousReplicas,
+            declared = view.IsStandby ? 0 : Manifest.Patroni.SynchronousReplicas;
+        bool hasCandidate = view.Replicas.Any(r => Streams(r) && !r.IsSynchronous && Declared(r)?.MayBeSynchronous != false);
+        string some = $"{actual} of {wanted} replicas";
+        if (actual < wanted && (hasCandidate || !awaited))
+            yield return Warning("synchronous", "patroni", $"{some} are synchronous, so a failover could lose commits")
+                .Advise("No action is needed once the replicas stream again.")
+                .As(FindingRole.Symptom)
+                .Fails("synchronous");
+        else if (!awaited && (declared == 0 ? actual > 0 : actual < declared))
+            yield return Repair(
+                    Warning("synchronous", "patroni", $"{actual} replicas are synchronous, but the manifest requires {declared}")
+                )
+                .Fails("synchronous");
+    }
+
+    /// <summary>Patroni adds a replica to the quorum a few loops after it starts to stream, so only a wait needs these findings.</summary>
+    public IEnumerable<Finding> Uncounted() =>
+        from replica in View is { IsStandby: false } view ? view.Replicas : []
+        where Deployed.Patroni.SynchronousMode == SynchronousMode.Quorum && Streams(replica) && !replica.IsOfQuorum
+        where Declared(replica) is { MayBeSynchronous: true, MayLead: true }
+        select Advice("quorum-pending", replica.Name, "the replica streams, but the leader has not added it to the quorum yet");
+
+    /// <param name="expected">A member to report if it is absent, in addition to those of the topology.</param>
+    public IEnumerable<Finding> Replicas(params string[] expected)
+    {
+        if (View is not { } view)
+            return [];
+        var explained = view.Members.Select(static m => m.Name).Union(State.Record.Known?.Diverged.Keys.AsEnumerable() ?? []);
+        var absent = Deployed.Patroni.Members.Concat(Manifest.Patroni.Members).Select(static m => m.Name).Union(expected).Except(explained);
+        return
+        [
+            .. absent.Select(name => Absent(name, view).Fails("replicas")),
+            .. view.Replicas.Select(r => Of(r, view.Leader)).OfType<Finding>(),
+        ];
+    }
 
     private IEnumerable<Finding> Errors()
     {
@@ -54,66 +125,37 @@ internal sealed class MemberRules(ClusterTopology manifest, ClusterState state) 
         }
     }
 
-    private IEnumerable<Finding> Leader(ClusterView view)
+    private IEnumerable<Finding> PendingRestarts() =>
+        from member in View?.Members ?? []
+        where member.PendingRestart
+        select Advice("pending-restart", member.Name, "changed settings require a restart")
+            .Run(Hapg("restart --pending"), "for a rolling restart")
+            .Fails("pending restart");
+
+    private Finding? Of(MemberView replica, MemberView? leader)
     {
-        const string Paused = "maintenance mode is on, so Patroni does not fail over or start a stopped PostgreSQL server";
-        bool isDown = view.ServingLeader is null || view.Members.Any(static m => m.State == "stopped");
-        if (view.Paused)
-            yield return (isDown ? Outage("maintenance", "patroni", Paused) : Warning("maintenance", "patroni", Paused))
-                .Run(Hapg("resume"), "to leave maintenance mode")
-                .Fails("pause");
-        if (view.Leader is not { } leader)
-            yield return Symptom("no-leader", "patroni", "the cluster has no leader and cannot accept writes")
-                .Advise("Check the members' 'logs' for the cause.")
-                .Advise("Only if the member with the latest commits is permanently lost, run 'failover --to <member>'.")
-                .Advise("That command can lose commits.")
-                .Advise(Manifest.StandbyOf is { } other ? $"If {other.Cluster} has been restored, run 'demote --discard-writes'." : "")
-                .Fails("leader");
-        else if (view.ServingLeader is null)
-            yield return Symptom("leader-down", leader.Name, $"PostgreSQL is not running on the leader (state {leader.State})")
+        if (!Streams(replica))
+            return Symptom("not-streaming", replica.Name, $"the replica is not streaming (state {replica.State})")
                 .SeeLog("member")
-                .Advise("If the leader does not recover and a replica is eligible, run 'failover --to <member>'.")
-                .Fails("leader");
-        foreach (MemberView waiting in view.Members.Where(static m => m.PendingRestart))
-            yield return Advice("pending-restart", waiting.Name, "changed settings require a restart")
-                .Run(Hapg("restart --pending"), "for a rolling restart")
-                .Fails("pending restart");
-        int actual = view.Members.Count(static m => m.IsSynchronous),
-            wanted = view.IsStandby ? 0 : Manifest.Patroni.SynchronousReplicas;
-        string some = $"{actual} of {wanted} replicas";
-        if (actual < wanted)
-            yield return Warning("synchronous", "patroni", $"{some} are synchronous, so a failover could lose commits")
-                .Advise("No action is needed once the replicas stream again.")
-                .As(FindingRole.Symptom)
-                .Fails("synchronous");
-        else if (actual > 0 && wanted == 0)
-            yield return Repair(Warning("synchronous", "patroni", "replication is synchronous, unlike in the manifest"))
-                .Fails("synchronous");
+                .Fails("replicas", "timeline", "lag");
+        if (replica.Timeline != leader?.Timeline)
+            return Symptom("timeline", replica.Name, $"the replica is on timeline {replica.Timeline}, unlike the leader")
+                .SeeLog("member")
+                .Fails("timeline", "lag");
+        // Patroni does not promote a replica that has received too little, and the proxies skip one that has replayed too little.
+        long reads = Deployed.HAProxy.ReplicasMaximumLag.Bytes,
+            promotion = Deployed.Patroni.MaximumLagOnFailover?.Bytes ?? reads;
+        bool isReplayHeld = new ReplayRules(Manifest, State).Find().Any(f => f.Where == replica.Name);
+        if (replica.ReceiveLag <= Math.Min(reads, promotion) && (replica.Lag <= reads || isReplayHeld))
+            return null;
+        return Warning("lag", replica.Name, $"replication lag is {(replica.Lag is null ? "unknown" : $"{replica.Lag} bytes")}")
+            .Advise("Watch the lag with 'status'. If the replica does not catch up, check its disk and network.")
+            .Fails("lag");
     }
 
-    private IEnumerable<Finding> Replicas(ClusterView view)
-    {
-        var explained = view.Members.Select(static m => m.Name).Union(State.Record.Known?.Diverged.Keys.AsEnumerable() ?? []);
-        foreach (string name in Manifest.Patroni.Members.Select(static m => m.Name).Except(explained))
-            yield return Absent(name, view).Fails("replicas");
-        // With a higher lag, a replica is not promoted or, in synchronous mode, serves no reads.
-        ByteSize limit = Manifest.Patroni.MaximumLagOnFailover ?? Manifest.HAProxy.ReplicasMaximumLag;
-        foreach ((string name, MemberView replica) in view.Replicas.Select(static r => (r.Name, r)))
-        {
-            if (!replica.Streams(Manifest.Postgres.Version))
-                yield return Symptom("not-streaming", name, $"the replica is not streaming (state {replica.State})")
-                    .SeeLog("member")
-                    .Fails("replicas", "timeline", "lag");
-            else if (replica.Timeline != view.Leader?.Timeline)
-                yield return Symptom("timeline", name, $"the replica is on timeline {replica.Timeline}, unlike the leader")
-                    .SeeLog("member")
-                    .Fails("timeline", "lag");
-            else if (replica.Lag is null || replica.Lag > limit.Bytes)
-                yield return Warning("lag", name, $"replication lag is {(replica.Lag is null ? "unknown" : $"{replica.Lag} bytes")}")
-                    .Advise("Watch the lag with 'status'. If the replica does not catch up, check its disk and network.")
-                    .Fails("lag");
-        }
-    }
+    private bool Streams(MemberView replica) => replica.Streams(Deployed.Postgres.Version);
+
+    private PatroniMember? Declared(MemberView member) => Deployed.Patroni.Members.FirstOrDefault(m => m.Name == member.Name);
 
     private Finding Absent(string name, ClusterView view) =>
         MemberServices.Of(Deployed, State.Services).FirstOrDefault(m => m.Name == name) switch
@@ -123,6 +165,9 @@ internal sealed class MemberRules(ClusterTopology manifest, ClusterState state) 
                 Problem("member-unregistered", name, "PostgreSQL is running, but Patroni is not registered in etcd")
                     .As(FindingRole.Suspect),
                 new RepairStep.Register(member)
+            ),
+            null when Deployed.Patroni.Members.All(m => m.Name != name) => Repair(
+                Problem("member-down", name, "the member is not deployed")
             ),
             _ => Symptom("member-down", name, "the member is down").SeeLog("member"),
         };

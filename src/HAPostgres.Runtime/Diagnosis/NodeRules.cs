@@ -14,7 +14,7 @@ internal sealed class NodeRules(ClusterTopology manifest, ClusterState state) : 
     public override IEnumerable<Finding> Find() =>
         [.. State.Nodes.Select(Of).Concat(Deployed.Hosts.Select(h => Labels(h.Name))).OfType<Finding>(), .. Swarm()];
 
-    private Finding? Of(SwarmNode node)
+    public Finding? Of(SwarmNode node)
     {
         // A deployment needs every host, so one that is down is also a cause if the stack was removed.
         bool isHost = (State.Services.Count > 0 || !node.Ready) && Deployed.Hosts.Any(h => NodeLabels.IsHost(Deployed, h.Name, node));
@@ -24,7 +24,10 @@ internal sealed class NodeRules(ClusterTopology manifest, ClusterState state) : 
                 .Run(Invocation.Docker($"node rm {node.Id}"));
         if (!node.Ready)
         {
-            Finding down = Problem("node-down", name, $"Swarm reports that the node is down (address {node.Address})")
+            string what = node.IsUnknown
+                ? "the node may be down, because it has not reported since the Swarm managers elected a leader"
+                : "Swarm reports that the node is down";
+            Finding down = Problem("node-down", name, $"{what} (address {node.Address})")
                 .First("Start the host and its Docker Engine, and check its network. If the swarm uses autolock, unlock the node.")
                 .Advise("If its address has changed, join it to the swarm again (docs/hosts.md).");
             return isHost ? Repair(down.As(FindingRole.Cause)).Advise("If the host is permanently lost, replace it instead.") : down;

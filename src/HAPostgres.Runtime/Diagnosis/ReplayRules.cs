@@ -17,13 +17,20 @@ internal sealed class ReplayRules(ClusterTopology manifest, ClusterState state) 
     {
         foreach ((string member, MemberWork work) in State.Work.Known?.Values ?? [])
         {
+            // MemberRules does not report this lag again.
+            string lag = View?.Members.FirstOrDefault(m => m.Name == member)?.Lag is > 0 and var bytes
+                ? $", with a lag of {bytes} bytes"
+                : "";
             if (work.ReplayPaused)
-                yield return Warning(Paused, member, "WAL replay is paused").Advise(Effect).Advise(Resume(Deployed, member)).Fails("lag");
+                yield return Warning(Paused, member, $"WAL replay is paused{lag}")
+                    .Advise(Effect)
+                    .Advise(Resume(Deployed, member))
+                    .Fails("lag");
             else if (work.Blockers() is [var oldest, .. var others] all)
             {
                 string more = others.Length > 0 ? $" and {others.Length} more" : "";
                 string terminate = $"SELECT {List(all.Select(static s => Invariant($"pg_terminate_backend({s.Pid})")))}";
-                yield return Warning(Blocked, member, $"WAL replay is blocked by {oldest}{more}")
+                yield return Warning(Blocked, member, $"WAL replay is blocked by {oldest}{more}{lag}")
                     .Advise(Effect)
                     .Advise("PostgreSQL cancels the query after max_standby_streaming_delay.")
                     .Advise($"To end it sooner, run this on the member's host: {Psql(Deployed, member, terminate)}")

@@ -1,4 +1,5 @@
 using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Hosts;
 using HAPostgres.Runtime.Planning;
 using static HAPostgres.Runtime.Invocation;
 
@@ -43,7 +44,16 @@ internal abstract class Rules(ClusterTopology manifest, ClusterState state)
         return state.IsStopped ? finding.Run(Hapg("start"))
             : Unfinished.LastOrDefault(static o => !Conflicts.Allows(o.Kind, OperationKind.Deploy)) is { } other
                 ? finding.Advise(other.Remedy, other.Command)
+            : steps is [] && DrainedHost() is { } host
+                ? finding.Run(Hapg($"drain {host} --finish"), "to return the host, and then 'deploy'")
             : state.IsPaused && !state.IsOffline ? finding.Run(Hapg("resume"), "when the maintenance is complete, and then 'deploy'")
             : finding.Run(Hapg("deploy"));
     }
+
+    /// <summary>While this host is out of service, 'deploy' executes only the steps of findings.</summary>
+    private string? DrainedHost() =>
+        Unfinished.FirstOrDefault(static o => o.Kind == OperationKind.Drain)?.Data.GetString() is { } host
+        && NodeLabels.HostsOf(manifest, state.Nodes).GetValueOrDefault(host) is { Availability: not "active" }
+            ? host
+            : null;
 }

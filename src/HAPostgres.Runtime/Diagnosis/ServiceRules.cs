@@ -18,6 +18,19 @@ internal sealed class ServiceRules(ClusterTopology manifest, ClusterState state)
     public override IEnumerable<Finding> Find() =>
         [.. Stack(), .. RemovedWhileStopped(), .. Operations(), .. State.Services.SelectMany(Tasks), .. Images()];
 
+    /// <summary>The finding for a service that does not run all its tasks.</summary>
+    public Finding Missing(string name)
+    {
+        ServiceState now = State.Service(name);
+        string count = now.Desired == 0 ? "the service has no tasks" : $"{now.Running} of {now.Desired} tasks are running";
+        var tasks = State.Services.Where(s => s.Spec!.Name == name).SelectMany(State.TasksOf);
+        // A pending task has never run, so it has no log.
+        return tasks.FirstOrDefault(static t => t.Status is { State: TaskState.Pending, Err.Length: > 0 }) is { } task
+            ? Symptom("tasks-pending", name, $"{count}: {task.Status!.Err}")
+                .Advise("Swarm starts the task when a suitable node is available. Run 'status' to check the node states and labels.")
+            : Symptom("tasks-missing", name, count).SeeLog("service", name: ServiceKinds.KeyOf(Manifest, name));
+    }
+
     private IEnumerable<Finding> Stack()
     {
         bool isSetUp =
@@ -87,15 +100,8 @@ internal sealed class ServiceRules(ClusterTopology manifest, ClusterState state)
                 .Advise("If the kill was not intentional, check 'logs', and check State.OOMKilled with 'docker inspect' on the host.")
                 .As(FindingRole.Symptom);
         }
-        if (now.Running >= now.Desired)
-            yield break;
-        string count = $"{now.Running} of {now.Desired} tasks are running";
-        // A pending task has never run, so it has no log.
-        yield return State.TasksOf(service).FirstOrDefault(static t => t.Status is { State: TaskState.Pending, Err.Length: > 0 })
-            is { } task
-            ? Symptom("tasks-pending", now.Name, $"{count}: {task.Status!.Err}")
-                .Advise("Swarm starts the task when a suitable node is available. Run 'status' to check the node states and labels.")
-            : Symptom("tasks-missing", now.Name, count).SeeLog("service", name: ServiceKinds.KeyOf(Manifest, now.Name));
+        if (now.Running < now.Desired)
+            yield return Missing(now.Name);
     }
 
     private IEnumerable<Finding> Images()

@@ -20,6 +20,9 @@ internal sealed class EtcdMembership(CommandContext context)
     /// <summary>The member list as last read, or as the last step left it.</summary>
     private EtcdCluster? _live;
 
+    /// <summary>The IDs of the members that the next read of the databases is expected to show as learners.</summary>
+    private HashSet<string> _storedLearners = [];
+
     private ClusterTopology Topology => context.Topology;
 
     private IReadOnlyList<WantedEtcdMember> Wanted =>
@@ -76,6 +79,8 @@ internal sealed class EtcdMembership(CommandContext context)
     {
         if (step.Kind != EtcdStepKind.Start || !HasJoined(_live!, step.Member))
             _live = await TakeAsync(place, step, _live!, await DeployedAsync(cancel), cancel);
+        if (step.Kind == EtcdStepKind.Promote && _live!.ForgetsPromotions)
+            _storedLearners.Add(step.Id);
     }
 
     private static bool HasJoined(EtcdCluster live, string member) => live.Members.Any(m => m.Name == member && m.Healthy);
@@ -88,12 +93,18 @@ internal sealed class EtcdMembership(CommandContext context)
     )
     {
         _live = live;
-        IReadOnlyList<EtcdStep> steps = EtcdSteps.Of(
-            Wanted,
-            live,
-            await ServicesAsync(deployed, live, cancel),
-            remove ? MayLeave.All : MayLeave.Nobody
-        );
+        if (live.DatabaseRead)
+            _storedLearners = [.. live.Members.Where(static m => m.StoredAsLearner).Select(static m => m.Id)];
+        var services = await ServicesAsync(deployed, live, cancel);
+        MayLeave leave = remove ? MayLeave.All : MayLeave.Nobody;
+        IReadOnlyList<EtcdStep> steps = EtcdSteps.Of(Wanted, live, services, leave);
+        // The expected steps keep the total constant. They must not be next, because only a read can show that they are needed.
+        EtcdCluster expected = live with
+        {
+            Members = [.. live.Members.Select(m => m with { StoredAsLearner = _storedLearners.Contains(m.Id) })],
+        };
+        if (steps is [var next, ..] && EtcdSteps.Of(Wanted, expected, services, leave) is [var first, ..] all && first == next)
+            steps = all;
         // Members leave late in a deployment, and the steps that follow a removal must not overtake it.
         int early = steps.TakeWhile(static s => !s.Leaves).Count();
         return [.. steps.Select((s, i) => s with { Leaves = i >= early && s.Kind != EtcdStepKind.AddHostUrl })];

@@ -6,19 +6,16 @@ namespace HAPostgres.Runtime.Etcd;
 /// <summary>Asks every member of etcd how it is, from inside the internal network: its ports are never published.</summary>
 internal static class EtcdProbe
 {
-    /// <summary>One look at all members.</summary>
-    public static Task<IReadOnlyList<EtcdView>> LookAsync(CommandContext context, CancellationToken cancel) =>
-        WaitAsync(context, TimeSpan.Zero, [], cancel);
-
-    /// <summary>A look at all members, once those that are awaited are healthy or the patience is at its end.</summary>
+    /// <summary>Reads all members of the topology, once the awaited ones are healthy or the patience has run out.</summary>
     public static async Task<IReadOnlyList<EtcdView>> WaitAsync(
         CommandContext context,
+        ClusterTopology topology,
         TimeSpan patience,
         IEnumerable<EtcdMember> awaited,
         CancellationToken cancel
     )
     {
-        EquatableArray<EtcdMember> members = context.Topology.Etcd.Members;
+        EquatableArray<EtcdMember> members = topology.Etcd.Members;
         Request request = new([.. members.Select(static m => m.Name)], [.. awaited.Select(static m => m.Name)], patience.TotalSeconds);
         var result = await new InternalJob(context).RunAsync(request, cancel, static r => r.Values.All(static s => s is { Healthy: true }));
         var states = result.Need("Could not read the etcd status", "Run 'status' to check the services.");

@@ -5,6 +5,7 @@ using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Etcd;
 using HAPostgres.Runtime.Hosts;
 using HAPostgres.Runtime.Postgres;
+using HAPostgres.Runtime.Probes;
 using HAPostgres.Runtime.Swarm;
 
 namespace HAPostgres.Runtime.Planning;
@@ -22,7 +23,9 @@ internal static class Planner
         Effect Restart(string? member) => RolloutSteps.EffectOfRestart(state, steps, member);
         List<Change> changes =
         [
-            .. Networks(topology, desired, basis),
+            // The engine lists a deleted test network for some more seconds. A real leftover is deleted without a mention.
+            .. Networks(topology, desired, basis)
+                .Where(static c => !c.Name.StartsWith(OverlayTest.NetworkPrefix, StringComparison.Ordinal)),
             .. Configs(desired, basis),
             .. ProxyFileChanges.Of(desired, basis),
             .. Secrets(desired, basis),

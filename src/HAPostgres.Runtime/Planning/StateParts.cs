@@ -27,9 +27,13 @@ internal enum StateParts
     Overlay = 1 << 17,
     PoolerLogins = 1 << 18,
     Upkeep = 1 << 19,
-    Work = 1 << 26,
 
     /// <summary>Extends <see cref="Upkeep"/>. It is meaningless inside the swarm.</summary>
     OpenPorts = 1 << 20,
     Tests = 1 << 21,
+    Work = 1 << 26,
+    Ports = 1 << 27,
+
+    /// <summary>The nodes, services and tasks again.</summary>
+    Swarm = 1 << 28,
 }

@@ -90,9 +90,9 @@ internal sealed partial class StateReader
     /// <summary>Those of the swarm, and the one by which containers on each of its hosts have a way out.</summary>
     public static async Task<IReadOnlyList<NetworkResponse>> NetworksAsync(SwarmClient swarm, CancellationToken cancel) =>
         [
-            .. (await swarm.Api.Networks.ListNetworksAsync(new NetworksListParameters(), cancel)).Where(static n =>
-                n.Scope == "swarm" || n.Name == "docker_gwbridge"
-            ),
+            .. (
+                await swarm.Retries.SendAsync(() => swarm.Api.Networks.ListNetworksAsync(new NetworksListParameters(), cancel), cancel)
+            ).Where(static n => n.Scope == "swarm" || n.Name == "docker_gwbridge"),
         ];
 
     private static ServiceSpec ByName(ServiceSpec spec, IReadOnlyList<NetworkResponse> networks, SwarmSecrets secrets)

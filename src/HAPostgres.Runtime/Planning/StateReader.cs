@@ -40,9 +40,11 @@ internal sealed partial class StateReader(CommandContext context)
         var scanned = parts.HasFlag(StateParts.OpenPorts) ? state.Nodes : [];
         var members = parts.HasFlag(StateParts.Members) ? MembersAsync() : Task.FromResult(state.Members);
         Add(StateParts.Members, () => members, static (s, o) => s with { Members = o });
+        Add(StateParts.Swarm, () => SwarmAsync(cancel), static (s, swarm) => s.WithSwarmOf(swarm));
+        Read(StateParts.Ports, new PublishedPorts(context).CheckAsync, static (s, o) => s with { Ports = o });
         Add(StateParts.History, () => LookAsync(HistoryAsync), static (s, o) => s with { History = o });
         Add(StateParts.Settings, () => LookAsync(SettingsAsync, IsComplete), static (s, o) => s with { Settings = o });
-        Read(StateParts.Etcd, c => EtcdProbe.LookAsync(context, c), static (s, o) => s with { Etcd = o });
+        Read(StateParts.Etcd, c => EtcdProbe.WaitAsync(context, deployed, TimeSpan.Zero, [], c), static (s, o) => s with { Etcd = o });
         Read(StateParts.EtcdSteps, c => etcd.PlanAsync(remove: true, c), static (s, o) => s with { EtcdSteps = o });
         Read(StateParts.Learners, etcd.StoredAsLearnersAsync, static (s, o) => s with { StoredAsLearners = o });
         Read(StateParts.Dynamic, c => DynamicConfiguration.ReadAsync(context, c), static (s, o) => s with { Dynamic = o });

@@ -9,6 +9,9 @@ internal sealed class OverlayTest(CommandContext context, IReadOnlyDictionary<st
 {
     public const string Purpose = "echo";
 
+    /// <summary>The start of the name of a network that exists only for this test.</summary>
+    public const string NetworkPrefix = "hapostgres-test-";
+
     /// <summary>A host that has just joined the swarm or the network learns the other containers' addresses with a delay.</summary>
     private static readonly ScaledLimit s_patience = ScaledLimit.Docker(TimeSpan.FromSeconds(12));
 

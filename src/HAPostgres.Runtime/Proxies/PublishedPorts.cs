@@ -34,31 +34,6 @@ internal sealed class PublishedPorts(CommandContext context)
             : results;
     }
 
-    /// <summary>Waits until all of them answer.</summary>
-    /// <param name="done">What is done whether they answer or not, for the message.</param>
-    public async Task WaitAsync(string done, CancellationToken cancel)
-    {
-        List<PortResult> silent = [];
-        WaitProgress progress = new(context.Report, context.Clock);
-        bool answered = await Wait.UntilAsync(
-            context.Clock,
-            context.Options.Timeout,
-            async () =>
-            {
-                silent = [.. (await CheckAsync(cancel)).Where(static p => p.State == PortState.Silent)];
-                progress.Report(silent is [var first, ..] ? $"no response yet from {first.Node}:{first.Port}" : null);
-                return silent.Count == 0;
-            },
-            cancel
-        );
-        if (!answered)
-            throw new DeployException(
-                ExitCode.TimedOut,
-                $"{done}, but there is no response from {string.Join(", ", silent.Select(static p => $"{p.Node}:{p.Port}"))}.",
-                "Run 'status' and 'logs haproxy' for details. You do not need to repeat the command."
-            );
-    }
-
     /// <param name="inside">Addresses and ports that answer within the swarm, or why nobody there could be asked.</param>
     internal static IReadOnlyList<PortResult> Merge(IReadOnlyList<PortResult> results, Observation<IReadOnlySet<(string, int)>> inside) =>
         [

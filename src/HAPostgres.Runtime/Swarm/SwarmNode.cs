@@ -27,6 +27,9 @@ internal sealed record SwarmNode(
     /// <summary>The address at which the other managers cannot reach this manager; null for a worker or a reachable manager.</summary>
     public string? UnreachableAt { get; init; }
 
+    /// <summary>Whether the node has not reported since the managers elected a leader. It is then not ready, but it may be up.</summary>
+    public bool IsUnknown { get; init; }
+
     public IDictionary<string, string> Labels => Spec.Labels ?? new Dictionary<string, string>();
 
     public string? Label(string name) => Labels.TryGetValue(name, out string? value) ? value : null;
@@ -48,6 +51,7 @@ internal sealed record SwarmNode(
         )
         {
             Platform = $"{node.Description?.Platform?.OS}/{ArchitectureOf(node)}",
+            IsUnknown = string.Equals(node.Status?.State, "unknown", StringComparison.OrdinalIgnoreCase),
             UnreachableAt =
                 node.ManagerStatus is { Reachability: "unreachable", Addr: { } address } && IPEndPoint.TryParse(address, out IPEndPoint? at)
                     ? at.Address.ToString()

@@ -30,6 +30,10 @@ internal sealed class Examination(CommandContext context, StateParts parts)
     private const StateParts Last = StateParts.PoolerLogins | StateParts.Upkeep | StateParts.OpenPorts | StateParts.Tests;
 
     private static readonly ScaledLimit s_outageLimit = ScaledLimit.Docker(TimeSpan.FromSeconds(22));
+
+    /// <summary>A node retries its connection to the managers at least every 8 seconds.</summary>
+    private static readonly ScaledLimit s_reportLimit = ScaledLimit.Response(TimeSpan.FromSeconds(10));
+
     private static readonly TimeSpan s_grace = TimeSpan.FromSeconds(3);
 
     /// <summary>Whether to skip and abandon reads once the cause of an outage is known.</summary>
@@ -44,6 +48,8 @@ internal sealed class Examination(CommandContext context, StateParts parts)
         using CancellationTokenSource deadline = new(Timeout.InfiniteTimeSpan, context.Clock);
         StateReader reader = new(context) { Deadline = deadline.Token };
         ClusterState state = await reader.StackAsync(cancel);
+        if (state.Nodes.Any(static n => n.IsUnknown))
+            state = await AfterReportsAsync(reader, cancel);
         state = state with { Unfinished = await UnfinishedOperation.LookAsync(context, cancel), Local = ReadLocal(state) };
         StateParts started = state.Services.Count > 0 && MayHaveExpired(state) ? StateParts.Certificates : StateParts.None;
         state = await reader.WithClusterAsync(state, started, TimeSpan.Zero, cancel);
@@ -76,6 +82,19 @@ internal sealed class Examination(CommandContext context, StateParts parts)
             state = (await read)(state);
             return pending.Remove(read);
         }
+    }
+
+    /// <summary>After an election among the managers, the state of every node is unknown until the node has reported again.</summary>
+    private async Task<ClusterState> AfterReportsAsync(StateReader reader, CancellationToken cancel)
+    {
+        context.Swarm.Shared.End();
+        await Wait.UntilAsync(
+            context.Clock,
+            context.Scale.Of(s_reportLimit),
+            async () => !(await context.Swarm.NodesAsync(cancel)).Any(static n => n.IsUnknown),
+            cancel
+        );
+        return await reader.StackAsync(cancel);
     }
 
     private static bool IsReadable(ClusterState state) =>

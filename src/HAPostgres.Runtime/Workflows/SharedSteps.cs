@@ -1,9 +1,8 @@
 using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Diagnosis;
 using HAPostgres.Runtime.Etcd;
 using HAPostgres.Runtime.Hosts;
-using HAPostgres.Runtime.Patroni;
 using HAPostgres.Runtime.Planning;
-using HAPostgres.Runtime.Proxies;
 using HAPostgres.Runtime.Workflows.Members;
 
 namespace HAPostgres.Runtime.Workflows;
@@ -70,17 +69,16 @@ internal sealed class SharedSteps(CommandContext context)
             async cancel =>
             {
                 TimeSpan limit = context.Options.Timeout;
-                if (!await Wait.UntilAsync(context.Clock, limit, LeadsAsync, cancel))
+                GateWait wait = new(context, Gate.Leader)
+                {
+                    Until = state => accepts?.Invoke(state.Members.Known!) == false ? $"the leader is {state.Members.Known!.Leader}" : null,
+                };
+                if ((await wait.RunAsync(limit, cancel)).Reason is { } reason)
                     throw new DeployException(
                         ExitCode.TimedOut,
-                        $"{member} has not become the leader within {limit.TotalSeconds:0} s.",
+                        $"{member} has not become the leader within {limit.TotalSeconds:0} s: {reason}.",
                         remedy
                     );
-
-                async Task<bool> LeadsAsync() =>
-                    (await context.Observer.LookAsync(cancel)).IsSeen(out ClusterView? view, out _)
-                    && view.ServingLeader is not null
-                    && accepts?.Invoke(view) != false;
             }
         )
         {
@@ -88,7 +86,7 @@ internal sealed class SharedSteps(CommandContext context)
         };
 
     public Step WaitForReplicas() =>
-        new("wait", "replicas", "wait for the replicas", Effect.Nothing, cancel => ClusterHealth.WaitAsync(context, cancel))
+        new("wait", "replicas", "wait for the replicas", Effect.Nothing, cancel => GateWait.ForMembersAsync(context, Gate.Members, cancel))
         {
             SpanName = "replicas",
             DefersFailure = true,
@@ -96,7 +94,7 @@ internal sealed class SharedSteps(CommandContext context)
 
     /// <param name="achieved">The start of the error message, such as "The cluster is restored".</param>
     public Step WaitForPorts(string achieved) =>
-        new("wait", "ports", "check the published ports", Effect.Nothing, cancel => new PublishedPorts(context).WaitAsync(achieved, cancel))
+        new("wait", "ports", "check the published ports", Effect.Nothing, cancel => GateWait.ForPortsAsync(context, achieved, cancel))
         {
             SpanName = "ports",
             DefersFailure = true,

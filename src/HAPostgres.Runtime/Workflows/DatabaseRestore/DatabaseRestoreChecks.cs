@@ -1,5 +1,6 @@
 using HAPostgres.Runtime.Backups;
 using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Diagnosis;
 using HAPostgres.Runtime.Workflows.Members;
 
 namespace HAPostgres.Runtime.Workflows.DatabaseRestore;
@@ -147,7 +148,7 @@ internal sealed class DatabaseRestoreChecks(CommandContext context, DatabaseRest
             return names.Contains(name)
                 ? name
                 : throw DeployException.BadUsage($"{name} is not a member.", $"Members: {string.Join(", ", names)}.");
-        var replicas = view.Replicas.Where(m => m.Streams(context.Topology.Postgres.Version)).OrderBy(static m => m.IsSynchronous);
+        var replicas = view.Replicas.Where(m => Gate.Serving(m.Name).IsOpen(context.Topology, view)).OrderBy(static m => m.IsSynchronous);
         return (replicas.FirstOrDefault() ?? view.Leader)?.Name ?? names[0];
     }
 }

@@ -1,4 +1,5 @@
 using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Diagnosis;
 using HAPostgres.Runtime.Workflows.Import;
 
 namespace HAPostgres.Runtime.Workflows.DatabaseRestore;
@@ -22,7 +23,7 @@ internal sealed class DiskSpace(CommandContext context)
         var members = await MemberServices.PatroniNamesAsync(context, cancel);
         foreach ((string member, Observation<long> free) in members.Zip(await Task.WhenAll(members.Select(ReadOneAsync))))
         {
-            if (!free.IsSeen(out _, out string? reason) && !view.Members.Any(m => m.Name == member && m.State is "running" or "streaming"))
+            if (!free.IsSeen(out _, out string? reason) && !Gate.Serving(member).IsOpen(context.Topology, view))
                 context.Report.Warn(member, $"the free space could not be read: {reason}");
             else
                 _free[member] = free.Need($"The free space of {member}", "Run 'doctor' to find the cause.");

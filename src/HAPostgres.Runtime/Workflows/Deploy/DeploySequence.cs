@@ -80,6 +80,8 @@ internal sealed class DeploySequence(CommandContext context, DeployOptions optio
             await repair.RequireNetworkAsync(cancel);
         }
         await Setup();
+        if (context.Repairs.Count > 0 && await DeployWorkflow.BlockingDrainAsync(context, cancel) is { } drain)
+            return await EndAfterRepairAsync(drain, rebuild);
         string? confirm = options.Data.Typed.FirstOrDefault(name => name.Trim() == Cluster);
         using UpgradeRollback rollback = new(context, confirm);
         if (await new DatabaseImport(context).EndingAsync(options, cancel) is { } ending)
@@ -112,6 +114,17 @@ internal sealed class DeploySequence(CommandContext context, DeployOptions optio
         return _runner.Steps;
 
         string Runs(int version) => $"{Cluster} runs PostgreSQL {version}";
+    }
+
+    /// <summary>A drain permits a repair, but no deployment. The command succeeds if the repair was all that it was asked for.</summary>
+    private async Task<IReadOnlyList<Step>> EndAfterRepairAsync(UnfinishedOperation drain, bool rebuild)
+    {
+        DesiredState? deployed = (await new StateReader(context).StackAsync(cancel)).Deployed;
+        bool isDeployed = deployed?.ConfigNames.SetEquals(DesiredState.Of(context.Topology, context.Swarm.SwarmId).ConfigNames) == true;
+        if (!isDeployed || rebuild || options is not { Rollback: false, Finish: false, Drop: false, RemoveMembers: false })
+            throw DeployException.Failed($"The deployment cannot run: {drain}.", $"{drain.Remedy} After the drain, run the command again.");
+        Result = ("repaired", $"{Cluster} was not compared with the manifest, because {drain}");
+        return _runner.Steps;
     }
 
     private async Task<IReadOnlyList<Step>> DeployAsync(Stage[] finish, bool rebuild, bool imports)

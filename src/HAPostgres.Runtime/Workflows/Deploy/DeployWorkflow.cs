@@ -1,5 +1,6 @@
 using System.Text.Json;
 using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Diagnosis;
 using HAPostgres.Runtime.Hosts;
 using HAPostgres.Runtime.Patroni;
 using HAPostgres.Runtime.Planning;
@@ -28,11 +29,21 @@ internal sealed class DeployWorkflow(CommandContext command, DeployOptions optio
 
     private string Cluster => command.Topology.Name;
 
+    /// <summary>A rolling update would stop a second member. The drained host may be replaced or removed.</summary>
+    /// <returns>The drain that prevents a deployment; null if there is none.</returns>
+    public static async Task<UnfinishedOperation?> BlockingDrainAsync(CommandContext context, CancellationToken cancel) =>
+        await UnfinishedOperation.FindAsync(context, OperationKind.Drain, cancel) is { } drain
+        && NodeLabels.HostsOf(context.Topology, await context.Swarm.NodesAsync(cancel)).GetValueOrDefault(drain.Data.GetString()!)
+            is { Availability: not "active" }
+            ? drain
+            : null;
+
     public async Task<Deployment> ObserveAsync(UnfinishedOperation? unfinished, CancellationToken cancel)
     {
         // Fails early if this machine lacks the credentials to read the cluster.
         _ = command.Observer;
-        await RequireNoDrainAsync(cancel);
+        if (await BlockingDrainAsync(command, cancel) is { } drain)
+            throw drain.Rejection("deploy");
         _changed = unfinished is not null;
         DesiredState desired = options.Rollback
             ? await RollbackTargetAsync(unfinished, cancel)
@@ -145,19 +156,8 @@ internal sealed class DeployWorkflow(CommandContext command, DeployOptions optio
     /// <summary>Members with empty volumes run, but form no quorum until the deployment has started all others.</summary>
     private bool AwaitsEtcdMember(ClusterState state) =>
         state.Etcd.Known is { } members
-        && !members.Any(static m => m.Healthy)
+        && !Gate.EtcdMembers(least: 1).IsOpen(Context.Topology, state)
         && members.Any(m => state.Service($"{Cluster}_{m.Name}").Desired == 0);
-
-    /// <summary>A rolling update would stop a second member. The drained host may be replaced or removed.</summary>
-    private async Task RequireNoDrainAsync(CancellationToken cancel)
-    {
-        if (
-            await UnfinishedOperation.FindAsync(command, OperationKind.Drain, cancel) is { } drain
-            && NodeLabels.HostsOf(command.Topology, await command.Swarm.NodesAsync(cancel)).GetValueOrDefault(drain.Data.GetString()!)
-                is { Availability: not "active" }
-        )
-            throw drain.Rejection("deploy");
-    }
 
     private async Task CheckResultAsync(RollingUpdate update, CancellationToken cancel)
     {

@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Diagnosis;
 using HAPostgres.Runtime.Patroni;
 using HAPostgres.Runtime.Planning;
 using HAPostgres.Runtime.Postgres;
@@ -80,8 +81,7 @@ internal sealed class MemberSettings(CommandContext context)
             return differing.All(static s => s.NeedsRestart) && member.PendingRestart == waits;
         });
 
-    private MemberView[] Serving(ClusterView view) =>
-        [.. view.Members.Where(m => m == view.ServingLeader || m.Streams(context.Topology.Postgres.Version))];
+    private MemberView[] Serving(ClusterView view) => [.. view.Members.Where(m => Gate.Serving(m.Name).IsOpen(context.Topology, view))];
 
     /// <summary>Takes back what ALTER SYSTEM set.</summary>
     public async Task ResetAlteredAsync(string member, IReadOnlyList<string> altered, CancellationToken cancel)

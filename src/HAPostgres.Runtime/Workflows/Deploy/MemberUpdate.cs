@@ -17,7 +17,7 @@ internal sealed class MemberUpdate(CommandContext context, StackApplier applier,
     /// <exception cref="ReplanException">The leader has changed, and must not be restarted as a replica.</exception>
     public async Task RestartAsync(ClusterView view, string member, ServiceSpec? wanted, CancellationToken cancel)
     {
-        if ((await QuorumReplicas.WaitAsync(context, cancel)).Leader?.Name != view.Leader?.Name)
+        if ((await GateWait.ForQuorumAsync(context, cancel)).Leader?.Name != view.Leader?.Name)
             throw new ReplanException();
         await SyncStandbyHandover.WhileAsync(
             context,

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Docker.DotNet.Models;
 using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Diagnosis;
 using HAPostgres.Runtime.Etcd;
 using HAPostgres.Runtime.Patroni;
 using HAPostgres.Runtime.Planning;
@@ -177,7 +178,8 @@ internal sealed class RollingUpdate(
             await _etcd.RefuseLossOfVotesAsync(cancel);
         // If the members that are up to date are no quorum, they may be unhealthy only because the others are down.
         HashSet<string> away = [.. due.Keys];
-        if (Topology.Etcd.Members.Count - due.Count < Topology.Etcd.Quorum && due.Keys.All(m => !_before.Service(NameOf(m)).Converged))
+        bool areDown = !due.Keys.Any(m => Gate.Services([NameOf(m)]).IsOpen(Topology, _before));
+        if (Topology.Etcd.Members.Count - due.Count < Topology.Etcd.Quorum && areDown)
             away.UnionWith(Topology.Etcd.Members.Select(static m => m.Name));
         _state = _state with { Etcd = await _readiness.WaitForEtcdAsync(NameOf(next.Subject), away, cancel) };
         return _etcdSeen = true;
@@ -271,7 +273,7 @@ internal sealed class RollingUpdate(
             kind == ServiceKind.Etcd
             && DueOf(kind).Count > 1
             && _state.Etcd.Count > 0
-            && !_state.Etcd.Any(static m => m.Healthy)
+            && !Gate.EtcdMembers(least: 1).IsOpen(Topology, new ClusterState { Etcd = Observation.Seen(_state.Etcd) })
             // If Patroni can read etcd, the probe has failed, not the quorum.
             && !_before.Members.IsSeen(out _, out _);
         // Without a leader, the members restart together.

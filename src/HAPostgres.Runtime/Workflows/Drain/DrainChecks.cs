@@ -1,7 +1,7 @@
 using HAPostgres.Runtime.Cluster;
-using HAPostgres.Runtime.Etcd;
+using HAPostgres.Runtime.Diagnosis;
 using HAPostgres.Runtime.Hosts;
-using HAPostgres.Runtime.Patroni;
+using HAPostgres.Runtime.Planning;
 using HAPostgres.Runtime.Swarm;
 
 namespace HAPostgres.Runtime.Workflows.Drain;
@@ -11,54 +11,41 @@ internal sealed class DrainChecks(CommandContext context, string host)
 {
     private const string Manual = "To accept the risk, see \"Without a spare host\" in docs/hosts.md.";
 
-    private ClusterTopology Topology => context.Topology;
+    /// <summary>The deployed topology, after <see cref="RunAsync"/> has read it.</summary>
+    public ClusterTopology Topology { get; private set; } = context.Topology;
 
-    /// <summary>The Patroni and etcd members on the host.</summary>
-    public HashSet<string> Members { get; } =
-    [
-        .. context.Topology.Patroni.Members.Where(m => m.Host == host).Select(static m => m.Name),
-        .. context.Topology.Etcd.Members.Where(m => m.Host == host).Select(static m => m.Name),
-    ];
-
-    public static SwarmNode NodeOf(CommandContext context, string host, IReadOnlyList<SwarmNode> nodes)
+    public static SwarmNode NodeOf(CommandContext context, ClusterTopology deployed, string host, IReadOnlyList<SwarmNode> nodes)
     {
-        string[] hosts = [.. context.Topology.Hosts.Select(static h => h.Name)];
+        string[] hosts = [.. deployed.Hosts.Select(static h => h.Name)];
         if (!hosts.Contains(host))
-            throw DeployException.BadUsage($"The manifest has no host '{host}'.", $"Use one of these: {string.Join(", ", hosts)}.");
+            throw DeployException.BadUsage($"The cluster has no host '{host}'.", $"Use one of these: {string.Join(", ", hosts)}.");
         SwarmNode[] readyFirst = [.. nodes.OrderByDescending(static n => n.Ready)];
-        return NodeLabels.HostsOf(context.Topology, readyFirst).GetValueOrDefault(host)
+        return NodeLabels.HostsOf(deployed, readyFirst).GetValueOrDefault(host)
             ?? readyFirst.FirstOrDefault(n =>
                 context.Options.Map.TryGetValue(host, out string? name) && (n.Hostname == name || n.Id == name)
             )
             ?? throw DeployException.PreconditionMissing($"No node is labeled as the host {host}.", $"Add --map {host}=NODE.");
     }
 
+    /// <summary>Whether the host runs this Patroni or etcd member.</summary>
+    public bool Runs(string member) =>
+        Topology.Patroni.Members.Any(m => m.Name == member && m.Host == host)
+        || Topology.Etcd.Members.Any(m => m.Name == member && m.Host == host);
+
     /// <exception cref="DeployException">The host is needed, or that is unknown.</exception>
     public async Task<(SwarmNode Node, ClusterView View)> RunAsync(CancellationToken cancel)
     {
-        IReadOnlyList<SwarmNode> nodes = await context.Swarm.NodesAsync(cancel);
-        SwarmNode node = NodeOf(context, host, nodes);
-        CheckSwarm(node, nodes);
+        ClusterState state = await new StateReader(context).StackAsync(cancel);
+        Topology = state.Running(context.Topology);
+        SwarmNode node = NodeOf(context, Topology, host, state.Nodes);
+        CheckSwarm(node, state);
         CheckTopology();
 
-        // A replica can lag for a moment under load.
-        (ClusterView? view, string? problem) = (null, null);
-        await Wait.UntilAsync(context.Clock, Topology.Patroni.LoopWait.TimeSpan * 4, IsHealthyAsync, cancel);
-        return problem is null ? (node, view!) : throw Refusal(problem, "Run 'doctor' to find the cause.");
-
-        async Task<bool> IsHealthyAsync()
-        {
-            var etcd = await Observation.OfAsync(() => EtcdProbe.LookAsync(context, cancel), cancel);
-            Observation<ClusterView> members = await context.Observer.LookAsync(cancel);
-            // Patroni lists a killed member until its key expires.
-            var stopped =
-                from member in MemberServices.Of(Topology, await context.Swarm.ServicesAsync(Topology.Name, cancel))
-                where member.Host != host && member.Service.ServiceStatus?.RunningTasks == 0
-                select $"{member.Name} has no running task";
-            view = members.Known;
-            problem = stopped.FirstOrDefault() ?? EtcdHealth.Missing(etcd, Members) ?? ClusterHealth.Missing(Topology, members, Members);
-            return problem is null;
-        }
+        // Patroni lists a killed member until its key expires, so the members' tasks are checked too.
+        var services = MemberServices.Of(Topology, state.Services).Where(m => m.Host != host).Select(static m => m.Service.Spec!.Name!);
+        Gate gate = Gate.Services(services).And(Gate.EtcdExcept(Runs)).And(Gate.MembersExcept(Runs));
+        GateResult result = await new GateWait(context, gate).SettleAsync(cancel);
+        return result.Reason is null ? (node, result.View) : throw Refusal(result.Reason, "Run 'doctor' to find the cause.");
     }
 
     public async Task WarnAsync(SwarmNode node, CancellationToken cancel)
@@ -91,14 +78,18 @@ internal sealed class DrainChecks(CommandContext context, string host)
             context.Report.Warn(host, "it runs the only proxy or pooler, whose clients cannot connect until the host returns");
     }
 
-    private void CheckSwarm(SwarmNode node, IReadOnlyList<SwarmNode> nodes)
+    private void CheckSwarm(SwarmNode node, ClusterState state)
     {
+        IReadOnlyList<SwarmNode> nodes = state.Nodes;
         foreach ((string name, SwarmNode other) in NodeLabels.HostsOf(Topology, [.. nodes.OrderByDescending(static n => n.Ready)]))
         {
-            if (name != host && other.Availability != "active")
-                throw Refusal($"{name} is already out of service", $"Run 'drain {name} --finish' first.");
-            if (name != host && other is not { Ready: true, UnreachableAt: null })
-                throw Refusal($"{name} is down or unreachable", "Start that host first. 'doctor' shows the details.");
+            if (name != host && Gate.Nodes([other.Id]).Obstacle(Topology, state) is { } finding)
+                throw Refusal(
+                    finding.Quote,
+                    other.Availability == "active"
+                        ? "Start that host first. 'doctor' shows the details."
+                        : $"Run 'drain {name} --finish' first."
+                );
         }
         int managers = nodes.Count(static n => n.Manager),
             remaining = nodes.Count(n => n != node && n is { Manager: true, Ready: true, UnreachableAt: null });

@@ -1,7 +1,6 @@
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Diagnosis;
 using HAPostgres.Runtime.Output;
-using HAPostgres.Runtime.Patroni;
 using HAPostgres.Runtime.Planning;
 
 namespace HAPostgres.Runtime.Workflows.Drain;
@@ -22,11 +21,12 @@ internal sealed class DrainFinish(CommandContext context, string host) : IWorkfl
 
     public async Task<string?> ObserveAsync(UnfinishedOperation? unfinished, CancellationToken cancel)
     {
-        ClusterState swarm = await new StateReader(context).SwarmAsync(cancel);
+        ClusterState swarm = await new StateReader(context).StackAsync(cancel);
         _other = unfinished?.Data.GetString() == host ? null : unfinished;
         _isHeld = _other is not null || (swarm with { Unfinished = await UnfinishedOperation.LookAsync(context, cancel) }).IsOffline;
-        bool isRemoved = unfinished != _other && context.Topology.Hosts.All(h => h.Name != host);
-        return isRemoved ? null : DrainChecks.NodeOf(context, host, swarm.Nodes).Id;
+        ClusterTopology deployed = swarm.Running(context.Topology);
+        bool isRemoved = unfinished != _other && new[] { deployed, context.Topology }.Any(t => t.Hosts.All(h => h.Name != host));
+        return isRemoved ? null : DrainChecks.NodeOf(context, deployed, host, swarm.Nodes).Id;
     }
 
     public IEnumerable<Step> Plan(string? state)
@@ -49,47 +49,24 @@ internal sealed class DrainFinish(CommandContext context, string host) : IWorkfl
     private async Task ActivateAsync(string id, CancellationToken cancel)
     {
         await context.Swarm.UpdateNodeAsync(id, static spec => spec.Availability = "active", cancel);
-        await UntilAsync(
-            async () =>
-                (await context.Swarm.NodesAsync(cancel)).Any(n => n.Id == id && n is { Ready: true, UnreachableAt: null })
-                    ? null
-                    : "its node is down or unreachable",
-            cancel
-        );
+        await UntilAsync(Gate.Nodes([id]), cancel);
     }
 
-    private Task WaitAsync(CancellationToken cancel) =>
-        UntilAsync(
-            async () =>
-            {
-                Observation<ClusterView> view = await context.Observer.LookAsync(cancel);
-                _isHeld |= view.Known is { Paused: true };
-                return _isHeld
-                    ? null
-                    : ClusterHealth.Missing(context.Topology, view, new HashSet<string>())
-                        ?? (await new StateReader(context).SwarmAsync(cancel))
-                            .Incomplete.Select(static s => $"{s.Spec!.Name} is not running all its tasks")
-                            .FirstOrDefault();
-            },
-            cancel
-        );
-
-    private async Task UntilAsync(Func<Task<string?>> missing, CancellationToken cancel)
+    private async Task WaitAsync(CancellationToken cancel)
     {
-        WaitProgress progress = new(context.Report, context.Clock);
-        string? reason = null;
-        if (!await Wait.UntilAsync(context.Clock, context.Options.Timeout, IsDoneAsync, cancel))
+        _isHeld |= (await context.Observer.LookAsync(cancel)).Known is { Paused: true };
+        if (!_isHeld)
+            await UntilAsync(Gate.Members.And(Gate.Tasks), cancel);
+    }
+
+    private async Task UntilAsync(Gate gate, CancellationToken cancel)
+    {
+        if ((await new GateWait(context, gate).RunAsync(context.Options.Timeout, cancel)).Reason is { } reason)
             throw new DeployException(
                 ExitCode.TimedOut,
                 $"{host} is not back after {context.Options.Timeout.TotalSeconds:0} s: {reason}.",
                 $"Run 'doctor' to find the cause, and then 'drain {host} --finish' again."
             );
-
-        async Task<bool> IsDoneAsync()
-        {
-            progress.Report(reason = await missing());
-            return reason is null;
-        }
     }
 
     /// <summary>The proxies and the leader need a few of their own checks before they use the member.</summary>

@@ -1,5 +1,6 @@
 using Docker.DotNet.Models;
 using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Diagnosis;
 using HAPostgres.Runtime.Hosts;
 using HAPostgres.Runtime.Patroni;
 using HAPostgres.Runtime.Planning;
@@ -26,7 +27,7 @@ internal sealed class DrainWorkflow(CommandContext context, string host) : IWork
         (SwarmNode node, ClusterView view) = await _checks.RunAsync(cancel);
         await _checks.WarnAsync(node, cancel);
         if (Leads(view))
-            _ = CandidateChoice.ForSwitchover(context.Topology, view, null);
+            _ = CandidateChoice.ForSwitchover(_checks.Topology, view, null);
         return Leads(view);
     }
 
@@ -45,7 +46,7 @@ internal sealed class DrainWorkflow(CommandContext context, string host) : IWork
             Standing = "the host is out of service",
         };
 
-    private bool Leads(ClusterView view) => _checks.Members.Contains(view.Leader!.Name);
+    private bool Leads(ClusterView view) => _checks.Runs(view.Leader!.Name);
 
     private async Task SwitchOverAsync(CancellationToken cancel)
     {
@@ -54,16 +55,16 @@ internal sealed class DrainWorkflow(CommandContext context, string host) : IWork
             return;
         foreach (string warning in (await Switchover.RunAsync(context, to: null, cancel)).Warnings)
             context.Report.Warn("switchover", warning);
-        await ClusterHealth.WaitAsync(context, cancel);
+        await GateWait.ForMembersAsync(context, Gate.Members, cancel);
     }
 
     private async Task DrainAsync(CancellationToken cancel)
     {
-        await QuorumReplicas.WaitAsync(context, cancel);
+        await GateWait.ForQuorumAsync(context, cancel);
         (SwarmNode node, ClusterView view) = await _checks.RunAsync(cancel);
         if (Leads(view))
             throw DeployException.Failed($"{host} has become the leader. Do not reboot it.", $"Run 'drain {host}' again.");
-        string member = context.Topology.Patroni.Members.FirstOrDefault(m => m.Host == host)?.Name ?? "";
+        string member = _checks.Topology.Patroni.Members.FirstOrDefault(m => m.Host == host)?.Name ?? "";
         // The job of the handover must start on another node.
         if (node.Availability == "active")
             await context.Swarm.UpdateNodeAsync(node.Id, static spec => spec.Availability = "pause", cancel);

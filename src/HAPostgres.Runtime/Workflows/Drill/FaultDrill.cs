@@ -1,8 +1,8 @@
 using HAPostgres.Runtime.Agent;
 using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Diagnosis;
 using HAPostgres.Runtime.Hosts;
 using HAPostgres.Runtime.Output;
-using HAPostgres.Runtime.Patroni;
 using HAPostgres.Runtime.Planning;
 using HAPostgres.Runtime.Postgres;
 using HAPostgres.Runtime.Swarm;
@@ -37,8 +37,7 @@ internal sealed class FaultDrill(CommandContext context)
     {
         ClusterTopology topology = context.Topology;
         string[] faults = [.. Faults.Where(f => only.Length == 0 || only.Contains(f))];
-        ClusterView view = await ClusterObserver.SeeAsync(context, cancel);
-        if ((view.Paused ? "it is in maintenance mode" : ClusterHealth.Missing(topology, view)) is { } problem)
+        if ((await new GateWait(context, Gate.Failover.And(Gate.Members)).SettleAsync(cancel)).Reason is { } problem)
             throw Unhealthy($"A drill requires a healthy cluster: {problem}.");
         context.Report.Confirm(
             $"Run these scenarios on {topology.Name}{(runs == 1 ? "" : $", {runs} times each")}: {string.Join(", ", faults)}? They "
@@ -95,7 +94,7 @@ internal sealed class FaultDrill(CommandContext context)
     {
         if (!await writer.WaitForRowsAsync(RowsAround, context.Options.Timeout, cancel))
             throw new DeployException(ExitCode.TimedOut, "Writes through PgBouncer are failing.", "Run 'doctor' to find the cause.");
-        ClusterView before = await QuorumReplicas.WaitAsync(context, cancel);
+        ClusterView before = await GateWait.ForQuorumAsync(context, cancel);
         TimeSpan begin = writer.Now;
         int failures = writer.Failures;
         DateTimeOffset at = context.Clock.GetUtcNow();
@@ -105,7 +104,7 @@ internal sealed class FaultDrill(CommandContext context)
         bool writes = await writer.WaitForRowsAsync(RowsAround, context.Options.Timeout, cancel);
         if (writes)
             context.Report.Good("after", "the client's writes succeed; waiting until all members are healthy");
-        ClusterView view = await ClusterHealth.WaitAsync(context, cancel);
+        ClusterView view = await GateWait.ForMembersAsync(context, Gate.Members, cancel);
         DrillRun run = new(
             fault,
             at,

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Diagnosis;
 using HAPostgres.Runtime.Patroni;
 
 namespace HAPostgres.Runtime.Workflows.Leaders;
@@ -47,20 +48,10 @@ internal static class Failover
         await context.Report.StepAsync(
             "replicas",
             "Waiting for the replicas",
-            () => ClusterHealth.WaitAsync(context, Away(context.Topology, view), cancel)
+            () => GateWait.ForMembersAsync(context, Gate.MembersRunningIn(view), cancel)
         );
         return candidate.Name;
     }
-
-    // The old leader does not come back by this, and the cluster is as good as it can be without it.
-    private static HashSet<string> Away(ClusterTopology topology, ClusterView view) =>
-        [
-            .. topology
-                .Patroni.Members.Select(static m => m.Name)
-                .Where(n =>
-                    view.Members.FirstOrDefault(m => m.Name == n) is not { State: "streaming" or "running" or "in archive recovery" }
-                ),
-        ];
 
     private static async Task<Candidate> ChooseAsync(CommandContext context, ClusterView view, string? to, CancellationToken cancel)
     {

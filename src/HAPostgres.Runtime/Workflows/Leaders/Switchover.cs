@@ -1,5 +1,6 @@
 using HAPostgres.Runtime.Agent;
 using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Diagnosis;
 using HAPostgres.Runtime.Output;
 using HAPostgres.Runtime.Patroni;
 using HAPostgres.Runtime.Proxies;
@@ -31,7 +32,7 @@ internal static class Switchover
     {
         await RefuseSecondAsync(context, cancel);
         // A new leader begins with the replicas that the old one counted on.
-        ClusterView view = await QuorumReplicas.WaitAsync(context, cancel);
+        ClusterView view = await GateWait.ForQuorumAsync(context, cancel);
         MemberView candidate = CandidateChoice.ForSwitchover(context.Topology, view, request.To);
         MemberView leader = view.Leader!;
         // Nobody writes to a standby cluster, nor uses its pool.
@@ -84,7 +85,7 @@ internal static class Switchover
         await context.Report.StepAsync(
             "replicas",
             $"Waiting for the replicas to stream from the new leader {result.To}",
-            () => ClusterHealth.WaitForUnfencedAsync(context, cancel)
+            () => GateWait.ForMembersAsync(context, Gate.Members, cancel)
         );
         context.Report.Good(
             "leader",

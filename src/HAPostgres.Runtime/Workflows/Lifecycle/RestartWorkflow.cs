@@ -1,5 +1,6 @@
 using System.Text.Json;
 using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Diagnosis;
 using HAPostgres.Runtime.Patroni;
 using HAPostgres.Runtime.Planning;
 using HAPostgres.Runtime.Workflows.Deploy;
@@ -65,7 +66,7 @@ internal sealed class RestartWorkflow(CommandContext context, RestartRequest req
         string[] left = [.. state.Left.Where(m => m != finished?.Subject)];
         if (left.Length == 0)
             return state with { Left = [] };
-        return (await QuorumReplicas.WaitAsync(context, cancel)).Leader is { } leader
+        return (await GateWait.ForQuorumAsync(context, cancel)).Leader is { } leader
             ? State(left, leader.Name)
             : throw DeployException.Failed(
                 $"There is no leader, and a restart could interrupt a promotion. Not restarted: {string.Join(", ", left)}.",
@@ -101,7 +102,7 @@ internal sealed class RestartWorkflow(CommandContext context, RestartRequest req
                 (await PatroniApi.AskAsync(context, "POST", "/restart", "{}", [member], context.Options.Timeout, cancel)).Succeeded(
                     $"The restart of {member}"
                 );
-            await ClusterHealth.WaitAsync(context, cancel);
+            await GateWait.ForMembersAsync(context, Gate.Members, cancel);
         }
     }
 }

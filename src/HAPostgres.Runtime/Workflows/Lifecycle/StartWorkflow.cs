@@ -1,6 +1,6 @@
 using Docker.DotNet.Models;
 using HAPostgres.Runtime.Cluster;
-using HAPostgres.Runtime.Etcd;
+using HAPostgres.Runtime.Diagnosis;
 using HAPostgres.Runtime.Hosts;
 using HAPostgres.Runtime.Planning;
 using HAPostgres.Runtime.Swarm;
@@ -91,25 +91,26 @@ internal sealed class StartWorkflow(CommandContext context) : IWorkflow<ILookup<
     private async Task WaitForQuorumAsync(CancellationToken cancel)
     {
         HashSet<string> lost = [];
-        string? reason = null;
-        if (!await Wait.UntilAsync(context.Clock, context.Options.Timeout, HasQuorumAsync, cancel))
+        StateReader reader = new(context);
+        // After a forced quorum, one member is enough.
+        Gate quorum = Gate.EtcdMembers(least: 1);
+        if ((await new GateWait(context, quorum) { Read = ReadAsync }.RunAsync(context.Options.Timeout, cancel)).Reason is { } reason)
             throw new DeployException(
                 ExitCode.TimedOut,
-                $"etcd has no quorum {context.Options.Timeout.TotalSeconds:0} s after it was started, so no leader can be elected: "
-                    + $"{reason ?? "no member is healthy"}.",
+                $"etcd has no quorum {context.Options.Timeout.TotalSeconds:0} s after it was started, so no leader can be elected: {reason}.",
                 "Run 'doctor' to find the cause, then run 'start' again."
             );
 
-        async Task<bool> HasQuorumAsync()
+        async Task<ClusterState> ReadAsync(ClusterState state)
         {
-            var look = await Observation.OfAsync(() => EtcdProbe.LookAsync(context, cancel), cancel);
-            if (look.IsSeen(out IReadOnlyList<EtcdView>? members, out reason) && members.Any(static m => m.Healthy))
-                return true;
+            state = await reader.WithClusterAsync(state, quorum.Parts, TimeSpan.Zero, cancel);
+            if (quorum.IsOpen(context.Topology, state))
+                return state;
             int known = lost.Count;
-            lost.UnionWith((await new StateReader(context).SwarmAsync(cancel)).EtcdExits(context.Topology).Keys);
+            lost.UnionWith((await reader.SwarmAsync(cancel)).EtcdExits(context.Topology).Keys);
             if (lost.Count > known)
                 await new ClusterRepair(context, RepairScope.Infrastructure).RunAsync(new(context), [], cancel);
-            return false;
+            return state;
         }
     }
 }

@@ -1,5 +1,6 @@
 using Docker.DotNet;
 using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Diagnosis;
 using HAPostgres.Runtime.Hosts;
 using HAPostgres.Runtime.Membership;
 using HAPostgres.Runtime.Patroni;
@@ -87,34 +88,23 @@ internal sealed class MemberRemoval(CommandContext context, DataDeletion deletio
             .OrderBy(static r => r.Lag ?? long.MaxValue)
             .FirstOrDefault();
 
-    /// <summary>Waits until those that stay are a cluster of their own, with one more condition.</summary>
+    /// <summary>Waits until the remaining members are healthy and the condition holds.</summary>
     private async Task<ClusterView> HealthyAsync(Func<ClusterView, bool> condition, CancellationToken cancel)
     {
-        ClusterView? healthy = null;
-        string missing = "";
-        WaitProgress progress = new(context.Report, context.Clock);
-        await Wait.UntilAsync(
-            context.Clock,
-            context.Options.Timeout,
-            async () =>
-            {
-                if (!(await context.Observer.LookAsync(cancel)).IsSeen(out ClusterView? view, out string? reason))
-                    missing = $"the cluster state could not be read ({reason})";
-                else if (ClusterHealth.Missing(Topology, view) is { } lacking)
-                    missing = lacking;
-                else if (!condition(view))
-                    missing = $"no remaining member can be promoted ({string.Join("; ", view.Members)})";
-                else
-                    healthy = view;
-                progress.Report(healthy is null ? missing : null);
-                return healthy is not null;
-            },
-            cancel
-        );
-        return healthy
-            ?? throw new DeployException(
+        GateWait wait = new(context, Gate.MembersExcept(name => !IsWanted(name)))
+        {
+            Deploys = true,
+            Until = state =>
+                state.Members.Known is { } view && !condition(view)
+                    ? $"no remaining member can be promoted ({string.Join("; ", view.Members)})"
+                    : null,
+        };
+        GateResult result = await wait.RunAsync(context.Options.Timeout, cancel);
+        return result.Reason is null
+            ? result.View
+            : throw new DeployException(
                 ExitCode.TimedOut,
-                $"Member removal timed out after {context.Options.Timeout.TotalSeconds:0} s: {missing}. No more members were removed.",
+                $"Member removal timed out after {context.Options.Timeout.TotalSeconds:0} s: {result.Reason}. No more members were removed.",
                 "Fix the cause, then run 'deploy' again to resume."
             );
     }

@@ -1,4 +1,5 @@
 using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Diagnosis;
 using HAPostgres.Runtime.Etcd;
 using HAPostgres.Runtime.Patroni;
 
@@ -30,7 +31,7 @@ internal static class Reinitialization
         await context.Report.StepAsync(
             $"reinit {name}",
             $"Waiting for {name} to copy the data and catch up",
-            () => ClusterHealth.WaitForUnfencedAsync(context, cancel, diverged.Keys.Except([name]))
+            () => GateWait.ForMembersAsync(context, Gate.MembersExcept(m => m != name && diverged.ContainsKey(m)), cancel)
         );
     }
 
@@ -45,7 +46,7 @@ internal static class Reinitialization
             TimeSpan.FromSeconds(20),
             async () =>
                 (await context.Observer.LookAsync(cancel)).IsSeen(out ClusterView? now, out _)
-                && now.Members.FirstOrDefault(m => m.Name == name) is not { State: "streaming" or "running" },
+                && !Gate.Serving(name).IsOpen(context.Topology, now),
             cancel
         );
     }

@@ -172,18 +172,12 @@ internal sealed class ClusterRepair(CommandContext context, RepairScope scope)
             cancel
         );
 
+    /// <summary>In maintenance mode, Patroni elects no leader.</summary>
     private async Task WaitForLeaderAsync(CancellationToken cancel)
     {
-        WaitProgress progress = new(context.Report, context.Clock);
-        if (!await Wait.UntilAsync(context.Clock, context.Scale.Of(LeaderLimit), HasLeaderAsync, cancel))
-            context.Report.Warn("repair", $"no leader was found within {context.Scale.Of(LeaderLimit).TotalSeconds:0} s");
-
-        async Task<bool> HasLeaderAsync()
-        {
-            bool found = (await context.Observer.LookAsync(cancel)).Known is { ServingLeader: not null } or { Paused: true };
-            progress.Report(found ? null : "no leader was found yet");
-            return found;
-        }
+        TimeSpan limit = context.Scale.Of(LeaderLimit);
+        if ((await new GateWait(context, Gate.LeaderOrMaintenance).RunAsync(limit, cancel)).Reason is { } reason)
+            context.Report.Warn("repair", $"no leader was found within {limit.TotalSeconds:0} s: {reason}");
     }
 }
 

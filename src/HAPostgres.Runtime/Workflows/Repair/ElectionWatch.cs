@@ -50,7 +50,7 @@ internal sealed class ElectionWatch(CommandContext context)
     private async Task RegisterAsync(ClusterState state, CancellationToken cancel)
     {
         var absent = state.Active(context.Topology).ExceptBy(state.Members.Known!.Members.Select(static m => m.Name), static m => m.Name);
-        if (absent.Any(m => !state.Incomplete.Contains(m.Service)))
+        if (absent.Any(m => Gate.TasksOf(m).IsOpen(context.Topology, state)))
             state = await new StateReader(context).WithClusterAsync(state, StateParts.Access | StateParts.Record, TimeSpan.Zero, cancel);
         if (new ElectionRules(context.Topology, state).Diverged().FirstOrDefault() is { } diverged)
             throw diverged.Rejection();
@@ -66,7 +66,7 @@ internal sealed class ElectionWatch(CommandContext context)
         if (_risks != before && _risks?.Length > 0)
             context.Report.Warn("leader", $"{ClusterRecord.Missing}, so the members compare their data: {_risks}");
         // A member whose task is still starting will report its data.
-        if (_risks is null || _risks != before || state.Active(context.Topology).Any(m => state.Incomplete.Contains(m.Service)))
+        if (_risks is null || _risks != before || !Gate.TasksOf(state.Active(context.Topology)).IsOpen(context.Topology, state))
             return;
         // The repair could not complete the election if this deployment first had to restore etcd or a member.
         if (!_helped)

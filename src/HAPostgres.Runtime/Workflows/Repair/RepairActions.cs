@@ -72,7 +72,9 @@ internal sealed class RepairActions(CommandContext context, ClusterState state)
         // Patroni retries a failed start in every loop. A running server needs a reload.
         List<string> running =
         [
-            .. altered.Select(static m => m.Key).Where(m => state.Serves(context.Topology, m) || state.Server(m) is { Error: null }),
+            .. altered
+                .Select(static m => m.Key)
+                .Where(m => Gate.Serving(m).IsOpen(context.Topology, state) || state.Server(m) is { Error: null }),
         ];
         if (running.Count > 0)
             await PatroniApi.AskEachAsync(context, "POST", "/reload", "", running, cancel);

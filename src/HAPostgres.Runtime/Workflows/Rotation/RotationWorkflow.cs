@@ -1,7 +1,7 @@
 using System.Text.Json;
 using Docker.DotNet.Models;
 using HAPostgres.Runtime.Cluster;
-using HAPostgres.Runtime.Patroni;
+using HAPostgres.Runtime.Diagnosis;
 using HAPostgres.Runtime.Planning;
 using HAPostgres.Runtime.Swarm;
 
@@ -61,7 +61,7 @@ internal abstract class RotationWorkflow(CommandContext context) : IWorkflow<Rot
         bool repairs = standby || (_begun && rounds[0].Restarts);
         RotationChecks.CheckCluster(context, desired, before, repairs);
         if (!repairs)
-            await ClusterHealth.WaitAsync(context, cancel);
+            await GateWait.ForMembersAsync(context, Gate.Members, cancel);
         if (rounds.Any(static r => r.ChangesLookup))
             await RotationChecks.CheckPoolerImageAsync(context, cancel);
         RolloutState state = RolloutState.Of(Topology, desired, before with { KeepsObjects = true });

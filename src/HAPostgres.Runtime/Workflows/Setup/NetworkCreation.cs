@@ -5,6 +5,7 @@ using HAPostgres.Estimates;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Hosts;
 using HAPostgres.Runtime.Planning;
+using HAPostgres.Runtime.Probes;
 using HAPostgres.Runtime.Swarm;
 using HAPostgres.Runtime.Workflows.Removal;
 
@@ -45,7 +46,7 @@ internal sealed class NetworkCreation(
         // A network's MTU cannot change, so it is measured on a temporary one. 'deploy' and 'remove' delete a leftover by its label.
         NetworksCreateParameters trial = new()
         {
-            Name = $"hapostgres-test-{Guid.NewGuid():N}",
+            Name = $"{OverlayTest.NetworkPrefix}{Guid.NewGuid():N}",
             Internal = true,
             Driver = "overlay",
             Labels = new Dictionary<string, string> { [StackLabels.Namespace] = Topology.Name },

@@ -1,7 +1,7 @@
 using HAPostgres.Runtime.Backups;
 using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Diagnosis;
 using HAPostgres.Runtime.Hosts;
-using HAPostgres.Runtime.Patroni;
 using HAPostgres.Runtime.Planning;
 using HAPostgres.Runtime.Swarm;
 using HAPostgres.Runtime.Workflows.Members;
@@ -80,8 +80,11 @@ internal sealed class UpgradeChecks(CommandContext context)
         string[] others = [.. plan.Changes.Where(IsStructural).Select(static c => c.Name).Distinct()];
         if (others.Length > 0)
             _obstacles.Add($"An upgrade cannot be combined with the changes to {string.Join(", ", others)}. {first}");
-        if (ClusterHealth.Missing(deployed, await SettledAsync(deployed, cancel), new HashSet<string>()) is { } missing)
-            _obstacles.Add($"An upgrade requires a healthy cluster, but {missing}. Run 'doctor' to find the cause.");
+        if (
+            (await new GateWait(context, Gate.Failover.And(Gate.Members)).RunAsync(deployed.Patroni.Ttl.TimeSpan, cancel)).Reason is
+            { } missing
+        )
+            _obstacles.Add($"An upgrade requires a healthy cluster: {missing}. Run 'doctor' to find the cause.");
         _obstacles.AddRange(before.UnseenForOrder.Select(static u => $"Could not read {u}. Run 'doctor' to find the cause."));
         foreach (UnfinishedOperation other in await UnfinishedOperation.ReadAsync(context, cancel))
         {
@@ -89,16 +92,6 @@ internal sealed class UpgradeChecks(CommandContext context)
                 _obstacles.Add($"An upgrade cannot start: {other}. {other.Remedy}");
         }
     }
-
-    /// <summary>The replicas of a busy cluster lag briefly.</summary>
-    private Task<Observation<ClusterView>> SettledAsync(ClusterTopology deployed, CancellationToken cancel) =>
-        Observation.PatientlyAsync(
-            context.Clock,
-            deployed.Patroni.Ttl.TimeSpan,
-            () => context.Observer.LookAsync(cancel),
-            cancel,
-            view => ClusterHealth.Missing(deployed, view) is null
-        );
 
     private bool IsStructural(Change change) =>
         change.Subject is Subject.Network or Subject.Secret or Subject.NodeLabel or Subject.Member
