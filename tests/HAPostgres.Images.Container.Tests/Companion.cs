@@ -67,6 +67,8 @@ internal sealed class Companion : IAsyncDisposable
         }
     }
 
+    public Task<(int Code, string Output)> Exec(params string[] command) => ToolImage.Docker(["exec", _id, .. command]);
+
     /// <summary>What the program has said.</summary>
     public async Task<string> Log() => (await ToolImage.Docker("logs", _id)).Output;
 

@@ -81,9 +81,11 @@ public class InternalObjectsTests
 
         ServerAccess access = await Access(server);
         DatabaseFacts facts = (await server.Run(new DatabaseFacts.Request(Server))).Value;
+        ConnectionUse connections = (await server.Run(new MemberActivity.Request())).Value.Values[Server].Connections[0];
 
         Assert.Equal(["statement_timeout", "idle_session_timeout"], access.Barriers.Select(static b => b.Setting).OfType<string>());
-        Assert.Equal(("server", 100), (facts.Connections[0].Scope, facts.Connections[0].Limit));
+        Assert.NotEmpty(facts.SystemId);
+        Assert.Equal(("server", 100), (connections.Scope, connections.Limit));
         Assert.Equal("role hapostgres attributes: NOLOGIN -> LOGIN", (await server.Look(s_topology)).Drift(s_topology));
     }
 

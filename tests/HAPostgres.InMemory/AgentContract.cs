@@ -5,6 +5,7 @@ using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Etcd;
 using HAPostgres.Runtime.Hosts;
 using HAPostgres.Runtime.Patroni;
+using HAPostgres.Runtime.Planning;
 using HAPostgres.Runtime.Postgres;
 using HAPostgres.Runtime.Proxies;
 using HAPostgres.Runtime.Status;
@@ -60,7 +61,7 @@ internal sealed class AgentContract(CommandContext context, CancellationToken ca
         );
         await FailsAsync(new PatroniApi.Request(["absent"], Each: false, "GET", "/patroni", "", 5), PatroniApi.NotSent);
         await FailsAsync(new Switchover.Move(leader, "absent", Standby: false, Hold: true, Drain: false, 60, 120), "rejected");
-        await ReturnsAsync(new Poolers.Request(Resume: false), static r => r.Values.Values.SequenceEqual(["active", "active", "active"]));
+        await ReturnsAsync(new Poolers.Request(Resume: false), static r => r.Values.Values.Count(static p => p.State == "active") == 3);
         await FailsAsync(new ImportProgress.Request("status"), "failed");
     }
 
@@ -95,6 +96,10 @@ internal sealed class AgentContract(CommandContext context, CancellationToken ca
                 && primary.WrongPasswords.SequenceEqual(wrong.Keys)
         );
         await ReturnsAsync(new MemberWork.Request(), static r => r.Values.Values.Count(static w => !w.ReplayPaused) == 3);
+        await ReturnsAsync(
+            new MemberActivity.Request(),
+            r => r.Values.Count == 3 && r.Values.All(m => m.Value.Primary == (m.Key == leader) && m.Value.Queues is [])
+        );
         await ReturnsAsync(
             new ServerSettings.Request(),
             static r =>

@@ -80,6 +80,8 @@ internal sealed class InMemoryCluster : IDisposable
     /// <summary>Objects of the bootstrap that the server has lost.</summary>
     public HashSet<ItemKey> LostObjects { get; } = [];
 
+    public InMemoryActivity Activity { get; } = new();
+
     public InMemoryPoolers Poolers { get; }
 
     public InMemoryRepository Repository { get; }
@@ -303,7 +305,8 @@ internal sealed class InMemoryCluster : IDisposable
             ServerAccess.Request request => Access(job, request),
             MemberWork.Request => Patroni.Work.Read(job.Members, Patroni.Runs),
             AccessRepair.Request request => Restore(request),
-            DatabaseFacts.Request => JobAnswer.Of(new DatabaseFacts([], [], new(0, TimeSpan.Zero), "7000000000000000001")),
+            DatabaseFacts.Request => JobAnswer.Of(new DatabaseFacts([], new(0, TimeSpan.Zero), "7000000000000000001")),
+            MemberActivity.Request => Activity.Read(job.Members, Patroni),
             ServerSettings.Request => Patroni.Settings(job.Members, Roles.MonitorError(job)),
             PasswordChange.Request request => Roles.Change(job, request),
             WalPosition.Request request => Upstream.Positions(request, Patroni.IsStandby),

@@ -1,3 +1,4 @@
+using HAPostgres.Runtime.Proxies;
 using HAPostgres.Runtime.Status;
 
 namespace HAPostgres.InMemory;
@@ -27,7 +28,8 @@ internal sealed class InMemoryPoolers(Func<IReadOnlyList<string>> addresses)
         Pauses.Add(address);
     }
 
-    public JobAnswer Look(bool resume) => JobAnswer.Of(JobAnswer.ReadEach(Addresses, Refusal, a => State(a, resume)));
+    public JobAnswer Look(bool resume) =>
+        JobAnswer.Of(JobAnswer.ReadEach(Addresses, Refusal, a => new Poolers.Reading(State(a, resume), null)));
 
     public JobAnswer Pools() => JobAnswer.Of(JobAnswer.ReadEach(Addresses, Refusal, static _ => s_pools));
 

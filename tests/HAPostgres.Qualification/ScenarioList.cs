@@ -70,6 +70,7 @@ internal static class ScenarioList
                 new Notifications(),
                 new ChangeDataCapture(),
                 new OldImagesDeleted(),
+                new ApplicationFaults(),
                 new EtcdOverlayCut(),
                 new EngineRestartAfterEtcdTasksReplaced(),
                 new TaskWithoutName(),

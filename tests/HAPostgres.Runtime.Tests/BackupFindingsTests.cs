@@ -45,7 +45,7 @@ public class BackupFindingsTests
 
     private static readonly RepositoryFacts s_facts = new(null, null, [], s_verified, null);
 
-    private static readonly DatabaseFacts s_database = new([], [], new ArchiveQueue(0, TimeSpan.Zero), "7");
+    private static readonly DatabaseFacts s_database = new([], new ArchiveQueue(0, TimeSpan.Zero), "7");
 
     public static TheoryData<string, string> Faults =>
         new()

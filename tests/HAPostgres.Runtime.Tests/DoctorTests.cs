@@ -32,7 +32,7 @@ public class DoctorTests
             Etcd = Observation.Seen<IReadOnlyList<EtcdView>>([]),
             StoredAsLearners = Observation.Seen<IReadOnlyList<string>>([]),
             Poolers = Observation.Seen<IReadOnlyList<PoolerState>>([new PoolerState("10.0.0.3", "active")]),
-            Database = Observation.Seen(Facts([new SlotState("patroni_b", true, 0)], [])),
+            Database = Observation.Seen(Facts([])),
         };
 
     private static Upkeep Healthy { get; } = new();
@@ -59,8 +59,7 @@ public class DoctorTests
 
     private static IReadOnlyList<Finding> Seeing(Upkeep facts) => Seeing(c => c with { Upkeep = Observation.Seen(facts) });
 
-    private static DatabaseFacts Facts(IReadOnlyList<SlotState> slots, IReadOnlyList<string> collations) =>
-        new(slots, collations, new ArchiveQueue(0, TimeSpan.Zero), "1");
+    private static DatabaseFacts Facts(IReadOnlyList<string> collations) => new(collations, new ArchiveQueue(0, TimeSpan.Zero), "1");
 
     private static IReadOnlyList<Finding> Seeing(ClusterView view) => Seeing(c => c with { Members = Observation.Seen(view) });
 
@@ -82,36 +81,6 @@ public class DoctorTests
 
     [Fact]
     public void A_healthy_cluster_has_no_finding() => Assert.Empty(Seeing(Healthy));
-
-    [Theory]
-    [InlineData("server", "", 450, 500, 13, null)]
-    [InlineData("server", "", 451, 500, 13, "Warning the leader uses 451 of 500 connections")]
-    [InlineData("server", "", 487, 500, 13, "Problem the leader uses 487 of 500 connections")]
-    [InlineData("server", "", 43, 50, 7, "Problem the leader uses 43 of 50 connections")]
-    [InlineData("role", "shop", 90, 100, 0, null)]
-    [InlineData("role", "shop", 91, 100, 0, "Warning role shop uses 91 of 100 connections")]
-    [InlineData("database", "shop", 3, 3, 0, "Warning database shop uses 3 of 3 connections")]
-    public void Connections_near_a_limit_are_reported(string scope, string name, int used, int limit, int reserved, string? expected)
-    {
-        DatabaseFacts facts = Facts([], []) with { Connections = [new(scope, name, used, limit, reserved)] };
-
-        Finding? finding = Seeing(facts).SingleOrDefault();
-
-        Assert.Equal(expected, finding is null ? null : $"{finding.Severity} {finding.Where} {finding.What.Split(" (")[0]}");
-    }
-
-    /// <summary>Dropped by SQL it would be there again after Patroni's next loop.</summary>
-    [Fact]
-    public void A_slot_of_the_manifest_is_removed_there()
-    {
-        ClusterTopology topology = Example.Topology with
-        {
-            Patroni = Example.Topology.Patroni with { Slots = EquatableArray.Of(new PermanentSlot { Name = "archive" }) },
-        };
-        ClusterState state = HealthyState with { Database = Observation.Seen(Facts([new SlotState("archive", false, 1 << 30)], [])) };
-        Finding finding = Assert.Single(Findings.Of(topology, state));
-        Assert.Contains("remove it from patroni.slots", finding.Remedy, StringComparison.Ordinal);
-    }
 
     [Theory]
     [InlineData(0L, true)]
@@ -154,8 +123,6 @@ public class DoctorTests
             ),
             (Seeing(new PoolerState("10.0.0.3", "paused")), Severity.Problem, "queries are waiting"),
             (Seeing(new PoolerState("10.0.0.3", "resumed")), Severity.Warning, "has been resumed"),
-            (Seeing(Facts([new SlotState("old", false, 1 << 30)], [])), Severity.Warning, "pg_drop_replication_slot('old')"),
-            (Seeing(Facts([new SlotState("patroni_c", false, 1 << 30)], [])), Severity.Warning, "Bring back"),
             (
                 Seeing(static c =>
                     c with
@@ -166,8 +133,8 @@ public class DoctorTests
                 Severity.Warning,
                 "database template1 open to every role: no"
             ),
-            (Seeing(Facts([], []) with { Libraries = "" }), Severity.Warning, "does not load the module hapostgres_commit"),
-            (Seeing(Facts([], ["shop"])), Severity.Problem, "REFRESH COLLATION VERSION"),
+            (Seeing(Facts([]) with { Libraries = "" }), Severity.Warning, "does not load the module hapostgres_commit"),
+            (Seeing(Facts(["shop"])), Severity.Problem, "REFRESH COLLATION VERSION"),
             (Seeing(c => c with { Secrets = c.Secrets.Except([first]).ToHashSet() }), Severity.Problem, "secret is missing"),
             (
                 Seeing(static c => c with { Secrets = c.Secrets.Append("orders_superuser_password_v0").ToHashSet() }),

@@ -40,7 +40,7 @@ public class ObjectiveStatusTests
         IReadOnlyList<ObjectiveStatus> rows = Rows(
             [new DrillStatus("leader killed", day, 3, 12, 60, 0, true), new DrillStatus("host lost", day, 2, gap, 60, lost, kept)],
             TimeSpan.FromSeconds(restore),
-            Observation.Seen(new DatabaseFacts([], [], new ArchiveQueue(2, TimeSpan.FromSeconds(archive)), "7"))
+            Observation.Seen(new DatabaseFacts([], new ArchiveQueue(2, TimeSpan.FromSeconds(archive)), "7"))
         );
 
         Assert.Equal(4, rows.Count);

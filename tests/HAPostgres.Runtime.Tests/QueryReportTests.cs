@@ -1,5 +1,6 @@
 using HAPostgres.Runtime.Commands;
 using HAPostgres.Runtime.Output;
+using HAPostgres.Runtime.Postgres;
 using HAPostgres.Runtime.Status.Queries;
 using Xunit;
 

@@ -142,6 +142,8 @@ internal static class StatusCommand
             report.Bad(operation.Operation, $"{operation.Description}. {operation.Remedy}");
         foreach ((string member, string reason) in status.Diverged)
             report.Bad(member, $"has diverged and stays stopped: {reason}. Run 'doctor' to see how to keep its data.");
+        foreach ((string member, string crash) in status.Crashes)
+            report.Warn(member, crash);
         if (status.Import is { } import)
         {
             if (import is { RelayWorks: false } or { Failure: not null })

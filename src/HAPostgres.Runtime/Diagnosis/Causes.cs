@@ -33,7 +33,8 @@ internal sealed class Causes(ClusterTopology deployed, ClusterState state)
         FromServices = Services | FromEtcd,
     }
 
-    public bool CanExplain(Finding cause, Finding symptom) => EffectsOf(cause).HasFlag(AreaOf(symptom)) && Reaches(cause, symptom);
+    public bool CanExplain(Finding cause, Finding symptom) =>
+        WorkCauses.CanExplain(cause, symptom, state) ?? (EffectsOf(cause).HasFlag(AreaOf(symptom)) && Reaches(cause, symptom));
 
     private Area EffectsOf(Finding cause) =>
         cause.Id switch
@@ -62,7 +63,7 @@ internal sealed class Causes(ClusterTopology deployed, ClusterState state)
             "certificate-expiration" => Area.Certificates,
             "blocking-setting" => Area.Settings,
             "no-leader" or "synchronous" or "slot-inactive" => Area.Members,
-            "unread" or "test-failed" or "pooler-login" or "pooler-paused" or "repository-error" => Area.Clients,
+            "unread" or "test-failed" or "pooler-login" or "pooler-paused" or "pool-exhausted" or "repository-error" => Area.Clients,
             _ => KindOf(symptom) switch
             {
                 ServiceKind.Etcd => Area.Etcd,

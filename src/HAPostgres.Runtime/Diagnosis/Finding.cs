@@ -8,6 +8,9 @@ internal sealed record Finding(string Id, Severity Severity, string Where, strin
     /// <summary>The host, member or service, if <see cref="Where"/> does not name it directly.</summary>
     public string Subject { get; init; } = Where;
 
+    /// <summary>The member on which the affected clients wait for a lock or a connection; null if they do not.</summary>
+    public string? WaitsOn { get; init; }
+
     public string Remedy { get; init; } = "";
 
     /// <summary>Replaces a remedy that names a single member or host if several of them share the finding.</summary>

@@ -11,6 +11,7 @@ internal static class Findings
         // If several causes can explain a symptom, the first one is used. Each set therefore precedes those that depend on it.
         Rules[] rules =
         [
+            new TemporaryFileRules(manifest, state),
             new HostRules(manifest, state),
             new SecretRules(manifest, state),
             new NodeRules(manifest, state),
@@ -26,7 +27,11 @@ internal static class Findings
             new ReplayRules(manifest, state),
             new MemberRules(manifest, state),
             new PortRules(manifest, state),
+            new LockRules(manifest, state),
+            new ConnectionRules(manifest, state),
             new DatabaseRules(manifest, state),
+            new SlotRules(manifest, state),
+            new CrashRules(manifest, state),
             new WraparoundRules(manifest, state),
             new BackupRules(manifest, state),
             new ReadRules(manifest, state),

@@ -9,8 +9,8 @@ namespace HAPostgres.Runtime.Diagnosis;
 /// <summary>Each host needs disk space, a correct clock and suitable kernel settings.</summary>
 internal sealed class HostRules(ClusterTopology manifest, ClusterState state) : Rules(manifest, state)
 {
-    private const int NearlyFull = 80;
-    private const int Full = 90;
+    public const int NearlyFull = 80;
+    public const int Full = 90;
     private const int Exhausted = 99;
 
     /// <summary>In seconds. A larger error misdates commits and backups enough to spoil a point-in-time recovery.</summary>
@@ -41,7 +41,12 @@ internal sealed class HostRules(ClusterTopology manifest, ClusterState state) : 
         foreach (DiskUse disk in host.Disks)
         {
             Finding space = Used("disk-space", disk.Space, $"the disk that holds {disk.Path} is {disk.Space}% full");
-            if (disk.Space >= Exhausted)
+            // Several paths can be on one file system.
+            if (
+                new TemporaryFileRules(Manifest, State).FilledDisks(host).Any(f => (f.Disk.Bytes, f.Disk.Space) == (disk.Bytes, disk.Space))
+            )
+                yield return space.As(disk.Space >= Exhausted ? FindingRole.Suspect : FindingRole.Symptom);
+            else if (disk.Space >= Exhausted)
                 yield return Repair(space.As(FindingRole.Cause).First(Enlarge));
             else if (disk.Space >= NearlyFull)
                 yield return space.Advise($"{Enlarge} Check for inactive replication slots, which retain WAL.");

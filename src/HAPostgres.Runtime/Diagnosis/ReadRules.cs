@@ -14,7 +14,8 @@ internal sealed class ReadRules(ClusterTopology manifest, ClusterState state) : 
             .. Unread(State.Members.Failed("Patroni members"), "patroni"),
             .. Unread(State.Etcd.Failed("etcd"), "etcd"),
             .. Unread(State.Settings.Failed("the settings"), "parameters"),
-            .. Unread(State.Objects.Failed(DeclaredObjects.Name), DeclaredObjects.Name),
+            .. OnLeader(Unread(State.Objects.Failed(DeclaredObjects.Name), DeclaredObjects.Name)),
+            .. OnLeader(Unread(State.Database.Failed("the database"))),
             .. Unread(State.Certificates.Failed("certificates"), "certificates"),
             .. Unread(State.History.Failed("the primary cluster's timeline history"), $"history of {Manifest.StandbyOf?.Cluster}"),
             .. Unread([
@@ -22,7 +23,7 @@ internal sealed class ReadRules(ClusterTopology manifest, ClusterState state) : 
                 .. State.Record.Failed("the cluster's record in etcd"),
                 .. State.Poolers.Failed("poolers"),
                 .. State.PoolerLogins.Failed("the database through the poolers"),
-                .. State.Database.Failed("the database"),
+                .. State.Activity.Failed("the members' activity"),
                 .. State.Dynamic.Failed("the dynamic configuration"),
                 .. State.Backups.Known?.Unseen ?? State.Backups.Failed("backups"),
                 .. State.Access.Failed("logins"),
@@ -38,13 +39,17 @@ internal sealed class ReadRules(ClusterTopology manifest, ClusterState state) : 
                 .Where(s => s.Error is not null && State.Serves(Deployed, s.Name))
                 .SelectMany(static s => UnreadOn(s.Name, $"logins on {s.Name}: {s.Error}")),
             .. (State.Work.Known?.Errors ?? [])
+                .Concat(State.Activity.Known?.Errors ?? [])
+                .DistinctBy(static e => e.Key)
                 .Where(e => State.Serves(Deployed, e.Key) && State.Server(e.Key)?.Error is null)
                 .SelectMany(static e => UnreadOn(e.Key, $"the sessions on {e.Key}: {e.Value}")),
         ];
 
+    private IEnumerable<Finding> OnLeader(IEnumerable<Finding> findings) => findings.Select(f => f with { WaitsOn = View?.Leader?.Name });
+
     /// <param name="subject">The host or member that could not be read.</param>
     public static IEnumerable<Finding> UnreadOn(string subject, params string[] reasons) =>
-        Unread(reasons).Select(finding => finding with { Subject = subject });
+        Unread(reasons).Select(finding => finding with { Subject = subject, WaitsOn = subject });
 
     public static IEnumerable<Finding> Unread(IEnumerable<string> reasons, params string[] checks) =>
         from reason in reasons

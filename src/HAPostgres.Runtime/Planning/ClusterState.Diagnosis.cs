@@ -38,6 +38,8 @@ internal sealed partial record ClusterState
     /// <summary>By the host that sent the packets.</summary>
     public Dictionary<string, Observation<OverlayProbe.Path[]>> Overlay { get; init; } = [];
 
+    public Observation<Readings<MemberActivity>> Activity { get; init; } = Observation.NotYet<Readings<MemberActivity>>();
+
     public Observation<Upkeep> Upkeep { get; init; } = Observation.NotYet<Upkeep>();
 
     public Observation<IReadOnlyList<ImageUpdates>> Updates { get; init; } = Observation.NotYet<IReadOnlyList<ImageUpdates>>();
@@ -83,6 +85,17 @@ internal sealed partial record ClusterState
 
     public TaskResponse? LastTask(SwarmService service, SwarmNode node, TaskState reached) =>
         TasksOf(service).FirstOrDefault(t => t.NodeID == node.Id && t.Status?.State >= reached);
+
+    /// <summary>The host names of a service's containers, by their addresses in all networks.</summary>
+    public Dictionary<string, string> HostsByAddress(ClusterTopology topology, string service)
+    {
+        var hosts =
+            from task in Services.Where(s => s.Spec?.Name == $"{topology.Name}_{service}").SelectMany(TasksOf)
+            where task.DesiredState == TaskState.Running
+            from address in (task.NetworksAttachments ?? []).SelectMany(static n => n.Addresses ?? [])
+            select (Address: address.Split('/')[0], Nodes.FirstOrDefault(n => n.Id == task.NodeID)?.Hostname ?? "");
+        return hosts.DistinctBy(static h => h.Address).ToDictionary();
+    }
 
     public ServerAccess? Server(string member) => Access.Known?.FirstOrDefault(s => s.Name == member);
 

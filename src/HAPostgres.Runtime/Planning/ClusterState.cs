@@ -46,7 +46,7 @@ internal sealed partial record ClusterState
     /// <summary>What each member's PostgreSQL runs with.</summary>
     public Observation<ServerSettings> Settings { get; init; } = Observation.NotYet<ServerSettings>();
 
-    /// <summary>Slots and collations, as the leader has them.</summary>
+    /// <summary>The leader's collations, archive queue and transaction ages.</summary>
     public Observation<DatabaseFacts> Database { get; init; } = Observation.NotYet<DatabaseFacts>();
 
     public Observation<IReadOnlyList<PoolerState>> Poolers { get; init; } = Observation.NotYet<IReadOnlyList<PoolerState>>();

@@ -6,17 +6,10 @@ namespace HAPostgres.Runtime.Planning;
 
 /// <summary>The leader's state, as read by postgres/facts.py.</summary>
 /// <param name="CollationMismatches">Databases that were created with another version of the collation library.</param>
-internal sealed record DatabaseFacts(
-    IReadOnlyList<SlotState> Slots,
-    IReadOnlyList<string> CollationMismatches,
-    ArchiveQueue Archive,
-    string SystemId
-)
+internal sealed record DatabaseFacts(IReadOnlyList<string> CollationMismatches, ArchiveQueue Archive, string SystemId)
 {
     /// <summary>The configured value of local_preload_libraries.</summary>
     public string Libraries { get; init; } = CommitModule.Library;
-
-    public IReadOnlyList<ConnectionUse> Connections { get; init; } = [];
 
     public IReadOnlyList<OldDatabase> OldDatabases { get; init; } = [];
 
@@ -33,20 +26,9 @@ internal sealed record DatabaseFacts(
     internal sealed record Request(string Leader) : IAgentRequest<DatabaseFacts>;
 }
 
-/// <param name="RetainedBytes">WAL that the slot keeps.</param>
-internal sealed record SlotState(string Name, bool Active, long RetainedBytes);
-
 /// <param name="Files">WAL files that are full and not archived yet.</param>
 /// <param name="Oldest">For how long the first of them has waited.</param>
 internal sealed record ArchiveQueue(int Files, TimeSpan Oldest);
-
-/// <summary>How many client connections count toward one of PostgreSQL's connection limits.</summary>
-/// <param name="Scope">"server", "role" or "database".</param>
-/// <param name="Reserved">The part of the limit that ordinary roles cannot use.</param>
-internal sealed record ConnectionUse(string Scope, string Name, int Used, int Limit, int Reserved)
-{
-    public bool IsFull => Used >= Limit - Reserved;
-}
 
 /// <param name="Counter">"transaction ID" or "multixact ID".</param>
 internal sealed record OldDatabase(string Name, string Counter, long Age);

@@ -36,4 +36,5 @@ internal enum StateParts
 
     /// <summary>The nodes, services and tasks again.</summary>
     Swarm = 1 << 28,
+    Activity = 1 << 29,
 }

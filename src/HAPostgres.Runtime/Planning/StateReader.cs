@@ -49,6 +49,7 @@ internal sealed partial class StateReader(CommandContext context)
         Read(StateParts.Learners, etcd.StoredAsLearnersAsync, static (s, o) => s with { StoredAsLearners = o });
         Read(StateParts.Dynamic, c => DynamicConfiguration.ReadAsync(context, c), static (s, o) => s with { Dynamic = o });
         Read(StateParts.Database, c => DatabaseFacts.ReadAsync(context, state.Members.Known, c), static (s, o) => s with { Database = o });
+        Read(StateParts.Activity, c => MemberActivity.ReadAsync(context, state, c), static (s, o) => s with { Activity = o });
         Read(StateParts.Poolers, c => Poolers.LookAsync(context, c), static (s, o) => s with { Poolers = o });
         if (context.Topology.Backup is not null)
             Read(StateParts.Backups, c => BackupProbe.ReadAsync(context, c, UsesRecordedFacts), static (s, o) => s with { Backups = o });

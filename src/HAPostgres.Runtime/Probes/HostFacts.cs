@@ -65,4 +65,8 @@ internal sealed record HostFacts(string Node, IReadOnlyList<DiskUse> Disks, IRea
 
 /// <param name="Space">Percent in use.</param>
 /// <param name="Inodes">Percent in use; null if the file system does not count them.</param>
-internal sealed record DiskUse(string Path, int Space, int? Inodes);
+internal sealed record DiskUse(string Path, int Space, int? Inodes)
+{
+    /// <summary>The size of the file system, without the blocks that are reserved for root.</summary>
+    public long Bytes { get; init; }
+}

@@ -36,16 +36,31 @@ internal static class Poolers
         InternalJob job = new(context) { Networks = [topology.Networks.Application], Secrets = ["ca.crt", "pgbouncer_password"] };
         var result = await job.RunAsync(new Request(resume), cancel);
         var (states, errors) = result.Need("Could not read the pooler status", "Run 'status' to check the services.");
-        return [.. states.Concat(errors).Select(static p => new PoolerState(p.Key, p.Value))];
+        return
+        [
+            .. states.Select(static p => new PoolerState(p.Key, p.Value.State, p.Value.Load)),
+            .. errors.Select(static p => new PoolerState(p.Key, p.Value)),
+        ];
     }
 
     [AgentJob("poolers", "pooler.control.states")]
-    internal sealed record Request(bool Resume) : IAgentRequest<Readings<string>>
+    internal sealed record Request(bool Resume) : IAgentRequest<Readings<Reading>>
     {
-        bool IAgentRequest<Readings<string>>.Reads => !Resume;
+        bool IAgentRequest<Readings<Reading>>.Reads => !Resume;
     }
+
+    internal sealed record Reading(string State, PoolerLoad? Load);
 }
 
 /// <param name="Address">In the application network.</param>
 /// <param name="State">"active", "paused", "suspended", "resumed", or why it is not known.</param>
-internal sealed record PoolerState(string Address, string State);
+/// <param name="Load">Null unless the pooler is active.</param>
+internal sealed record PoolerState(string Address, string State, PoolerLoad? Load = null);
+
+/// <param name="Waiting">The pools in which a client has waited for at least one second.</param>
+internal sealed record PoolerLoad(int Clients, int MaxClients, IReadOnlyList<WaitingPool> Waiting);
+
+/// <param name="Clients">The clients that wait for a server connection.</param>
+/// <param name="Servers">The server connections that other clients use.</param>
+/// <param name="SilentSeconds">The time since any of those has responded. Without one, it is the longest wait.</param>
+internal sealed record WaitingPool(string Database, string Role, int Clients, int Servers, int LongestWaitSeconds, int SilentSeconds);

@@ -1,8 +1,6 @@
-using Docker.DotNet.Models;
 using HAPostgres.Runtime.Agent;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Planning;
-using HAPostgres.Runtime.Swarm;
 
 namespace HAPostgres.Runtime.Status;
 
@@ -21,7 +19,7 @@ internal static class PoolProbe
     )
     {
         ClusterTopology topology = context.Topology;
-        IReadOnlyDictionary<string, string> hosts = Hosts(topology, state);
+        IReadOnlyDictionary<string, string> hosts = state.HostsByAddress(topology, ServiceNames.PgBouncer);
         InternalJob job = new(context) { Networks = [topology.Networks.Application], Secrets = ["ca.crt", "monitor_password"] };
         Readings<Pool[]> read = (await job.RunAsync(new Request(), cancel, r => !Unseen(r, hosts).Any())).Value;
         foreach (string pooler in Unseen(read, hosts))
@@ -42,19 +40,6 @@ internal static class PoolProbe
             yield return $"the pooler on {hosts.GetValueOrDefault(address, address)}: {error}";
         foreach (string host in hosts.Values.Except(read.Values.Keys.Concat(read.Errors.Keys).Select(a => hosts.GetValueOrDefault(a, a))))
             yield return $"the pooler on {host}: not found in the application network's DNS (it may not be healthy yet)";
-    }
-
-    // The poolers' addresses in all of their networks.
-    private static Dictionary<string, string> Hosts(ClusterTopology topology, ClusterState state)
-    {
-        SwarmService? pooler = state.Services.FirstOrDefault(s => ServiceKinds.Of(topology, s.Spec!.Name!) == ServiceKind.Pooler);
-        Dictionary<string, string> hosts = [];
-        foreach (TaskResponse task in state.Tasks.Where(t => t.ServiceID == pooler?.ID && t.DesiredState is TaskState.Running))
-        {
-            foreach (string address in (task.NetworksAttachments ?? []).SelectMany(static n => n.Addresses ?? []))
-                hosts[address.Split('/')[0]] = state.Nodes.FirstOrDefault(n => n.Id == task.NodeID)?.Hostname ?? "";
-        }
-        return hosts;
     }
 
     [AgentJob("pools", "pooler.control.pools", Reads = true)]

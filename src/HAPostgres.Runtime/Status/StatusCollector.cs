@@ -13,7 +13,7 @@ namespace HAPostgres.Runtime.Status;
 internal sealed class StatusCollector(CommandContext context)
 {
     private const StateParts Parts =
-        StateParts.Etcd | StateParts.Members | StateParts.Backups | StateParts.History | StateParts.Certificates;
+        StateParts.Etcd | StateParts.Members | StateParts.Backups | StateParts.History | StateParts.Certificates | StateParts.Activity;
 
     private readonly List<string> _unseen = [];
 

@@ -1,5 +1,6 @@
 using Docker.DotNet.Models;
 using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Diagnosis;
 using HAPostgres.Runtime.Hosts;
 using HAPostgres.Runtime.Planning;
 using HAPostgres.Runtime.Swarm;
@@ -36,6 +37,7 @@ public sealed record StatusReport
             Etcd = OrNull(Etcd),
             Members = OrNull(Members),
             Diverged,
+            Crashes,
             Standby = OrNull(Standby),
             Pools = OrNull(Pools),
             Connections = OrNull(Connections),
@@ -68,6 +70,9 @@ public sealed record StatusReport
 
     /// <summary>Why members stay stopped with commits that the leader lacks, by their names.</summary>
     internal IReadOnlyDictionary<string, string> Diverged { get; init; } = new Dictionary<string, string>();
+
+    /// <summary>The recent crashes that have reset all sessions of a member, each with its remedy, by member.</summary>
+    internal IReadOnlyDictionary<string, string> Crashes { get; init; } = new Dictionary<string, string>();
 
     /// <summary>The cluster that this one follows; empty where it follows none.</summary>
     public Observation<IReadOnlyList<StandbyStatus>> Standby { get; init; } = Observation.Seen<IReadOnlyList<StandbyStatus>>([]);
@@ -133,6 +138,7 @@ public sealed record StatusReport
             Etcd = cluster.Etcd,
             Members = members,
             Diverged = cluster.Record.Known?.Diverged ?? [],
+            Crashes = new CrashRules(topology, cluster).Crashes().ToDictionary(static f => f.Where, static f => $"{f.What}. {f.Remedy}"),
             Standby = standby,
             Certificates = certificates,
             Pools = Observation.Seen<IReadOnlyList<PoolStatus>>([]),
@@ -153,6 +159,11 @@ public sealed record StatusReport
                 .. cluster.Etcd.Unseen("etcd"),
                 .. members.Unseen("Patroni members"),
                 .. cluster.Record.Failed("the cluster's record in etcd"),
+                .. cluster.Activity.Failed("recent crashes"),
+                .. (cluster.Activity.Known?.Errors ?? [])
+                    .Where(e => cluster.Serves(topology, e.Key))
+                    .Select(static e => $"recent crashes of {e.Key}: {e.Value}"),
+                .. new CrashRules(topology, cluster).UnreadLogs(),
                 .. standby.Unseen("the primary cluster's timeline history"),
                 .. backups.Unseen("backups"),
                 .. certificates.Unseen("certificates"),

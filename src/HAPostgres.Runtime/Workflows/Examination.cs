@@ -15,14 +15,14 @@ internal sealed class Examination(CommandContext context, StateParts parts)
     public const StateParts ForRepair = StateParts.Members | StateParts.Access;
     public const StateParts ForVerify = Common | StateParts.Settings | StateParts.Tests;
     public const StateParts ForPage =
-        Common | Services | StateParts.Applications | StateParts.Hosts | StateParts.PoolerLogins | StateParts.Upkeep;
+        Common | Services | StateParts.Applications | StateParts.Activity | StateParts.Hosts | StateParts.PoolerLogins | StateParts.Upkeep;
     public const StateParts ForDoctor = ForPage | StateParts.Overlay | StateParts.OpenPorts;
 
     private const StateParts Common =
         ForRepair | StateParts.Etcd | StateParts.History | StateParts.Objects | StateParts.Certificates | StateParts.Work;
     private const StateParts Services =
         StateParts.Dynamic | StateParts.Learners | StateParts.Poolers | StateParts.Database | StateParts.Backups;
-    private const StateParts First = ForRepair | StateParts.Applications | StateParts.Hosts | StateParts.Overlay;
+    private const StateParts First = ForRepair | StateParts.Applications | StateParts.Activity | StateParts.Hosts | StateParts.Overlay;
     private const StateParts Causes =
         StateParts.Hosts | StateParts.Overlay | StateParts.Errors | StateParts.Record | StateParts.Certificates;
 
@@ -56,7 +56,7 @@ internal sealed class Examination(CommandContext context, StateParts parts)
         List<Task<StateUpdate>> pending = [];
         do
         {
-            Finding? cause = Hurries ? Findings.Of(context.Topology, state).FirstOrDefault(static f => f.IsCause) : null;
+            Finding? cause = Hurries ? Findings.Of(context.Topology, state).FirstOrDefault(IsOutage) : null;
             // A suspect may have a deeper cause, which the first reads would show.
             if (cause is not null && (cause.Role == FindingRole.Cause || pending.Count == 0))
                 deadline.CancelAfter(new[] { context.Scale.Of(s_outageLimit) - context.Clock.GetElapsedTime(begin), s_grace }.Max());
@@ -97,6 +97,9 @@ internal sealed class Examination(CommandContext context, StateParts parts)
         return await reader.StackAsync(cancel);
     }
 
+    /// <summary>If the applications' work is the cause, the other reads succeed and show its effects.</summary>
+    private static bool IsOutage(Finding finding) => finding.IsCause && !WorkCauses.IsWork(finding);
+
     private static bool IsReadable(ClusterState state) =>
         state is { Services.Count: > 0, IsTlsDown: false, Local.Missing: [] } && !state.HostsWithoutImages.Any();
 
@@ -111,7 +114,7 @@ internal sealed class Examination(CommandContext context, StateParts parts)
         StateParts wanted = etcd | (parts & First) | (!runs || state.Incomplete.Any() || state.Active(deployed).Any(Fails) ? Causes : 0);
         // After a forced quorum, one member is enough.
         bool hasQuorum = !state.IsEtcdDown(deployed) || state.Etcd.Known?.Any(static m => m.Healthy) == true;
-        return wanted & ~(runs ? 0 : StateParts.Access) & ~(hasQuorum ? 0 : StateParts.Record);
+        return wanted & ~(runs ? 0 : StateParts.Access | StateParts.Activity) & ~(hasQuorum ? 0 : StateParts.Record);
 
         bool Fails(DeployedMember member) =>
             (state.Access.IsAsked && state.Server(member.Name)?.IsImpaired(deployed) != false)
@@ -124,9 +127,11 @@ internal sealed class Examination(CommandContext context, StateParts parts)
         if (parts.HasFlag(StateParts.Tests))
             return parts & ~Last;
         bool skips = cause is { Role: FindingRole.Cause } && (state.Members.Known?.ServingLeader is null || cause.Steps.Count > 0);
+        // The objects are read in each database. Such a login would stay in the lock queue, even after its timeout.
+        bool isLocked = state.Activity.Known?.Values.Values.Any(static m => m.HasLockedCatalog) == true;
         return state.Services.Count == 0 ? 0
             : skips || state.Services.All(StoppedService.Is) ? parts & StateParts.Certificates
-            : parts & ~Last & ~First;
+            : parts & ~Last & ~First & ~(isLocked ? StateParts.Objects : 0);
     }
 
     /// <summary>An interrupted repair has replaced the local copies, but not all mounted ones.</summary>

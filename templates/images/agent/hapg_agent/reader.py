@@ -13,12 +13,12 @@ from hapg_agent.host import usage
 from hapg_agent.importer import client
 from hapg_agent.patroni import api
 from hapg_agent.pooler import control
-from hapg_agent.postgres import access, facts, objects, replication, settings, work
+from hapg_agent.postgres import access, activity, facts, objects, replication, settings, work
 
 # These imports determine which modules hapg sends.
 __all__ = [
-    'access', 'api', 'catalog', 'client', 'control', 'facts', 'health', 'jobs', 'live', 'membership', 'objects', 'replication',
-    'settings', 'usage', 'work',
+    'access', 'activity', 'api', 'catalog', 'client', 'control', 'facts', 'health', 'jobs', 'live', 'membership', 'objects',
+    'replication', 'settings', 'usage', 'work',
 ]
 
 

@@ -76,7 +76,8 @@ def usage(path: str) -> Json:
     inodes = math.ceil(100 * (status.f_files - status.f_ffree) / status.f_files) if status.f_files else None
     if not space.total:
         raise Failure(f'the file system of {path} does not report its size')
-    return {'path': path, 'space': math.ceil(100 * space.used / (space.used + space.free)), 'inodes': inodes}
+    size = space.used + space.free
+    return {'path': path, 'space': math.ceil(100 * space.used / size), 'inodes': inodes, 'bytes': size}
 
 
 def facts(disks: list[str], directories: list[str], peers: list[str], port: int) -> Json:

@@ -1,7 +1,5 @@
 """Reads, pauses and resumes the poolers through their consoles."""
 import contextlib
-import csv
-import io
 import os
 import re
 import signal
@@ -12,6 +10,7 @@ from hapg_agent import network
 from hapg_agent.cluster import Cluster, login
 from hapg_agent.common.sql import Endpoint
 from hapg_agent.common.system import Failure, Json, read_each, retry, tail, wait_until, within
+from hapg_agent.pooler import load
 
 # Seconds to wait for transactions to end, and for a pooler to resume.
 DRAIN = 5
@@ -27,20 +26,17 @@ def console(cluster: Cluster, address: str, admin: bool = True) -> Endpoint:
 
 
 def pools(cluster: Cluster) -> Json:
-    def read(address: str) -> list[dict[str, str]]:
-        return list(csv.DictReader(io.StringIO(console(cluster, address, admin=False).psql('SHOW POOLS', '--csv', timeout=15), newline='')))
-
-    return read_each(read, network.addresses(cluster.poolers.tasks))
+    return read_each(lambda address: load.show(console(cluster, address, admin=False), 'POOLS'), network.addresses(cluster.poolers.tasks))
 
 
 def states(cluster: Cluster, resume: bool) -> Json:
-    """The states are 'active', 'paused', 'suspended' and 'resumed'."""
-    def read(address: str) -> str:
+    """The states are 'active', 'paused', 'suspended' and 'resumed'. The load of a pooler that holds its clients is not read."""
+    def read(address: str) -> Json:
         state = ' '.join(name for name, value in console(cluster, address).rows('SHOW STATE', timeout=15) if value == 'yes')
         if resume and state == 'paused':
             release(cluster, address)
-            return 'resumed'
-        return state
+            state = 'resumed'
+        return {'state': state, 'load': load.read(console(cluster, address)) if state == 'active' and not resume else None}
 
     return read_each(read, network.addresses(cluster.poolers.tasks))
 

@@ -1,20 +1,7 @@
-"""The leader's slots, collations, archive queue, connections and transaction ages."""
+"""The leader's collations, archive queue and transaction ages."""
 from hapg_agent.cluster import Cluster
 from hapg_agent.common.system import Json
 
-# One row for the server, and one for each role and database that has a limit and at least one connection.
-CONNECTIONS = '''
-WITH clients AS (SELECT usesysid, datid FROM pg_stat_activity WHERE backend_type = 'client backend')
-SELECT 'server' AS scope, '' AS name, count(*) AS used, current_setting('max_connections')::int AS limit,
-  current_setting('superuser_reserved_connections')::int + coalesce(current_setting('reserved_connections', true)::int, 0) AS reserved
-FROM clients
-UNION ALL
-SELECT 'role', rolname::text, count(*), rolconnlimit, 0
-FROM clients JOIN pg_roles r ON r.oid = usesysid WHERE rolconnlimit > 0 AND NOT rolsuper GROUP BY rolname, rolconnlimit
-UNION ALL
-SELECT 'database', datname::text, count(*), datconnlimit, 0
-FROM clients JOIN pg_database d ON d.oid = datid WHERE datconnlimit > 0 GROUP BY datname, datconnlimit
-'''
 # Autovacuum starts to freeze a table at these settings, so twice the age means that it fails or is held back.
 OLD_DATABASES = '''
 SELECT datname AS name, counter, age FROM pg_database, LATERAL (VALUES
@@ -40,11 +27,7 @@ ORDER BY age DESC LIMIT 10
 '''
 FACTS = f'''
 SELECT (SELECT system_identifier::text FROM pg_control_system()) AS system_id,
-  ARRAY(SELECT to_json(c) FROM ({CONNECTIONS}) c) AS connections,
   ARRAY(SELECT to_json(d) FROM ({OLD_DATABASES}) d) AS old_databases, ARRAY(SELECT to_json(h) FROM ({HOLDERS}) h) AS holders,
-  ARRAY(SELECT json_build_object('name', slot_name, 'active', active, 'retained_bytes',
-    greatest(CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_lsn() END - restart_lsn, 0))
-    FROM pg_replication_slots) AS slots,
   ARRAY(SELECT datname FROM pg_database WHERE datallowconn AND datcollversion IS DISTINCT FROM pg_database_collation_actual_version(oid))
     AS collation_mismatches,
   (SELECT json_build_object('files', count(*), 'oldest', to_char(greatest(clock_timestamp() - min(modification), '0'), 'DD.HH24:MI:SS'))

@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
 
-namespace HAPostgres.Runtime.Status.Queries;
+namespace HAPostgres.Runtime.Postgres;
 
 /// <summary>Makes text that an application has chosen safe to print.</summary>
 internal static partial class QueryText

@@ -1,0 +1,47 @@
+using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Planning;
+
+namespace HAPostgres.Runtime.Diagnosis;
+
+/// <summary>No member may retain WAL for a slot that nothing reads.</summary>
+internal sealed class SlotRules(ClusterTopology manifest, ClusterState state) : ActivityRules(manifest, state)
+{
+    public override IEnumerable<Finding> Find() =>
+        from member in Members
+        from slot in member.Value.Slots
+        where !slot.Active && (IsLeader(member.Key) || !IsCopy(slot) || LagsBehindLeader(slot))
+        select Of(member.Key, slot);
+
+    /// <summary>Patroni keeps the slots of the members and of the manifest on every replica, where they are always inactive.</summary>
+    private bool IsCopy(SlotState slot) =>
+        slot.Synced
+        || slot.Name.StartsWith(PatroniMember.DefaultSlotPrefix, StringComparison.Ordinal)
+        || Deployed.Patroni.Members.Any(m => m.SlotName == slot.Name)
+        || Deployed.Patroni.Slots.Concat(Manifest.Patroni.Slots).Any(s => s.Name == slot.Name);
+
+    /// <summary>A copy advances at intervals. A lag within max_wal_size is harmless, because that much WAL is kept anyway.</summary>
+    private bool LagsBehindLeader(SlotState copy) =>
+        Leader is { } leader
+        && copy.RetainedBytes - Members[leader].Slots.Where(s => s.Name == copy.Name).Sum(static s => s.RetainedBytes)
+            > Deployed.Postgres.Memory("max_wal_size", new(1 << 30)).Bytes;
+
+    private Finding Of(string member, SlotState slot)
+    {
+        string place = IsLeader(member) ? $"the leader, {member}" : member,
+            what = $"the slot is inactive and retains {Size(slot.RetainedBytes)} of WAL on {place}";
+        Finding finding = Finding.Warning("slot-inactive", $"slot {slot.Name}", what);
+        if (!IsLeader(member) && IsCopy(slot))
+            return finding.Advise($"This copy of the leader's slot does not advance. Run 'logs {member}' to find the cause.");
+        if (Manifest.Patroni.Members.FirstOrDefault(m => m.SlotName == slot.Name) is { } owner)
+        {
+            bool isFenced = MemberServices.Of(Manifest, State.Services).Any(m => m.Name == owner.Name && m.IsFenced);
+            return (finding with { Subject = owner.Name })
+                .As(FindingRole.Symptom)
+                .Advise(isFenced ? MemberRules.Fenced : "Bring back the slot's member.");
+        }
+        // PostgreSQL allows only letters, digits and underscores in the name.
+        return Manifest.Patroni.Slots.Any(s => s.Name == slot.Name)
+            ? finding.Advise("If the slot is no longer needed, remove it from patroni.slots and deploy. Otherwise, Patroni recreates it.")
+            : RunOn(member, finding, "If the slot is no longer needed", $"SELECT pg_drop_replication_slot($${slot.Name}$$)");
+    }
+}
