@@ -30,7 +30,10 @@ internal sealed class ActivityServer : IAsyncDisposable
         waiting() { sessions "$1" "wait_event_type = 'Lock'"; }
         stalled() { await "max(waitstart) < now() - interval '10s' FROM pg_locks"; }
         start() { pg_ctl -D "/tmp/$1" -l "/tmp/$1.log" -o "-c listen_addresses=$2 -c unix_socket_directories=" -w start >/dev/null; }
-        follow() { pg_basebackup -U postgres -D /tmp/b -R -N -c fast; start b 127.0.0.2; }
+        follow() {
+          pg_basebackup -U postgres -D /tmp/b -R -N -c fast; start b 127.0.0.2
+          await "count(*) = 1 FROM pg_stat_replication WHERE application_name = 'walreceiver' AND state = 'streaming'"
+        }
 
         """;
 
