@@ -19,6 +19,7 @@
 #   build/load.sh import     the copy, relay, cutover and rollback of an import of 1 GB
 #   build/load.sh large-upgrades  the pause of major upgrades with 1 GB, and with 5,000 tables
 #   build/load.sh migrations how long a blocked migration delays other queries, beside plain EF Core
+#   build/load.sh switchover the pause of a switchover while reports block the replay of every replica
 #   build/load.sh browsers   the status page in ten browsers for 30 minutes, and while a host is lost
 #   build/load.sh lost-host  how long requests wait while one of three hosts drops all packets, on two servers without a lab
 #   build/load.sh units      what RunAsync of HAPostgres.Client costs beside a plain transaction, on two servers without a lab
@@ -33,11 +34,11 @@ commands=
 [[ ! "$* " =~ ^((reads|rotation|upgrade|images) )+$ ]] || commands=yes
 case ${commands:-$#,${1-}} in
   1,hops | 1,ways | 1,commits | 1,archiving | 1,monitoring | 1,backups | 1,crowd | 1,logins | 1,statements | yes) ;;
-  1,tenants | 1,tenant-restore | 1,import | 1,large-upgrades | 1,migrations | 1,browsers) ;;
+  1,tenants | 1,tenant-restore | 1,import | 1,large-upgrades | 1,migrations | 1,switchover | 1,browsers) ;;
   1,units | 1,contexts | 1,lost-host) exec dotnet run --configuration Release --project tools/HAPostgres.Load -- "$1" ;;
   *)
     echo "load.sh: specify hops, ways, commits, archiving, monitoring, backups, crowd, logins, reads, rotation, upgrade, images," \
-      "statements, tenants, tenant-restore, import, large-upgrades, migrations, browsers, lost-host, units or contexts" >&2
+      "statements, tenants, tenant-restore, import, large-upgrades, migrations, switchover, browsers, lost-host, units or contexts" >&2
     exit 1
     ;;
 esac

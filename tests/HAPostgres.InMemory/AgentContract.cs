@@ -60,8 +60,9 @@ internal sealed class AgentContract(CommandContext context, CancellationToken ca
             r => r.SequenceEqual([new(leader, 503, "I am the leader, can not reinitialize")])
         );
         await FailsAsync(new PatroniApi.Request(["absent"], Each: false, "GET", "/patroni", "", 5), PatroniApi.NotSent);
-        await FailsAsync(new Switchover.Move(leader, "absent", Standby: false, Hold: true, Drain: false, 60, 120), "rejected");
+        await FailsAsync(new Switchover.Move(replicas[0], replicas[1], Standby: false, Hold: true, Drain: false, 60, 120), "rejected");
         await ReturnsAsync(new Poolers.Request(Resume: false), static r => r.Values.Values.Count(static p => p.State == "active") == 3);
+        await ReturnsAsync(new ReplayRelease.Request(replicas[0]), static warnings => warnings is []);
         await FailsAsync(new ImportProgress.Request("status"), "failed");
     }
 

@@ -304,6 +304,7 @@ internal sealed class InMemoryCluster : IDisposable
         {
             ServerAccess.Request request => Access(job, request),
             MemberWork.Request => Patroni.Work.Read(job.Members, Patroni.Runs),
+            ReplayRelease.Request request => JobAnswer.Of(Patroni.Work.Release(request.Member)),
             AccessRepair.Request request => Restore(request),
             DatabaseFacts.Request => JobAnswer.Of(new DatabaseFacts([], new(0, TimeSpan.Zero), "7000000000000000001")),
             MemberActivity.Request => Activity.Read(job.Members, Patroni),

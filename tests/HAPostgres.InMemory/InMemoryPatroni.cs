@@ -225,6 +225,7 @@ internal sealed class InMemoryPatroni(TimeProvider clock, Func<string, string?> 
     private void Start(string name, InMemoryMember member)
     {
         Starts.Add(name);
+        Work.Restart(name);
         member.Start(Parameters, name != Leader && Leader is not null ? _members.GetValueOrDefault(Leader) : null);
     }
 

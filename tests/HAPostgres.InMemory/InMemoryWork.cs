@@ -14,6 +14,12 @@ internal sealed class InMemoryWork
     /// <summary>The WAL that each replica has received but not replayed, in bytes.</summary>
     public Dictionary<string, long> Backlog { get; } = [];
 
+    /// <summary>Replicas whose replay is slower than the leader's writes.</summary>
+    public HashSet<string> FallingBehind { get; } = [];
+
+    /// <summary>The process IDs of the sessions that use a pooler.</summary>
+    public HashSet<int> Pooled { get; } = [];
+
     /// <summary>Members that run, but reject the login.</summary>
     public HashSet<string> Unreadable { get; } = [];
 
@@ -27,6 +33,23 @@ internal sealed class InMemoryWork
         Start(member);
         Sessions[^1] = (member, Sessions[^1].Session with { BlocksReplay = true });
         Backlog[member] = 160 << 20;
+    }
+
+    /// <summary>Cancels the queries that block a replica's replay.</summary>
+    /// <returns>The job's warnings.</returns>
+    public string[] Release(string member)
+    {
+        Backlog.Remove(member);
+        return Sessions.RemoveAll(s => s.Member == member && s.Session.BlocksReplay) > 0
+            ? [$"canceled what blocked WAL replay on {member}"]
+            : [];
+    }
+
+    public void Restart(string member)
+    {
+        Sessions.RemoveAll(s => s.Member == member);
+        Backlog.Remove(member);
+        Paused.Remove(member);
     }
 
     public JobAnswer Read(string[] members, Func<string, bool> runs) =>

@@ -22,6 +22,7 @@ internal static class ScenarioList
                 new EtcdLeaderYields(),
                 new ManualFailover(),
                 new MemberCommands(),
+                new BlockedReplay(),
                 new HostsPatched(),
                 new ReplicaAwayRejoins(),
                 new ManualChanges(),

@@ -32,6 +32,17 @@ public class ReplayLagTests
     }
 
     [Fact]
+    public void Status_shows_both_lags() =>
+        VirtualTime.Run(static async clock =>
+        {
+            using InMemoryCluster cluster = await CommandRun.UpAsync(clock);
+            cluster.Patroni.Work.Block("patroni-b");
+            JsonElement members = (await cluster.RunAsync(StatusCommand.Definition)).Json.GetProperty("members");
+            JsonElement blocked = Find(members.EnumerateArray(), "name", "patroni-b");
+            Assert.Equal((160 << 20, 0), (blocked.GetProperty("lagBytes").GetInt32(), blocked.GetProperty("receiveLagBytes").GetInt32()));
+        });
+
+    [Fact]
     public void Doctor_and_verify_name_the_session_that_blocks_replay_and_a_paused_replay() =>
         VirtualTime.Run(static async clock =>
         {

@@ -40,6 +40,19 @@ public class StandbyCommandTests
             Assert.False(cluster.Patroni.IsStandby);
         });
 
+    [Fact]
+    public void A_promotion_cancels_the_report_that_blocks_the_leaders_replay() =>
+        VirtualTime.Run(static async clock =>
+        {
+            using InMemoryCluster cluster = await UpAsync(clock);
+            cluster.Upstream.IsStandby = true;
+            cluster.Patroni.Work.Block(cluster.Patroni.Leader!);
+            CommandAnswer answer = await cluster.RunAsync(PromoteCommand.Definition);
+            Assert.Contains("blocks WAL replay and will be canceled", answer.Said, StringComparison.Ordinal);
+            Assert.Empty(cluster.Patroni.Work.Sessions);
+            Assert.False(cluster.Patroni.IsStandby);
+        });
+
     /// <summary>
     /// The other cluster changed the passwords of its roles: with the data they are this cluster's, whose members have the earlier ones.
     /// </summary>

@@ -33,7 +33,7 @@ public class StatusReportTests
 
         Assert.Equal(leads, report.Leads);
         Assert.True(report.Members.IsSeen(out IReadOnlyList<MemberStatus>? members, out _));
-        Assert.Equal([new MemberStatus("patroni-b", "b", role, state, 2, 7, true)], members);
+        Assert.Equal([new MemberStatus("patroni-b", "b", role, state, 2, 7, true) { ReceiveLagBytes = 7 }], members);
         Assert.Equal(["etcd: not read yet"], report.Gaps);
     }
 

@@ -69,6 +69,7 @@ public class SwitchoverTests
 
     [Theory]
     [InlineData("refused", ExitCode.Failed, "was not started: reason")]
+    [InlineData("behind", ExitCode.Failed, "was not started: reason")]
     [InlineData("rejected", ExitCode.Failed, "Patroni rejected the switchover from a to b: reason")]
     [InlineData("timeout", ExitCode.TimedOut, "timed out: reason")]
     [InlineData("interrupted", ExitCode.TimedOut, "failed: reason")]
@@ -76,7 +77,7 @@ public class SwitchoverTests
     [InlineData(AgentProtocol.Unfinished, ExitCode.Failed, "is unknown")]
     public void A_failure_says_why(string code, ExitCode expected, string words)
     {
-        DeployException failure = Switchover.Failure(new(null, code, "reason"), "a", "b");
+        DeployException failure = Switchover.Failure(Example.Topology, new(null, code, "reason"), "a", "b");
         Assert.Equal(expected, failure.ExitCode);
         Assert.Contains(words, failure.Message, StringComparison.Ordinal);
     }

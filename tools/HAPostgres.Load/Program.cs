@@ -17,6 +17,7 @@ Task? withOwnServers = args switch
     ["import"] => ImportSize.RunAsync(),
     ["large-upgrades"] => UpgradeSize.RunAsync(),
     ["migrations"] => Migrations.RunAsync(),
+    ["switchover"] => BlockedSwitchover.RunAsync(),
     _ => null,
 };
 if (withOwnServers is not null)

@@ -40,6 +40,9 @@ internal sealed record CommandContext(
     /// <summary>The kinds of the repair steps that preceded the current command.</summary>
     public IReadOnlyList<string> Repairs { get; set; } = [];
 
+    /// <summary>Identifies the sessions whose interruption the operator has confirmed.</summary>
+    public HashSet<string> ConfirmedWork { get; private init; } = [];
+
     public SwarmJobRunner Jobs { get; private init; } = new(Swarm, Topology.Name);
 
     /// <summary>
@@ -76,7 +79,12 @@ internal sealed record CommandContext(
 
     /// <summary>The same run of the program, for the cluster as another topology has it.</summary>
     public CommandContext With(ClusterTopology topology) =>
-        new(topology, Artifacts, Secrets, Swarm, Report, Options) { Jobs = Jobs, Credentials = [.. Credentials, .. topology.Secrets] };
+        new(topology, Artifacts, Secrets, Swarm, Report, Options)
+        {
+            Jobs = Jobs,
+            ConfirmedWork = ConfirmedWork,
+            Credentials = [.. Credentials, .. topology.Secrets],
+        };
 
     /// <summary>Makes the observer use the passwords and the CA that the secrets directory has now.</summary>
     public void ReloadSecrets()

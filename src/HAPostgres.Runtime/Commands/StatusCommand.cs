@@ -130,6 +130,7 @@ internal static class StatusCommand
                 ("state", m => m.State),
                 ("timeline", m => m.Timeline),
                 ("lag", m => m.LagBytes is null ? "" : $"{m.LagBytes} B"),
+                ("not received", m => m.ReceiveLagBytes is null ? "" : $"{m.ReceiveLagBytes} B"),
                 ("pending restart", m => m.PendingRestart)
             );
     }

@@ -13,7 +13,7 @@ internal static class SwitchoverCommand
 {
     private static readonly Option<string?> s_to = new("--to")
     {
-        Description = "Member to promote. Default: the synchronous replica with the least lag.",
+        Description = "Member to promote. Default: the synchronous replica with the least lag, preferably one whose replay is not blocked.",
         HelpName = "member",
     };
     private static readonly Option<bool> s_noPause = new("--no-pause")

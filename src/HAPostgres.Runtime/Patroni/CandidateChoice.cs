@@ -1,4 +1,5 @@
 using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Postgres;
 
 namespace HAPostgres.Runtime.Patroni;
 
@@ -6,10 +7,16 @@ namespace HAPostgres.Runtime.Patroni;
 internal static class CandidateChoice
 {
     /// <param name="to">The member asked for; null for the best one.</param>
+    /// <param name="work">The members whose sessions are known.</param>
     /// <returns>A replica that streams on the leader's timeline, is synchronous where the cluster is, and has received nearly all WAL.
     /// The switchover waits for its replay.</returns>
     /// <exception cref="DeployException">There is none, or the one asked for is not fit, with the reason.</exception>
-    public static MemberView ForSwitchover(ClusterTopology topology, ClusterView view, string? to)
+    public static MemberView ForSwitchover(
+        ClusterTopology topology,
+        ClusterView view,
+        string? to,
+        IReadOnlyDictionary<string, MemberWork>? work = null
+    )
     {
         if (view.Leader is not { } leader)
             throw DeployException.Failed(
@@ -20,10 +27,7 @@ internal static class CandidateChoice
             throw DeployException.Failed("Cannot switch over while the cluster is in maintenance mode.", "Run 'resume' first.");
         if (to is null)
         {
-            return view.Replicas.Where(r => IneligibleBecause(topology, leader, r) is null)
-                    .OrderBy(static r => r.Lag ?? long.MaxValue)
-                    .ThenBy(static r => r.Name, StringComparer.Ordinal)
-                    .FirstOrDefault()
+            return Best(topology, view, work)
                 ?? throw DeployException.Failed(
                     $"No replica can take over from {leader.Name}: {Reasons(topology, view, leader)}.",
                     "Check 'status' and 'doctor'. Wait for a lagging replica to catch up, or rebuild a broken replica with 'reinit'."
@@ -42,6 +46,18 @@ internal static class CandidateChoice
             )
             : candidate;
     }
+
+    /// <returns>Null if no replica can take over from the view's leader.</returns>
+    public static MemberView? Best(ClusterTopology topology, ClusterView view, IReadOnlyDictionary<string, MemberWork>? work) =>
+        ByReadiness(view.Replicas.Where(r => IneligibleBecause(topology, view.Leader!, r) is null), work).FirstOrDefault();
+
+    /// <summary>The first replica needs the least to catch up: no resumed replay, no canceled query, and little WAL.</summary>
+    public static IEnumerable<MemberView> ByReadiness(IEnumerable<MemberView> replicas, IReadOnlyDictionary<string, MemberWork>? work) =>
+        replicas
+            .OrderBy(r => work?.GetValueOrDefault(r.Name) is { ReplayPaused: true })
+            .ThenBy(r => work?.GetValueOrDefault(r.Name)?.Blockers() is [_, ..])
+            .ThenBy(static r => r.Lag ?? long.MaxValue)
+            .ThenBy(static r => r.Name, StringComparer.Ordinal);
 
     /// <exception cref="DeployException">Patroni knows no such member.</exception>
     public static MemberView Find(ClusterTopology topology, ClusterView view, string name) =>

@@ -194,7 +194,10 @@ public sealed record StatusReport
             member.Timeline,
             member.Lag,
             member.PendingRestart
-        );
+        )
+        {
+            ReceiveLagBytes = member.ReceiveLag,
+        };
 
     private static IReadOnlyList<T>? OrNull<T>(Observation<IReadOnlyList<T>> part) =>
         part.IsSeen(out IReadOnlyList<T>? rows, out _) ? rows : null;
@@ -217,7 +220,12 @@ public sealed record NodeStatus(
 
 public sealed record TaskStatusRow(string Service, string Node, string State, string Image, DateTime? Since);
 
-public sealed record MemberStatus(string Name, string Host, string Role, string State, long? Timeline, long? LagBytes, bool PendingRestart);
+/// <param name="LagBytes">The WAL that a replica has not replayed yet; null for the leader, or if unknown.</param>
+public sealed record MemberStatus(string Name, string Host, string Role, string State, long? Timeline, long? LagBytes, bool PendingRestart)
+{
+    /// <summary>The WAL that a replica has not received yet; null for the leader, or if unknown.</summary>
+    public long? ReceiveLagBytes { get; init; }
+}
 
 /// <summary>An operation that is running or was interrupted.</summary>
 /// <param name="Operation">Its kind, such as "deploy", "restore" or "rotation".</param>

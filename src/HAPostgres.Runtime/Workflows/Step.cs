@@ -19,6 +19,9 @@ internal sealed record Step(string Kind, string Subject, string Title, Effect Ef
     /// <summary>The effect of further steps that this one may turn out to need. It is previewed and approved with this step.</summary>
     public Effect MayRequire { get; init; }
 
+    /// <summary>The members whose PostgreSQL stops, if the effect and the subject do not show them.</summary>
+    public IReadOnlyList<string> Stops { get; init; } = [];
+
     /// <summary>The name in traces. Queries match it, so a released name must not change.</summary>
     public string SpanName { get; init; } = Title;
 

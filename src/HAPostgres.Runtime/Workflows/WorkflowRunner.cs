@@ -4,6 +4,7 @@ using System.Text.Json;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Output;
 using HAPostgres.Runtime.Planning;
+using HAPostgres.Runtime.Workflows.Leaders;
 
 namespace HAPostgres.Runtime.Workflows;
 
@@ -26,14 +27,14 @@ internal sealed class WorkflowRunner(CommandContext context)
             : PlanAndExecuteAsync(workflow, cancel);
 
     /// <summary>Runs stages as one plan with one confirmation. A stage is planned again if earlier steps have run.</summary>
-    public async Task RunAsync(params Func<Task<PlannedOperation[]>>[] stages)
+    public async Task RunAsync(Func<Task<PlannedOperation[]>>[] stages, CancellationToken cancel)
     {
         List<PlannedOperation[]> plan = [];
         foreach (var stage in stages)
             plan.Add(await stage());
         PlannedOperation[] approved = [.. plan.SelectMany(static p => p)];
         List<Step> steps = [.. approved.SelectMany(static o => o.Steps)];
-        Approve(approved);
+        await ApproveAsync(approved, cancel);
         if (context.Options.DryRun)
         {
             _steps.AddRange(steps);
@@ -47,7 +48,7 @@ internal sealed class WorkflowRunner(CommandContext context)
             if (exceeds || Prompts(operations).Except(Prompts(approved)).Any())
             {
                 Report.Warn("plan", "the remaining steps differ from the approved plan");
-                Approve(operations);
+                await ApproveAsync(operations, cancel);
             }
             _later = plan.Skip(index + 1).Append(operations).Sum(static p => p.Sum(static o => o.Steps.Count));
             foreach (PlannedOperation operation in operations)
@@ -94,7 +95,7 @@ internal sealed class WorkflowRunner(CommandContext context)
     }
 
     public Task RunUnrecordedAsync(IReadOnlyList<Step> steps, string? question, CancellationToken cancel) =>
-        RunAsync(() => Task.FromResult<PlannedOperation[]>([PlanUnrecorded(steps, question, cancel)]));
+        RunAsync([() => Task.FromResult<PlannedOperation[]>([PlanUnrecorded(steps, question, cancel)])], cancel);
 
     public void Preview(IEnumerable<Step> steps, int first)
     {
@@ -108,14 +109,15 @@ internal sealed class WorkflowRunner(CommandContext context)
     private async Task<Outcome<TState>> PlanAndExecuteAsync<TState>(IWorkflow<TState> workflow, CancellationToken cancel)
     {
         Outcome<TState>? outcome = null;
-        await RunAsync(async () => [await PlanAsync(workflow, state => outcome = new(state, Steps), cancel)]);
+        await RunAsync([async () => [await PlanAsync(workflow, state => outcome = new(state, Steps), cancel)]], cancel);
         return outcome!;
     }
 
     /// <summary>Each name is typed once. A name that is typed at the prompt also approves the rest of the plan.</summary>
-    private void Approve(PlannedOperation[] operations)
+    private async Task ApproveAsync(PlannedOperation[] operations, CancellationToken cancel)
     {
         Preview(operations.SelectMany(static o => o.Steps), _steps.Count + 1);
+        await WorkInProgress.AnnounceAsync(context, operations.SelectMany(static o => o.Steps), cancel);
         Confirmation[] all = context.Options.DryRun ? [] : [.. operations.SelectMany(static o => o.Confirmations)];
         foreach (var named in all.Where(static c => c.Name is not null).GroupBy(static c => c.Name!))
             Report.ConfirmTyped(string.Join(' ', named.Select(static c => c.Text)), named.Key, named.First().Given);
@@ -147,7 +149,7 @@ internal sealed class WorkflowRunner(CommandContext context)
                 record = Record(workflow, state, started, $"{number}: {step.Title}");
                 await RecordAsync(workflow.Kind, [record], cancel);
                 if (!IsCovered(step, approved))
-                    approved.AddRange(ConfirmAgain(left));
+                    approved.AddRange(await ConfirmAgainAsync(left, cancel));
                 Report.Line(number, step.Brief);
                 bool counts = await TakeAsync(step, deferred, cancel);
                 state = await workflow.RefreshAsync(state, counts ? step : null, cancel);
@@ -186,7 +188,7 @@ internal sealed class WorkflowRunner(CommandContext context)
         || approved.Exists(a => a.MayRequire >= step.Effect)
         || approved.Exists(a => a.Effect >= step.Effect && (a.Effect != Effect.DataAtRisk || a.Key == step.Key));
 
-    private List<Step> ConfirmAgain(List<Step> left)
+    private async Task<List<Step>> ConfirmAgainAsync(List<Step> left, CancellationToken cancel)
     {
         string change =
             $"The cluster changed, and the step '{left[0].Title}' is more disruptive than the approved plan: "
@@ -198,6 +200,7 @@ internal sealed class WorkflowRunner(CommandContext context)
                 change,
                 "Completed steps are kept. Rerun the command to approve the new plan."
             );
+        await WorkInProgress.AnnounceAsync(context, left, cancel);
         Report.Confirm($"{change} Continue?", assumeYes: false);
         return left;
     }

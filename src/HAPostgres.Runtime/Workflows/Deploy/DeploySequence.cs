@@ -89,7 +89,7 @@ internal sealed class DeploySequence(CommandContext context, DeployOptions optio
             if (options.Finish && !await UpgradeChecks.IsWantedAsync(context, cancel))
                 return await DeployAsync([Finish(ending, "import", ending.Result)], rebuild, imports: false);
             string next = options.Finish ? " Run 'deploy' to start the major upgrade." : "";
-            await _runner.RunAsync(Last(ending, "import", s => ending.Result(s) + next));
+            await _runner.RunAsync([Last(ending, "import", s => ending.Result(s) + next)], cancel);
         }
         else if (options.Finish)
         {
@@ -102,14 +102,15 @@ internal sealed class DeploySequence(CommandContext context, DeployOptions optio
             throw DeployException.BadUsage("--rebuild and --drop cannot be combined with a major upgrade.", "Use them before or after it.");
         else if (options.Rollback)
             await _runner.RunAsync(
-                Last(rollback, "rolled back", s => $"{Runs(s.Record.From)}. Set postgres.version to {s.Record.From} in the manifest")
+                [Last(rollback, "rolled back", s => $"{Runs(s.Record.From)}. Set postgres.version to {s.Record.From} in the manifest")],
+                cancel
             );
         else
         {
             UpgradeWorkflow workflow = new(context, confirm);
             Stage upgrade = Last(workflow, "upgraded", s => $"{Runs(s.Record.To)}. {workflow.Checkpoint(s).Remedy}");
             bool resumes = await UnfinishedOperation.FindAsync(context, OperationKind.Upgrade, cancel) is not null;
-            await _runner.RunAsync(resumes ? [upgrade] : [ImagesAsync, upgrade]);
+            await _runner.RunAsync(resumes ? [upgrade] : [ImagesAsync, upgrade], cancel);
         }
         return _runner.Steps;
 
@@ -131,12 +132,12 @@ internal sealed class DeploySequence(CommandContext context, DeployOptions optio
     {
         Stage[] stages = [Deferrable(ImagesAsync), Deferrable(() => ChangesAsync(imports))];
         // The result of a rebuild determines the plan. A finish precedes it, because its jobs need the deployed images.
-        await _runner.RunAsync(rebuild ? finish : [.. finish, .. stages]);
+        await _runner.RunAsync(rebuild ? finish : [.. finish, .. stages], cancel);
         if (!rebuild)
             return _runner.Steps;
         (Step rebuilt, List<string> failed) = await ImageRebuild.RunAsync(context, cancel);
         Step[] earlier = [.. _runner.Steps, rebuilt];
-        await _runner.RunAsync(stages);
+        await _runner.RunAsync(stages, cancel);
         if (failed.Count > 0)
             throw DeployException.Failed(
                 $"These images could not be rebuilt: {string.Join(", ", failed)}. The others are deployed.",

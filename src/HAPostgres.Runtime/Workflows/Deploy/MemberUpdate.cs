@@ -2,7 +2,6 @@ using System.Net;
 using Docker.DotNet.Models;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Patroni;
-using HAPostgres.Runtime.Switchovers;
 using HAPostgres.Runtime.Workflows.Leaders;
 
 namespace HAPostgres.Runtime.Workflows.Deploy;
@@ -57,12 +56,7 @@ internal sealed class MemberUpdate(CommandContext context, StackApplier applier,
         {
             try
             {
-                SwitchoverResult result = await context.Report.StepAsync(
-                    "switchover",
-                    () => Switchover.RunAsync(context, to: null, cancel)
-                );
-                foreach (string warning in result.Warnings)
-                    context.Report.Warn("switchover", warning);
+                await context.Report.StepAsync("switchover", () => Switchover.RunAsync(context, to: null, cancel));
                 return;
             }
             catch (DeployException e) when (e.IsTransient && attempt < SwitchoverAttempts)

@@ -35,7 +35,10 @@ internal sealed class DrainWorkflow(CommandContext context, string host) : IWork
     {
         if (state)
             yield return new("switchover", host, $"move the leader away from {host}", Effect.Switchover, SwitchOverAsync);
-        yield return new("drain", host, $"stop all tasks on {host}", Effect.Restart, DrainAsync);
+        yield return new("drain", host, $"stop all tasks on {host}", Effect.Restart, DrainAsync)
+        {
+            Stops = [.. context.Topology.Patroni.Members.Where(m => m.Host == host).Select(static m => m.Name)],
+        };
     }
 
     public IEnumerable<Confirmation> Confirmations(bool state) => [new($"Take {host} out of service?")];
@@ -53,8 +56,7 @@ internal sealed class DrainWorkflow(CommandContext context, string host) : IWork
         // The prompt may have been open for a long time.
         if (!Leads((await _checks.RunAsync(cancel)).View))
             return;
-        foreach (string warning in (await Switchover.RunAsync(context, to: null, cancel)).Warnings)
-            context.Report.Warn("switchover", warning);
+        await Switchover.RunAsync(context, to: null, cancel);
         await GateWait.ForMembersAsync(context, Gate.Members, cancel);
     }
 

@@ -39,6 +39,14 @@ internal sealed class FaultDrill(CommandContext context)
         string[] faults = [.. Faults.Where(f => only.Length == 0 || only.Contains(f))];
         if ((await new GateWait(context, Gate.Failover.And(Gate.Members)).SettleAsync(cancel)).Reason is { } problem)
             throw Unhealthy($"A drill requires a healthy cluster: {problem}.");
+        bool killsMember = faults.Intersect([ReplicaFault, PostgresFault, ContainerFault]).Any();
+        if (killsMember || faults.Contains(SwitchoverFault))
+            await WorkInProgress.AnnounceAsync(
+                context,
+                killsMember ? view.Members.Select(static m => m.Name) : [],
+                switchesOver: !killsMember,
+                cancel
+            );
         context.Report.Confirm(
             $"Run these scenarios on {topology.Name}{(runs == 1 ? "" : $", {runs} times each")}: {string.Join(", ", faults)}? They "
                 + "interrupt client connections.",

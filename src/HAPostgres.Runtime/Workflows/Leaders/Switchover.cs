@@ -17,6 +17,8 @@ internal static class Switchover
 {
     public const string Purpose = Poolers.SwitchoverJob;
 
+    private const string Unchanged = "The leader is unchanged, and no client was paused.";
+
     /// <summary>Ten times what a switchover takes; then the poolers are resumed, whatever the state.</summary>
     private static readonly TimeSpan s_moveLimit = TimeSpan.FromSeconds(60);
 
@@ -33,34 +35,33 @@ internal static class Switchover
         await RefuseSecondAsync(context, cancel);
         // A new leader begins with the replicas that the old one counted on.
         ClusterView view = await GateWait.ForQuorumAsync(context, cancel);
-        MemberView candidate = CandidateChoice.ForSwitchover(context.Topology, view, request.To);
-        MemberView leader = view.Leader!;
-        // Nobody writes to a standby cluster, nor uses its pool.
-        bool hold = request.Pause && !view.IsStandby && context.Topology.PgBouncer.Hosts.Count > 0;
-        bool pause = hold && !context.Topology.PoolsSessions;
-        context.Report.Line("switchover", $"{leader.Name} -> {candidate.Name}{(pause ? ", with paused poolers" : "")}");
+        (SwitchoverPlan plan, WorkInProgress work) = await PlanAsync(context, view, request, cancel);
+        work.AnnounceNew(plan);
+        bool pause = plan.Drains;
+        context.Report.Line("switchover", $"{plan.Leader} -> {plan.Candidate}{(pause ? ", with paused poolers" : "")}");
         ClusterTopology topology = context.Topology;
-        (TimeSpan checkpoint, TimeSpan wait) = (context.Options.Timeout, topology.PgBouncer.QueryWaitTimeout.TimeSpan);
+        (TimeSpan preparation, TimeSpan wait) = (context.Options.Timeout, topology.PgBouncer.QueryWaitTimeout.TimeSpan);
         TimeSpan move = pause && wait > TimeSpan.Zero && wait < s_moveLimit ? wait : s_moveLimit;
         InternalJob job = new(context)
         {
             Secrets = [.. PatroniApi.Secrets, "superuser_password", "monitor_password", "pgbouncer_password"],
             Networks = [topology.Networks.Application, $"{topology.Name}_{topology.Networks.Internal}"],
-            Settings = new() { Limit = checkpoint + move + (2 * s_stopGracePeriod), StopGracePeriod = s_stopGracePeriod },
+            Settings = new() { Limit = preparation + move + (2 * s_stopGracePeriod), StopGracePeriod = s_stopGracePeriod },
         };
-        Move sent = new(
-            leader.Name,
-            candidate.Name,
-            view.IsStandby,
-            hold,
-            pause,
-            move.TotalSeconds,
-            (int)Math.Ceiling(checkpoint.TotalSeconds)
-        );
+        int seconds = (int)Math.Ceiling(preparation.TotalSeconds);
+        Move sent = new(plan.Leader, plan.Candidate, view.IsStandby, plan.Hold, pause, move.TotalSeconds, seconds)
+        {
+            Followers = plan.Followers,
+            Pooled = plan.Pooled,
+            Confirmed = work.Confirmed(),
+        };
         var result = await job.RunAsync(sent, cancel);
-        Response moved = result.Succeeded ? result.Value : throw Failure(result, leader.Name, candidate.Name);
+        Response moved = result.Succeeded ? result.Value : throw Failure(topology, result, plan.Leader, plan.Candidate);
+        string[] warnings = [.. moved.Warnings.Select(PlainText.Escape)];
+        foreach (string warning in warnings)
+            context.Report.Warn("switchover", warning);
         var phases = moved.Phases.Select(static p => new SwitchoverPhase(p.Reached, TimeSpan.FromSeconds(p.Seconds)));
-        return new(leader.Name, candidate.Name, pause, [.. phases], moved.Warnings);
+        return new(plan.Leader, plan.Candidate, pause, [.. phases], warnings);
     }
 
     /// <summary>Asks for confirmation, switches over, and waits until all replicas stream again.</summary>
@@ -71,15 +72,14 @@ internal static class Switchover
     )
     {
         ClusterView view = await ClusterObserver.SeeAsync(context, cancel);
-        MemberView candidate = CandidateChoice.ForSwitchover(context.Topology, view, request.To);
-        context.Report.Confirm($"Switch over from {view.Leader!.Name} to {candidate.Name}?", context.Options.Yes);
+        (SwitchoverPlan plan, WorkInProgress work) = await PlanAsync(context, view, request, cancel);
+        work.Announce([], plan);
+        context.Report.Confirm($"Switch over from {plan.Leader} to {plan.Candidate}?", context.Options.Yes);
         SwitchoverResult result = await context.Report.StepAsync(
             "switchover",
             "Starting the switchover",
-            () => RunAsync(context, request with { To = candidate.Name }, cancel)
+            () => RunAsync(context, request with { To = plan.Candidate }, cancel)
         );
-        foreach (string warning in result.Warnings)
-            context.Report.Warn("switchover", warning);
         foreach (var phase in result.Phases)
             context.Report.Detail("switchover", $"{phase.Reached} after {Reporter.Seconds(phase.Time)}");
         await context.Report.StepAsync(
@@ -95,15 +95,20 @@ internal static class Switchover
         return result;
     }
 
-    internal static DeployException Failure(AgentResult<Response> result, string from, string to)
+    internal static DeployException Failure(ClusterTopology topology, AgentResult<Response> result, string from, string to)
     {
         const string Resumed = "The poolers were resumed. Run 'status' to see the current leader, and 'doctor' to find the cause.";
         (string message, string remedy) = result.Code switch
         {
             "refused" => (
                 $"The switchover from {from} was not started",
-                "Nothing was changed, and no pooler remains paused. Wait for long-running transactions or terminate them. To switch "
+                "The leader is unchanged, and no pooler remains paused. Wait for long-running transactions or terminate them. To switch "
                     + "over anyway and abort them, run 'switchover --no-pause'."
+            ),
+            "paused" => ($"The switchover from {from} was not started", $"{Unchanged} {ReplayRules.Resume(topology, to)}"),
+            "behind" => (
+                $"The switchover from {from} was not started",
+                $"{Unchanged} Check the lag of {to} with 'status' and 'doctor', and reduce the write load. Then run the command again."
             ),
             "timeout" => ($"The switchover from {from} to {to} timed out", Resumed),
             "rejected" => ($"Patroni rejected the switchover from {from} to {to}", Resumed),
@@ -113,10 +118,35 @@ internal static class Switchover
             ),
             _ => ($"The switchover from {from} to {to} failed", Resumed),
         };
-        return new(result.Code is "timeout" or "interrupted" ? ExitCode.TimedOut : ExitCode.Failed, $"{message}: {result.Error}.", remedy)
+        return new(
+            result.Code is "timeout" or "interrupted" ? ExitCode.TimedOut : ExitCode.Failed,
+            $"{message}: {PlainText.Escape(result.Error)}.",
+            remedy
+        )
         {
             IsTransient = result.Code is "refused" or "rejected",
         };
+    }
+
+    private static async Task<(SwitchoverPlan Plan, WorkInProgress Work)> PlanAsync(
+        CommandContext context,
+        ClusterView view,
+        SwitchoverRequest request,
+        CancellationToken cancel
+    )
+    {
+        // An impossible request fails before the sessions are read.
+        _ = CandidateChoice.ForSwitchover(context.Topology, view, request.To);
+        WorkInProgress work = await WorkInProgress.ReadAsync(context, cancel);
+        MemberView candidate = CandidateChoice.ForSwitchover(context.Topology, view, request.To, work.Known);
+        if (work.Known.GetValueOrDefault(candidate.Name) is { ReplayPaused: true })
+            throw Failure(
+                context.Topology,
+                new(null, "paused", $"WAL replay on {candidate.Name} is paused"),
+                view.Leader!.Name,
+                candidate.Name
+            );
+        return (SwitchoverPlan.Of(context.Topology, view, work.Known, candidate, request.Pause), work);
     }
 
     // The guard waits for one that another program left; this is for one that began since, of a version without lock.
@@ -132,8 +162,24 @@ internal static class Switchover
     /// <param name="Hold">Whether the poolers hold new queries.</param>
     /// <param name="Drain">Whether running transactions must end first.</param>
     [AgentJob(Purpose, "patroni.switchover.run")]
-    internal sealed record Move(string Leader, string Candidate, bool Standby, bool Hold, bool Drain, double Timeout, int CheckpointTimeout)
-        : IAgentRequest<Response>;
+    internal sealed record Move(
+        string Leader,
+        string Candidate,
+        bool Standby,
+        bool Hold,
+        bool Drain,
+        double Timeout,
+        int PreparationTimeout
+    ) : IAgentRequest<Response>
+    {
+        /// <summary>See <see cref="SwitchoverPlan"/>.</summary>
+        public string[] Followers { get; init; } = [];
+
+        public string[] Pooled { get; init; } = [];
+
+        /// <summary>The sessions that may be terminated if they keep the poolers from pausing.</summary>
+        public string[] Confirmed { get; init; } = [];
+    }
 
     internal sealed record Response(Phase[] Phases, string[] Warnings);
 

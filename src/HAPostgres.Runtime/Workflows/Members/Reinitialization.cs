@@ -2,6 +2,7 @@ using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Diagnosis;
 using HAPostgres.Runtime.Etcd;
 using HAPostgres.Runtime.Patroni;
+using HAPostgres.Runtime.Workflows.Leaders;
 
 namespace HAPostgres.Runtime.Workflows.Members;
 
@@ -25,6 +26,8 @@ internal static class Reinitialization
             );
         string source = context.Topology.Backup is null ? leader.Name : $"{leader.Name} or the latest backup";
         string loss = divergence is null ? "" : $"{name} may have commits that the leader lacks: {divergence}. ";
+        if (divergence is null)
+            await WorkInProgress.AnnounceAsync(context, [name], switchesOver: false, cancel);
         context.Report.ConfirmTyped($"{loss}All data of {name} will be deleted and copied again from {source}.", name, confirm);
         context.Report.Step($"Reinitializing {name}");
         await (divergence is null ? BeginAsync(context, name, cancel) : release());

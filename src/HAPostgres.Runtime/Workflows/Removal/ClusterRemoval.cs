@@ -5,6 +5,7 @@ using HAPostgres.Runtime.Hosts;
 using HAPostgres.Runtime.Output;
 using HAPostgres.Runtime.Swarm;
 using HAPostgres.Runtime.Workflows.Import;
+using HAPostgres.Runtime.Workflows.Leaders;
 using Spectre.Console;
 
 namespace HAPostgres.Runtime.Workflows.Removal;
@@ -24,6 +25,7 @@ internal sealed class ClusterRemoval(CommandContext context)
         IReadOnlyList<SwarmNode> nodes = await context.Swarm.NodesAsync(cancel);
         IReadOnlyDictionary<string, SwarmNode> hosts = NodeLabels.HostsOf(topology, nodes);
         bool imports = await new DatabaseImport(context).CheckRemovalAsync(options.AllData, cancel);
+        await WorkInProgress.AnnounceAsync(context, await MemberServices.PatroniNamesAsync(context, cancel), switchesOver: false, cancel);
         if (options.AllData)
             ConfirmDeletion(options);
         else

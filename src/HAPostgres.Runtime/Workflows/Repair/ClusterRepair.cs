@@ -88,7 +88,7 @@ internal sealed class ClusterRepair(CommandContext context, RepairScope scope)
                 where step.IsTyped
                 select new Confirmation(step.Warning!, step.Subject, typed.FirstOrDefault(t => t.Trim() == step.Subject));
             operation = operation with { Confirmations = [.. names, .. operation.Confirmations] };
-            await runner.RunAsync(() => Task.FromResult<PlannedOperation[]>([operation]));
+            await runner.RunAsync([() => Task.FromResult<PlannedOperation[]>([operation])], cancel);
             if (context.Options.DryRun)
                 throw new DeployException(
                     ExitCode.ChangesPending,

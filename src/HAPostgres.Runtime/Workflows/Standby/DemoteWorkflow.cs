@@ -77,7 +77,10 @@ internal sealed class DemoteWorkflow(CommandContext context, bool discardWrites,
         }
         Effect effect = state.Method == Rewind ? Effect.DataAtRisk : Effect.Nothing;
         if (state.Method != Copy)
-            yield return new("demote", Cluster, $"configure {Cluster} as a standby of {Other}", effect, ConfigureAsync);
+            yield return new("demote", Cluster, $"configure {Cluster} as a standby of {Other}", effect, ConfigureAsync)
+            {
+                Stops = state.Method == Rewind ? [.. state.Members.Select(static m => m.Name)] : [],
+            };
         if (state.Method != Rewind || state.Members.Any(static m => m.IsFenced || m.Service.Spec!.Mode!.Replicated!.Replicas == 0))
             yield return shared.StartMembers("all members", state.Members);
         Step wait = shared.WaitForLeader($"a standby of {Other}", "Check the members' 'logs'.", static view => view.IsStandby);

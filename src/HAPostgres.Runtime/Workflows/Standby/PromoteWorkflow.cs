@@ -2,6 +2,7 @@ using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Patroni;
 using HAPostgres.Runtime.Planning;
 using HAPostgres.Runtime.Postgres;
+using HAPostgres.Runtime.Workflows.Leaders;
 
 namespace HAPostgres.Runtime.Workflows.Standby;
 
@@ -59,7 +60,13 @@ internal sealed class PromoteWorkflow(CommandContext context, string? confirm) :
                 SpanName = $"compare with {Other}",
             };
             Effect effect = state.Warning is null ? Effect.Nothing : Effect.DataAtRisk;
-            yield return new("promote", context.Topology.Name, $"promote {context.Topology.Name}", effect, RequestAsync);
+            yield return new(
+                "promote",
+                context.Topology.Name,
+                $"promote {context.Topology.Name}",
+                effect,
+                cancel => RequestAsync(state.Leader!, cancel)
+            );
         }
         else if (!state.Resumes)
             yield break;
@@ -87,8 +94,9 @@ internal sealed class PromoteWorkflow(CommandContext context, string? confirm) :
 
     public Task<bool> UndoAsync(PromoteState state) => Task.FromResult(state.IsStandby && !state.Resumes && !_requested);
 
-    private async Task RequestAsync(CancellationToken cancel)
+    private async Task RequestAsync(string leader, CancellationToken cancel)
     {
+        await ReplayRelease.RunAsync(context, leader, cancel);
         _requested = true;
         (await PatroniApi.AskAnyAsync(context, "PATCH", "/config", """{"standby_cluster":null}""", cancel)).Succeeded("The promotion");
     }

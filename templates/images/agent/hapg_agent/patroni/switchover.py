@@ -1,10 +1,13 @@
 """Moves the leader's role while the poolers hold their clients. The job resumes them even if hapg has disconnected.
 
-The error codes are 'refused' (nothing has changed), 'rejected' (by Patroni), 'timeout' and 'interrupted'.
+The leader is unchanged after the error codes 'refused', 'paused' and 'behind'. The last two describe the candidate's replay.
+The other codes are 'rejected' (by Patroni), 'timeout' and 'interrupted'.
 """
 import contextlib
 import json
+import threading
 import time
+from collections.abc import Iterator
 from concurrent.futures import FIRST_COMPLETED, Future, wait
 
 from hapg_agent import network
@@ -12,6 +15,9 @@ from hapg_agent.cluster import Cluster
 from hapg_agent.common.system import Failure, Json, background, describe, in_parallel, wait_until
 from hapg_agent.patroni import api
 from hapg_agent.pooler import control
+from hapg_agent.pooler.transactions import PooledTransactions
+from hapg_agent.postgres import replay
+from hapg_agent.postgres.polling import Polling
 
 # A server that archives fills its WAL segment with zeros when it stops, and sends them to the replicas while clients wait. This fills most
 # of the segment in advance. It writes in parts, so that no other commit waits for more than one part.
@@ -33,6 +39,16 @@ BEGIN
   END LOOP;
 END $$
 '''
+POSITION = "CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_flush_lsn() END - '0/0'"
+# A shutdown waits until each client of a logical slot has confirmed all WAL.
+SLOW_CONSUMERS = '''
+SELECT slot_name, pg_terminate_backend(pid) FROM pg_stat_replication JOIN pg_replication_slots ON active_pid = pid
+WHERE slot_type = 'logical' AND coalesce(flush_lsn, write_lsn, '0/0') - '0/0' < {position}
+'''
+COMMITS = '''
+SELECT current_setting('synchronous_standby_names') = '' OR count(*) >= {count} FROM pg_stat_replication
+WHERE sync_state IN ('sync', 'quorum')
+'''
 
 
 class Switchover:
@@ -40,31 +56,80 @@ class Switchover:
         self.cluster, self.leader, self.candidate, self.standby = cluster, leader, candidate, standby
         self.warnings: list[str] = []
         self.phases: list[Json] = []
+        self.session = Polling(cluster.as_superuser(leader))
         self._since = 0.0
+        self._checkpoint = 0
         self._former: dict[str, str] = {}
 
     def reach(self, phase: str) -> None:
         since, self._since = self._since, time.monotonic()
         self.phases.append({'reached': phase, 'seconds': round(self._since - since, 3)})
 
-    def prepare(self, checkpoint_timeout: int) -> None:
+    def find_proxies(self) -> None:
         proxies = network.addresses(self.cluster.proxies.tasks)
         self._former = {proxy: leader for proxy, leader in zip(proxies, in_parallel(self._leader_behind, proxies)) if leader}
         for proxy in sorted(proxies - self._former.keys()):
             self.warnings.append(f'the proxy at {proxy} cannot reach the current leader, so the switchover does not wait for it')
         if not self._former:
             raise Failure('no proxy can reach the leader', 'refused')
+
+    def prepare(self, replays: list[replay.Replay], transactions: PooledTransactions, timeout: int) -> None:
+        """Does in advance what clients would otherwise wait for."""
+        deadline = time.monotonic() + timeout
+        replaying = self._catch_up(replays, deadline)
         server = self.cluster.as_superuser(self.leader)
         try:
             # A clean shutdown writes all dirty pages while clients wait.
-            server.with_options(f'statement_timeout={checkpoint_timeout}s').psql('CHECKPOINT')
+            server.with_options(f'statement_timeout={max(int(deadline - time.monotonic()), 1)}s').psql('CHECKPOINT')
         except Failure as failure:
             raise Failure(f'the leader {self.leader} could not complete a checkpoint: {failure}', 'refused') from None
+        self._checkpoint = self._position()
+        transactions.wait()
         try:
             server.with_options('statement_timeout=10s').psql(FILL_WAL)
         except Failure as failure:
             self.warnings.append(f"could not fill the leader's WAL segment in advance, so clients may wait a second longer: {failure}")
+        self._catch_up(replaying, max(deadline, time.monotonic() + replay.STALL))
+        for replica in replays:
+            replica.clients_wait = True
         self._since = time.monotonic()
+
+    @contextlib.contextmanager
+    def without_slow_consumers(self) -> Iterator[None]:
+        """Disconnects the clients of logical slots that have not confirmed the checkpoint, until the leader shuts down."""
+        stop = threading.Event()
+        slots: set[str] = set()
+
+        def disconnect() -> bool:
+            # The shutdown ends the session.
+            with contextlib.suppress(Failure):
+                slots.update(row['slot_name'] for row in self.session.records(SLOW_CONSUMERS.format(position=self._checkpoint)))
+                return True
+            return False
+
+        def repeat() -> None:
+            while not stop.wait(replay.POLL) and disconnect():
+                pass
+
+        disconnect()
+        background(repeat)
+        try:
+            yield
+        finally:
+            stop.set()
+            if slots:
+                self.warnings.append(f"disconnected the clients of logical slots that would delay the shutdown: {', '.join(sorted(slots))}")
+
+    def await_commits(self, followers: int) -> None:
+        """A replica streams from the new leader only after it has replayed the old timeline, and commits wait for it until then."""
+        def commits() -> bool:
+            with contextlib.suppress(Failure):
+                return session.value(COMMITS.format(count=followers))
+            return False
+
+        with contextlib.closing(Polling(self.cluster.as_superuser(self.candidate))) as session:
+            if followers and not wait_until(commits, replay.STALL, replay.POLL):
+                self.warnings.append(f'no synchronous replica was seen on {self.candidate} within {replay.STALL} s, so commits may wait')
 
     def move(self, timeout: float) -> Future[str | None]:
         """Returns Patroni's pending response when the proxies route to the new leader."""
@@ -84,6 +149,27 @@ class Switchover:
         self.warnings += [f'the proxy at {routes[route]} does not route to the new leader yet' for route in wait(routes, 3).not_done]
         self.reach('moved')
         return response
+
+    def _catch_up(self, replays: list[replay.Replay], deadline: float) -> list[replay.Replay]:
+        """Returns the replicas that have caught up. Only the candidate must, because the former leader can replace a follower."""
+        caught_up = []
+        for replica in replays:
+            try:
+                delay = f'{replica.member} replays the WAL that recovery_min_apply_delay holds back only while clients wait'
+                if replica.catch_up(self._position, deadline) and replica.member == self.candidate and delay not in self.warnings:
+                    self.warnings.append(delay)
+                caught_up.append(replica)
+            except Failure as failure:
+                if replica.member == self.candidate:
+                    raise
+                self.warnings.append(f'commits may wait until {self.leader} has restarted as a replica: {failure}')
+        return caught_up
+
+    def _position(self) -> int:
+        try:
+            return self.session.value(POSITION)
+        except Failure as failure:
+            raise Failure(f'the WAL position of the leader {self.leader} could not be read: {failure}', 'refused') from None
 
     def _request(self, timeout: float) -> str | None:
         """Returns why the request failed. Any member accepts it."""
@@ -118,18 +204,30 @@ class Switchover:
 
 
 def run(
-    cluster: Cluster, leader: str, candidate: str, standby: bool, hold: bool, drain: bool, timeout: float, checkpoint_timeout: int
+    cluster: Cluster, leader: str, candidate: str, standby: bool, hold: bool, drain: bool, timeout: float, preparation_timeout: int,
+    followers: list[str], pooled: list[str], confirmed: list[str],
 ) -> Json:
+    """The followers are the replicas for which the new leader's commits will wait. The pooled members serve the poolers' clients."""
     switchover = Switchover(cluster, leader, candidate, standby)
-    switchover.prepare(checkpoint_timeout)
+    warn = switchover.warnings.append
+    switchover.find_proxies()
     try:
-        with control.paused(cluster, drain, switchover.warnings.append) if hold else contextlib.nullcontext():
-            if drain:
-                switchover.reach('paused')
-            response = switchover.move(timeout)
+        with (
+            replay.watched(cluster, [candidate, *followers], warn) as replays,
+            contextlib.closing(PooledTransactions(cluster, pooled, confirmed)) as transactions,
+            contextlib.closing(switchover.session),
+        ):
+            switchover.prepare(replays, transactions, preparation_timeout)
+            pause = control.paused(cluster, drain, warn, before_drain=lambda: transactions.terminate(warn))
+            with pause if hold else contextlib.nullcontext():
+                if drain:
+                    switchover.reach('paused')
+                with switchover.without_slow_consumers():
+                    response = switchover.move(timeout)
+            switchover.reach('resumed')
+            switchover.await_commits(len(followers))
     except Failure as failure:
         raise Failure('; '.join([str(failure), *switchover.warnings]), failure.code) from None
-    switchover.reach('resumed')
     # Patroni rejects another request until it has noticed the end of this one.
     wait([response], 5)
     return {'phases': switchover.phases, 'warnings': switchover.warnings}

@@ -77,7 +77,10 @@ def interrupt(number: int, _frame: object) -> None:
 
 
 @contextlib.contextmanager
-def paused(cluster: Cluster, drain: bool, warn: Callable[[str], None], resumes: Callable[[], bool] = lambda: True) -> Iterator[None]:
+def paused(
+    cluster: Cluster, drain: bool, warn: Callable[[str], None], resumes: Callable[[], bool] = lambda: True,
+    before_drain: Callable[[], None] = lambda: None,
+) -> Iterator[None]:
     """Holds new queries, and also resumes them after an error or a signal. Session pooling cannot drain until the server stops."""
     consoles = {address: Pause(console(cluster, address)) for address in network.addresses(cluster.poolers.tasks)}
     connected = read_each(lambda address: consoles[address].connect(), consoles)
@@ -93,6 +96,7 @@ def paused(cluster: Cluster, drain: bool, warn: Callable[[str], None], resumes: 
         for pause in held.values():
             pause.send()
         if drain:
+            before_drain()
             wait_until(lambda: all(pause.process.poll() is not None for pause in held.values()), DRAIN)
             for address, pause in held.items():
                 problem = f'the pooler at {address} could not be paused'

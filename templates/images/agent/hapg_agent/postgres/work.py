@@ -4,10 +4,12 @@ import time
 from hapg_agent.cluster import Cluster
 from hapg_agent.common.sql import Endpoint
 from hapg_agent.common.system import Json, read_each
+from hapg_agent.postgres.polling import Polling
 
 # A transaction is listed from this age in seconds. A backup, a dump and an index build are listed at any age.
 LONG = 10
 STARTUP = "SELECT pid, wait_event_type, wait_event FROM pg_stat_activity WHERE backend_type = 'startup'"
+PAUSED = "CASE WHEN pg_is_in_recovery() THEN pg_get_wal_replay_pause_state() <> 'not paused' ELSE false END"
 # pg_blocking_pids does not know the startup process. PostgreSQL does not show which snapshot or buffer pin is in conflict with replay,
 # so the session with the oldest snapshot counts as the cause.
 BLOCKERS = f'''
@@ -42,13 +44,26 @@ FROM pg_stat_activity, LATERAL (SELECT
   CASE WHEN kind = 'Backup' THEN backend_start ELSE coalesce(least(xact_start, query_start), backend_start) END AS started
 ) since
 WHERE (backend_type = 'client backend' OR kind = 'Backup') AND pid <> pg_backend_pid()
-  AND (blocks_replay OR kind <> 'Transaction' OR NOT is_housekeeping AND xact_start < clock_timestamp() - interval '{LONG} s')
+  AND (blocks_replay OR kind <> 'Transaction' OR NOT is_housekeeping AND xact_start < clock_timestamp() - :long * interval '1 s')
 ORDER BY blocks_replay DESC, kind = 'Transaction', since.started, pid
 '''
 WORK = f'''
-SELECT ARRAY(SELECT to_json(s) FROM ({SESSIONS}) s) AS sessions, pg_last_wal_replay_lsn() AS replayed,
-  CASE WHEN pg_is_in_recovery() THEN pg_get_wal_replay_pause_state() <> 'not paused' ELSE false END AS replay_paused
+SELECT ARRAY(SELECT to_json(s) FROM ({SESSIONS}) s) AS sessions, pg_last_wal_replay_lsn() AS replayed, {PAUSED} AS replay_paused
 '''
+
+
+def identity(session: Json) -> str:
+    return f"{session['pid']} {session['started']}"
+
+
+def describe(sessions: list[Json]) -> str:
+    listed = [f"process {s['pid']} of role {s['role']} in database {s['database']} after {s['seconds']} s" for s in sessions[:3]]
+    return ', '.join(listed) + (f' and {len(sessions) - 3} more' if len(sessions) > 3 else '')
+
+
+def polling(cluster: Cluster, member: str, long: int = LONG) -> Polling:
+    """A session that can run SESSIONS."""
+    return Polling(cluster.as_superuser(member), monitor=cluster.monitor_user, long=long)
 
 
 def blocks_replay(work: Json) -> bool:
@@ -58,7 +73,7 @@ def blocks_replay(work: Json) -> bool:
 def read_member(cluster: Cluster, server: Endpoint) -> Json:
     """Short conflicts are normal, so replay counts as blocked only if it is at the same position a second later."""
     def sample() -> Json:
-        return server.with_options('statement_timeout=5s').records(WORK, timeout=15, monitor=cluster.monitor_user)[0]
+        return server.with_options('statement_timeout=5s').records(WORK, timeout=15, monitor=cluster.monitor_user, long=LONG)[0]
 
     work = first = sample()
     if blocks_replay(first):
