@@ -51,8 +51,24 @@ internal static class CandidateChoice
     public static MemberView? Best(ClusterTopology topology, ClusterView view, IReadOnlyDictionary<string, MemberWork>? work) =>
         ByReadiness(view.Replicas.Where(r => IneligibleBecause(topology, view.Leader!, r) is null), work).FirstOrDefault();
 
+    /// <summary>The other replicas for which the candidate's first commits will wait.</summary>
+    public static IEnumerable<MemberView> Followers(
+        ClusterTopology topology,
+        ClusterView view,
+        MemberView candidate,
+        IReadOnlyDictionary<string, MemberWork> work
+    )
+    {
+        var others = ByReadiness(view.Replicas.Where(r => r != candidate && r.Streams(topology.Postgres.Version)), work);
+        // At a promotion, Patroni keeps a quorum. Otherwise, commits wait only in strict mode, and then for any replica.
+        if (view.Replicas.Any(static r => r.IsOfQuorum))
+            return others.Where(static r => r.IsOfQuorum).Take(topology.Patroni.SynchronousReplicas);
+        bool isStrict = topology.Patroni is { SynchronousModeStrict: true, SynchronousMode: not SynchronousMode.Off };
+        return isStrict && !view.IsStandby ? others.Take(1) : [];
+    }
+
     /// <summary>The first replica needs the least to catch up: no resumed replay, no canceled query, and little WAL.</summary>
-    public static IEnumerable<MemberView> ByReadiness(IEnumerable<MemberView> replicas, IReadOnlyDictionary<string, MemberWork>? work) =>
+    private static IEnumerable<MemberView> ByReadiness(IEnumerable<MemberView> replicas, IReadOnlyDictionary<string, MemberWork>? work) =>
         replicas
             .OrderBy(r => work?.GetValueOrDefault(r.Name) is { ReplayPaused: true })
             .ThenBy(r => work?.GetValueOrDefault(r.Name)?.Blockers() is [_, ..])

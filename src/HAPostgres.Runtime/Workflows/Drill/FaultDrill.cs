@@ -43,7 +43,7 @@ internal sealed class FaultDrill(CommandContext context)
         if (killsMember || faults.Contains(SwitchoverFault))
             await WorkInProgress.AnnounceAsync(
                 context,
-                killsMember ? view.Members.Select(static m => m.Name) : [],
+                killsMember ? topology.Patroni.Members.Select(static m => m.Name) : [],
                 switchesOver: !killsMember,
                 cancel
             );

@@ -21,20 +21,12 @@ internal sealed record SwitchoverPlan(string Leader, string Candidate, string[] 
     )
     {
         string leader = view.Leader!.Name;
-        MemberView[] streaming = [.. view.Replicas.Where(r => r.Streams(topology.Postgres.Version))];
-        // At a promotion, Patroni keeps a quorum. Otherwise, commits wait only in strict mode, and then for any replica.
-        bool isQuorum = streaming.Any(static r => r.IsOfQuorum);
-        bool isStrict = topology.Patroni is { SynchronousModeStrict: true, SynchronousMode: not SynchronousMode.Off } && !view.IsStandby;
-        int awaited =
-            isQuorum ? topology.Patroni.SynchronousReplicas
-            : isStrict ? 1
-            : 0;
-        var followers = CandidateChoice.ByReadiness(streaming.Where(r => r != candidate && r.IsOfQuorum == isQuorum), work).Take(awaited);
+        var followers = CandidateChoice.Followers(topology, view, candidate, work);
         // The poolers of a standby cluster have no server.
         bool hold = pause && !view.IsStandby && topology.PgBouncer.Hosts.Count > 0;
         string[] pooled =
             !hold || topology.PoolsSessions ? []
-            : topology.PgBouncer.ReadPools ? [leader, .. streaming.Select(static r => r.Name)]
+            : topology.PgBouncer.ReadPools ? [leader, .. view.Replicas.Select(static r => r.Name)]
             : [leader];
         return new(leader, candidate.Name, [.. followers.Select(static r => r.Name)], hold, pooled);
     }
