@@ -1,4 +1,6 @@
 using HAPostgres.Runtime.Agent;
+using HAPostgres.Runtime.Diagnosis;
+using HAPostgres.Runtime.Postgres;
 
 namespace HAPostgres.Images.Tests;
 
@@ -28,5 +30,49 @@ public class ReplayProgramTests
         );
 
         Assert.True(code == 0, output);
+    }
+
+    /// <summary>The stopped checkpointer keeps the backup at its start.</summary>
+    [LongFact]
+    public async Task A_running_backup_of_pgBackRest_is_listed()
+    {
+        string output = await BackupContainer.Run(
+            17,
+            $$"""
+            stop; listen; up; repository
+            within 30 repo stanza-create >>/tmp/repository.log 2>&1 || die "no stanza"
+            kill -STOP "$(sql "SELECT pid FROM pg_stat_activity WHERE backend_type = 'checkpointer'")"
+            repo --type=full backup >>/tmp/repository.log 2>&1 &
+            waits() { [[ $(sql "SELECT 1 FROM pg_stat_activity WHERE wait_event = 'CheckpointStart'") ]]; }
+            within 30 waits || die "no backup"
+            {{AgentScript.Call(new MemberWork.Request())}}
+            echo done
+            """
+        );
+
+        MemberWork work = AgentScript.Read<Readings<MemberWork>>(AgentScript.Responses(output).Single()).Value.Values["patroni-a"];
+        Assert.StartsWith("a backup of role postgres in database postgres", $"{Assert.Single(work.Sessions)}", StringComparison.Ordinal);
+    }
+
+    /// <summary>The scenario BlockedReplay runs the advice for the default superuser, which needs no password.</summary>
+    [LongFact]
+    public async Task The_advice_resumes_the_replay_as_a_superuser_with_another_name()
+    {
+        ClusterTopology topology = Example.Topology with { Postgres = Example.Topology.Postgres with { Superuser = "admin" } };
+        await BackupContainer.Run(
+            17,
+            $$"""
+            sql "CREATE ROLE admin SUPERUSER LOGIN PASSWORD 'secret'"
+            stop
+            sed -i '1i local all admin scram-sha-256' /var/lib/postgresql/data/pg_hba.conf
+            touch /var/lib/postgresql/data/standby.signal
+            up
+            sql 'SELECT pg_wal_replay_pause()'
+            docker() { if [[ $1 == ps ]]; then echo container; else env -u PGUSER -u PGHOST "${@:3}"; fi; }
+            {{ReplayRules.Resume(topology, "patroni-a").Split("host: ")[1]}}
+            [[ $(sql 'SELECT pg_get_wal_replay_pause_state()') == 'not paused' ]] || die "replay is paused"
+            echo done
+            """
+        );
     }
 }

@@ -41,7 +41,7 @@ internal sealed class InMemoryWork
     {
         Backlog.Remove(member);
         return Sessions.RemoveAll(s => s.Member == member && s.Session.BlocksReplay) > 0
-            ? [$"canceled what blocked WAL replay on {member}"]
+            ? [$"canceled the queries that blocked WAL replay on {member}"]
             : [];
     }
 

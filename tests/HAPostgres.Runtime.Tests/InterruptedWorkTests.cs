@@ -100,7 +100,7 @@ public class InterruptedWorkTests
             cluster.Patroni.Work.Block("patroni-c");
             CommandAnswer answer = await RunAsync(cluster, line);
             Assert.Equal(2, Regex.Count(answer.Said, "which blocks WAL replay and will be canceled"));
-            Assert.Equal(2, Regex.Count(answer.Said, "canceled what blocked WAL replay"));
+            Assert.Equal(2, Regex.Count(answer.Said, "canceled the queries that blocked WAL replay"));
             Assert.NotEqual("patroni-a", cluster.Patroni.Leader);
         });
 

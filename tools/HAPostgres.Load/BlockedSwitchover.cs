@@ -85,7 +85,7 @@ internal sealed class BlockedSwitchover(ManifestSwarm swarm, SizedCluster cluste
         await writer.Stop();
         await Task.WhenAll(reporting.Select(host => OnAsync(host, StopReport)));
 
-        int released = Regex.Count(output, "canceled what blocked WAL replay");
+        int released = Regex.Count(output, "canceled the queries that blocked WAL replay");
         Console.WriteLine(
             $"{obstacle}: {writer.LongestGap.TotalSeconds:0.00} s, {writer.Failed} failed writes, {released} replicas released"
         );

@@ -34,8 +34,8 @@ internal sealed class BlockedReplay : Scenario
         string output = "";
         await cluster.WithoutClientErrors(async () => output = await cluster.Hapg("switchover", "--yes"));
         Assert.Matches("an index build of role postgres in database shop", output);
-        Assert.Matches("terminated what kept the poolers from pausing on .* of role shop in database shop", output);
-        Assert.All(replicas, host => Assert.Matches($"canceled what blocked WAL replay on patroni-{host}", output));
+        Assert.Matches("terminated the transactions that kept the poolers from pausing on .* of role shop in database shop", output);
+        Assert.All(replicas, host => Assert.Matches($"canceled the queries that blocked WAL replay on patroni-{host}", output));
 
         await SetDelay(cluster, "RESET max_standby_streaming_delay");
         await cluster.Psql("shop", "DROP TABLE report, indexed");

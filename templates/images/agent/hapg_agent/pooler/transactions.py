@@ -51,7 +51,7 @@ class PooledTransactions:
         for member, sessions in self._doomed.items():
             try:
                 if ended := self._select(member, '*, pg_terminate_backend(pid)', sessions):
-                    warn(f'terminated what kept the poolers from pausing on {member}: {work.describe(ended)}')
+                    warn(f'terminated the transactions that kept the poolers from pausing on {member}: {work.describe(ended)}')
             except Failure as failure:
                 warn(f'could not terminate the long-running transactions on {member}: {failure}')
 

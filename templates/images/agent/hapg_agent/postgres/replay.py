@@ -112,7 +112,7 @@ def watched(cluster: Cluster, members: list[str], warn: Callable[[str], None]) -
         for replay, watch in zip(replays, watches):
             watch.result()
             if replay.canceled:
-                warn(f'canceled what blocked WAL replay on {replay.member}: {work.describe(list(replay.canceled.values()))}')
+                warn(f'canceled the queries that blocked WAL replay on {replay.member}: {work.describe(list(replay.canceled.values()))}')
 
 
 def release(cluster: Cluster, member: str) -> list[str]:
