@@ -11,7 +11,9 @@ internal sealed class BlockedSwitchover(ManifestSwarm swarm, SizedCluster cluste
     /// <summary>The report starts again as soon as it is canceled.</summary>
     private const string StartReport = """
         touch /tmp/reporting
-        while [[ -e /tmp/reporting ]]; do psql -c 'SELECT pg_sleep(600) FROM (SELECT count(*) FROM report) r' shop || true; done &>/dev/null &
+        while [[ -e /tmp/reporting ]]; do
+          psql -c 'SELECT pg_sleep(600) FROM (SELECT count(*) FROM report) r' shop || true
+        done &>/dev/null &
         until psql -Atc 'SELECT wait_event FROM pg_stat_activity' | grep PgSleep; do sleep 0.1; done
         """;
 

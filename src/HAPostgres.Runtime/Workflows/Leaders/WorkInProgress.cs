@@ -65,8 +65,7 @@ internal sealed class WorkInProgress(CommandContext context, Observation<Reading
     }
 
     /// <summary>Call this before a prompt. The listed sessions may then be terminated.</summary>
-    public void Announce(string[] stopped, SwitchoverPlan? plan) =>
-        context.ConfirmedWork.UnionWith(List(stopped, plan, new HashSet<string>()));
+    public void Announce(string[] stopped, SwitchoverPlan? plan) => context.ConfirmedWork.UnionWith(List(stopped, plan, except: []));
 
     /// <summary>Lists the work that has appeared since the prompt. Only <c>--yes</c> confirms it.</summary>
     public void AnnounceNew(SwitchoverPlan plan)
@@ -83,7 +82,7 @@ internal sealed class WorkInProgress(CommandContext context, Observation<Reading
     private static string Key(string member, WorkSession session) => Invariant($"{member} {session.Pid} {session.Started}");
 
     /// <returns>The keys of the sessions, and the names of the members that could not be read.</returns>
-    private string[] List(string[] stopped, SwitchoverPlan? plan, IReadOnlySet<string> except)
+    private string[] List(string[] stopped, SwitchoverPlan? plan, HashSet<string> except)
     {
         var sessions = (
             from member in Known

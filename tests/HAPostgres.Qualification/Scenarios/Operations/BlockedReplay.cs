@@ -3,7 +3,7 @@ using Npgsql;
 
 namespace HAPostgres.Qualification.Scenarios;
 
-/// <summary>Reports block the replay of both replicas, and a pooled transaction blocks an index build. A switchover ends all of them.</summary>
+/// <summary>A switchover ends reports that block both replicas, a pooled transaction, and an index build.</summary>
 internal sealed class BlockedReplay : Scenario
 {
     public override Clients MayInterrupt => Clients.All;
