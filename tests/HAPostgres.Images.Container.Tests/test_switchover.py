@@ -92,7 +92,8 @@ class Delays(Preparation):
     def test_a_paused_candidate_is_rejected_until_it_is_resumed(self) -> None:
         report, = self.lock_conflict('b')
         server('b').psql('SELECT pg_wal_replay_pause()')
-        self.assertEqual(('paused', 'WAL replay on b is paused'), self.failure())
+        with mock.patch.object(replay, 'STALL', 3):
+            self.assertEqual(('paused', 'WAL replay on b is paused'), self.failure())
         self.assertEqual('active', self.state('b', report))
         server('b').psql('SELECT pg_wal_replay_resume()')
         with self.prepared():

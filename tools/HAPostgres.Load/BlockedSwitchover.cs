@@ -27,6 +27,8 @@ internal sealed class BlockedSwitchover(ManifestSwarm swarm, SizedCluster cluste
         psql -c 'TRUNCATE report, backlog' -c "INSERT INTO backlog SELECT repeat('x', 1000) FROM generate_series(1, 60000)" shop
         """;
 
+    private const string Startup = """$(psql -Atc "SELECT pid FROM pg_stat_activity WHERE backend_type = 'startup'")""";
+
     private static readonly string[] s_hosts = ["node1", "node2", "node3"];
     private static readonly TimeSpan s_bound = TimeSpan.FromMinutes(2);
 
@@ -34,7 +36,7 @@ internal sealed class BlockedSwitchover(ManifestSwarm swarm, SizedCluster cluste
     {
         None,
         Reports,
-        PausedFollower,
+        StalledFollower,
     }
 
     public static async Task RunAsync()
@@ -71,8 +73,8 @@ internal sealed class BlockedSwitchover(ManifestSwarm swarm, SizedCluster cluste
         string[] replicas = [.. s_hosts.Except([leader])];
         string[] reporting = obstacle == Obstacle.Reports ? replicas : [];
         await Task.WhenAll(reporting.Select(host => OnAsync(host, StartReport)));
-        if (obstacle == Obstacle.PausedFollower)
-            await OnAsync(replicas[1], "psql -c 'SELECT pg_wal_replay_pause()'");
+        if (obstacle == Obstacle.StalledFollower)
+            await OnAsync(replicas[1], $"kill -STOP {Startup}");
         await OnAsync(leader, Conflict);
 
         await using MeasuringWriter writer = await MeasuringWriter.Start($"{swarm.ConnectionString(6432, s_hosts)};Command Timeout=300");
@@ -81,8 +83,8 @@ internal sealed class BlockedSwitchover(ManifestSwarm swarm, SizedCluster cluste
         while (!command.IsCompleted && writer.Ledger.Acknowledged[^1].Timeline == timeline)
             await Task.Delay(100);
         await writer.WaitForRows(5, s_bound);
-        if (obstacle == Obstacle.PausedFollower)
-            await OnAsync(replicas[1], "psql -c 'SELECT pg_wal_replay_resume()'");
+        if (obstacle == Obstacle.StalledFollower)
+            await OnAsync(replicas[1], $"kill -CONT {Startup}");
         string output = await command;
         await writer.Stop();
         await Task.WhenAll(reporting.Select(host => OnAsync(host, StopReport)));

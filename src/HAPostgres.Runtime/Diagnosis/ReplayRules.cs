@@ -24,6 +24,7 @@ internal sealed class ReplayRules(ClusterTopology manifest, ClusterState state) 
             if (work.ReplayPaused)
                 yield return Warning(Paused, member, $"WAL replay is paused{lag}")
                     .Advise(Effect)
+                    .Advise("Patroni resumes it automatically, except in maintenance mode.")
                     .Advise(Resume(Deployed, member))
                     .Fails("lag");
             else if (work.Blockers() is [var oldest, .. var others] all)

@@ -139,13 +139,6 @@ internal static class Switchover
         _ = CandidateChoice.ForSwitchover(context.Topology, view, request.To);
         WorkInProgress work = await WorkInProgress.ReadAsync(context, cancel);
         MemberView candidate = CandidateChoice.ForSwitchover(context.Topology, view, request.To, work.Known);
-        if (work.Known.GetValueOrDefault(candidate.Name) is { ReplayPaused: true })
-            throw Failure(
-                context.Topology,
-                new(null, "paused", $"WAL replay on {candidate.Name} is paused"),
-                view.Leader!.Name,
-                candidate.Name
-            );
         return (SwitchoverPlan.Of(context.Topology, view, work.Known, candidate, request.Pause), work);
     }
 

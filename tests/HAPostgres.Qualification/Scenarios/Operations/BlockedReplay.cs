@@ -15,10 +15,11 @@ internal sealed class BlockedReplay : Scenario
         await SetDelay(cluster, "SET max_standby_streaming_delay = -1");
         await cluster.Psql("shop", "SET ROLE shop; CREATE TABLE report (); CREATE TABLE indexed (id int)");
 
+        // Outside of maintenance mode, Patroni would resume the replay.
+        await cluster.Hapg("pause", "--yes");
         await cluster.Psql("postgres", "SELECT pg_wal_replay_pause()", replicas[0]);
-        ShellResult refused = await cluster.TryHapg("switchover", "--to", $"patroni-{replicas[0]}", "--yes");
-        Assert.Contains($"WAL replay on patroni-{replicas[0]} is paused", refused.Output, StringComparison.Ordinal);
         await FollowAdvice(cluster, "replay-paused", replicas[0]);
+        await cluster.Hapg("resume");
         await Block(cluster, [replicas[0]]);
         await cluster.Bash("""await 'hapg status --json | grep -E "\"lagBytes\": [0-9]{8}"'""");
         await FollowAdvice(cluster, "replay-blocked", replicas[0]);

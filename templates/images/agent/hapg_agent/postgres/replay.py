@@ -71,14 +71,13 @@ class Replay:
             end, now, state = source(), time.monotonic(), self._state
             targets = [(at, position) for at, position in targets if now - at <= CLOSE] + [(now, end)]
             if state and state['position'] is not None:
-                if state['paused']:
-                    raise Failure(f'WAL replay on {self.member} is paused', 'paused')
-                if state['position'] >= targets[0][1] and not state['in_conflict']:
+                # Patroni resumes a paused replay in its next loop.
+                if state['position'] >= targets[0][1] and not state['in_conflict'] and not state['paused']:
                     return bool(state['delayed'])
                 if (lag := end - state['position']) < least:
                     least, improved = lag, now
             if now > deadline or now - max(improved, self._narrowed) > STALL:
-                raise Failure(self._explain(state, end), 'behind')
+                raise Failure(self._explain(state, end), 'paused' if state and state['paused'] else 'behind')
             time.sleep(POLL)
 
     def _explain(self, state: Json | None, end: int) -> str:
@@ -86,6 +85,8 @@ class Replay:
             return f'the WAL replay of {self.member} could not be read: {self._error}'
         if state['position'] is None:
             return f'{self.member} is not a replica'
+        if state['paused']:
+            return f'WAL replay on {self.member} is paused'
         return f"{self.member} is not catching up, and has {max(end - state['position'], 0)} bytes of WAL left to replay"
 
     def _patience(self, position: int) -> float:
