@@ -24,8 +24,10 @@ class Polling:
         )
         assert process.stdin and process.stdout
         try:
-            process.stdin.write(f'SELECT to_json(ARRAY(SELECT to_json(record) FROM ({query}) record));\n'.encode())
-            process.stdin.flush()
+            # If psql has exited, its output has the reason.
+            with contextlib.suppress(BrokenPipeError):
+                process.stdin.write(f'SELECT to_json(ARRAY(SELECT to_json(record) FROM ({query}) record));\n'.encode())
+                process.stdin.flush()
             # A signal to a process that has just exited causes a warning.
             while (line := os.fsdecode(within(8, process.stdout.readline))).startswith('WARNING'):
                 pass
