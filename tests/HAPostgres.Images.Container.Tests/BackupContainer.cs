@@ -231,6 +231,8 @@ internal static class BackupContainer
                 $"HAPG_REPOSITORY={name}",
                 "--env",
                 "HAPG_REPOSITORY_NUMBER=1",
+                "--env=HAPG_KEEP_FULL=2",
+                "--env=HAPG_KEEP_DAYS=",
                 .. network,
             ]
         );

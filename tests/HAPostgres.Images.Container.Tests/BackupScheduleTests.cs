@@ -29,6 +29,8 @@ public class BackupScheduleTests
     /// <summary>Tables of what the image's Python modules decide, and random histories with a clock of their own.</summary>
     [Theory]
     [InlineData("test_findings.py")]
+    [InlineData("test_interruption.py")]
+    [InlineData("test_inventory.py")]
     [InlineData("test_recorded_facts.py")]
     [InlineData("test_recovery_path.py")]
     [InlineData("test_repository.py")]

@@ -7,6 +7,7 @@ import time
 import unittest
 
 import backup_schedule
+import hapostgres_inventory as inventory
 from backup_schedule import Due, due, gaps, options_of, step, wal_name
 from hapostgres_repository import BAD_DATA, BAD_FILES, MISSING, NO_BACKUP, OK
 from hapostgres_repository import Archive, Backup, Database, Holdings, Switch, Unreadable, leads_to
@@ -190,6 +191,7 @@ class World:
         self.taken, self.restores = [], []
         self.cleared = self.verifications = 0
         self.result, self.running, self.copy = None, False, 0
+        self.inventory, self.inventories, self.expired = None, [], []
 
     # What the schedule does with a repository.
 
@@ -202,6 +204,10 @@ class World:
         return held(*self.backups, state=MISSING if not self.created else OK if self.backups else NO_BACKUP)._replace(
             archives=[Archive(1, '17-1', 1, '', '')]
         )
+
+    def track(self, held, retention):
+        self.inventory = inventory.compare(self.inventory, held, retention, self.time, lambda: self.expired)
+        self.inventories.append((self.time, self.inventory))
 
     def histories(self, _):
         return self.past
@@ -242,6 +248,7 @@ class World:
 
     def expire(self, label, remaining):
         assert self.readable, 'a backup of a repository that cannot be read is deleted'
+        self.expired.append(label)
         self.backups = [b for b in self.backups if b.full != label]
         fulls = [b for b in self.backups if b.kind == 'full']
         assert fulls and len(fulls) == remaining
@@ -499,6 +506,7 @@ class AnyHistory(unittest.TestCase):
                 if world.way(world.backups, target):
                     world.branch(target, 'before a time')
                     world.restores.append(world.time)
+                    world.inventory = next((kept for time, kept in reversed(world.inventories) if time <= target), None)
             elif event < 0.35:
                 schedule, retention = self.settings(chance)
             world.time += chance.randrange(HOUR, 2 * DAY)
@@ -510,6 +518,7 @@ class AnyHistory(unittest.TestCase):
             except (NotDone, Unreadable, subprocess.CalledProcessError):
                 pass
             self.assertLessEqual(len(world.taken), 1)
+            self.assertEqual([], world.inventory.lost if world.inventory else [])
             promised = self.promise(world, retention, promised)
             for time in {promised + 1, world.time, *(t + 1 for t, _, _ in world.lives), *(chance.randrange(world.time) for _ in range(5))}:
                 if promised < time <= world.time and world.way(world.all, time):

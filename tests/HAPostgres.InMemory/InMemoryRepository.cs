@@ -30,6 +30,9 @@ internal sealed class InMemoryRepository(InMemorySwarm swarm)
     /// <summary>WAL files that its archive misses, as pairs of the first and the last.</summary>
     public string Gaps { get; set; } = "[]";
 
+    /// <summary>Further fields of its facts, each preceded by a comma.</summary>
+    public string MoreFacts { get; set; } = "";
+
     /// <summary>Why its host does not answer; null where it does.</summary>
     public string? Silence { get; set; }
 
@@ -76,7 +79,9 @@ internal sealed class InMemoryRepository(InMemorySwarm swarm)
         if (Silence is { } reason)
             return JobAnswer.Failure(reason);
         string verified = Verified.Length > 0 ? Verified : "null";
-        string facts = $$"""{"due": null, "dueSince": null, "gaps": {{Gaps}}, "verified": {{verified}}, "verificationDueSince": null}""";
+        string facts = $$"""
+            {"due": null, "dueSince": null, "gaps": {{Gaps}}, "verified": {{verified}}, "verificationDueSince": null{{MoreFacts}} }
+            """;
         return JobAnswer.Of(new BackupProbe.FactsResponse(JsonElement.Parse(facts), Refusal.Length > 0 ? Refusal : null));
     }
 

@@ -95,8 +95,9 @@ public abstract class ContainerCluster(params string[] hosts) : IAsyncLifetime
         await _sandbox.DisposeAsync();
     }
 
-    /// <summary>Runs a command for the current manifest. The command must succeed.</summary>
-    internal async Task HapgAsync(string line)
+    /// <summary>Runs a command for the current manifest. The command must return the expected exit code.</summary>
+    /// <returns>Its output.</returns>
+    internal async Task<string> HapgAsync(string line, ExitCode expected = ExitCode.Success)
     {
         ParseResult parsed;
         lock (s_parser)
@@ -109,7 +110,8 @@ public abstract class ContainerCluster(params string[] hosts) : IAsyncLifetime
         limit.CancelAfter(2 * Timeout);
         try
         {
-            Assert.Equal(ExitCode.Success, await command.RunAsync(context, parsed, limit.Token));
+            Assert.Equal(expected, await command.RunAsync(context, parsed, limit.Token));
+            return output.ToString();
         }
         finally
         {

@@ -22,6 +22,8 @@ public sealed class RestoreTests() : ContainerCluster("a", "b")
         Assert.Equal("f", await PsqlAsync($"orders_{replica}", "SELECT pg_is_in_recovery()"));
         await InsertAsync("after the restore");
         await AssertRowsAsync("before the target, after the restore", "orders_patroni-a", "orders_patroni-b");
+        await WaitForBackupAsync(static report => !report.Unseen.Any() && !report.UnknownLosses.Any());
+        Assert.DoesNotContain("has lost", await HapgAsync("backups"), StringComparison.Ordinal);
     }
 
     private async Task RemoveFromFailsafeAsync(string member)

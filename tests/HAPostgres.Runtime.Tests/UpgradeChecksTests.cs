@@ -62,6 +62,9 @@ public class UpgradeChecksTests
                 cluster.Repository.Verified = result;
                 await cluster.RefusesAsync(Upgrade, "No backup has passed a verification");
             }
+            // The only backup is newer than the verification.
+            (cluster.Repository.Info, cluster.Repository.Verified) = (RestoreCommandTests.Info, Verification(clock.GetUtcNow()));
+            await cluster.RefusesAsync(Upgrade, "No backup has passed a verification");
             cluster.Repository.Silence = "timed out";
             await cluster.RefusesAsync(Upgrade, "every repository is available");
             (cluster.Repository.Silence, cluster.Repository.Info) = (null, "[]");

@@ -26,7 +26,9 @@ internal static class UpgradeRun
     public static async Task<InMemoryCluster> ReadyAsync(TimeProvider clock, string more = "")
     {
         InMemoryCluster cluster = await CommandRun.UpAsync(clock, Manifest(17, more));
-        (cluster.Repository.Info, cluster.Repository.Verified) = (RestoreCommandTests.Info, Verification(clock.GetUtcNow()));
+        // The backup has finished before its verification.
+        cluster.Repository.Info = RestoreCommandTests.Info.Replace("179603280", "176700000", StringComparison.Ordinal);
+        cluster.Repository.Verified = Verification(clock.GetUtcNow());
         return SettlingAfterUpdates(cluster).Edit(18, more);
     }
 

@@ -1,4 +1,6 @@
 using System.Globalization;
+using System.Security.Cryptography;
+using System.Text;
 using HAPostgres.Compose;
 
 namespace HAPostgres.Artifacts.Stack;
@@ -65,6 +67,8 @@ internal static class BackupService
         {
             ["HAPG_REPOSITORY"] = repository.Name,
             ["HAPG_REPOSITORY_NUMBER"] = backup.NumberOf(repository).ToString(CultureInfo.InvariantCulture),
+            // If the location changes, the backups of the previous location do not count as lost.
+            ["HAPG_PLACE"] = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(repository.Place)))[..16],
             [ServiceNames.SwarmVariable] = "",
             ["HAPG_OTHERS"] = (backup.Repositories.Count - 1).ToString(CultureInfo.InvariantCulture),
             [DirectoryLock.WaitVariable] = DirectoryLock.WaitSeconds(s_stopGracePeriod),

@@ -21,7 +21,12 @@ internal static class UpstreamService
             Environment = new() { ["HAPG_REPOSITORY"] = upstream.Source.Name, ["HAPG_REPOSITORY_NUMBER"] = "1" },
             Networks = networks,
             Configs = [ServiceParts.Mount(config)],
-            Secrets = ServiceParts.Secrets(topology, ServiceRole.Backup, upstream.Source.Name),
+            Secrets =
+            [
+                .. ServiceParts
+                    .Secrets(topology, ServiceRole.Backup, upstream.Source.Name)
+                    .Where(static s => s.Target != "monitor_password"),
+            ],
             Volumes = [ServiceParts.Scratch("/tmp"), UsageRecords.Mount],
             CapDrop = ServiceParts.AllCapabilities,
             ReadOnly = true,

@@ -40,6 +40,8 @@ internal static class SecretFiles
         ServiceRole[] prometheus = monitoring?.Prometheus is null ? [] : [ServiceRole.Prometheus];
         ServiceRole[] grafana = monitoring?.Prometheus?.Grafana is null ? [] : [ServiceRole.Grafana];
         ServiceRole[] status = monitoring?.StatusPage is null ? [] : [ServiceRole.StatusCollector];
+        // A repository's service records its backups in the monitor's database.
+        ServiceRole[] repositories = backup is null ? [] : [ServiceRole.Backup];
         // The services that need the operators' password.
         ServiceRole[] viewers = [.. grafana, .. status];
 
@@ -61,7 +63,12 @@ internal static class SecretFiles
             Secret("replication_password", SecretKind.Password, "POSTGRES_REPLICATION_PASSWORD", ServiceRole.Patroni),
             Secret("rewind_password", SecretKind.Password, "POSTGRES_REWIND_PASSWORD", ServiceRole.Patroni),
             Secret("restapi_password", SecretKind.Password, "PATRONI_ADMIN_PASSWORD", ServiceRole.Patroni),
-            Secret("monitor_password", SecretKind.Password, "HAPOSTGRES_MONITOR_PASSWORD", [ServiceRole.Patroni, .. collector, .. status]),
+            Secret(
+                "monitor_password",
+                SecretKind.Password,
+                "HAPOSTGRES_MONITOR_PASSWORD",
+                [ServiceRole.Patroni, .. collector, .. status, .. repositories]
+            ),
             Secret("pgbouncer_password", SecretKind.Password, "PGBOUNCER_AUTH_PASSWORD", ServiceRole.Patroni, ServiceRole.PgBouncer),
             Secret("haproxy_stats_password", SecretKind.Password, "HAPROXY_STATS_PASSWORD", [ServiceRole.HAProxy, .. viewers]),
             Secret("ca.crt", SecretKind.Certificate, "", [.. s_everywhere, .. prometheus, .. viewers]),

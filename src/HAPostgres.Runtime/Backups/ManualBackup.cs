@@ -7,6 +7,9 @@ namespace HAPostgres.Runtime.Backups;
 /// <summary>Takes a backup in every repository.</summary>
 internal static class ManualBackup
 {
+    /// <summary>The error code if the leader changed, or a member that the backup used has restarted.</summary>
+    public const string Interrupted = "interrupted";
+
     /// <summary>A cluster that is copied for longer than a day needs more than a command in a terminal.</summary>
     private static readonly TimeSpan s_limit = TimeSpan.FromDays(1);
 
@@ -29,7 +32,11 @@ internal static class ManualBackup
         var result = await new RepositoryJob(context, repository).RunAsync(new Request(kind), s_limit, cancel);
         if (result.Code == RepositoryJob.Locked)
             throw DeployException.Failed("Another backup is in progress.", "Wait for it to finish. 'backups' lists completed backups.");
-        result.Need("The backup failed", $"Run 'logs {repository.Name}' for details.");
+        // The job's output is not in the log of the repository's service, so the message must contain the error.
+        string again = $"'backup --{kind}' again";
+        if (result.Code == Interrupted)
+            result.Need($"The backup to {repository.Name} was interrupted", $"When 'status' shows a leader, run {again}.");
+        result.Need($"The backup to {repository.Name} failed", $"Run 'doctor' to check the members and the repository, then run {again}.");
     }
 
     [AgentJob("backup", "backup.repository.back_up")]

@@ -28,6 +28,15 @@ public sealed record RepositoryFacts(
     /// <summary>Why nothing of this cluster is written there: the archive is another one's. Null where it is this one's.</summary>
     internal string? Refusal { get; init; }
 
+    /// <summary>The labels of the backups that pgBackRest still lists, although their files were deleted.</summary>
+    internal IReadOnlyList<string> Absent { get; init; } = [];
+
+    /// <summary>Oldest first. Empty if the image is from a release that keeps no inventory.</summary>
+    internal IReadOnlyList<LostBackup> Lost { get; init; } = [];
+
+    /// <summary>Why it is unknown whether backups were lost; null if it is known.</summary>
+    internal string? LossUnknown { get; init; }
+
     /// <param name="repository">The repository's service.</param>
     /// <param name="json">What the image's backup-schedule says when it is asked for facts.</param>
     /// <exception cref="JsonException">The text is not that.</exception>
@@ -44,6 +53,11 @@ public sealed record RepositoryFacts(
         {
             Damaged = root.TryGetProperty("damaged", out JsonElement damaged) ? [.. damaged.EnumerateArray().Select(DamagedFile.Read)] : [],
             Room = root.Field("room", JsonValueKind.Object) is { } room ? RepositoryRoom.Read(room) : null,
+            Absent = root.Field("absent", JsonValueKind.Array) is { } absent
+                ? [.. absent.EnumerateArray().Select(static l => l.GetString()!)]
+                : [],
+            Lost = root.Field("lost", JsonValueKind.Array) is { } lost ? [.. lost.EnumerateArray().Select(LostBackup.Read)] : [],
+            LossUnknown = root.Field("lossUnknown", JsonValueKind.String)?.GetString(),
         };
     }
 

@@ -36,6 +36,9 @@ public sealed record VerificationResult(string Repository, bool Passed, string M
     /// </summary>
     public bool Inconclusive { get; init; }
 
+    /// <summary>True if none of the backups that the verification checked exists any longer.</summary>
+    public bool Outdated { get; init; }
+
     /// <param name="json">What the image's backup-verify wrote.</param>
     /// <exception cref="JsonException">The text is not that.</exception>
     internal static VerificationResult Parse(string repository, string json) => Read(repository, JsonElement.Parse(json));
@@ -63,15 +66,17 @@ public sealed record VerificationResult(string Repository, bool Passed, string M
 
     /// <summary>One word for a table.</summary>
     internal string Outcome =>
-        Passed ? "passed"
+        Passed ? (Outdated ? "outdated" : "passed")
         : Inconclusive ? "unknown"
         : "FAILED";
 
     internal string Text =>
-        Passed
+        Passed && Outdated
+            ? $"the current backups are not verified. The backups that were verified at {StoredBackup.Utc(Ended)} no longer exist"
+        : Passed
             ? $"verified at {StoredBackup.Utc(Ended)}, restored up to "
                 + $"{(Recovered.Length > 0 ? $"{Recovered} UTC" : "the newest backup")}{Compared}"
-            : $"the verification at {StoredBackup.Utc(Ended)} {(Inconclusive ? "could not run" : "failed")}: {Message}";
+        : $"the verification at {StoredBackup.Utc(Ended)} {(Inconclusive ? "could not run" : "failed")}: {Message}";
 
     private string Compared =>
         Heartbeats switch

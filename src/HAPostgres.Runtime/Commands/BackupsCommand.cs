@@ -45,7 +45,13 @@ internal static class BackupsCommand
                         b.Label,
                         Pages = report.PagesOf(b),
                     }),
-                    NotKnown = report.Unseen,
+                    Lost = report.Losses.Select(static l => new
+                    {
+                        l.Repository,
+                        l.Backups,
+                        l.RestorableSince,
+                    }),
+                    NotKnown = report.Unseen.Concat(UnknownLosses(report)),
                 }
             );
         else
@@ -83,6 +89,8 @@ internal static class BackupsCommand
             else
                 context.Report.Bad(bad.Repository, text);
         }
+        foreach (BackupLoss loss in report.Losses)
+            context.Report.Bad(loss.Repository, loss.Describe());
         foreach (RepositoryState repository in set.Repositories)
         {
             if (repository.Fault is { } fault)
@@ -94,9 +102,9 @@ internal static class BackupsCommand
             context.Report.Line("restore point", $"{point.Key}, {StoredBackup.Utc(point.Last().Time)}, at {point.Last().Position}");
         foreach (VerificationResult last in report.Verified)
         {
-            if (last.Passed)
+            if (last is { Passed: true, Outdated: false })
                 context.Report.Good(last.Repository, last.Text);
-            else if (last.Inconclusive)
+            else if (last.Passed || last.Inconclusive)
                 context.Report.Warn(last.Repository, last.Text);
             else
                 context.Report.Bad(last.Repository, last.Text);
@@ -105,9 +113,12 @@ internal static class BackupsCommand
             context.Report.Line(archive.Repository, $"WAL {archive.First} to {archive.Last}");
         foreach ((string repository, ArchiveGap gap) in report.MissingWal)
             context.Report.Bad(repository, $"WAL {gap.First} to {gap.Last} is missing or corrupt; recovery cannot cross this gap");
-        foreach (string unseen in report.Unseen)
+        foreach (string unseen in report.Unseen.Concat(UnknownLosses(report)))
             context.Report.Warn("could not read", unseen);
     }
+
+    private static IEnumerable<string> UnknownLosses(BackupReport report) =>
+        report.UnknownLosses.Select(static u => $"{u.Repository}: the inventory that detects lost backups: {u.Reason}");
 
     private static string Size(long bytes) =>
         bytes >= 1 << 30 ? $"{bytes / (double)(1 << 30):0.0} GB" : $"{bytes / (double)(1 << 20):0.0} MB";

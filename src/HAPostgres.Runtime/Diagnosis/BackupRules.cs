@@ -24,7 +24,7 @@ internal sealed class BackupRules(ClusterTopology manifest, ClusterState state) 
     public override IEnumerable<Finding> Find() =>
         Manifest.Backup is null
             ? []
-            : [.. State.Backups.Known is { } report ? Backups(report).Concat(Schedules(report)) : [], .. Archive()];
+            : [.. State.Backups.Known is { } report ? Backups(report).Concat(Losses(report)).Concat(Schedules(report)) : [], .. Archive()];
 
     private IEnumerable<Finding> Backups(BackupReport report)
     {
@@ -67,6 +67,27 @@ internal sealed class BackupRules(ClusterTopology manifest, ClusterState state) 
                     .Advise("If the data failed a check, repair it in the cluster and run 'backup --full'.")
                     .Advise("Older backups are kept until then.");
         }
+    }
+
+    private IEnumerable<Finding> Losses(BackupReport report)
+    {
+        foreach (BackupLoss loss in report.Losses)
+        {
+            Finding lost = loss.IsReplaced
+                ? Warning("backups-lost", loss.Repository, loss.Describe())
+                : Problem("backups-lost", loss.Repository, loss.Describe())
+                    .Run(Hapg("backup --full"), "unless a backup is already running");
+            yield return lost.Advise("Find out what deleted the files or replaced the storage.")
+                .Advise(
+                    "This finding clears when backup.retention would have expired the lost backups, and after one day at the earliest."
+                );
+        }
+        // Other rules report a database that is down.
+        if (State.Database.Known is null)
+            yield break;
+        foreach ((string name, string reason) in report.UnknownLosses)
+            yield return Warning("backup-loss-unknown", name, $"could not check for lost backups: {reason}")
+                .Advise("The repository's service must be able to log in to the members as the monitor role.");
     }
 
     private IEnumerable<Finding> Schedules(BackupReport report)

@@ -1,4 +1,5 @@
 using HAPostgres.Runtime.Backups;
+using HAPostgres.Runtime.Output;
 using HAPostgres.Runtime.Repositories;
 
 namespace HAPostgres.Runtime.Status;
@@ -11,7 +12,7 @@ namespace HAPostgres.Runtime.Status;
 /// <param name="NewestWal">The newest file in its archive; null where it has none.</param>
 /// <param name="MissingWal">How many times the archive is interrupted; null where that could not be read.</param>
 /// <param name="Verified">What the last verification found; null where there was none, or it could not be read.</param>
-/// <param name="Fault">What pgBackRest says is wrong, what could not be read, or which pages are damaged; null where nothing is.</param>
+/// <param name="Fault">An error of pgBackRest, a failed read, corrupt pages or lost backups; null if there is none.</param>
 public sealed record RepositoryStatus(
     string Repository,
     DateTimeOffset? RestorableSince,
@@ -41,6 +42,10 @@ public sealed record RepositoryStatus(
                 ?? report
                     .Set.Damaged.Where(b => b.Repository == repository)
                     .Select(b => $"corrupt pages: {report.PagesOf(b)}")
+                    .FirstOrDefault()
+                ?? report
+                    .Losses.Where(l => l.Repository == repository)
+                    .Select(static l => $"lost {Plural.Of(l.Backups.Count, "backup")}, see 'backups'")
                     .FirstOrDefault()
         );
     }

@@ -15,7 +15,7 @@ internal static class PasswordChoice
 
     /// <summary>Whether only the cluster's own programs log in with it.</summary>
     private static bool IsOwn(SecretFile secret) =>
-        secret is { Kind: SecretKind.Password, Given: false } && !secret.MountedBy.Contains(ServiceRole.Backup) && !IsApplications(secret);
+        secret is { Kind: SecretKind.Password, Given: false, Target: not "backup_passphrase" } && !IsApplications(secret);
 
     /// <summary>Whether it is a role's of the manifest, so that nothing of the cluster restarts for it.</summary>
     public static bool IsApplications(SecretFile secret) => secret.Target.StartsWith("role_", StringComparison.Ordinal);

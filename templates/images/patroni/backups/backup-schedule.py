@@ -1,6 +1,6 @@
 """Backs a cluster up at its times, into the repository beside which it runs.
 
-What is due follows from the backups that there are, so nothing is forgotten while the service was away, and nothing is kept beside them.
+The existing backups determine which backup is due. A missed or interrupted backup therefore stays due, even if the service restarts.
 pgBackRest itself lets one backup run at a time, also of two repositories: it takes a lock on the leader. A verification runs in the
 background, so it never delays a backup.
 
@@ -24,16 +24,27 @@ from typing import NamedTuple, Optional
 from croniter import croniter
 
 import hapostgres_findings as findings
+import hapostgres_inventory as inventory
+import hapostgres_members as members
 import hapostgres_metrics
 import hapostgres_recorded_facts
 import hapostgres_repository as repository
+from hapg_agent.common.system import wait_until
 from hapostgres_repository import SEGMENTS_PER_LOG, WITHOUT_STANZA, Holdings, Unreadable, wal_name
-from hapostgres_repository_service import HOME, RETRY_PAUSE, NotDone, Repository, say
+from hapostgres_repository_service import HOME, RETRY_PAUSE, Interrupted, NotDone, Repository, say
 from hapostgres_retention import Retention, expired, missing_room, size_of
 
 # Seconds between two looks, and after a failure; a repository that fails every time is tried less often.
 PAUSE = 15
 LONGEST_PAUSE = 600
+
+# How often in a row a backup is repeated as soon as the cluster has a leader. The backup itself might cause the restarts.
+EARLY_RETRIES = 5
+# Seconds between two checks for a leader, and from a successful check to the retry.
+LEADER_PAUSE = 5
+
+# The exit code of --backup if it was interrupted. The last line of standard error is the cause.
+INTERRUPTED = 4
 
 # Seconds between two looks for metrics alone.
 METRICS_PAUSE = 60
@@ -63,7 +74,7 @@ def due(held: Holdings, schedule: dict, now: float, last: Optional[dict] = None)
     check. A backup that is broken in the repository is replaced at once. last: the result of the last verification.
     """
     backups = [b for b in held.backups if b.database == held.current]
-    if not any(b.kind == 'full' for b in backups):
+    if held.newest_full_is_absent or not any(b.kind == 'full' for b in backups):
         return Due('full', None)
     found = findings.conclusive(last)
     if [b for b in backups if b.kind == 'full'][-1].broken:
@@ -77,7 +88,8 @@ def due(held: Holdings, schedule: dict, now: float, last: Optional[dict] = None)
     # A differential backup depends on nothing but the full backup, and needs no earlier WAL.
     if backups[-1].broken or (found and found.get('replace') and backups[-1].start <= found['started']):
         return Due('diff', found and found['ended'])
-    return None
+    # Any backup makes pgBackRest remove deleted backups from its list, from which restores select.
+    return Due('incr', None) if held.absent else None
 
 
 def options_of(held: Holdings, kind: str) -> list:
@@ -137,12 +149,17 @@ def gaps(files, now):
     return missing
 
 
-def facts(schedule):
-    """What only the repository's own side knows: JSON for the program that operates the cluster."""
-    held = findings.read()
-    now = time.time()
+def facts(schedule, retention):
+    """The facts that only the repository's service can determine, as JSON for hapg."""
+    # In the other order, a backup that finishes in between would appear to be lost.
+    recorded, unknown = inventory.load_for_report()
     place = Repository()
+    held = place.read()
+    now = time.time()
+    current = inventory.compare(recorded, held, retention, now)
     last = place.verified()
+    if current.invalidates(last):
+        last = None
     wanted = due(held, schedule, now, last)
     found = findings.conclusive(last)
     files = repository.archived_files(held)
@@ -159,6 +176,9 @@ def facts(schedule):
         # Of an older backup it is history.
         'damaged': [file._asdict() for backup in newest if backup.damaged for file in place.damaged_files(backup)],
         'room': room and {'free': room.free, 'spare': room.spare, 'needed': size_of(held, 'full')},
+        'absent': held.absent,
+        'lost': [entry._asdict() for entry in current.lost],
+        'lossUnknown': unknown,
     }
 
 
@@ -195,7 +215,7 @@ def tell(schedule, port):
     def look():
         while True:
             try:
-                latest[0] = findings.read(), time.time()
+                latest[0] = Repository.read(), time.time()
             except Unreadable:
                 # The schedule says why.
                 latest[0] = None, None
@@ -213,6 +233,7 @@ def tell(schedule, port):
 def step(place, schedule, retention):
     """One look, and what it asks for. A repository that cannot be read ends it before anything is done."""
     held = place.read()
+    place.track(held, retention)
     if set(held.states.values()) & set(WITHOUT_STANZA):
         place.create()
         held = place.read()
@@ -222,6 +243,7 @@ def step(place, schedule, retention):
             held = make_room(place, held, retention, wanted.kind)
             take(place, held, wanted.kind)
             held = place.read()
+            place.track(held, retention)
             report_damage(place, held.backups[-1])
     except NotDone:
         # In a full repository it matters most which backups are good.
@@ -241,7 +263,7 @@ def take(place, held, kind):
     bases = [b for b in held.backups if b.database == held.current]
     if kind == 'incr' and bases and bases[-1].broken:
         kind = 'diff'
-    if any(b.broken for b in [b for b in bases if b.kind == 'full'][-1:]):
+    if held.newest_full_is_absent or any(b.broken for b in [b for b in bases if b.kind == 'full'][-1:]):
         kind = 'full'
     if missing_room(held, kind, place.room()):
         place.discard_copy()
@@ -288,45 +310,78 @@ def report_damage(place, backup):
             )
 
 
+class Backoff:
+    """Waits between failed attempts, longer after each one."""
+
+    def __init__(self):
+        self.pause = PAUSE
+        self.early_retries = 0
+
+    def wait(self, reason, needs_leader=False):
+        """needs_leader: whether the attempt failed because a member restarted or the cluster had no leader."""
+        if needs_leader and self.early_retries < EARLY_RETRIES:
+            say(f'{reason}; retrying when the cluster has a leader, or in {self.pause} s')
+            if wait_until(members.has_leader, self.pause, LEADER_PAUSE):
+                self.early_retries += 1
+                time.sleep(LEADER_PAUSE)
+                return
+        else:
+            say(f'{reason}; retrying in {self.pause} s')
+            time.sleep(self.pause)
+        self.pause = min(2 * self.pause, LONGEST_PAUSE)
+
+
+def run(place, schedule, retention):
+    backoff = Backoff()
+    while True:
+        try:
+            step(place, schedule, retention)
+            time.sleep(PAUSE)
+            backoff = Backoff()
+        except Interrupted as cause:
+            backoff.wait(f'the backup was interrupted: {cause}', needs_leader=True)
+        except subprocess.CalledProcessError as failure:
+            reason = f'{failure.cmd[0]} {failure.cmd[-1]} exited with code {failure.returncode}'
+            if failure.cmd[-1] == 'stanza-create':
+                say(f'{reason}; retrying in {STANZA_PAUSE} s')
+                time.sleep(STANZA_PAUSE)
+            else:
+                backoff.wait(reason, needs_leader=failure.cmd[-1] == 'backup' and not members.has_leader())
+        except Unreadable as fault:
+            backoff.wait(f'backups and retention are suspended because the repository could not be read: {fault}')
+        except NotDone as fault:
+            backoff.wait(str(fault))
+
+
+def configured_retention():
+    days = os.environ['HAPG_KEEP_DAYS']
+    return Retention(int(os.environ['HAPG_KEEP_FULL']), int(days) if days else None)
+
+
 def main():
     names = {'full': 'HAPG_FULL', 'diff': 'HAPG_DIFFERENTIAL', 'incr': 'HAPG_INCREMENTAL', 'verify': 'HAPG_VERIFY'}
     schedule = {kind: os.environ[name] for kind, name in names.items()}
     try:
         if sys.argv[1:] == ['--facts']:
-            print(json.dumps(facts(schedule)))
+            print(json.dumps(facts(schedule, configured_retention())))
             return
         if sys.argv[1:2] == ['--backup']:
-            take(Repository(), findings.read(), sys.argv[2])
+            take(Repository(), Repository.read(), sys.argv[2])
             return
     except Unreadable as fault:
         sys.exit(f'the repository could not be read: {fault}')
     except NotDone as fault:
         sys.exit(str(fault))
+    except Interrupted as cause:
+        print(cause, file=sys.stderr)
+        sys.exit(INTERRUPTED)
     except subprocess.CalledProcessError as failure:
         sys.exit(failure.returncode)
-    days = os.environ['HAPG_KEEP_DAYS']
-    retention = Retention(int(os.environ['HAPG_KEEP_FULL']), int(days) if days else None)
+    retention = configured_retention()
     if port := os.environ.get('HAPG_METRICS_PORT'):
         tell(schedule, int(port))
-    threading.Thread(target=hapostgres_recorded_facts.maintain, args=[lambda: facts(schedule)], daemon=True).start()
-    place = Repository()
-    pause = PAUSE
-    while True:
-        try:
-            step(place, schedule, retention)
-            time.sleep(PAUSE)
-            pause = PAUSE
-            continue
-        except subprocess.CalledProcessError as failure:
-            reason = f'{failure.cmd[0]} {failure.cmd[-1]} exited with code {failure.returncode}'
-            wait = STANZA_PAUSE if failure.cmd[-1] == 'stanza-create' else pause
-        except Unreadable as fault:
-            reason, wait = f'backups and retention are suspended because the repository could not be read: {fault}', pause
-        except NotDone as fault:
-            reason, wait = str(fault), pause
-        say(f'{reason}; retrying in {wait} s')
-        time.sleep(wait)
-        pause = min(2 * pause, LONGEST_PAUSE)
+    threading.Thread(target=hapostgres_recorded_facts.maintain, args=[lambda: facts(schedule, retention)], daemon=True).start()
+    run(Repository(), schedule, retention)
 
 
 if __name__ == '__main__':

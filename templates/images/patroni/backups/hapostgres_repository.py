@@ -120,6 +120,8 @@ class Holdings(NamedTuple):
     """Oldest first, damaged ones too."""
     archives: list
     """Those that have WAL."""
+    absent: tuple = ()
+    """The labels that `existing` has removed from the backups."""
 
     @property
     def current(self) -> Optional[int]:
@@ -131,6 +133,12 @@ class Holdings(NamedTuple):
         """The backups of the newest database cluster that have no damaged pages and are not known to be bad."""
         current = self.current
         return [b for b in self.backups if b.database == current and not b.damaged and not b.faults]
+
+    @property
+    def newest_full_is_absent(self) -> bool:
+        """If so, pgBackRest can take only a full backup. The label of any other backup would sort before the deleted one."""
+        newest = max((b.full for b in self.backups), default='')
+        return any(label[:16] > newest for label in self.absent)
 
     def annotated(self, changes: dict) -> 'Holdings':
         """A copy with further annotations, by label. An empty value removes an annotation."""
@@ -188,6 +196,15 @@ def read(repository: Optional[int] = None, patience: float = PATIENCE) -> Holdin
     """
     chosen = [] if repository is None else [f'--repo={repository}']
     return parse(ask(*chosen, '--output=json', 'info', patience=patience))
+
+
+def existing(held: Holdings) -> Holdings:
+    """Omits the backups whose directory was deleted, and those that depend on them. pgBackRest lists them until the next backup."""
+    if not held.backups:
+        return held
+    directories = set(json.loads(ask('--output=json', 'repo-ls', f"backup/{os.environ['PGBACKREST_STANZA']}")))
+    absent = tuple(b.label for b in held.backups if not directories.issuperset((b.label, *b.references)))
+    return held._replace(backups=[b for b in held.backups if b.label not in absent], absent=absent)
 
 
 def parse(text: str) -> Holdings:

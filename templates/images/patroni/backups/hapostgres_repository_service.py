@@ -10,10 +10,15 @@ import time
 from typing import Optional
 
 import hapostgres_findings as findings
+import hapostgres_inventory as inventory
+import hapostgres_members as members
+import hapostgres_recorded_facts
 import hapostgres_repository as repository
 import hapostgres_verification as verification
+from hapg_agent.common.system import Failure
 from hapostgres_findings import HOME, RESERVE
-from hapostgres_retention import Room, megabytes
+from hapostgres_repository import Holdings
+from hapostgres_retention import Retention, Room, megabytes
 
 # Seconds. The first backup waits for the services of other repositories, which start at the same time: none makes its stanza while another
 # one's backup locks the members.
@@ -24,9 +29,16 @@ RETRY_PAUSE = 3600
 
 RESERVE_BYTES = 4 << 20
 
+# Seconds between two comparisons of an unchanged repository with its inventory, which a restore may have replaced.
+INVENTORY_PAUSE = 300
+
 
 class NotDone(Exception):
     """What was due and could not be done, and why."""
+
+
+class Interrupted(Exception):
+    """A backup failed while the leader changed or one of its members restarted. The text says which."""
 
 
 def say(text):
@@ -36,7 +48,6 @@ def say(text):
 class Repository:
     """The one beside which this runs. What pgBackRest says of changes is the container's log."""
 
-    read = staticmethod(findings.read)
     publish = staticmethod(findings.publish)
     verified = staticmethod(findings.last_result)
     discard_copy = staticmethod(verification.discard_copy)
@@ -49,6 +60,36 @@ class Repository:
         self.number = os.environ['HAPG_REPOSITORY_NUMBER']
         self._verification = None
         self._verification_started = 0
+        self._compared = ([], 0.0)
+        self._inventory_fault = ''
+
+    @staticmethod
+    def read() -> Holdings:
+        return repository.existing(findings.read())
+
+    def track(self, held: Holdings, retention: Retention):
+        """Updates the inventory, and logs new losses. A failure does not prevent backups."""
+        if held.backups == self._compared[0] and time.time() < self._compared[1] + INVENTORY_PAUSE:
+            return
+        try:
+            recorded = inventory.load('primary')
+            current = inventory.compare(recorded, held, retention, time.time())
+            if current.invalidates(findings.last_result()):
+                os.remove(findings.RESULT)
+                self._verification_started = 0
+            if current != recorded:
+                inventory.store(current)
+        except Failure as fault:
+            if str(fault) != self._inventory_fault:
+                say(f'could not check for lost backups: {fault}')
+            self._inventory_fault = str(fault)
+            return
+        self._compared, self._inventory_fault = (held.backups, time.time()), ''
+        known = recorded.lost if recorded else []
+        if current.lost != known:
+            hapostgres_recorded_facts.FILE.unlink(missing_ok=True)
+        if new := [entry.label for entry in current.lost if entry not in known]:
+            say(f"backups that had not expired are missing from the repository: {', '.join(new)}")
 
     def room(self) -> Optional[Room]:
         """None for a bucket or an SSH server, whose service has no backup here, and before the first start."""
@@ -63,7 +104,8 @@ class Repository:
             time.sleep(OTHERS_PAUSE)
 
     def backup(self, kind: str, options: list):
-        """Takes a backup; ends it where it leaves no room for WAL."""
+        """Takes a backup. Cancels it if it leaves no disk space for WAL."""
+        before = members.observe()
         process = subprocess.Popen(['pgbackrest', f'--type={kind}', '--no-expire-auto', *options, 'backup'])
         while process.returncode is None:
             try:
@@ -77,12 +119,19 @@ class Repository:
                     process.terminate()
                     process.wait()
                     raise NotDone(f'the {kind} backup was canceled: the remaining {megabytes(room.free)} are reserved for WAL') from None
+        if process.returncode not in (0, verification.LOCKED) and (cause := members.interruption(before)):
+            raise Interrupted(cause)
         if process.returncode:
             raise subprocess.CalledProcessError(process.returncode, process.args)
 
     def expire(self, label: str, remaining: int):
         """Deletes a full backup, what builds on it, and the WAL before the first of those that remain."""
         findings.release_reserve()
+        try:
+            inventory.mark_expired(label)
+        except Failure as fault:
+            # A full repository may accept no file before the backup is deleted.
+            say(f'could not record the expiration of {label}: {fault}')
         self._run(f'--repo={self.number}', f'--repo{self.number}-retention-full={remaining}', f'--set={label}', 'expire')
 
     def reserve(self):

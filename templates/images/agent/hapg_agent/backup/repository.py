@@ -1,6 +1,7 @@
 """Jobs that run with the image, storage and secrets of a repository's service. The image may be from an earlier release."""
 import json
 import os
+import re
 import time
 from pathlib import Path
 
@@ -10,8 +11,21 @@ CREDENTIALS = Path('/usr/local/bin/repository-secrets')
 OWNER = Path('/usr/local/bin/archive-owner')
 SCHEDULE = ('python3', '/usr/local/bin/backup-schedule')
 OUTDATED = "the repository runs an image from an older release: run 'deploy' first"
-# The exit statuses of pgBackRest and backup-verify if a lock is held, and of archive-owner if another cluster's WAL arrives.
-CODES = {50: 'locked', 3: 'foreign-wal'}
+# The exit statuses of pgBackRest and backup-verify if a lock is held, of archive-owner if another cluster's WAL arrives, and of
+# backup-schedule if a leader change or a restart has interrupted the backup.
+CODES = {50: 'locked', 3: 'foreign-wal', 4: 'interrupted'}
+
+
+def pgbackrest_error(log: str) -> str:
+    """The last error, with its indented hints. Empty if the log has none."""
+    errors = re.findall(r'ERROR: \[\d+\]: .*(?:\n +.*)*', log)
+    return ' '.join(errors[-1].split())[:1500] if errors else ''
+
+
+def explain(code: str, output: str, error: str) -> str:
+    if code == 'interrupted':
+        return f"{tail(error, 1)} (pgBackRest: {pgbackrest_error(output + error) or 'no message'})"
+    return pgbackrest_error(error or output) or tail(error or output, 3)
 
 
 def call(*command: str | Path, reports_failure: bool = False, **environment: str) -> str:
@@ -19,7 +33,8 @@ def call(*command: str | Path, reports_failure: bool = False, **environment: str
         raise Failure(OUTDATED)
     status, output, error = execute('bash', '-c', 'source "$0"; exec "$@"', CREDENTIALS, *command, environment=environment)
     if status and not (reports_failure and output.rstrip().endswith('}')):
-        raise Failure(tail(error or output, 3) or f'{command[0]} exited with code {status}', CODES.get(status, 'failed'))
+        code = CODES.get(status, 'failed')
+        raise Failure(explain(code, output, error) or f'{command[0]} exited with code {status}', code)
     return output
 
 
