@@ -23,7 +23,7 @@ public sealed class BackupTests() : ContainerCluster("a", "b")
         await SwitchOverDuringAsync(() => ExecAsync(Repository, "rm", "-r", "/var/lib/pgbackrest/archive", "/var/lib/pgbackrest/backup"));
         await WaitForBackupAsync(static report => report.Losses.Any(static l => l.IsReplaced) && report.Verified.Any());
 
-        string backups = await HapgAsync("backups", ExitCode.Failed);
+        string backups = await HapgAsync("backups");
         Assert.Contains(first, backups, StringComparison.Ordinal);
         Assert.Contains("possible only to times since", backups, StringComparison.Ordinal);
         Assert.Contains(

@@ -30,7 +30,8 @@ public class BackupLossTests
 
             Assert.Equal(severity, finding.GetProperty("severity").GetString(), ignoreCase: true);
             Assert.Matches(text, finding.GetProperty("what").GetString());
-            Assert.Equal((ExitCode.Failed, 1), (backups.ExitCode, backups.Json.GetProperty("lost").GetArrayLength()));
+            Assert.Equal(severity == "Problem" ? ExitCode.Failed : ExitCode.Success, backups.ExitCode);
+            Assert.Equal(1, backups.Json.GetProperty("lost").GetArrayLength());
             Assert.Equal(remaining, backups.Json.GetProperty("backups").GetArrayLength());
             Assert.Contains("lost 1 backup", status.Json.GetRawText(), StringComparison.Ordinal);
         });

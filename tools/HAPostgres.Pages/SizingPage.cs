@@ -85,8 +85,9 @@ internal static class SizingPage
             default, the pools leave all connections that the proxies may open. The pools also leave up to 10 connections of a role's
             `connectionLimit`, if the limit exceeds the role's pools by that much.
 
-            To raise the total, raise `pgbouncer.expectedPools` or `max_connections`. `doctor` warns if the leader, a role or a database
-            uses more than 90 % of its connection limit.
+            To raise the total, raise `pgbouncer.expectedPools` or `max_connections`. `doctor` warns if a member, a role or a database
+            uses more than 90 % of its connection limit, and
+            [names the holders](troubleshooting.md#the-cluster-runs-but-applications-cannot-work).
 
             PostgreSQL can still reject a connection in these cases:
 

@@ -59,7 +59,7 @@ internal sealed record BackupReport(BackupSet Set, IReadOnlyDictionary<string, O
         && !MissingWal.Any()
         && !Unseen.Any()
         && !Set.Damaged.Any()
-        && !Losses.Any()
+        && Losses.All(static l => l.IsReplaced)
         && Set.Bad.All(Set.IsReplaced);
 
     private static bool IsListed(BackupSet set, string repository) => set.Repositories.Any(r => r.Name == repository && !r.Unread);
