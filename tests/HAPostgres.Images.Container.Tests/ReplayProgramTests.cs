@@ -69,7 +69,7 @@ public class ReplayProgramTests
             up
             sql 'SELECT pg_wal_replay_pause()'
             docker() { if [[ $1 == ps ]]; then echo container; else env -u PGUSER -u PGHOST "${@:3}"; fi; }
-            {{ReplayRules.Resume(topology, "patroni-a").Split("host: ")[1]}}
+            {{ReplayRules.Resume(topology, "patroni-a").Split(": ", 2)[1].TrimEnd('.')}}
             [[ $(sql 'SELECT pg_get_wal_replay_pause_state()') == 'not paused' ]] || die "replay is paused"
             echo done
             """

@@ -31,7 +31,6 @@ public class HealthTests
         ["Leadership"] = Displays,
         ["CandidateChoice"] = Orders,
         ["Failover"] = Orders,
-        ["MemberRemoval"] = Orders,
         ["RolloutState"] = Orders,
         ["RolloutSteps"] = Orders,
         ["PauseCommand"] = "It tells whether 'resume' starts a server that was stopped during the maintenance.",

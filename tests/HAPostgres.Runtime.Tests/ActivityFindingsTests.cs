@@ -112,7 +112,7 @@ public class ActivityFindingsTests
 
         Assert.Equal([("lock-queue", null), ("proxy-connections", "lock-queue")], findings.Select(static f => (f.Id, f.Cause?.Id)));
         Assert.Null(findings[0].Command);
-        Assert.Matches(@"on a: docker exec .*orders_patroni-a\) entrypoint psql -c 'SELECT pg_terminate_backend\(7\)'", findings[0].Remedy);
+        Assert.Matches(@"on a: docker exec .*orders_patroni-a\) psql -p 5432 -c 'SELECT pg_terminate_backend\(7\)'", findings[0].Remedy);
     }
 
     [Theory]

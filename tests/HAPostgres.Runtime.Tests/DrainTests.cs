@@ -129,6 +129,14 @@ public class DrainTests
         );
 
     [Fact]
+    public void An_edit_that_is_not_deployed_does_not_make_a_replica_a_candidate() =>
+        Run(static cluster =>
+        {
+            cluster.Open("""{ "name": "orders", "hosts": ["a", "b", "c"], "patroni": { "synchronousMode": "off" } }""").Dispose();
+            return Refused(cluster, "switchover --to patroni-c", "it is not synchronous");
+        });
+
+    [Fact]
     public void Members_that_are_not_deployed_are_not_waited_for() =>
         Run(static async cluster =>
         {

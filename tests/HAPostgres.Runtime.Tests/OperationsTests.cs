@@ -9,6 +9,7 @@ using HAPostgres.Runtime.Proxies;
 using HAPostgres.Runtime.Swarm;
 using HAPostgres.Runtime.Workflows.Drill;
 using HAPostgres.Runtime.Workflows.Leaders;
+using HAPostgres.Runtime.Workflows.Members;
 using Xunit;
 
 namespace HAPostgres.Runtime.Tests;

@@ -1,6 +1,5 @@
 using HAPostgres.Runtime.Agent;
 using HAPostgres.Runtime.Cluster;
-using HAPostgres.Runtime.Patroni;
 using HAPostgres.Runtime.Switchovers;
 using HAPostgres.Runtime.Workflows.Leaders;
 using Xunit;
@@ -43,7 +42,7 @@ public class SwitchoverTests
     )]
     [InlineData("\"timeline\": 3, \"lag\": 20", "\"timeline\": 2, \"lag\": 20", "patroni-c", ExitCode.Failed, "on timeline 2")]
     [InlineData("\"lag\": 20", "\"lag\": 99999999999", "patroni-c", ExitCode.Failed, "99999999999 bytes")]
-    [InlineData("\"lag\": 20", "\"lag\": \"unknown\"", "patroni-c", ExitCode.Failed, "unknown replication lag")]
+    [InlineData("\"lag\": 20", "\"lag\": \"unknown\"", "patroni-c", ExitCode.Failed, "replication lag is unknown")]
     [InlineData("sync_standby", "replica", null, ExitCode.Failed, "No replica can take over")]
     public void The_reason_against_a_switchover_is_given(string good, string bad, string? to, ExitCode code, string words)
     {

@@ -2,6 +2,7 @@ using System.CommandLine;
 using HAPostgres.Runtime.Cli;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Patroni;
+using HAPostgres.Runtime.Workflows.Members;
 
 namespace HAPostgres.Runtime.Commands;
 

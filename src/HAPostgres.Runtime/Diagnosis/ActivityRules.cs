@@ -58,11 +58,6 @@ internal abstract class ActivityRules(ClusterTopology manifest, ClusterState sta
             Invocation psql = new($"psql --user {Deployed.Postgres.Superuser}", Sql: sql);
             return finding.Advise($"{purpose}, run '{psql}'.", finding.Command ?? psql);
         }
-        return finding.Advise($"{purpose}, run this on {HostOf(member)}: {InContainer(member)} -c '{sql}'.");
+        return finding.Advise(MemberShell.Advice(Deployed, member, purpose, sql));
     }
-
-    protected string HostOf(string member) => Deployed.Patroni.Members.FirstOrDefault(m => m.Name == member)?.Host ?? "its host";
-
-    private string InContainer(string member) =>
-        $"docker exec $(docker ps -qf label=com.docker.swarm.service.name={Deployed.Name}_{member}) entrypoint psql";
 }

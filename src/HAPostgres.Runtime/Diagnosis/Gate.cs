@@ -63,6 +63,10 @@ internal sealed class Gate
             rules.Leader().Concat(rules.Replicas(member)).Where(f => f.Where == member && f.Id is not ("lag" or "timeline"))
         );
 
+    /// <summary>The replica streams on the leader's timeline, and has received nearly all WAL. A switchover waits for its replay.</summary>
+    public static Gate Candidate(string replica) =>
+        OfMembers(rules => rules.Replicas(replica).Where(f => f.Where == replica), ignoresReplay: true);
+
     /// <summary>etcd accepts writes, and its members are healthy.</summary>
     public static Gate EtcdExcept(Func<string, bool> mayBeAway) =>
         OfEtcd(rules => [.. rules.Alarm(), .. rules.Unhealthy().Where(f => !mayBeAway(f.Where))]);
@@ -104,10 +108,13 @@ internal sealed class Gate
 
     private static bool IsFenced(Finding finding) => finding.Id == "member-fenced";
 
-    private static Gate OfMembers(Func<MemberRules, IEnumerable<Finding>> select) =>
+    private static Gate OfMembers(Func<MemberRules, IEnumerable<Finding>> select, bool ignoresReplay = false) =>
         new(
             StateParts.Members,
-            (deployed, state) => ReadRules.Unread(state.Members.Unseen("Patroni members")).Concat(select(new(deployed, state)))
+            (deployed, state) =>
+                ReadRules
+                    .Unread(state.Members.Unseen("Patroni members"))
+                    .Concat(select(new(deployed, state) { IgnoresReplay = ignoresReplay }))
         );
 
     private static Gate OfTasks(Func<string, bool> selected) =>

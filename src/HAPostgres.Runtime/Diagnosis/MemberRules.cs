@@ -12,6 +12,9 @@ internal sealed class MemberRules(ClusterTopology manifest, ClusterState state) 
 {
     public const string Fenced = "Do not start the member manually. Run 'status' to see how to complete the unfinished operation.";
 
+    /// <summary>Whether only the WAL that a replica has not received counts as its lag.</summary>
+    public bool IgnoresReplay { get; init; }
+
     public override IEnumerable<Finding> Find() =>
         [.. Errors(), .. Maintenance(), .. Leader(), .. PendingRestarts(), .. Synchronous(), .. Replicas()];
 
@@ -143,12 +146,18 @@ internal sealed class MemberRules(ClusterTopology manifest, ClusterState state) 
                 .SeeLog("member")
                 .Fails("timeline", "lag");
         // Patroni does not promote a replica that has received too little, and the proxies skip one that has replayed too little.
-        long reads = Deployed.HAProxy.ReplicasMaximumLag.Bytes,
-            promotion = Deployed.Patroni.MaximumLagOnFailover?.Bytes ?? reads;
+        ByteSize reads = Deployed.HAProxy.ReplicasMaximumLag;
         bool isReplayHeld = new ReplayRules(Manifest, State).Find().Any(f => f.Where == replica.Name);
-        if (replica.ReceiveLag <= Math.Min(reads, promotion) && (replica.Lag <= reads || isReplayHeld))
+        long? lag = isReplayHeld || IgnoresReplay ? replica.ReceiveLag : replica.Lag;
+        string? what =
+            lag is null ? "unknown"
+            : lag > reads.Bytes ? $"{replica.Lag} bytes, which exceeds replicasMaximumLag ({reads})"
+            : Deployed.Patroni.MaximumLagOnFailover is { } limit && replica.ReceiveLag > limit.Bytes
+                ? $"{replica.Lag} bytes, which exceeds maximumLagOnFailover ({limit})"
+            : null;
+        if (what is null)
             return null;
-        return Warning("lag", replica.Name, $"replication lag is {(replica.Lag is null ? "unknown" : $"{replica.Lag} bytes")}")
+        return Warning("lag", replica.Name, $"replication lag is {what}")
             .Advise("Watch the lag with 'status'. If the replica does not catch up, check its disk and network.")
             .Fails("lag");
     }

@@ -223,7 +223,8 @@ internal sealed record RolloutState
         MemberView before = Members!.Leader!;
         MemberView? next = Members
             .Replicas.Where(r => !Extra.ContainsKey(r.Name))
-            .OrderBy(r => CandidateChoice.IneligibleBecause(topology, before, r) is not null)
+            .OrderBy(r => topology.Patroni.Members.Any(m => m.Name == r.Name && m.NoFailover))
+            .ThenByDescending(static r => r.IsSynchronous)
             .ThenBy(static r => r.Lag ?? long.MaxValue)
             .ThenBy(static r => r.Name, StringComparer.Ordinal)
             .FirstOrDefault();

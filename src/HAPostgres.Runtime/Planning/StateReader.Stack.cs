@@ -42,6 +42,9 @@ internal sealed partial class StateReader
         return basis with { PortsFailed = context.Observer.PortsFailed };
     }
 
+    /// <summary>The topology of the running services. During a deployment, it is the one that is being deployed.</summary>
+    public async Task<ClusterTopology> DeployedAsync(CancellationToken cancel) => (await StackAsync(cancel)).Running(context.Topology);
+
     /// <summary>Only what the managers know.</summary>
     public Task<ClusterState> StackAsync(CancellationToken cancel) =>
         context.Swarm.Shared.ReadAsync($"state of {context.Topology.Name}", () => ListAsync(cancel));

@@ -37,7 +37,7 @@ internal sealed class DrainWorkflow(CommandContext context, string host) : IWork
             yield return new("switchover", host, $"move the leader away from {host}", Effect.Switchover, SwitchOverAsync);
         yield return new("drain", host, $"stop all tasks on {host}", Effect.Restart, DrainAsync)
         {
-            Stops = [.. context.Topology.Patroni.Members.Where(m => m.Host == host).Select(static m => m.Name)],
+            Stops = [.. _checks.Topology.Patroni.Members.Where(m => m.Host == host).Select(static m => m.Name)],
         };
     }
 

@@ -3,6 +3,7 @@ using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Diagnosis;
 using HAPostgres.Runtime.Output;
 using HAPostgres.Runtime.Patroni;
+using HAPostgres.Runtime.Planning;
 using HAPostgres.Runtime.Proxies;
 using HAPostgres.Runtime.Switchovers;
 
@@ -135,11 +136,12 @@ internal static class Switchover
         CancellationToken cancel
     )
     {
+        ClusterTopology deployed = await new StateReader(context).DeployedAsync(cancel);
         // An impossible request fails before the sessions are read.
-        _ = CandidateChoice.ForSwitchover(context.Topology, view, request.To);
+        _ = CandidateChoice.ForSwitchover(deployed, view, request.To);
         WorkInProgress work = await WorkInProgress.ReadAsync(context, cancel);
-        MemberView candidate = CandidateChoice.ForSwitchover(context.Topology, view, request.To, work.Known);
-        return (SwitchoverPlan.Of(context.Topology, view, work.Known, candidate, request.Pause), work);
+        MemberView candidate = CandidateChoice.ForSwitchover(deployed, view, request.To, work.Known);
+        return (SwitchoverPlan.Of(deployed, view, work.Known, candidate, request.Pause), work);
     }
 
     // The guard waits for one that another program left; this is for one that began since, of a version without lock.

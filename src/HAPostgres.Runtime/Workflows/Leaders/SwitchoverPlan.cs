@@ -1,5 +1,4 @@
 using HAPostgres.Runtime.Cluster;
-using HAPostgres.Runtime.Patroni;
 using HAPostgres.Runtime.Postgres;
 
 namespace HAPostgres.Runtime.Workflows.Leaders;

@@ -1,7 +1,6 @@
 using HAPostgres.Runtime.Agent;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Output;
-using HAPostgres.Runtime.Patroni;
 using HAPostgres.Runtime.Planning;
 using HAPostgres.Runtime.Postgres;
 using HAPostgres.Runtime.Swarm;
@@ -58,7 +57,7 @@ internal sealed class WorkInProgress(CommandContext context, Observation<Reading
         if (switchesOver && (await context.Observer.LookAsync(cancel)).Known is { Leader: { } leader } view)
         {
             // The earlier steps may make a replica eligible.
-            MemberView candidate = CandidateChoice.Best(context.Topology, view, work.Known) ?? leader;
+            MemberView candidate = CandidateChoice.Eligible(context.Topology, view, work.Known).FirstOrDefault() ?? leader;
             plan = SwitchoverPlan.Of(context.Topology, view, work.Known, candidate);
         }
         work.Announce([.. stopped], plan);

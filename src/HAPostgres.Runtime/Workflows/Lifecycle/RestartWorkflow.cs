@@ -5,6 +5,7 @@ using HAPostgres.Runtime.Patroni;
 using HAPostgres.Runtime.Planning;
 using HAPostgres.Runtime.Workflows.Deploy;
 using HAPostgres.Runtime.Workflows.Leaders;
+using HAPostgres.Runtime.Workflows.Members;
 
 namespace HAPostgres.Runtime.Workflows.Lifecycle;
 
@@ -40,7 +41,7 @@ internal sealed class RestartWorkflow(CommandContext context, RestartRequest req
                 ? MemberChoice.Of(context.Topology, view, before.Left, role: null, pendingOnly: false)
                 : MemberChoice.Of(context.Topology, view, request.Members, request.Role, request.Pending);
         if (members.Any(static m => m.IsLeader) && !request.InPlace)
-            _ = CandidateChoice.ForSwitchover(context.Topology, view, null);
+            _ = CandidateChoice.ForSwitchover(await new StateReader(context).DeployedAsync(cancel), view, null);
         return State([.. members.Select(static m => m.Name)], view.Leader?.Name);
     }
 

@@ -25,7 +25,7 @@ internal sealed class MemberRemoval(CommandContext context, DataDeletion deletio
         if (view.Leader is not { } leader || leaving.All(m => m.Name != leader.Name))
             return;
         MemberView next =
-            Successor(view)
+            Successor(view, await WorkInProgress.ReadAsync(context, cancel))
             ?? throw DeployException.Failed(
                 $"The leader {leader.Name} is no longer in the manifest, and no remaining member can be promoted "
                     + $"({string.Join("; ", view.Members)}). No member was changed.",
@@ -50,7 +50,8 @@ internal sealed class MemberRemoval(CommandContext context, DataDeletion deletio
         ClusterView view = await HealthyAsync(static _ => true, cancel);
         if (view.Leader!.Name == member.Name)
         {
-            MemberView next = Successor(await HealthyAsync(v => Successor(v) is not null, cancel))!;
+            ClusterView ready = await HealthyAsync(v => Successor(v) is not null, cancel);
+            MemberView next = Successor(ready, await WorkInProgress.ReadAsync(context, cancel))!;
             await HandOverAsync(view.Leader, next, cancel);
             view = await HealthyAsync(v => v.Leader!.Name != member.Name, cancel);
         }
@@ -81,12 +82,9 @@ internal sealed class MemberRemoval(CommandContext context, DataDeletion deletio
         await Switchover.RunAsync(context, next.Name, cancel);
     }
 
-    // Never to one that leaves too, and in synchronous mode only to one that has every acknowledged row.
-    private MemberView? Successor(ClusterView view) =>
-        view
-            .Replicas.Where(r => IsWanted(r.Name) && CandidateChoice.IneligibleBecause(Topology, view.Leader!, r) is null)
-            .OrderBy(static r => r.Lag ?? long.MaxValue)
-            .FirstOrDefault();
+    /// <summary>The best candidate that stays in the cluster.</summary>
+    private MemberView? Successor(ClusterView view, WorkInProgress? work = null) =>
+        CandidateChoice.Eligible(Topology, view, work?.Known).FirstOrDefault(r => IsWanted(r.Name));
 
     /// <summary>Waits until the remaining members are healthy and the condition holds.</summary>
     private async Task<ClusterView> HealthyAsync(Func<ClusterView, bool> condition, CancellationToken cancel)

@@ -76,7 +76,9 @@ internal sealed class BlockedReplay : Scenario
             .Json(await cluster.TryHapg("doctor", "--json"))
             .EnumerateArray()
             .Single(f => $"{f.GetProperty("id")} {f.GetProperty("where")}" == $"{id} patroni-{host}");
-        await cluster.Bash($"export DOCKER_HOST=$(engine {host})\n{finding.GetProperty("remedy").GetString()!.Split("host: ")[1]}");
+        await cluster.Bash(
+            $"export DOCKER_HOST=$(engine {host})\n{finding.GetProperty("remedy").GetString()!.Split($"run this on {host}: ")[1].TrimEnd('.')}"
+        );
         string end = await cluster.Psql("postgres", "SELECT pg_current_wal_flush_lsn()");
         await Await(cluster, host, $"pg_last_wal_replay_lsn() >= '{end}'");
     }

@@ -1,6 +1,7 @@
 using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Workflows.Leaders;
 
-namespace HAPostgres.Runtime.Patroni;
+namespace HAPostgres.Runtime.Workflows.Members;
 
 /// <summary>The members that a command was asked for, in an order in which one after the other may be touched: replicas first.</summary>
 internal static class MemberChoice

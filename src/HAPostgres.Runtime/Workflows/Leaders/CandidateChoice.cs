@@ -1,16 +1,15 @@
 using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Diagnosis;
 using HAPostgres.Runtime.Postgres;
 
-namespace HAPostgres.Runtime.Patroni;
+namespace HAPostgres.Runtime.Workflows.Leaders;
 
-/// <summary>Which member takes the leader's role over, and why another one may not.</summary>
+/// <summary>Selects the replica that becomes the leader in a switchover.</summary>
 internal static class CandidateChoice
 {
-    /// <param name="to">The member asked for; null for the best one.</param>
+    /// <param name="to">The requested member; null for the best one.</param>
     /// <param name="work">The members whose sessions are known.</param>
-    /// <returns>A replica that streams on the leader's timeline, is synchronous where the cluster is, and has received nearly all WAL.
-    /// The switchover waits for its replay.</returns>
-    /// <exception cref="DeployException">There is none, or the one asked for is not fit, with the reason.</exception>
+    /// <exception cref="DeployException">No replica is eligible, or the requested one is not.</exception>
     public static MemberView ForSwitchover(
         ClusterTopology topology,
         ClusterView view,
@@ -27,9 +26,9 @@ internal static class CandidateChoice
             throw DeployException.Failed("Cannot switch over while the cluster is in maintenance mode.", "Run 'resume' first.");
         if (to is null)
         {
-            return Best(topology, view, work)
+            return Eligible(topology, view, work).FirstOrDefault()
                 ?? throw DeployException.Failed(
-                    $"No replica can take over from {leader.Name}: {Reasons(topology, view, leader)}.",
+                    $"No replica can take over from {leader.Name}: {Reasons(topology, view)}.",
                     "Check 'status' and 'doctor'. Wait for a lagging replica to catch up, or rebuild a broken replica with 'reinit'."
                 );
         }
@@ -39,17 +38,17 @@ internal static class CandidateChoice
                 $"{to} is already the leader.",
                 $"Omit --to, or specify another member: {Names(view.Replicas)}."
             );
-        return IneligibleBecause(topology, leader, candidate) is { } reason
-            ? throw DeployException.Failed(
-                $"{to} cannot take over from {leader.Name}: it {reason}.",
-                $"Members: {Reasons(topology, view, leader)}."
-            )
+        return IneligibleBecause(topology, view, candidate) is { } reason
+            ? throw DeployException.Failed($"{to} cannot take over from {leader.Name}: {reason}.", $"Members: {Reasons(topology, view)}.")
             : candidate;
     }
 
-    /// <returns>Null if no replica can take over from the view's leader.</returns>
-    public static MemberView? Best(ClusterTopology topology, ClusterView view, IReadOnlyDictionary<string, MemberWork>? work) =>
-        ByReadiness(view.Replicas.Where(r => IneligibleBecause(topology, view.Leader!, r) is null), work).FirstOrDefault();
+    /// <summary>The replicas that can take over from the view's leader, the best one first.</summary>
+    public static IEnumerable<MemberView> Eligible(
+        ClusterTopology topology,
+        ClusterView view,
+        IReadOnlyDictionary<string, MemberWork>? work
+    ) => ByReadiness(view.Replicas.Where(r => IneligibleBecause(topology, view, r) is null), work);
 
     /// <summary>The other replicas for which the candidate's first commits will wait.</summary>
     public static IEnumerable<MemberView> Followers(
@@ -59,7 +58,7 @@ internal static class CandidateChoice
         IReadOnlyDictionary<string, MemberWork> work
     )
     {
-        var others = ByReadiness(view.Replicas.Where(r => r != candidate && r.Streams(topology.Postgres.Version)), work);
+        var others = ByReadiness(view.Replicas.Where(r => r != candidate && Gate.Serving(r.Name).IsOpen(topology, view)), work);
         // At a promotion, Patroni keeps a quorum. Otherwise, commits wait only in strict mode, and then for any replica.
         if (view.Replicas.Any(static r => r.IsOfQuorum))
             return others.Where(static r => r.IsOfQuorum).Take(topology.Patroni.SynchronousReplicas);
@@ -87,31 +86,20 @@ internal static class CandidateChoice
                 : throw DeployException.BadUsage($"There is no member '{name}'.", $"Members: {Names(view.Members)}.")
         );
 
-    /// <returns>Why the member may not become leader now; null where it may.</returns>
-    public static string? IneligibleBecause(ClusterTopology topology, MemberView leader, MemberView replica)
+    /// <returns>Why the replica may not become the leader; null if it may.</returns>
+    private static string? IneligibleBecause(ClusterTopology topology, ClusterView view, MemberView replica)
     {
-        PatroniTopology patroni = topology.Patroni;
-        return patroni.Members.FirstOrDefault(m => m.Name == replica.Name) is { NoFailover: true } ? "has noFailover set in the manifest"
-            : !replica.Streams(topology.Postgres.Version) ? $"is not streaming (state {replica.State})"
-            : replica.Timeline != leader.Timeline ? $"is on timeline {replica.Timeline}, but the leader is on timeline {leader.Timeline}"
-            // No commit of the cluster that a standby cluster follows waits for it.
-            : patroni.SynchronousMode != SynchronousMode.Off && leader.Role != MemberView.StandbyLeader && !replica.IsSynchronous
-                ? "is not synchronous, so acknowledged commits could be lost"
-            : replica.ReceiveLag is not { } lag ? "has an unknown replication lag"
-            : patroni.MaximumLagOnFailover is ByteSize limit && lag > limit.Bytes
-                ? $"lags by {lag} bytes, which exceeds maximumLagOnFailover ({limit})"
-            // Nothing would be lost, but writes would stop until the leader has sent it all: no reason to give up a leader that works.
-            : lag > topology.HAProxy.ReplicasMaximumLag.Bytes
-                ? $"lags by {lag} bytes, which exceeds replicasMaximumLag ({topology.HAProxy.ReplicasMaximumLag})"
-            : null;
+        if (topology.Patroni.Members.FirstOrDefault(m => m.Name == replica.Name) is { NoFailover: true })
+            return "noFailover is set in the manifest";
+        // No commit waits for the replicas of a standby cluster.
+        bool lacksCommits = topology.Patroni.SynchronousMode != SynchronousMode.Off && !view.IsStandby && !replica.IsSynchronous;
+        return Gate.Candidate(replica.Name).Obstacle(topology, view)?.What
+            ?? (lacksCommits ? "it is not synchronous, so acknowledged commits could be lost" : null);
     }
 
-    private static string Reasons(ClusterTopology topology, ClusterView view, MemberView leader)
+    private static string Reasons(ClusterTopology topology, ClusterView view)
     {
-        string reasons = string.Join(
-            "; ",
-            view.Replicas.Select(r => $"{r.Name} {IneligibleBecause(topology, leader, r) ?? "is eligible"}")
-        );
+        string reasons = string.Join("; ", view.Replicas.Select(r => $"{r.Name}: {IneligibleBecause(topology, view, r) ?? "eligible"}"));
         return reasons.Length > 0 ? reasons : "there is no other member";
     }
 
