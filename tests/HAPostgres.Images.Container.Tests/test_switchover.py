@@ -3,6 +3,7 @@ import contextlib
 import signal
 import subprocess
 from collections.abc import Iterator
+from pathlib import Path
 from unittest import mock
 
 from hapg_agent.common.system import Failure
@@ -116,12 +117,32 @@ class Delays(Preparation):
         with self.prepared('c') as switchover:
             self.assertRegex('\n'.join(switchover.warnings), 'recovery_min_apply_delay.*\n.*replay on c is paused$')
 
-    def test_a_stalled_client_of_a_logical_slot_does_not_delay_the_shutdown(self) -> None:
+    def test_the_report_on_a_follower_is_kept_if_the_candidate_is_rejected(self) -> None:
+        server('b').psql('SELECT pg_wal_replay_pause()')
+        report, = self.lock_conflict('c')
+        with mock.patch.object(replay, 'STALL', 4), self.assertRaisesRegex(Failure, 'on b is paused'), self.prepared('c'):
+            pass
+        self.assertEqual('active', self.state('c', report))
+
+    def consumer(self) -> subprocess.Popen[str]:
         self.write("SELECT pg_create_logical_replication_slot('changes', 'test_decoding')")
-        client = self.client('a', 'pg_recvlogical', '--dbname=shop', '--slot=changes', '--start', '--file=/dev/null')
+        client = self.client('a', 'pg_recvlogical', '--dbname=shop', '--slot=changes', '--start', f'--file={self.folder}/changes')
         server('a').psql('ALTER SYSTEM SET wal_sender_timeout = 0; SELECT pg_reload_conf()')
         streams = "SELECT 1 FROM pg_stat_replication WHERE application_name = 'pg_recvlogical' AND state = 'streaming'"
         self.until(lambda: server('a').column(streams))
+        return client
+
+    def test_a_client_of_a_logical_slot_that_keeps_up_receives_the_last_commit(self) -> None:
+        self.consumer()
+        self.write('CREATE TABLE public.earlier AS SELECT 1 AS value')
+        with self.prepared() as switchover, switchover.without_slow_consumers():
+            self.write('CREATE TABLE public.latest AS SELECT 1 AS value')
+            self.stop_leader()
+        self.assertEqual([], switchover.warnings)
+        self.assertIn('public.latest: INSERT', Path(f'{self.folder}/changes').read_text())
+
+    def test_a_stalled_client_of_a_logical_slot_does_not_delay_the_shutdown(self) -> None:
+        client = self.consumer()
         client.send_signal(signal.SIGSTOP)
         self.write('DELETE FROM public.t')
         with self.prepared() as switchover, switchover.without_slow_consumers():

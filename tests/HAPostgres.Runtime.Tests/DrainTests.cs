@@ -9,6 +9,9 @@ namespace HAPostgres.Runtime.Tests;
 
 public class DrainTests
 {
+    private const string Delayed =
+        """{ "name": "orders", "hosts": ["a", "b", "c"], "postgres": { "parameters": { "recovery_min_apply_delay": "1h" } } }""";
+
     [Fact]
     public void The_leader_moves_and_no_second_host_or_member_may_stop_until_the_host_is_back() =>
         Run(static async cluster =>
@@ -118,6 +121,35 @@ public class DrainTests
         });
 
     [Fact]
+    public void A_configured_delay_of_replay_does_not_prevent_the_drain() =>
+        Run(
+            static async cluster =>
+            {
+                cluster.Patroni.Work.Backlog["patroni-b"] = 200 << 20;
+
+                Assert.Contains("c can be rebooted", (await RunAsync(cluster, "drain c")).Said, StringComparison.Ordinal);
+            },
+            Delayed
+        );
+
+    [Fact]
+    public void A_switchover_does_not_pause_writes_for_a_delayed_backlog() =>
+        Run(
+            static async cluster =>
+            {
+                cluster.Patroni.Work.Backlog["patroni-b"] = cluster.Patroni.Work.Backlog["patroni-c"] = 200 << 20;
+
+                await Refused(cluster, "switchover", "recovery_min_apply_delay holds back, so deploy the value 0 first");
+                // The replicas replay the backlog as soon as they have the new value.
+                cluster.Patroni.Work.Backlog.Clear();
+                await cluster.DeployAsync(Delayed.Replace("1h", "0", StringComparison.Ordinal));
+
+                Assert.Contains("is the leader", (await RunAsync(cluster, "switchover")).Said, StringComparison.Ordinal);
+            },
+            Delayed
+        );
+
+    [Fact]
     public void Members_that_are_not_deployed_do_not_count_toward_a_quorum() =>
         Run(
             static cluster =>
@@ -132,7 +164,8 @@ public class DrainTests
     public void An_edit_that_is_not_deployed_does_not_make_a_replica_a_candidate() =>
         Run(static cluster =>
         {
-            cluster.Open("""{ "name": "orders", "hosts": ["a", "b", "c"], "patroni": { "synchronousMode": "off" } }""").Dispose();
+            const string Asynchronous = """ "patroni": { "synchronousMode": "off" }, "objectives": { "dataLoss": "some" } """;
+            cluster.Open($$"""{ "name": "orders", "hosts": ["a", "b", "c"], {{Asynchronous}} }""").Dispose();
             return Refused(cluster, "switchover --to patroni-c", "it is not synchronous");
         });
 

@@ -19,7 +19,7 @@ public class GateTests
         new()
         {
             ["leader"] = Gate.Leader,
-            ["leader or maintenance"] = Gate.LeaderOrMaintenance,
+            ["leader or maintenance"] = Gate.Leader.OrMaintenance(),
             ["members"] = Gate.MembersExcept(static _ => true),
             ["quorum"] = Gate.Quorum,
             ["failover"] = Gate.Failover,

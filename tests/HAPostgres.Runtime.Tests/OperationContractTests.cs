@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.RegularExpressions;
 using HAPostgres.InMemory;
 using HAPostgres.Runtime.Cli;
 using HAPostgres.Runtime.Cluster;
@@ -102,16 +103,21 @@ public class OperationContractTests
         Assert.Equal(files, SecretFiles(cluster));
 
         CommandAnswer run = await OperationCase.RunAsync(cluster, line);
-        Assert.True(
-            $"{preview.Json.GetProperty("steps")}" == $"{run.Json.GetProperty("steps")}",
-            $"The steps differ:\n{preview.Said}\n{run.Said}"
-        );
+        Assert.True(Steps(preview) == Steps(run), $"The steps differ:\n{preview.Said}\n{run.Said}");
         int count = run.Json.GetProperty("steps").GetArrayLength();
         Assert.Equal(
             Enumerable.Range(1, count).Select(static i => $"{i}"),
             run.StepNumbers.TakeLast(count).Select(static s => s.Split(' ')[1])
         );
         return count;
+
+        // etcd's leader restarts last, and an earlier step can move it. Only the set of etcd members must therefore match.
+        static string Steps(CommandAnswer answer)
+        {
+            const string Member = @"etcd-[a-z]\b";
+            string steps = $"{answer.Json.GetProperty("steps")}";
+            return Regex.Replace(steps, Member, "etcd") + string.Concat(Regex.Matches(steps, Member).Select(static m => m.Value).Order());
+        }
     }
 
     private static async Task RunOthersAsync(InMemoryCluster cluster, OperationCase operation)

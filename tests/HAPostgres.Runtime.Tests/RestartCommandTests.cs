@@ -143,7 +143,7 @@ public class RestartCommandTests
             string before = cluster.Picture();
             await cluster.RefusesAsync(
                 ExitCode.Failed,
-                "patroni-b is not streaming (state starting); patroni-c is not streaming",
+                "patroni-b: the replica is not streaming (state starting); patroni-c: the replica is not streaming",
                 RestartCommand.Definition,
                 "--yes"
             );

@@ -21,9 +21,6 @@ internal sealed class Gate
     /// <summary>A leader is running.</summary>
     public static Gate Leader { get; } = OfMembers(static rules => rules.Leader());
 
-    /// <summary>A leader is running, or maintenance mode prevents an election.</summary>
-    public static Gate LeaderOrMaintenance { get; } = OfMembers(static rules => rules.Maintenance().Any() ? [] : rules.Leader());
-
     /// <summary>A leader is running, and all replicas stream from it, have caught up, and are synchronous if necessary.</summary>
     public static Gate Members { get; } = MembersExcept(static _ => false);
 
@@ -94,6 +91,13 @@ internal sealed class Gate
     /// <summary>The obstacles of this gate precede those of the next one.</summary>
     public Gate And(Gate next) =>
         new(Parts | next.Parts, (deployed, state) => _query(deployed, state).Concat(next._query(deployed, state)));
+
+    /// <summary>Also open in maintenance mode, in which Patroni elects no leader and starts no server.</summary>
+    public Gate OrMaintenance() =>
+        new(
+            Parts | StateParts.Members,
+            (deployed, state) => new MemberRules(deployed, state).Maintenance().Any() ? [] : _query(deployed, state)
+        );
 
     /// <param name="manifest">Used only if the state has no single deployed topology, as during a deployment.</param>
     /// <returns>The first finding that closes the gate; null if it is open.</returns>

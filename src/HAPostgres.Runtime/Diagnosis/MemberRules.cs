@@ -147,7 +147,9 @@ internal sealed class MemberRules(ClusterTopology manifest, ClusterState state) 
                 .Fails("timeline", "lag");
         // Patroni does not promote a replica that has received too little, and the proxies skip one that has replayed too little.
         ByteSize reads = Deployed.HAProxy.ReplicasMaximumLag;
-        bool isReplayHeld = new ReplayRules(Manifest, State).Find().Any(f => f.Where == replica.Name);
+        bool isReplayHeld =
+            Deployed.Postgres.Time("recovery_min_apply_delay") is { Milliseconds: > 0 }
+            || new ReplayRules(Manifest, State).Find().Any(f => f.Where == replica.Name);
         long? lag = isReplayHeld || IgnoresReplay ? replica.ReceiveLag : replica.Lag;
         string? what =
             lag is null ? "unknown"

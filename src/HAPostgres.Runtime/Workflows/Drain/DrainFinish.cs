@@ -54,17 +54,18 @@ internal sealed class DrainFinish(CommandContext context, string host) : IWorkfl
 
     private async Task WaitAsync(CancellationToken cancel)
     {
-        _isHeld |= (await context.Observer.LookAsync(cancel)).Known is { Paused: true };
         if (!_isHeld)
-            await UntilAsync(Gate.Members.And(Gate.Tasks), cancel);
+            _isHeld = (await UntilAsync(Gate.Members.And(Gate.Tasks).OrMaintenance(), cancel)).IsPaused;
     }
 
-    private async Task UntilAsync(Gate gate, CancellationToken cancel)
+    private async Task<ClusterState> UntilAsync(Gate gate, CancellationToken cancel)
     {
-        if ((await new GateWait(context, gate).RunAsync(context.Options.Timeout, cancel)).Reason is { } reason)
-            throw new DeployException(
+        GateResult result = await new GateWait(context, gate).RunAsync(context.Options.Timeout, cancel);
+        return result.Reason is null
+            ? result.State
+            : throw new DeployException(
                 ExitCode.TimedOut,
-                $"{host} is not back after {context.Options.Timeout.TotalSeconds:0} s: {reason}.",
+                $"{host} is not back after {context.Options.Timeout.TotalSeconds:0} s: {result.Reason}.",
                 $"Run 'doctor' to find the cause, and then 'drain {host} --finish' again."
             );
     }

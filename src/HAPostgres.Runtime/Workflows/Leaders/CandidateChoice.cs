@@ -7,6 +7,8 @@ namespace HAPostgres.Runtime.Workflows.Leaders;
 /// <summary>Selects the replica that becomes the leader in a switchover.</summary>
 internal static class CandidateChoice
 {
+    private const string Delay = "recovery_min_apply_delay";
+
     /// <param name="to">The requested member; null for the best one.</param>
     /// <param name="work">The members whose sessions are known.</param>
     /// <exception cref="DeployException">No replica is eligible, or the requested one is not.</exception>
@@ -91,6 +93,8 @@ internal static class CandidateChoice
     {
         if (topology.Patroni.Members.FirstOrDefault(m => m.Name == replica.Name) is { NoFailover: true })
             return "noFailover is set in the manifest";
+        if (topology.Postgres.Time(Delay) is { Milliseconds: > 0 } && replica.Lag > topology.HAProxy.ReplicasMaximumLag.Bytes)
+            return $"writes would pause while it replays the {replica.Lag} bytes that {Delay} holds back, so deploy the value 0 first";
         // No commit waits for the replicas of a standby cluster.
         bool lacksCommits = topology.Patroni.SynchronousMode != SynchronousMode.Off && !view.IsStandby && !replica.IsSynchronous;
         return Gate.Candidate(replica.Name).Obstacle(topology, view)?.What

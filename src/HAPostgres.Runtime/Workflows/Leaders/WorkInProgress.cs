@@ -29,7 +29,13 @@ internal sealed class WorkInProgress(CommandContext context, Observation<Reading
     /// <summary>Lists the work that the steps will interrupt.</summary>
     public static async Task AnnounceAsync(CommandContext context, IEnumerable<Step> steps, CancellationToken cancel)
     {
-        Step[] disruptive = [.. steps.Where(static s => s.Stops.Count > 0 || IsDisruptive(s.Effect) || IsDisruptive(s.MayRequire))];
+        Step[] disruptive =
+        [
+            // The effect of an import's step describes its pause. It stops no member and changes no leader.
+            .. steps.Where(static s =>
+                s.Subject != "import" && (s.Stops.Count > 0 || IsDisruptive(s.Effect) || IsDisruptive(s.MayRequire))
+            ),
+        ];
         if (disruptive.Length == 0)
             return;
         IReadOnlyList<string> members = [.. await MemberServices.PatroniNamesAsync(context, cancel)];

@@ -172,11 +172,10 @@ internal sealed class ClusterRepair(CommandContext context, RepairScope scope)
             cancel
         );
 
-    /// <summary>In maintenance mode, Patroni elects no leader.</summary>
     private async Task WaitForLeaderAsync(CancellationToken cancel)
     {
         TimeSpan limit = context.Scale.Of(LeaderLimit);
-        if ((await new GateWait(context, Gate.LeaderOrMaintenance).RunAsync(limit, cancel)).Reason is { } reason)
+        if ((await new GateWait(context, Gate.Leader.OrMaintenance()).RunAsync(limit, cancel)).Reason is { } reason)
             context.Report.Warn("repair", $"no leader was found within {limit.TotalSeconds:0} s: {reason}");
     }
 }

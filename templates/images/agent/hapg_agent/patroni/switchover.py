@@ -42,9 +42,11 @@ END $$
 POSITION = "CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_flush_lsn() END - '0/0'"
 # A shutdown waits until each client of a logical slot has confirmed all WAL.
 SLOW_CONSUMERS = '''
-SELECT slot_name, pg_terminate_backend(pid) FROM pg_stat_replication JOIN pg_replication_slots ON active_pid = pid
-WHERE slot_type = 'logical' AND coalesce(flush_lsn, write_lsn, '0/0') - '0/0' < {position}
+SELECT {columns} FROM pg_stat_replication JOIN pg_replication_slots ON active_pid = pid
+WHERE slot_type = 'logical' AND coalesce(flush_lsn, write_lsn, confirmed_flush_lsn) - '0/0' < {position}
 '''
+# In seconds. A consumer that keeps up confirms its position every 10 seconds by default.
+CONFIRMATION = 12
 COMMITS = '''
 SELECT current_setting('synchronous_standby_names') = '' OR count(*) >= {count} FROM pg_stat_replication
 WHERE sync_state IN ('sync', 'quorum')
@@ -58,7 +60,7 @@ class Switchover:
         self.phases: list[Json] = []
         self.session = Polling(cluster.as_superuser(leader))
         self._since = 0.0
-        self._checkpoint = 0
+        self._confirmable = 0
         self._former: dict[str, str] = {}
 
     def reach(self, phase: str) -> None:
@@ -76,6 +78,7 @@ class Switchover:
     def prepare(self, replays: list[replay.Replay], transactions: PooledTransactions, timeout: int) -> None:
         """Does in advance what clients would otherwise wait for."""
         deadline = time.monotonic() + timeout
+        self._await_consumers()
         replaying = self._catch_up(replays, deadline)
         server = self.cluster.as_superuser(self.leader)
         try:
@@ -83,7 +86,6 @@ class Switchover:
             server.with_options(f'statement_timeout={max(int(deadline - time.monotonic()), 1)}s').psql('CHECKPOINT')
         except Failure as failure:
             raise Failure(f'the leader {self.leader} could not complete a checkpoint: {failure}', 'refused') from None
-        self._checkpoint = self._position()
         transactions.wait()
         try:
             server.with_options('statement_timeout=10s').psql(FILL_WAL)
@@ -96,14 +98,14 @@ class Switchover:
 
     @contextlib.contextmanager
     def without_slow_consumers(self) -> Iterator[None]:
-        """Disconnects the clients of logical slots that have not confirmed the checkpoint, until the leader shuts down."""
+        """Disconnects the clients of logical slots that have not caught up during the preparation, until the leader shuts down."""
         stop = threading.Event()
         slots: set[str] = set()
 
         def disconnect() -> bool:
             # The shutdown ends the session.
             with contextlib.suppress(Failure):
-                slots.update(row['slot_name'] for row in self.session.records(SLOW_CONSUMERS.format(position=self._checkpoint)))
+                slots.update(row['slot_name'] for row in self._slow_consumers('slot_name, pg_terminate_backend(pid)'))
                 return True
             return False
 
@@ -149,6 +151,17 @@ class Switchover:
         self.warnings += [f'the proxy at {routes[route]} does not route to the new leader yet' for route in wait(routes, 3).not_done]
         self.reach('moved')
         return response
+
+    def _await_consumers(self) -> None:
+        """A consumer that confirms the current position stays connected, so that it receives every commit of this leader."""
+        self._confirmable = self._position()
+        try:
+            wait_until(lambda: not self._slow_consumers('pid'), CONFIRMATION, replay.POLL)
+        except Failure as failure:
+            raise Failure(f'the logical slots of the leader {self.leader} could not be read: {failure}', 'refused') from None
+
+    def _slow_consumers(self, columns: str) -> list[Json]:
+        return self.session.records(SLOW_CONSUMERS.format(columns=columns, position=self._confirmable))
 
     def _catch_up(self, replays: list[replay.Replay], deadline: float) -> list[replay.Replay]:
         """Returns the replicas that have caught up. Only the candidate must, because the former leader can replace a follower."""

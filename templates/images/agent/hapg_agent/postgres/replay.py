@@ -40,6 +40,8 @@ class Replay:
     def __init__(self, cluster: Cluster, member: str) -> None:
         self.member = member
         self.clients_wait = False
+        # A follower's queries are kept until the candidate has caught up, because the switchover may still be refused.
+        self._is_awaited = False
         self.canceled: dict[str, Json] = {}
         self._session = work.polling(cluster, member)
         self._state: Json | None = None
@@ -54,7 +56,7 @@ class Replay:
             while not stop.is_set():
                 try:
                     before, self._state = self._state, self._session.records(STATE)[0]
-                    if self._state != before or not self._state['in_conflict'] or self._state['paused']:
+                    if not self._is_awaited or self._state != before or not self._state['in_conflict'] or self._state['paused']:
                         since = time.monotonic()
                     elif time.monotonic() - since >= self._patience(self._state['position']):
                         self._release(self._state['position'])
@@ -65,6 +67,7 @@ class Replay:
 
     def catch_up(self, source: Callable[[], int], deadline: float) -> bool:
         """Waits for the replay of the WAL up to the source's position. Returns whether recovery_min_apply_delay still holds some back."""
+        self._is_awaited = True
         targets: list[tuple[float, int]] = []
         least, improved = float('inf'), time.monotonic()
         while True:
