@@ -2,7 +2,7 @@ using Mono.Cecil;
 
 namespace HAPostgres.Layers;
 
-/// <summary>The compiled calls of the runtime, by the outermost type of the caller. This includes lambdas and asynchronous methods.</summary>
+/// <summary>The compiled calls of the runtime, by the outermost type of the caller. Lambdas and async methods are included.</summary>
 internal static class RuntimeCalls
 {
     private static readonly ILookup<string, MethodReference> s_calls = Read();

@@ -25,6 +25,7 @@ internal static class Findings
             new SettingRules(manifest, state),
             new AccessRules(manifest, state),
             new ReplayRules(manifest, state),
+            new ServerRules(manifest, state),
             new MemberRules(manifest, state),
             new PortRules(manifest, state),
             new LockRules(manifest, state),

@@ -1,7 +1,5 @@
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Planning;
-using HAPostgres.Runtime.Postgres;
-using HAPostgres.Runtime.Probes;
 using static HAPostgres.Runtime.Diagnosis.Finding;
 using static HAPostgres.Runtime.Invocation;
 
@@ -15,8 +13,7 @@ internal sealed class MemberRules(ClusterTopology manifest, ClusterState state) 
     /// <summary>Whether only the WAL that a replica has not received counts as its lag.</summary>
     public bool IgnoresReplay { get; init; }
 
-    public override IEnumerable<Finding> Find() =>
-        [.. Errors(), .. Maintenance(), .. Leader(), .. PendingRestarts(), .. Synchronous(), .. Replicas()];
+    public override IEnumerable<Finding> Find() => [.. Maintenance(), .. Leader(), .. PendingRestarts(), .. Synchronous(), .. Replicas()];
 
     public IEnumerable<Finding> Maintenance()
     {
@@ -86,46 +83,6 @@ internal sealed class MemberRules(ClusterTopology manifest, ClusterState state) 
             .. absent.Select(name => Absent(name, view).Fails("replicas")),
             .. view.Replicas.Select(r => Of(r, view.Leader)).OfType<Finding>(),
         ];
-    }
-
-    private IEnumerable<Finding> Errors()
-    {
-        if (State.History.Known is { Follows: false } history)
-            yield return Outage("history-diverged", Manifest.Name, $"{history}")
-                .Advise(FollowedHistory.Remedy(Manifest))
-                .Fails($"history of {Manifest.StandbyOf!.Cluster}");
-        foreach ((string service, LogError error) in (State.Errors.Known ?? []).Where(e => !State.Serves(Deployed, e.Key)))
-        {
-            bool isReplica = View is { ServingLeader: not null } && View.Replicas.Any(r => r.Name == service);
-            bool isDown = error.Kind != LogErrorKind.Replication && State.Server(service) is not { Error: null };
-            string effect = isReplica ? "the replica does not stream" : "the service fails";
-            // The data of a standby cluster may conflict with its primary cluster instead.
-            bool isOwnFault = isReplica && (!View!.IsStandby || State.History.Known is { Follows: true });
-            if (error.Kind == LogErrorKind.Unread)
-                yield return ReadRules.UnreadOn(service, $"the log of {service}: {error.Text}").Single();
-            // The members of a standby cluster accept no commits.
-            else if (isReplica && error.Kind == LogErrorKind.Diverged && !View!.IsStandby)
-                yield return KeepCommits(
-                    Problem("replica-data", service, $"the replica may have commits that the leader lacks: {error.Text}")
-                );
-            else if (isOwnFault && error.Kind is LogErrorKind.Data or LogErrorKind.Diverged)
-                yield return Problem("replica-data", service, $"the replica cannot continue with its data: {error.Text}")
-                    .Advise("If it only lacks WAL that the leader has removed, it rejoins automatically.")
-                    .For("member", static (f, member) => f.Run(Hapg($"reinit {member}"), "to replace its data with the leader's"))
-                    .As(FindingRole.Suspect);
-            else if (isReplica || isDown || Deployed.StandbyOf is not null)
-                yield return Problem("service-error", service, $"{effect}: {error.Text}")
-                    .For("service", (f, name) => Repair(f.First($"Fix this error. 'logs {name}' shows its context.")))
-                    .As(FindingRole.Suspect);
-        }
-        foreach (ServerAccess server in State.Access.Known ?? [])
-        {
-            if (server.CommitsWait)
-                yield return Symptom("commits-wait", server.Name, "commits wait, because no synchronous replica is connected")
-                    .Advise("Bring back a replica.");
-            if (server.Primary && server.Blocks(Deployed) is { } setting)
-                yield return Repair(Symptom("blocking-setting", server.Name, $"{setting} makes {AccessBarrier.Rejected(setting)} fail"));
-        }
     }
 
     private IEnumerable<Finding> PendingRestarts() =>

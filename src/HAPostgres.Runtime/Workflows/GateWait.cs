@@ -7,7 +7,7 @@ namespace HAPostgres.Runtime.Workflows;
 /// <summary>Reads the state repeatedly until a <see cref="Gate"/> is open. The result has the last state and its obstacle.</summary>
 internal sealed class GateWait(CommandContext context, Gate gate)
 {
-    /// <summary>Patroni changes nothing for one loop after a promotion, lists a replica in the next, and relies on it in the third.</summary>
+    /// <summary>After a promotion, Patroni waits for one loop, lists a replica in the next, and relies on it in the third.</summary>
     private const int SettlingLoops = 4;
 
     private readonly StateReader _reader = new(context);
@@ -54,7 +54,7 @@ internal sealed class GateWait(CommandContext context, Gate gate)
     public static async Task<ClusterView> ForQuorumAsync(CommandContext context, CancellationToken cancel) =>
         (await new GateWait(context, Gate.Quorum).SettleAsync(cancel)).View;
 
-    /// <summary>Waits only for as long as Patroni's view can be outdated. A command that is rejected afterward has a lasting obstacle.</summary>
+    /// <summary>Waits only for as long as Patroni's view can be outdated.</summary>
     public Task<GateResult> SettleAsync(CancellationToken cancel) =>
         RunAsync(context.Topology.Patroni.LoopWait.TimeSpan * SettlingLoops, cancel);
 

@@ -97,7 +97,8 @@ internal sealed class StartWorkflow(CommandContext context) : IWorkflow<ILookup<
         if ((await new GateWait(context, quorum) { Read = ReadAsync }.RunAsync(context.Options.Timeout, cancel)).Reason is { } reason)
             throw new DeployException(
                 ExitCode.TimedOut,
-                $"etcd has no quorum {context.Options.Timeout.TotalSeconds:0} s after it was started, so no leader can be elected: {reason}.",
+                $"etcd has no quorum {context.Options.Timeout.TotalSeconds:0} s after it was started, so no leader can be elected: "
+                    + $"{reason}.",
                 "Run 'doctor' to find the cause, then run 'start' again."
             );
 

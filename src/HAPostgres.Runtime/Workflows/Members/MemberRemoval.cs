@@ -102,7 +102,8 @@ internal sealed class MemberRemoval(CommandContext context, DataDeletion deletio
             ? result.View
             : throw new DeployException(
                 ExitCode.TimedOut,
-                $"Member removal timed out after {context.Options.Timeout.TotalSeconds:0} s: {result.Reason}. No more members were removed.",
+                $"Member removal timed out after {context.Options.Timeout.TotalSeconds:0} s: {result.Reason}. "
+                    + "No more members were removed.",
                 "Fix the cause, then run 'deploy' again to resume."
             );
     }

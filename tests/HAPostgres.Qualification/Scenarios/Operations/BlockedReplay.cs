@@ -76,9 +76,8 @@ internal sealed class BlockedReplay : Scenario
             .Json(await cluster.TryHapg("doctor", "--json"))
             .EnumerateArray()
             .Single(f => $"{f.GetProperty("id")} {f.GetProperty("where")}" == $"{id} patroni-{host}");
-        await cluster.Bash(
-            $"export DOCKER_HOST=$(engine {host})\n{finding.GetProperty("remedy").GetString()!.Split($"run this on {host}: ")[1].TrimEnd('.')}"
-        );
+        string command = finding.GetProperty("remedy").GetString()!.Split($"run this on {host}: ")[1].TrimEnd('.');
+        await cluster.Bash($"export DOCKER_HOST=$(engine {host})\n{command}");
         string end = await cluster.Psql("postgres", "SELECT pg_current_wal_flush_lsn()");
         await Await(cluster, host, $"pg_last_wal_replay_lsn() >= '{end}'");
     }
