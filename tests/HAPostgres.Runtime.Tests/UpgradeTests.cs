@@ -201,7 +201,7 @@ public class UpgradeTests
             using InMemoryCluster cluster = await UpgradedAsync(clock);
             cluster.Swarm.SetState("c", "down");
             await cluster.RefusesAsync(Rollback, "No ready node");
-            await cluster.FailsAsync(Finish, "patroni-c is down");
+            await cluster.FailsAsync(Finish, "patroni-c: the member is down");
             cluster.Swarm.SetState("c", "ready");
             await cluster.RunAsync("deploy");
             await cluster.AssertCompleteAsync(17, 18);

@@ -27,7 +27,10 @@ internal sealed record SwarmNode(
     /// <summary>The address at which the other managers cannot reach this manager; null for a worker or a reachable manager.</summary>
     public string? UnreachableAt { get; init; }
 
-    /// <summary>Whether the node has not reported since the managers elected a leader. It is then not ready, but it may be up.</summary>
+    /// <summary>
+    /// Whether the node has not reported since the managers elected a leader, and is not an unreachable manager. It is then not ready, but
+    /// it may be up.
+    /// </summary>
     public bool IsUnknown { get; init; }
 
     public IDictionary<string, string> Labels => Spec.Labels ?? new Dictionary<string, string>();
@@ -51,7 +54,7 @@ internal sealed record SwarmNode(
         )
         {
             Platform = $"{node.Description?.Platform?.OS}/{ArchitectureOf(node)}",
-            IsUnknown = string.Equals(node.Status?.State, "unknown", StringComparison.OrdinalIgnoreCase),
+            IsUnknown = node is { Status.State: "unknown", ManagerStatus: not { Reachability: "unreachable" } },
             UnreachableAt =
                 node.ManagerStatus is { Reachability: "unreachable", Addr: { } address } && IPEndPoint.TryParse(address, out IPEndPoint? at)
                     ? at.Address.ToString()

@@ -91,7 +91,7 @@ internal sealed class DrainInterrupted : Scenario
         await cluster.Lab.KillEngine("node2");
         await cluster.Bash("await 'docker node ls | grep Unreachable'");
         await cluster.Writer.WaitForRows(20);
-        (await cluster.TryHapg("drain", "node3", "--yes")).Refused(1, "node2 is down");
+        (await cluster.TryHapg("drain", "node3", "--yes")).Refused(1, "cannot be taken out of service: node2: ");
         await cluster.Lab.StartEngine("node2");
         await cluster.WaitForRecovery();
     }
