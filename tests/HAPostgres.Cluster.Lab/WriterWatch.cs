@@ -104,18 +104,13 @@ internal sealed class WriterWatch : IAsyncDisposable
             string[]? mount = mounts.FirstOrDefault(static f => f[4] == Target);
             if (mount is null)
                 return null;
+            string command = File.ReadAllText($"{process}/cmdline").Replace('\0', ' ').Trim();
+            // rejoin.py reads a setting in this way without the lock. The process writes nothing.
+            if (program == "postgres" && command.Contains(" -C ", StringComparison.Ordinal))
+                return null;
             bool holds = Directory.EnumerateFileSystemEntries($"{process}/fd").Any(static f => new FileInfo(f).LinkTarget == Target);
             string container = new FileInfo($"{process}/ns/pid").LinkTarget ?? "";
-            return new(
-                process,
-                StartOf(process),
-                program,
-                $"{mount[2]} {mount[3]}",
-                container,
-                holds,
-                group,
-                File.ReadAllText($"{process}/cmdline").Replace('\0', ' ').Trim()
-            );
+            return new(process, StartOf(process), program, $"{mount[2]} {mount[3]}", container, holds, group, command);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

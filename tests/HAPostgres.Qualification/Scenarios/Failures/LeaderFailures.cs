@@ -74,7 +74,7 @@ internal sealed class LeaderPartitioned : Scenario
         await cluster.WaitForRecovery(after: timeline);
         Assert.NotEqual(isolated, await cluster.FindLeader());
         Assert.Contains("postgres", watch.Programs);
-        Assert.Empty(watch.Faults);
+        Assert.True(watch.Faults.Count == 0, string.Join('\n', watch.Faults));
     }
 }
 
