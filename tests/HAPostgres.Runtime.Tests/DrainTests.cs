@@ -244,6 +244,19 @@ public class DrainTests
         });
 
     [Fact]
+    public void A_deployed_host_returns_although_the_manifest_no_longer_lists_it() =>
+        VirtualTime.Run(static async clock =>
+        {
+            using InMemoryCluster cluster = await InMemoryRun.UpAsync(clock, InMemoryRun.Five, "a", "b", "c", "d", "e");
+            cluster.Open(InMemoryRun.Manifest).Dispose();
+            await RunAsync(cluster, "drain e");
+
+            await Refused(cluster, "drain e --finish", "accepts tasks");
+
+            Assert.All(cluster.Swarm.Nodes, static n => Assert.Equal("active", n.Spec!.Availability));
+        });
+
+    [Fact]
     public void A_manager_that_the_swarm_needs_is_refused() =>
         Run(static cluster =>
         {

@@ -1,5 +1,6 @@
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Diagnosis;
+using HAPostgres.Runtime.Hosts;
 using HAPostgres.Runtime.Output;
 using HAPostgres.Runtime.Planning;
 
@@ -25,7 +26,9 @@ internal sealed class DrainFinish(CommandContext context, string host) : IWorkfl
         _other = unfinished?.Data.GetString() == host ? null : unfinished;
         _isHeld = _other is not null || (swarm with { Unfinished = await UnfinishedOperation.LookAsync(context, cancel) }).IsOffline;
         ClusterTopology deployed = swarm.Running(context.Topology);
-        bool isRemoved = unfinished != _other && new[] { deployed, context.Topology }.Any(t => t.Hosts.All(h => h.Name != host));
+        // A deployed host that is up returns even if the manifest no longer lists it, because it still has members.
+        bool isUp = NodeLabels.HostsOf(deployed, [.. swarm.Nodes.Where(static n => n.Ready)]).ContainsKey(host);
+        bool isRemoved = unfinished != _other && !isUp && new[] { deployed, context.Topology }.Any(t => t.Hosts.All(h => h.Name != host));
         return isRemoved ? null : DrainChecks.NodeOf(context, deployed, host, swarm.Nodes).Id;
     }
 

@@ -1,12 +1,10 @@
 """The transactions for which a pooler's PAUSE would wait, while it already holds all other clients."""
-import csv
-import io
 from collections.abc import Callable
 
 from hapg_agent import network
 from hapg_agent.cluster import Cluster
 from hapg_agent.common.system import Failure, Json, read_each, wait_until
-from hapg_agent.pooler import control
+from hapg_agent.pooler import control, load
 from hapg_agent.postgres import work
 
 # A transaction of this age in seconds will probably not end at once.
@@ -15,10 +13,8 @@ SLOW = 1
 
 def active_servers(cluster: Cluster) -> set[tuple[int, str]]:
     """Returns the process IDs and roles. The pause itself reports a pooler that cannot be read."""
-    def read(address: str) -> list[dict[str, str]]:
-        return list(csv.DictReader(io.StringIO(control.console(cluster, address).psql('SHOW SERVERS', '--csv', timeout=5), newline='')))
-
-    poolers = read_each(read, network.addresses(cluster.poolers.tasks))['values'].values()
+    addresses = network.addresses(cluster.poolers.tasks)
+    poolers = read_each(lambda address: load.show(control.console(cluster, address), 'SERVERS'), addresses)['values'].values()
     return {(int(server['remote_pid']), server['user']) for servers in poolers for server in servers if server['state'] == 'active'}
 
 
