@@ -51,7 +51,7 @@ internal sealed class InMemoryHosts(InMemorySwarm swarm, Func<ClusterTopology> t
         OverlayProbe.Echo Echo(string address)
         {
             OverlayProbe.Echo echo = Overlay.GetValueOrDefault(source) ?? Overlay.GetValueOrDefault(HostOf(address), new(1450, 1450, true));
-            bool known = echo.Known && !LostNames.Contains((source, address));
+            bool? known = LostNames.Contains((source, address)) ? false : echo.Known;
             return request.Pinged.Contains(address) ? echo with { Known = known } : new(0, 0, known);
         }
     }

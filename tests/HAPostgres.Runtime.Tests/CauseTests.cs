@@ -15,8 +15,9 @@ public class CauseTests
     [Theory]
     [InlineData(0, true, "overlay-blocked", "no packets pass between a and c, between b and c, so 4789/udp")]
     [InlineData(0, false, "overlay-discovery", "between a and c, between b and c on port 7946")]
+    [InlineData(0, null, "overlay-blocked", "between a and c, between b and c, and the DNS lookups timed out")]
     [InlineData(1350, true, "overlay-mtu", "between a and c, between b and c: the MTU is 1400, but the network needs 1500")]
-    public void A_failure_of_the_overlay_network_explains_what_follows_from_it(int largest, bool known, string id, string what) =>
+    public void A_failure_of_the_overlay_network_explains_what_follows_from_it(int largest, bool? known, string id, string what) =>
         VirtualTime.Run(async clock =>
         {
             using InMemoryCluster cluster = await CommandRun.UpAsync(clock);

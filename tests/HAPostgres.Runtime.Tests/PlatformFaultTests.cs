@@ -99,6 +99,26 @@ public class PlatformFaultTests
             Assert.Matches(@"\bc\b.*packets pass, but Swarm's DNS does not resolve the names of new tasks on a, b", said);
         });
 
+    [Fact]
+    public void A_lookup_that_times_out_is_unknown_and_not_a_lost_name() =>
+        VirtualTime.Run(static async clock =>
+        {
+            using InMemoryCluster fresh = new(clock, "a", "b", "c"),
+                running = await CommandRun.UpAsync(clock);
+            await fresh.SetupAsync(InMemoryRun.Manifest);
+            fresh.Hosts.Overlay["c"] = running.Hosts.Overlay["c"] = new(1450, 1450, null);
+
+            CommandAnswer setup = await fresh.RunAsync(SetupCommand.Definition, "--yes"),
+                doctor = await running.RunAsync(DoctorCommand.Definition);
+
+            Assert.Equal(ExitCode.Success, setup.ExitCode);
+            Assert.Contains("could not test Swarm's DNS on c", setup.Said, StringComparison.Ordinal);
+            Assert.Equal(["unread"], doctor.Problems().Select(static f => f.GetProperty("id").GetString()).Distinct());
+            Assert.Matches(@"could not read Swarm's DNS on a: lookups of .*patroni-c\..* timed out", doctor.Said);
+            Assert.All([setup.Said, doctor.Said], static said => Assert.Contains("name servers respond", said, StringComparison.Ordinal));
+            Assert.All([setup.Said, doctor.Said], static said => Assert.DoesNotMatch("does not resolve|--force", said));
+        });
+
     [Theory]
     [InlineData(1500, 1460, null, "docker_gwbridge has an MTU of 1500, but the host's uplink has 1460.*MTU=1460")]
     [InlineData(1500, 9000, 1450, "docker_gwbridge has an MTU of 1500, but the host's uplink has 1450.*MTU=1450")]
@@ -131,7 +151,8 @@ public class PlatformFaultTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void A_blocked_overlay_network_is_reported_with_the_data_path_port_of_the_swarm(bool known) =>
+    [InlineData(null)]
+    public void A_blocked_overlay_network_is_reported_with_the_data_path_port_of_the_swarm(bool? known) =>
         VirtualTime.Run(async clock =>
         {
             using InMemoryCluster fresh = new(clock, "a", "b", "c"),

@@ -12,6 +12,11 @@ internal sealed class NameRules(ClusterTopology manifest, ClusterState state) : 
 {
     private const string Id = "overlay-names";
 
+    public const string TimeoutAdvice =
+        "Docker forwards a name that it lacks to the host's name servers, so a timeout can hide a lost name. Check that the host is not "
+        + "overloaded and that its name servers respond, then run the command again. If the timeouts persist, see "
+        + "docs/troubleshooting.md#names-are-lost-after-a-partition.";
+
     /// <returns>Members first, because they explain most symptoms. The leader follows the others, which its switchover needs.</returns>
     public override IEnumerable<Finding> Find() =>
         OverlayProbe
@@ -21,7 +26,8 @@ internal sealed class NameRules(ClusterTopology manifest, ClusterState state) : 
             .ThenBy(service => (service.Key == View?.Leader?.Name, service.Key))
             .Select(service =>
                 Of(service.Key, [.. service.Select(static s => s.Source).Distinct()], [.. service.Select(static s => s.Target)])
-            );
+            )
+            .Concat(Unchecked());
 
     /// <summary>The findings of an <see cref="OverlayTest"/>. Its tasks are new, so replacing them would not help.</summary>
     public static IEnumerable<Finding> OfNewTasks(Dictionary<string, Observation<OverlayProbe.Path[]>> paths) =>
@@ -29,6 +35,15 @@ internal sealed class NameRules(ClusterTopology manifest, ClusterState state) : 
         group lost.Target.Host by lost.Source into owners
         select Warning(Id, owners.Key, $"packets pass, but Swarm's DNS does not resolve the names of new tasks on {List(owners.Order())}")
             .Advise("Allow 7946/tcp and 7946/udp between the hosts. If they are open, see docs/troubleshooting.md.");
+
+    private IEnumerable<Finding> Unchecked() =>
+        from lookup in OverlayProbe.UncheckedNames(State.Overlay)
+        group lookup.Target.Name by lookup.Source into names
+        from finding in ReadRules.UnreadOn(names.Key, $"Swarm's DNS on {names.Key}: lookups of {List(names.Distinct().Order())} timed out")
+        select finding with
+        {
+            Remedy = TimeoutAdvice,
+        };
 
     private Finding Of(string service, string[] sources, OverlayProbe.Target[] targets)
     {

@@ -58,7 +58,11 @@ internal sealed class NetworkRules(ClusterTopology manifest, ClusterState state)
         if (echo.Largest > 0)
             return Outage(MtuTooSmall, Where, $"large packets are lost {hosts}: the MTU is {actual}, but the network needs {needed}")
                 .First($"Raise the MTU of that path, or recreate the networks without networks.mtu. {Recreation(topology)}");
-        return echo.Known
+        if (echo.Known is null)
+            return Outage(Blocked, Where, $"no packets pass {hosts}, and the DNS lookups timed out")
+                .First($"Check that port 7946 (TCP and UDP) is open between the hosts, and that {traffic} is not blocked.")
+                .Advise("If both pass, see docs/troubleshooting.md.");
+        return echo.Known.Value
             ? Outage(Blocked, Where, $"no packets pass {hosts}, so {traffic} is probably blocked")
                 .First("Allow this traffic in both directions, in the firewalls of the hosts and of their provider (docs/networking.md).")
             : Outage("overlay-discovery", Where, $"Swarm does not exchange the containers' addresses {hosts} on port 7946")

@@ -33,7 +33,7 @@ internal static class OverlayProbe
         };
         var others = all.Where(t => t.Node.Id != source.Id && networks.Contains(t.Target.Network)).Select(static t => t.Target);
         Path[] paths = await SendAsync([.. others.DistinctBy(static t => t.Address)], request => job.RunAsync(request, cancel));
-        if (paths.All(static p => p.Echo.Known))
+        if (paths.All(static p => p.Echo.Known is true))
             return paths;
         // A task that has stopped during the test has lost its name for that reason.
         all = await TasksAsync();
@@ -91,14 +91,21 @@ internal static class OverlayProbe
             select new Fault(pair.Key.Item1, pair.Key.Item2, best),
         ];
 
-    /// <summary>The names that do not resolve, except those between hosts that exchange no packets or that ran no test.</summary>
     /// <returns>Each task with the host that cannot resolve its name.</returns>
-    public static IEnumerable<(string Source, Target Target)> LostNames(Dictionary<string, Observation<Path[]>> bySource)
+    public static IEnumerable<(string Source, Target Target)> LostNames(Dictionary<string, Observation<Path[]>> bySource) =>
+        Names(bySource, known: false);
+
+    /// <returns>Each task with the host on which every lookup of its name timed out.</returns>
+    public static IEnumerable<(string Source, Target Target)> UncheckedNames(Dictionary<string, Observation<Path[]>> bySource) =>
+        Names(bySource, known: null);
+
+    /// <summary>Omits the names between hosts that exchange no packets or that ran no test.</summary>
+    private static IEnumerable<(string Source, Target Target)> Names(Dictionary<string, Observation<Path[]>> bySource, bool? known)
     {
         List<Fault> silent = Faults(bySource).FindAll(static f => f.Echo.Largest == 0);
         return from source in bySource
             from path in source.Value.Known ?? []
-            where !path.Echo.Known && bySource.GetValueOrDefault(path.Host)?.Known is not null
+            where path.Echo.Known == known && bySource.GetValueOrDefault(path.Host)?.Known is not null
             where !silent.Exists(f => (f.First, f.Second) == (source.Key, path.Host) || (f.Second, f.First) == (source.Key, path.Host))
             orderby source.Key
             select (source.Key, path.Target);
@@ -128,8 +135,8 @@ internal static class OverlayProbe
     }
 
     /// <param name="Largest">The size of the largest packet that returned, or 0.</param>
-    /// <param name="Known">Whether the target's name resolves to its address.</param>
-    internal sealed record Echo(int Mtu, int Largest, bool Known);
+    /// <param name="Known">Whether the target's name resolves to its address; null if every lookup timed out.</param>
+    internal sealed record Echo(int Mtu, int Largest, bool? Known);
 
     /// <param name="Names">By address, like the response.</param>
     [AgentJob("overlay", "host.overlay.probe", Reads = true)]

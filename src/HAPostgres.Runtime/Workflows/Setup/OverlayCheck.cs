@@ -45,6 +45,8 @@ internal sealed class OverlayCheck(CommandContext context, IReadOnlyDictionary<s
         );
         foreach (string failure in test.Known?.SelectMany(static h => h.Value.Failed($"{Untested} on {h.Key}")) ?? test.Failed(Untested))
             context.Report.Warn("network", failure);
+        foreach (string host in OverlayProbe.UncheckedNames(test.Known ?? []).Select(static n => n.Source).Distinct())
+            context.Report.Warn("network", $"could not test Swarm's DNS on {host}: the lookups timed out. {NameRules.TimeoutAdvice}");
         foreach (Finding finding in NameRules.OfNewTasks(test.Known ?? []))
             context.Report.Warn(finding.Where, $"{finding.What}. {finding.Remedy}");
         return OverlayProbe.Faults(test.Known ?? []);

@@ -29,11 +29,21 @@ def returns(address: str, size: int) -> bool:
     return False
 
 
-def resolves(name: str, address: str) -> bool:
-    """The name of a service with several tasks still resolves if one of their addresses is missing."""
-    with contextlib.suppress(TimeoutError):
-        return address in within(2, lambda: network.addresses(name))
-    return False
+def resolves(name: str, address: str, deadline: float) -> bool | None:
+    """Returns None if every lookup times out. The name of a service with several tasks still resolves if one of their addresses is missing.
+
+    A prompt EAI_AGAIN counts as a missing name: Docker forwards only the names that it lacks, and returns SERVFAIL if that fails.
+    """
+    known: bool | None = None
+
+    def look_up() -> bool | None:
+        nonlocal known
+        with contextlib.suppress(TimeoutError):
+            known = address in within(2, lambda: network.addresses(name))
+        return known
+
+    wait_until(look_up, deadline - time.monotonic(), 0.5)
+    return known
 
 
 def measure(address: str) -> tuple[int, int]:
@@ -55,7 +65,6 @@ def probe(names: dict[str, str], pinged: list[str]) -> Json:
 
     def check(address: str) -> Json:
         mtu, largest = measure(address) if address in pinged else (0, 0)
-        known = wait_until(lambda: resolves(names[address], address), deadline - time.monotonic(), 0.5)
-        return {'mtu': mtu, 'largest': largest, 'known': known}
+        return {'mtu': mtu, 'largest': largest, 'known': resolves(names[address], address, deadline)}
 
     return dict(zip(names, in_parallel(check, names, 32)))
