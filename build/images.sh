@@ -43,7 +43,7 @@ for what in "${@:-17}"; do
   if [[ $what == cli ]]; then
     dotnet build --verbosity quiet --nologo "$here/../src/HAPostgres.Cli"
     program=$here/../src/HAPostgres.Cli/bin/Debug/net10.0
-    # "HAPostgres 0.3.0.1500"
+    # "HAPostgres 0.4.0.1500"
     HAPG_VERSION=$(dotnet "$program/hapg.dll" --version | grep -o '[0-9][^ ,]*' | head -n 1)
     export HAPG_VERSION
     build --program "$program" cli

@@ -15,14 +15,14 @@ public partial class VersionTests
             .. Reference().Matches(File.ReadAllText(Path.Combine(Samples.Root, document))).Select(static m => m.Groups[1].Value),
         ];
         Assert.NotEmpty(versions);
-        // "0.3.*" takes the newest build of the line.
+        // "0.4.*" takes the newest build of the line.
         Assert.All(versions, static version => Assert.Contains(version, new[] { ProductVersion.Text, $"{ProductVersion.Text[..^2]}.*" }));
     }
 
     [Fact]
     public void The_version_sorts_above_earlier_releases_and_is_stable_without_tags()
     {
-        Assert.True(Version.Parse(ProductVersion.Full.Split('-')[0]) >= new Version(0, 3), ProductVersion.Full);
+        Assert.True(Version.Parse(ProductVersion.Full.Split('-')[0]) >= new Version(0, 4), ProductVersion.Full);
         Assert.DoesNotContain($"{ProductVersion.Text}-alpha", ProductVersion.Full, StringComparison.Ordinal);
         Assert.EndsWith($"/cli:{ProductVersion.Full}", Samples.Compile(Samples.Example.Text).Topology!.CliImage, StringComparison.Ordinal);
     }

@@ -90,7 +90,7 @@ public class NotificationTests
             var labels = cluster.Swarm.Services.Single(static s => s.Spec!.Name == "orders_prometheus").Spec!.Labels!;
             labels[StackLabels.Version] = "0.3.0.1276";
             Assert.Contains(isCustom ? "sends no heartbeat" : "heartbeat URL accepted", await Notify(), StringComparison.Ordinal);
-            labels[StackLabels.Version] = "0.3.2-alpha.0.3";
+            labels[StackLabels.Version] = "0.4.2-alpha.0.3";
             Assert.Contains("heartbeat URL accepted", await Notify(), StringComparison.Ordinal);
 
             alert = Accepted("msteamsv2");

@@ -17,7 +17,7 @@ internal sealed class TestNotification(CommandContext context)
     private const double Timeout = 90;
 
     /// <summary>The first version whose image has the second Alertmanager.</summary>
-    private static readonly Version s_heartbeatSince = new(0, 3, 0, 1363);
+    private static readonly Version s_heartbeatSince = new(0, 4, 0, 0);
 
     private readonly List<(string Message, string Remedy)> _failures = [];
 
