@@ -39,9 +39,11 @@ internal sealed class BucketServer(string address, Dictionary<string, string> en
             Path.Combine(secrets, ".env"),
             $"HAPOSTGRES_{variable}_KEY=S3RVER\nHAPOSTGRES_{variable}_SECRET=S3RVER\n"
         );
-        ShellResult read = await Shell.Run("docker", ["exec", container, "cat", "/tmp/keys/ca.crt"], s_bound, engine);
-        await File.WriteAllTextAsync(Path.Combine(secrets, "tls", $"{repository}-ca.crt"), read.Succeeded().Output);
+        await File.WriteAllTextAsync(Path.Combine(secrets, "tls", $"{repository}-ca.crt"), await ReadCa());
     }
+
+    public async Task<string> ReadCa() =>
+        (await Shell.Run("docker", ["exec", container, "cat", "/tmp/keys/ca.crt"], s_bound, engine)).Succeeded().Output;
 
     public async ValueTask DisposeAsync() => await Shell.Run("docker", ["rm", "--force", container], s_bound, engine);
 }

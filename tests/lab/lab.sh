@@ -27,8 +27,9 @@ here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 build=$here/../../build
 # In a host: the engine and its client; iproute2 and iptables for its networks; apparmor where the kernel has it; procps, curl for
 # people; dnsmasq-base for the lab's name server; libfaketime for a container whose clock is off; openssh-server for `ssh`.
+# e2fsprogs formats the data disk in the guide to production.
 host_packages=(docker.io docker-cli iproute2 iptables apparmor tini procps curl ca-certificates dnsmasq-base libfaketime openssh-server
-  nftables ufw)
+  nftables ufw e2fsprogs)
 
 lab=${HAPG_LAB:-lab}
 # Every lab's directory begins with "lab", so that engine.sh never takes a lab host for a building engine.

@@ -16,6 +16,9 @@ internal sealed class Guide(OperatorShell shell, string page, string? only = nul
     /// <summary>The values that a reader enters instead of those in the examples.</summary>
     public Dictionary<string, string> Values { get; } = new() { ["192.0.2."] = $"{shell.Lab.Environment["HAPG_LAB_SUBNET"]}." };
 
+    /// <summary>Returns the script that runs a command on the operator's machine.</summary>
+    public Func<string, string> Operator { get; init; } = AsOperator;
+
     /// <summary>The shown output that did not match. The page is followed to its end, so that one run finds all of it.</summary>
     public IEnumerable<string> Problems => [.. _outdated, .. _steps.Select(s => $"{page}: the test did not run '{s.Command}'")];
 
@@ -48,7 +51,7 @@ internal sealed class Guide(OperatorShell shell, string page, string? only = nul
     {
         string command = Values.Aggregate(step.Command, static (text, v) => text.Replace(v.Key, v.Value, StringComparison.Ordinal));
         shell.Variables["step"] = command;
-        string script = step.Host == "" ? AsOperator(command) : $"on {step.Host} bash -ec \"$step\"";
+        string script = step.Hosts == "" ? Operator(command) : $"for host in {step.Hosts}; do on $host bash -ec \"$step\"; done";
         string output = await shell.Bash(step.ShowsFailure ? $"step() {{\n{script}\n}}; fails step" : script);
         if (step.FindMissing(output) is { } line)
             _outdated.Add($"{page}: '{step.Command}' does not print '{line}'");

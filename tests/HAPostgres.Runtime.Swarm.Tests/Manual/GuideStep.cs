@@ -2,10 +2,10 @@ using System.Text.RegularExpressions;
 
 namespace HAPostgres.Cluster.Manual;
 
-/// <summary>A command on a page of the manual, or a file that the page tells its reader to save.</summary>
-/// <param name="Host">The host in the prompt; empty for the operator's machine.</param>
+/// <summary>A command or a script on a page of the manual, or a file that the page tells its reader to save.</summary>
+/// <param name="Hosts">The host in the prompt, or all hosts for a script; empty for the operator's machine.</param>
 /// <param name="Shown">The lines of output that the page shows.</param>
-internal sealed partial record GuideStep(string Heading, string Host, string Command, string[] Shown)
+internal sealed partial record GuideStep(string Heading, string Hosts, string Command, string[] Shown)
 {
     /// <summary>Whether the page shows a result for which the command's exit code is not 0.</summary>
     public bool ShowsFailure => Shown.Any(Failure().IsMatch);
@@ -13,7 +13,7 @@ internal sealed partial record GuideStep(string Heading, string Host, string Com
     public static IEnumerable<GuideStep> Parse(string page) =>
         from section in page.Replace("\n   ", "\n").Split("\n## ")
         from block in Block().Matches(section)
-        from step in Steps(section[..section.IndexOf('\n')], block.Groups["file"].Value, block.Groups["text"].Value)
+        from step in Steps(section[..section.IndexOf('\n')], block.Groups)
         select step;
 
     /// <summary>The shown lines must appear in their order. Numbers and spacing may differ, and an ellipsis replaces any text.</summary>
@@ -32,17 +32,20 @@ internal sealed partial record GuideStep(string Heading, string Host, string Com
         return null;
     }
 
-    private static IEnumerable<GuideStep> Steps(string heading, string file, string text) =>
-        file == ""
-            ? Prompt()
-                .Matches(text)
+    private static IEnumerable<GuideStep> Steps(string heading, GroupCollection block) =>
+        block["kind"].Value switch
+        {
+            "console" => Prompt()
+                .Matches(block["text"].Value)
                 .Select(m => new GuideStep(
                     heading,
                     m.Groups["host"].Value,
                     m.Groups["command"].Value,
                     [.. m.Groups["shown"].Captures.Select(static c => c.Value)]
-                ))
-            : [new(heading, "", $"cat >{file} <<'END OF FILE'\n{text}END OF FILE", [])];
+                )),
+            "sh" => [new(heading, "node1 node2 node3", block["text"].Value, [])],
+            _ => [new(heading, "", $"cat >{block["file"]} <<'END OF FILE'\n{block["text"]}END OF FILE", [])],
+        };
 
     private static string Pattern(Match token) =>
         token.Value[0] switch
@@ -54,7 +57,7 @@ internal sealed partial record GuideStep(string Heading, string Host, string Com
             _ => Regex.Escape(token.Value),
         };
 
-    [GeneratedRegex(@"(`(?<file>[\w.-]+)`:\n\n```sql|```console)\n(?<text>.*?)```", RegexOptions.Singleline)]
+    [GeneratedRegex(@"(`(?<file>[\w./~-]+)`:\n\n```(sql|jsonc|dotenv)|```(?<kind>console|sh))\n(?<text>.*?)```", RegexOptions.Singleline)]
     private static partial Regex Block();
 
     [GeneratedRegex(@"^(\$|(?<host>node\d)#) (?<command>(.*\\\n)*.*)\n((?!\$ |node\d# )(?<shown>.+)\n|\n)*", RegexOptions.Multiline)]

@@ -29,7 +29,7 @@ public class GuideStepTests
     {
         GuideStep step = Assert.Single(GuideStep.Parse(Page));
 
-        Assert.Equal(("Repair", "node2", "hapg deploy \\\n    --yes"), (step.Heading, step.Host, step.Command));
+        Assert.Equal(("Repair", "node2", "hapg deploy \\\n    --yes"), (step.Heading, step.Hosts, step.Command));
         Assert.Equal(missing, step.FindMissing(output));
     }
 }

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Net;
 using System.Text.Json.Nodes;
 
 namespace HAPostgres.Qualification.Scenarios;
@@ -17,11 +16,9 @@ internal sealed class Notifications : Scenario
 
     public override async Task Run(LiveCluster cluster)
     {
-        ConcurrentQueue<string> received = [];
         string address = $"http://{cluster.Lab.ThisMachine}:19093/{Token}/";
-        using HttpListener listener = new() { Prefixes = { address } };
-        listener.Start();
-        _ = ReceiveAsync(listener, received);
+        using NotificationReceiver receiver = new(address);
+        ConcurrentQueue<string> received = receiver.Requests;
 
         Assert.Contains("no receiver", (await cluster.TryHapg("doctor")).Output, StringComparison.Ordinal);
         await Deploy($"{address}alert", $"{address}heartbeat");
@@ -103,16 +100,5 @@ internal sealed class Notifications : Scenario
                 hapg deploy --yes
                 """
             );
-    }
-
-    private static async Task ReceiveAsync(HttpListener listener, ConcurrentQueue<string> received)
-    {
-        while (listener.IsListening)
-        {
-            HttpListenerContext call = await listener.GetContextAsync();
-            using StreamReader body = new(call.Request.InputStream);
-            received.Enqueue($"{call.Request.RawUrl} {await body.ReadToEndAsync()}");
-            call.Response.Close();
-        }
     }
 }
