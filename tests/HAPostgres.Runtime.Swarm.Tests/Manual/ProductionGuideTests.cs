@@ -85,6 +85,7 @@ public sealed class ProductionGuideTests : IAsyncDisposable
     private static string InSession(string script) =>
         $$"""
             unset DOCKER_HOST HAPOSTGRES_SECRETS XDG_CONFIG_HOME
+            unset -f hapg
             source $work/session
             {{script}}
             { export -p | grep -E '^declare -x (HOME|PATH|DOCKER_HOST|(NUGET|DOTNET|MSBUILD)\w+)='; echo "cd $PWD"; } >$work/session
