@@ -1,6 +1,7 @@
 using System.Net;
 using Docker.DotNet;
 using HAPostgres.InMemory;
+using HAPostgres.Runtime.Commands;
 using HAPostgres.Runtime.Swarm;
 using Xunit;
 using static HAPostgres.Runtime.Tests.OperationCase;
@@ -238,7 +239,8 @@ public class DrainTests
             cluster.Swarm.SetState("c", "down");
             cluster.Swarm.RemoveNode("c");
             cluster.Swarm.Join("spare");
-            await RunAsync(cluster, "setup --map c=spare");
+            CommandAnswer setup = await cluster.RunAsync(SetupCommand.Definition, "--map", "c=spare", "--yes");
+            Assert.Contains("create /var/lib/patroni/c on spare", setup.Said, StringComparison.Ordinal);
             await RunAsync(cluster, "deploy");
             await Finish(cluster, "c");
         });

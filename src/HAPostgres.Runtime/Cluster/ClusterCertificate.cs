@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Security.Cryptography.X509Certificates;
+using HAPostgres.Runtime.Output;
 
 namespace HAPostgres.Runtime.Cluster;
 
@@ -72,7 +73,10 @@ internal sealed record ClusterCertificate(
     public string End(DateTimeOffset now) =>
         HasEnded(now)
             ? string.Create(CultureInfo.InvariantCulture, $"expired on {Ends.UtcDateTime:yyyy-MM-dd HH:mm:ss} UTC")
-            : string.Create(CultureInfo.InvariantCulture, $"expires on {Ends.UtcDateTime:yyyy-MM-dd}, in {(Ends - now).Days} days");
+            : string.Create(
+                CultureInfo.InvariantCulture,
+                $"expires on {Ends.UtcDateTime:yyyy-MM-dd}, in {Plural.Of((Ends - now).Days, "day")}"
+            );
 
     /// <returns>Null if the certificate belongs to an external server.</returns>
     public Invocation? Renewal(ClusterTopology topology) =>

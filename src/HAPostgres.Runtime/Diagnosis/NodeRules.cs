@@ -30,7 +30,9 @@ internal sealed class NodeRules(ClusterTopology manifest, ClusterState state) : 
             Finding down = Problem("node-down", name, $"{what} (address {node.Address})")
                 .First("Start the host and its Docker Engine, and check its network. If the swarm uses autolock, unlock the node.")
                 .Advise("If its address has changed, join it to the swarm again (docs/hosts.md).");
-            return isHost ? Repair(down.As(FindingRole.Cause)).Advise("If the host is permanently lost, replace it instead.") : down;
+            return isHost
+                ? Repair(down.As(FindingRole.Cause)).Advise("If the host is permanently lost, replace it instead (docs/hosts.md).")
+                : down;
         }
         if (node.UnreachableAt is { } old && old != node.Address && isHost)
             return Repair(

@@ -78,11 +78,11 @@ internal sealed record SetupPlan
             if (host.Labels.Count > 0)
                 yield return $"label node {host.Node.Hostname}: {string.Join(", ", host.Labels)}";
             foreach (MemberDirectory directory in host.Directories.Except(host.Recognized))
-                yield return $"create {directory.Path} on {host.Host} for {directory.Member} (uid 999, mode 0700)";
+                yield return $"create {directory.Path} on {host.Node.Hostname} for {directory.Member} (uid 999, mode 0700)";
             foreach (MemberDirectory directory in host.Recognized)
-                yield return $"mark the existing cluster data in {directory.Path} on {host.Host} as belonging to {directory.Member}";
+                yield return $"mark the existing cluster data in {directory.Path} on {host.Node.Hostname} as belonging to {directory.Member}";
             foreach (string image in host.Images)
-                yield return ImagePull.Describe(image, host.Host);
+                yield return ImagePull.Describe(image, host.Node.Hostname);
         }
         if (MissingSecrets.Count > 0)
             yield return $"create {Plural.Of(MissingSecrets.Count, "Swarm secret")}, generating missing passwords and certificates: "
