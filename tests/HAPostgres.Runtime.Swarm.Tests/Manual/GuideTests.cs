@@ -41,7 +41,7 @@ public sealed class GuideTests : IAsyncDisposable
         await Shell.Boot(hosts: 4);
         await Shell.Bash("on node4 docker swarm leave; await 'docker node rm node4'; enable_ssh");
         await Shell.Bash("mkdir -p $work/project/artifacts; cp --archive $artifacts $work/project/artifacts");
-        await RestrictSources("node1", "node2", "node3");
+        await RestrictSources(on: "$hosts", "node1", "node2", "node3");
         await Shell.Bash(Guide.AsOperator("hapg up --yes"));
     }
 
@@ -136,9 +136,10 @@ public sealed class GuideTests : IAsyncDisposable
         const string Heading = "Replace a lost host";
         await Shell.Bash("tests/lab/lab.sh kill-engine node2; await 'docker node ls | grep node2.*Down.*Unreachable'");
 
-        await guide.Follow(Heading, until: "join-token");
+        await guide.Follow(Heading, until: "hapostgres.nft");
         await Shell.Bash("fails on node4 timeout 3 bash -c \": </dev/tcp/$HAPG_LAB_SUBNET.11/2377\"");
-        await RestrictSources("node1", "node3", "node4");
+        await guide.Follow(Heading, until: "join-token");
+        await RestrictSources(on: "node4", "node1", "node3", "node4");
         guide.Values["TOKEN"] = Regex.Match(await guide.Follow(Heading, until: "swarm join "), @"SWMTKN-\S+").Value;
         await guide.Follow(Heading, until: "hapg setup");
         await Shell.Bash("await 'docker node ls | grep node4.*Ready.*Reachable'");
@@ -165,14 +166,14 @@ public sealed class GuideTests : IAsyncDisposable
         return await Sql("SELECT pid FROM pg_stat_activity WHERE state = 'idle in transaction' AND usename = 'shop'");
     }
 
-    private Task<string> RestrictSources(params string[] hosts)
+    private Task<string> RestrictSources(string on, params string[] hosts)
     {
         Shell.Variables["procedure"] = FirewallProcedure.Steps(
             2,
             string.Join(',', hosts.Select(Shell.Lab.AddressOf)),
             Shell.Lab.ThisMachine
         );
-        return Shell.Bash($"for host in {string.Join(' ', hosts)}; do on $host bash -euc \"$procedure\"; done");
+        return Shell.Bash($"for host in {on}; do on $host bash -euc \"$procedure\"; done");
     }
 
     private async Task<string> Sql(string statement)
