@@ -1,7 +1,9 @@
+using System.Text.RegularExpressions;
 using HAPostgres.InMemory;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Commands;
 using HAPostgres.Runtime.Hosts;
+using HAPostgres.Runtime.Postgres;
 using HAPostgres.Runtime.Workflows.Deploy;
 using Xunit;
 
@@ -30,6 +32,33 @@ public class DeployWorkflowTests
             Assert.Empty(await StepsAsync(cluster));
             await cluster.SetupAsync(manifest);
             Assert.Empty(await StepsAsync(cluster));
+        });
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void An_unreadable_leader_stops_a_deployment_unless_it_has_been_replaced(bool replaced) =>
+        VirtualTime.Run(async clock =>
+        {
+            using InMemoryCluster cluster = await InMemoryRun.UpAsync(clock, InMemoryRun.Manifest, "a", "b", "c");
+            string former = cluster.Patroni.Leader!;
+            Func<JobRequest, JobAnswer> answer = cluster.Swarm.RunJob;
+            cluster.Swarm.RunJob = job =>
+            {
+                if (job.Request is not ServerSettings.Request)
+                    return answer(job);
+                // The members have already been listed.
+                if (replaced && cluster.Patroni.Leader == former)
+                    cluster.Patroni.Promote(cluster.Patroni.Synchronous.First());
+                return cluster.Patroni.Settings([.. job.Members.Where(m => m != former)], loginError: null);
+            };
+
+            Task<CommandAnswer> deploy = cluster.RunAsync(DeployCommand.Definition, "--yes");
+
+            if (replaced)
+                Assert.Equal(2, Regex.Count((await deploy).Said, "Comparing the cluster"));
+            else
+                Assert.Contains(former, (await Assert.ThrowsAsync<DeployException>(() => deploy)).Message, StringComparison.Ordinal);
         });
 
     [Fact]

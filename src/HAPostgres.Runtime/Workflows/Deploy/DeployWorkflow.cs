@@ -75,10 +75,15 @@ internal sealed class DeployWorkflow(CommandContext command, DeployOptions optio
             && !AwaitsEtcdMember(state.Before)
             && state.Before is { IsAsked: true, UnseenForOrder: { Count: > 0 } unseen }
         )
+        {
+            // etcd names a failed leader until its lock expires, which can happen while the state is read.
+            if (await Leadership.WaitAsync(Context, cancel) is Leadership.Led current && current != leadership)
+                return await ObserveAsync(unfinished, cancel);
             throw DeployException.Failed(
                 $"Part of the cluster state could not be read: {string.Join("; ", unseen)}. Nothing was changed.",
                 "Run 'status' and 'doctor' to find the cause. Then run 'deploy' again."
             );
+        }
         return state with { Drop = options.Drop ? await ObjectRemoval.FindAsync(Context, cancel) : null };
     }
 
