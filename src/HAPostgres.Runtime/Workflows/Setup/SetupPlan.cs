@@ -80,7 +80,8 @@ internal sealed record SetupPlan
             foreach (MemberDirectory directory in host.Directories.Except(host.Recognized))
                 yield return $"create {directory.Path} on {host.Node.Hostname} for {directory.Member} (uid 999, mode 0700)";
             foreach (MemberDirectory directory in host.Recognized)
-                yield return $"mark the existing cluster data in {directory.Path} on {host.Node.Hostname} as belonging to {directory.Member}";
+                yield return $"mark the existing cluster data in {directory.Path} on {host.Node.Hostname} "
+                    + $"as belonging to {directory.Member}";
             foreach (string image in host.Images)
                 yield return ImagePull.Describe(image, host.Node.Hostname);
         }
