@@ -438,6 +438,30 @@ public class RestoreCommandTests
             await cluster.RefusesAsync(ExitCode.BadUsage, "mutually exclusive", BackupCommand.Definition, "check", "--full");
         });
 
+    [Theory]
+    [InlineData(3, true)]
+    [InlineData(int.MaxValue, false)]
+    public void A_backup_waits_for_a_running_one_and_then_runs_once(int rejections, bool finishes) =>
+        VirtualTime.Run(async clock =>
+        {
+            using InMemoryCluster cluster = await UpAsync(clock);
+            var run = cluster.Swarm.RunJob;
+            int attempts = 0;
+            cluster.Swarm.RunJob = job =>
+                job.Request is ManualBackup.Request && attempts++ < rejections ? JobAnswer.Failure("busy", RepositoryJob.Locked) : run(job);
+
+            if (finishes)
+                Assert.Contains(
+                    "another backup is in progress",
+                    (await cluster.RunAsync(BackupCommand.Definition)).Said,
+                    StringComparison.Ordinal
+                );
+            else
+                await cluster.RefusesAsync(ExitCode.Failed, "still in progress after a day", BackupCommand.Definition);
+
+            Assert.Equal(finishes ? ["backup c"] : [], cluster.Repository.Done);
+        });
+
     internal static async Task<InMemoryCluster> UpAsync(TimeProvider clock)
     {
         InMemoryCluster cluster = await CommandRun.UpAsync(clock, Manifest);

@@ -29,9 +29,14 @@ internal static class ManualBackup
 
     private static async Task RunAsync(CommandContext context, BackupRepository repository, string kind, CancellationToken cancel)
     {
-        var result = await new RepositoryJob(context, repository).RunAsync(new Request(kind), s_limit, cancel);
+        // A running backup cannot replace this one, because it may not contain the latest changes.
+        const string Waiting = "another backup is in progress";
+        var result = await new RepositoryJob(context, repository).RunWhenUnlockedAsync(new Request(kind), Waiting, s_limit, cancel);
         if (result.Code == RepositoryJob.Locked)
-            throw DeployException.Failed("Another backup is in progress.", "Wait for it to finish. 'backups' lists completed backups.");
+            throw DeployException.Failed(
+                "Another backup is still in progress after a day.",
+                "Wait for it to finish. 'backups' lists completed backups."
+            );
         // The job's output is not in the log of the repository's service, so the message must contain the error.
         string again = $"'backup --{kind}' again";
         if (result.Code == Interrupted)

@@ -11,6 +11,30 @@ internal sealed class RepositoryJob(CommandContext context, BackupRepository rep
     /// <summary>The error code if another backup or verification is in progress.</summary>
     public const string Locked = "locked";
 
+    private static readonly TimeSpan s_pause = TimeSpan.FromSeconds(15);
+
+    /// <summary>Repeats the job while it is <see cref="Locked"/>, which means that its work has not started.</summary>
+    /// <param name="waiting">The message that explains the wait.</param>
+    /// <param name="limit">Applies to the wait and to the job separately.</param>
+    public async Task<AgentResult<T>> RunWhenUnlockedAsync<T>(
+        IAgentRequest<T> request,
+        string waiting,
+        TimeSpan limit,
+        CancellationToken cancel
+    )
+    {
+        long start = context.Clock.GetTimestamp();
+        AgentResult<T> result = await RunAsync(request, limit, cancel);
+        if (result.Code == Locked)
+            context.Report.Line("waiting", waiting);
+        while (result.Code == Locked && context.Clock.GetElapsedTime(start) < limit)
+        {
+            await Task.Delay(s_pause, context.Clock, cancel);
+            result = await RunAsync(request, limit, cancel);
+        }
+        return result;
+    }
+
     public async Task<AgentResult<T>> RunAsync<T>(IAgentRequest<T> request, TimeSpan limit, CancellationToken cancel)
     {
         ClusterTopology topology = context.Topology;

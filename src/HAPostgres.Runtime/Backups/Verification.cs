@@ -10,7 +10,6 @@ internal static class Verification
 {
     /// <summary>Longer than the image's own deadlines, which are 12 hours for the trial restore and 12 hours for the checksums.</summary>
     private static readonly TimeSpan s_limit = TimeSpan.FromHours(25);
-    private static readonly TimeSpan s_pause = TimeSpan.FromSeconds(15);
 
     public static async Task<ExitCode> RunAsync(CommandContext context, CancellationToken cancel)
     {
@@ -35,17 +34,9 @@ internal static class Verification
 
     private static async Task<VerificationResult> RunAsync(CommandContext context, BackupRepository repository, CancellationToken cancel)
     {
-        RepositoryJob job = new(context, repository);
-        long start = context.Clock.GetTimestamp();
-        var result = await job.RunAsync(new Request(), s_limit, cancel);
         // The schedule verifies the first backup immediately. Its result cannot be reused, because it may not cover the newest backup.
-        if (result.Code == RepositoryJob.Locked)
-            context.Report.Line("waiting", $"another verification of {repository.Name} is in progress");
-        while (result.Code == RepositoryJob.Locked && context.Clock.GetElapsedTime(start) < s_limit)
-        {
-            await Task.Delay(s_pause, context.Clock, cancel);
-            result = await job.RunAsync(new Request(), s_limit, cancel);
-        }
+        string waiting = $"another verification of {repository.Name} is in progress";
+        var result = await new RepositoryJob(context, repository).RunWhenUnlockedAsync(new Request(), waiting, s_limit, cancel);
         return result.Succeeded
             ? VerificationResult.Parse(repository.Name, result.Value.GetRawText())
             : throw DeployException.Failed(
