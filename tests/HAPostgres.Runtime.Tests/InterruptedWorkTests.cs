@@ -137,6 +137,20 @@ public class InterruptedWorkTests
         });
 
     [Fact]
+    public void A_plan_does_not_report_new_members_as_unreadable() =>
+        VirtualTime.Run(static async clock =>
+        {
+            using InMemoryCluster cluster = await InMemoryRun.UpAsync(clock, InMemoryRun.Manifest, "a", "b", "c", "d", "e");
+            cluster.Patroni.Work.Start("patroni-b");
+            await cluster.SetupAsync(InMemoryRun.Five);
+
+            CommandAnswer answer = await RunAsync(cluster, "deploy --dry-run");
+
+            Assert.Equal("b", Interrupted(answer));
+            Assert.DoesNotMatch("(settings of|work on) patroni-[de]", answer.Said);
+        });
+
+    [Fact]
     public void A_pooled_transaction_is_terminated_only_if_it_was_confirmed() =>
         VirtualTime.Run(static async clock =>
         {

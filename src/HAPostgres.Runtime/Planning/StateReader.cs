@@ -83,8 +83,13 @@ internal sealed partial class StateReader(CommandContext context)
         async Task<Observation<FollowedHistory>> HistoryAsync(CancellationToken c) =>
             await FollowedHistory.LookAsync(context, await members, c);
 
-        async Task<Observation<ServerSettings>> SettingsAsync(CancellationToken c) =>
-            Observation.Seen(await ServerSettings.ReadAsync(context, c));
+        // A member that has no service yet has no settings.
+        async Task<Observation<ServerSettings>> SettingsAsync(CancellationToken c)
+        {
+            ServerSettings settings = await ServerSettings.ReadAsync(context, c);
+            var existing = MemberServices.Of(deployed, state.Services).Select(static m => m.Name);
+            return Observation.Seen(settings with { Unseen = settings.Unseen.IntersectBy(existing, static s => s.Key).ToDictionary() });
+        }
 
         // A fenced member is not waited for.
         bool IsComplete(ServerSettings settings) =>

@@ -38,8 +38,11 @@ internal sealed class WorkInProgress(CommandContext context, Observation<Reading
         ];
         if (disruptive.Length == 0)
             return;
-        IReadOnlyList<string> members = [.. await MemberServices.PatroniNamesAsync(context, cancel)];
-        await AnnounceAsync(context, disruptive.SelectMany(Stopped), disruptive.Any(static s => s.Effect == Effect.Switchover), cancel);
+        IReadOnlyList<string> members = await MemberServices.PatroniNamesAsync(context, cancel);
+        // A member that a step creates has no work yet.
+        var existing = MemberServices.Of(context.Topology, await context.Swarm.ServicesAsync(context.Topology.Name, cancel));
+        var stopped = disruptive.SelectMany(Stopped).Intersect(existing.Select(static m => m.Name));
+        await AnnounceAsync(context, stopped, disruptive.Any(static s => s.Effect == Effect.Switchover), cancel);
 
         IEnumerable<string> Stopped(Step step) =>
             step.Stops.Count > 0 ? step.Stops
