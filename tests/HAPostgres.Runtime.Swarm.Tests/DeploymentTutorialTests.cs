@@ -47,7 +47,7 @@ public partial class DeploymentTutorialTests
         {
             ["HOME"] = home.FullName,
             // Packages that are on this machine are not fetched again; the product's own come from the page's folder.
-            ["NUGET_FALLBACK_PACKAGES"] = Dev.Workstation.PackageCache,
+            ["NUGET_FALLBACK_PACKAGES"] = UserPackages.Cache,
             ["NUGET_PACKAGES"] = Path.Combine(home.FullName, "packages"),
             ["MSBUILDDISABLENODEREUSE"] = "1",
         };

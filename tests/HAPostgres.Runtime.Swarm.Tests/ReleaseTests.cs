@@ -32,7 +32,7 @@ public sealed class ReleaseTests : IAsyncDisposable
         string output = await Bash(
             $$"""
             rm -rf clone
-            export NUGET_FALLBACK_PACKAGES='{{Dev.Workstation.PackageCache}}' NUGET_PACKAGES=$PWD/cache
+            export NUGET_FALLBACK_PACKAGES='{{UserPackages.Cache}}' NUGET_PACKAGES=$PWD/cache
             export DOCKER_HOST={{_lab.EngineOf("node1")}} HAPOSTGRES_SECRETS=$PWD/secrets
             dotnet new console --output Acme
             cd Acme

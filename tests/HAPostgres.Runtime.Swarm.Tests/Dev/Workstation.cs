@@ -11,15 +11,9 @@ public sealed class Workstation : IAsyncLifetime, ICollectionFixture<Workstation
 {
     public const string Host = "node1";
 
-    /// <summary>No package cache has this version.</summary>
-    private const string Version = "99.0.0";
-
     private static readonly TimeSpan s_bound = TimeSpan.FromMinutes(15);
 
     private readonly ExampleSwarm _example = new();
-
-    internal static string PackageCache =>
-        Environment.GetEnvironmentVariable("NUGET_PACKAGES") ?? $"{Environment.GetEnvironmentVariable("HOME")}/.nuget/packages";
 
     internal Lab Lab => _example.Lab;
 
@@ -29,16 +23,8 @@ public sealed class Workstation : IAsyncLifetime, ICollectionFixture<Workstation
     {
         if (!ClusterTests.Wanted)
             return;
-        await Task.WhenAll(
-            StartEngine(),
-            DotNet("pack", "--no-build", "-c", "Debug", $"-p:PackageVersion={Version}", "-o", $"{Home}/hapostgres-packages")
-        );
-        await Succeed(
-            $"""
-            dotnet new install ~/hapostgres-packages/HAPostgres.Templates.{Version}.nupkg
-            dotnet tool install --global HAPostgres.Cli --source ~/hapostgres-packages
-            """
-        );
+        await Task.WhenAll(StartEngine(), UserPackages.Pack(Home));
+        await Succeed(UserPackages.Install);
     }
 
     public async ValueTask DisposeAsync()
@@ -75,15 +61,20 @@ public sealed class Workstation : IAsyncLifetime, ICollectionFixture<Workstation
     internal async Task<string> Succeed(string script) => (await Run(script)).Succeeded().Output;
 
     /// <summary>Builds outside the lab, which has no route to a package feed.</summary>
-    internal Task Build(string project) =>
-        DotNet(
+    internal async Task Build(string project)
+    {
+        string[] arguments =
+        [
             "build",
             $"{Home}/{project}",
             "-warnaserror",
+            "-nodeReuse:false",
             $"-p:RestoreAdditionalProjectSources={Home}/hapostgres-packages",
             $"-p:RestorePackagesPath={Home}/packages",
-            $"-p:RestoreAdditionalProjectFallbackFolders={PackageCache}"
-        );
+            $"-p:RestoreAdditionalProjectFallbackFolders={UserPackages.Cache}",
+        ];
+        (await Shell.Run("dotnet", arguments, s_bound)).Succeeded();
+    }
 
     /// <summary>Everything that a development cluster can leave behind.</summary>
     internal Task<string> Inventory() =>
@@ -120,7 +111,4 @@ public sealed class Workstation : IAsyncLifetime, ICollectionFixture<Workstation
         foreach (string image in _example.Images)
             (await Lab.Docker(Host, "tag", image, image.Replace("/hapostgres/", "/dev/hapostgres/", StringComparison.Ordinal))).Succeeded();
     }
-
-    private static async Task DotNet(params string[] arguments) =>
-        (await Shell.Run("dotnet", [.. arguments, "-nodeReuse:false"], s_bound)).Succeeded();
 }

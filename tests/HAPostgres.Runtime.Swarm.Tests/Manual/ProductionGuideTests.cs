@@ -28,9 +28,8 @@ public sealed class ProductionGuideTests : IAsyncDisposable
         done
         """;
 
-    /// <summary>Creates the home directory of a user who has installed the packages and has a local Docker Engine.</summary>
-    private const string Install = """
-        dotnet pack --no-build --configuration Debug -p:PackageVersion=99.0.0 --output $work/home/hapostgres-packages -nodeReuse:false
+    /// <summary>Installs the packages for a user who has a local Docker Engine.</summary>
+    private const string Install = $"""
         engine=$(build/engine.sh status | cut -d , -f 1)
         cat >$work/session <<END
         export HOME=$work/home PATH=$work/home/.dotnet/tools:$PATH MSBUILDDISABLENODEREUSE=1
@@ -39,8 +38,7 @@ public sealed class ProductionGuideTests : IAsyncDisposable
         END
         source $work/session
         unset DOCKER_HOST
-        dotnet new install ~/hapostgres-packages/HAPostgres.Templates.99.0.0.nupkg
-        dotnet tool install --global HAPostgres.Cli --source ~/hapostgres-packages
+        {UserPackages.Install}
         docker context create local --docker host=$engine
         docker context use local
         """;
@@ -57,8 +55,9 @@ public sealed class ProductionGuideTests : IAsyncDisposable
     public async Task The_guide_works_as_written_and_shows_current_output()
     {
         Shell.Lab.Environment["HAPG_LAB_DISK"] = "6G";
-        Shell.Variables["cache"] = Dev.Workstation.PackageCache;
-        await Task.WhenAll(Shell.Lab.Up(), Shell.Bash(Install));
+        Shell.Variables["cache"] = UserPackages.Cache;
+        await Task.WhenAll(Shell.Lab.Up(), UserPackages.Pack($"{Shell.Work}/home"));
+        await Shell.Bash(Install);
         await Shell.Bash(ResetHosts);
         await using BucketServer bucket = await BucketServer.Start(Shell.Lab.ThisMachine);
         string receiverUrl = $"http://{Shell.Lab.ThisMachine}:19093/";
@@ -66,7 +65,7 @@ public sealed class ProductionGuideTests : IAsyncDisposable
         Guide guide = NewGuide(receiverUrl);
 
         await PrepareServers(guide);
-        await guide.Follow("Write the manifest");
+        Assert.Contains(" 0 Warning(s)", await guide.Follow("Write the manifest"), StringComparison.Ordinal);
         await guide.Follow("Deploy the cluster", until: "hapg up");
         Shell.Variables["ca"] = await bucket.ReadCa();
         await Shell.Bash(InSession("cd ~/.config/hapostgres/orders; mkdir tls; echo \"$ca\" >tls/backup-s3-ca.crt; cd -"));
@@ -146,16 +145,16 @@ public sealed class ProductionGuideTests : IAsyncDisposable
         await Shell.Bash("tests/lab/lab.sh firewall on");
     }
 
-    /// <summary>The guide's rules must keep out a stranger, and equal those of the general procedure.</summary>
+    /// <summary>The guide's rules must keep out a stranger. They and their systemd file must equal those of the general procedure.</summary>
     private async Task CheckFirewall()
     {
-        const string List = "on node1 nft list table inet hapostgres";
+        const string List = "on node1 sh -ec 'nft list table inet hapostgres; cat /etc/systemd/system/docker.service.d/hapostgres.conf'";
         string rules = await Shell.Bash(List);
         Shell.Variables["scan"] = FirewallProcedure.Scan;
-        Shell.Variables["procedure"] = FirewallProcedure.Steps(2, $"{Subnet}.11,{Subnet}.12,{Subnet}.13", Shell.Lab.ThisMachine);
+        Shell.Variables["procedure"] = FirewallProcedure.Steps(3, $"{Subnet}.11,{Subnet}.12,{Subnet}.13", Shell.Lab.ThisMachine);
 
         await Shell.Bash("on node1 bash -euc \"$scan\"", FirewallProcedure.Restricted);
-        await Shell.Bash("on node1 bash -euc \"$procedure\"");
+        await Shell.Bash("on node1 env SYSTEMD_OFFLINE=1 bash -euc \"$procedure\"");
         Assert.Equal(rules, await Shell.Bash(List));
         await Shell.Bash("on node1 systemd-analyze verify --recursive-errors=no docker.service");
     }
