@@ -102,7 +102,7 @@ internal sealed class ActivityServer : IAsyncDisposable
     /// <summary>Runs a recommended statement on the member that the remedy names.</summary>
     public Task Follow(Finding finding, int choice = 0)
     {
-        Match advice = Regex.Matches(finding.Remedy, $"(?<replica>_{Replica}\\) entrypoint psql)? -c (?<sql>'[^']*')")[choice];
+        Match advice = Regex.Matches(finding.Remedy, $"(?<replica>_{Replica}\\) psql -p \\d+)? -c (?<sql>'[^']*')")[choice];
         return Bash($"{(advice.Groups["replica"].Success ? "replica " : "")}root -d postgres -c {advice.Groups["sql"]}");
     }
 
