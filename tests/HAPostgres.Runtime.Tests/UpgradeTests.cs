@@ -22,7 +22,7 @@ public class UpgradeTests
             await cluster.RefusesAsync("deploy --rollback", "All writes since 2026-01-01");
             await cluster.RefusesAsync("deploy --finish", "not confirmed. The PostgreSQL 17 data of patroni-c will be deleted");
             await cluster.Edit(17).RefusesAsync(Finish, "Set it to 18");
-            await cluster.Edit(18).RunAsync(Finish);
+            Assert.DoesNotMatch("(settings of|work on) patroni-c", (await cluster.Edit(18).RunAsync(Finish)).Said);
             await cluster.RefusesAsync(Rollback, "HAPG3201");
             await cluster.AssertCompleteAsync(17, 18);
         });

@@ -30,6 +30,10 @@ internal static class MemberServices
     public static IReadOnlyList<DeployedMember> Of(ClusterTopology topology, IEnumerable<SwarmService> services) =>
         [.. services.Select(s => Of(topology, s)).OfType<DeployedMember>()];
 
+    /// <summary>The members that no operation keeps stopped.</summary>
+    public static DeployedMember[] Active(ClusterTopology topology, IEnumerable<SwarmService> services, MemberKind kind) =>
+        [.. Of(topology, services).Where(m => m.Kind == kind && !m.IsFenced)];
+
     /// <returns>
     /// Names of the members of Patroni that the manifest has, and of those that the swarm has besides: one that is about to leave may lead.
     /// </returns>

@@ -75,7 +75,7 @@ internal sealed partial record ClusterState
 
     /// <summary>The members that no operation keeps stopped.</summary>
     public DeployedMember[] Active(ClusterTopology topology, MemberKind kind = MemberKind.Patroni) =>
-        [.. MemberServices.Of(topology, Services).Where(m => m.Kind == kind && !m.IsFenced)];
+        MemberServices.Active(topology, Services, kind);
 
     /// <summary>The etcd members that cannot run with their volumes, by name.</summary>
     public Dictionary<string, EtcdExit> EtcdExits(ClusterTopology topology) =>

@@ -43,7 +43,7 @@ internal sealed partial class StateReader(CommandContext context)
         Add(StateParts.Swarm, () => SwarmAsync(cancel), static (s, swarm) => s.WithSwarmOf(swarm));
         Read(StateParts.Ports, new PublishedPorts(context).CheckAsync, static (s, o) => s with { Ports = o });
         Add(StateParts.History, () => LookAsync(HistoryAsync), static (s, o) => s with { History = o });
-        Add(StateParts.Settings, () => LookAsync(SettingsAsync, IsComplete), static (s, o) => s with { Settings = o });
+        Add(StateParts.Settings, () => LookAsync(SettingsAsync, static s => s.Unseen.Count == 0), static (s, o) => s with { Settings = o });
         Read(StateParts.Etcd, c => EtcdProbe.WaitAsync(context, deployed, TimeSpan.Zero, [], c), static (s, o) => s with { Etcd = o });
         Read(StateParts.EtcdSteps, c => etcd.PlanAsync(remove: true, c), static (s, o) => s with { EtcdSteps = o });
         Read(StateParts.Learners, etcd.StoredAsLearnersAsync, static (s, o) => s with { StoredAsLearners = o });
@@ -83,17 +83,13 @@ internal sealed partial class StateReader(CommandContext context)
         async Task<Observation<FollowedHistory>> HistoryAsync(CancellationToken c) =>
             await FollowedHistory.LookAsync(context, await members, c);
 
-        // A member that has no service yet has no settings.
+        // A member that is fenced or not deployed yet is not expected to respond.
         async Task<Observation<ServerSettings>> SettingsAsync(CancellationToken c)
         {
             ServerSettings settings = await ServerSettings.ReadAsync(context, c);
-            var existing = MemberServices.Of(deployed, state.Services).Select(static m => m.Name);
-            return Observation.Seen(settings with { Unseen = settings.Unseen.IntersectBy(existing, static s => s.Key).ToDictionary() });
+            var expected = state.Active(deployed).Select(static m => m.Name);
+            return Observation.Seen(settings with { Unseen = settings.Unseen.IntersectBy(expected, static s => s.Key).ToDictionary() });
         }
-
-        // A fenced member is not waited for.
-        bool IsComplete(ServerSettings settings) =>
-            settings.Unseen.Keys.All(name => MemberServices.Of(deployed, state.Services).Any(m => m.Name == name && m.IsFenced));
 
         Task<HostFacts> HostAsync(string host, SwarmNode node, CancellationToken c) =>
             HostFacts.ReadAsync(context, deployed, host, node, c);

@@ -39,9 +39,10 @@ internal sealed class WorkInProgress(CommandContext context, Observation<Reading
         if (disruptive.Length == 0)
             return;
         IReadOnlyList<string> members = await MemberServices.PatroniNamesAsync(context, cancel);
-        // A member that a step creates has no work yet.
-        var existing = MemberServices.Of(context.Topology, await context.Swarm.ServicesAsync(context.Topology.Name, cancel));
-        var stopped = disruptive.SelectMany(Stopped).Intersect(existing.Select(static m => m.Name));
+        var services = await context.Swarm.ServicesAsync(context.Topology.Name, cancel);
+        // A member that is fenced or not deployed yet has no work.
+        var active = MemberServices.Active(context.Topology, services, MemberKind.Patroni).Select(static m => m.Name);
+        var stopped = disruptive.SelectMany(Stopped).Intersect(active);
         await AnnounceAsync(context, stopped, disruptive.Any(static s => s.Effect == Effect.Switchover), cancel);
 
         IEnumerable<string> Stopped(Step step) =>
