@@ -145,7 +145,7 @@ public sealed class ProductionGuideTests : IAsyncDisposable
         await Shell.Bash("tests/lab/lab.sh firewall on");
     }
 
-    /// <summary>The guide's rules must keep out a stranger. They and their systemd file must equal those of the general procedure.</summary>
+    /// <summary>The guide's rules must block a stranger. The rules and their systemd file must match the general procedure.</summary>
     private async Task CheckFirewall()
     {
         const string List = "on node1 sh -ec 'nft list table inet hapostgres; cat /etc/systemd/system/docker.service.d/hapostgres.conf'";

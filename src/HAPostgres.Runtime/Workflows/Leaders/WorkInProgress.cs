@@ -38,10 +38,10 @@ internal sealed class WorkInProgress(CommandContext context, Observation<Reading
         ];
         if (disruptive.Length == 0)
             return;
-        IReadOnlyList<string> members = await MemberServices.PatroniNamesAsync(context, cancel);
         var services = await context.Swarm.ServicesAsync(context.Topology.Name, cancel);
         // A member that is fenced or not deployed yet has no work.
-        var active = MemberServices.Active(context.Topology, services, MemberKind.Patroni).Select(static m => m.Name);
+        string[] active = [.. MemberServices.Active(context.Topology, services, MemberKind.Patroni).Select(static m => m.Name)];
+        IReadOnlyList<string> members = [.. context.Topology.Patroni.Members.Select(static m => m.Name).Union(active)];
         var stopped = disruptive.SelectMany(Stopped).Intersect(active);
         await AnnounceAsync(context, stopped, disruptive.Any(static s => s.Effect == Effect.Switchover), cancel);
 
