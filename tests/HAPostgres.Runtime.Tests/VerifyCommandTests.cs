@@ -71,6 +71,18 @@ public class VerifyCommandTests
         });
 
     [Fact]
+    public void The_parameter_check_of_a_member_without_a_service_names_that_cause() =>
+        VirtualTime.Run(static async clock =>
+        {
+            using InMemoryCluster cluster = await InMemoryRun.UpAsync(clock, InMemoryRun.Manifest, "a", "b", "c", "d", "e");
+            await cluster.SetupAsync(InMemoryRun.Five);
+            Assert.Contains(
+                new Check("parameters of patroni-d", false, "not read, because the member is stopped or not deployed"),
+                Of(await cluster.RunAsync(VerifyCommand.Definition))
+            );
+        });
+
+    [Fact]
     public void A_host_that_is_down_is_missed_by_Patroni_and_etcd() =>
         VirtualTime.Run(static async clock =>
         {
