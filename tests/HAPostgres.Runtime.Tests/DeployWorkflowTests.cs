@@ -62,6 +62,25 @@ public class DeployWorkflowTests
         });
 
     [Fact]
+    public void A_deployment_stops_if_the_leader_changes_during_every_read() =>
+        VirtualTime.Run(static async clock =>
+        {
+            using InMemoryCluster cluster = await InMemoryRun.UpAsync(clock, InMemoryRun.Manifest, "a", "b", "c");
+            Func<JobRequest, JobAnswer> answer = cluster.Swarm.RunJob;
+            int changes = 0;
+            cluster.Swarm.RunJob = job =>
+            {
+                // The settings become readable eventually, so a deployment that kept reading would succeed.
+                if (job.Request is not ServerSettings.Request || ++changes > 100)
+                    return answer(job);
+                cluster.Patroni.Promote(CommandRun.Members[changes % 3]);
+                return cluster.Patroni.Settings([], loginError: null);
+            };
+
+            await cluster.RefusesAsync(ExitCode.Failed, "could not be read", DeployCommand.Definition, "--yes");
+        });
+
+    [Fact]
     public void A_first_deployment_lists_its_SQL_files() =>
         VirtualTime.Run(static async clock =>
         {

@@ -18,6 +18,7 @@ internal sealed class DeployWorkflow(CommandContext command, DeployOptions optio
     private DeploymentRecord? _record;
     private Plan? _shown;
     private bool _started;
+    private bool _hasReadAgain;
 
     /// <summary>Whether this run, or the one that it resumes, has changed more than the images on the hosts.</summary>
     private bool _changed;
@@ -77,8 +78,11 @@ internal sealed class DeployWorkflow(CommandContext command, DeployOptions optio
         )
         {
             // etcd names a failed leader until its lock expires, which can happen while the state is read.
-            if (await Leadership.WaitAsync(Context, cancel) is Leadership.Led current && current != leadership)
+            if (!_hasReadAgain && await Leadership.WaitAsync(Context, cancel) is Leadership.Led current && current != leadership)
+            {
+                _hasReadAgain = true;
                 return await ObserveAsync(unfinished, cancel);
+            }
             throw DeployException.Failed(
                 $"Part of the cluster state could not be read: {string.Join("; ", unseen)}. Nothing was changed.",
                 "Run 'status' and 'doctor' to find the cause. Then run 'deploy' again."
