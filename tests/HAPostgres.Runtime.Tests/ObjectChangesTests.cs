@@ -37,7 +37,7 @@ public class ObjectChangesTests
     {
         Dictionary<ItemKey, string> found = new() { [new(ItemKey.Role, "hand", "other")] = "" };
         Assert.Equal(
-            ["roles that are not in the manifest are left unchanged: \"hand\""],
+            ["the server has roles that the manifest does not manage: \"hand\""],
             ObjectChanges.Fixed(Example.Topology, With(Observation.Seen(new DeclaredObjects(found, Follows: false))))
         );
     }

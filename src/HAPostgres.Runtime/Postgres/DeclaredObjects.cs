@@ -123,7 +123,7 @@ internal sealed record DeclaredObjects(IReadOnlyDictionary<ItemKey, string> Foun
             // Whoever may create one chooses its name.
             group JsonSerializer.Serialize(key.Name) by key.Kind into names
             orderby names.Key descending
-            select $"{names.Key}s that are not in the manifest are left unchanged: {string.Join(", ", names.Take(Listed))}"
+            select $"the server has {names.Key}s that the manifest does not manage: {string.Join(", ", names.Take(Listed))}"
                 + (names.Count() > Listed ? $" and {names.Count() - Listed} more" : "");
     }
 
