@@ -49,6 +49,9 @@ class Checksums(unittest.TestCase):
         self.assertEqual({BAD_FILES: '', BAD_WAL: ''}, self.check(SUMMARY).faults[LABEL])
         self.assertIn('is missing', self.check(SUMMARY, archived=()).faults[LABEL][BAD_WAL])
 
+    def test_wal_of_a_later_version_is_explained(self):
+        self.assertIn('upgrade was rolled back', self.check('P00  ERROR: [046]: unexpected WAL magic 53526').unknown)
+
     def test_a_backup_that_is_not_in_the_summary_has_not_passed(self):
         with mock.patch.object(checksums, 'manifest_is_lost', return_value=False):
             self.assertIn(f'did not check {LABEL}', self.check('No usable archive.info file').unknown)

@@ -66,6 +66,7 @@ internal static class ScenarioList
             "variants",
             [
                 new PowerLossDuringUpgrade(),
+                new UpgradeAfterRollback(),
                 new FailedRollout(),
                 new DrainInterrupted(),
                 new Notifications(),

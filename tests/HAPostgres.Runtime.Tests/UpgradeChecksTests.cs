@@ -73,6 +73,23 @@ public class UpgradeChecksTests
             await cluster.RefusesAsync(Upgrade, "Could not read the backups");
         });
 
+    [Fact]
+    public void A_trial_restore_suffices_if_the_checksums_could_not_be_verified() =>
+        VirtualTime.Run(static async clock =>
+        {
+            using InMemoryCluster cluster = await ReadyAsync(clock);
+            foreach (string result in new[] { Result(conclusive: "true", trial: "true"), Result(conclusive: "false", trial: "false") })
+            {
+                cluster.Repository.Verified = result;
+                await cluster.RefusesAsync(Upgrade, "No backup has passed a verification");
+            }
+            cluster.Repository.Verified = Result(conclusive: "false", trial: "true");
+            await cluster.SaysAsync(Upgrade, "runs PostgreSQL 18");
+
+            string Result(string conclusive, string trial) =>
+                Verification(clock.GetUtcNow(), $$"""false, "conclusive": {{conclusive}}, "trialPassed": {{trial}}""");
+        });
+
     [LongFact]
     public void An_upgrade_requires_a_healthy_cluster_and_no_other_structural_change() =>
         VirtualTime.Run(static async clock =>

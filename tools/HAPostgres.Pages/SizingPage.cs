@@ -89,7 +89,7 @@ internal static class SizingPage
 
             Each pooler limits its total server connections across all roles and databases. If it reaches that total,
             [clients wait](pooling.md#many-databases-or-roles). The compiler derives the limits below. If they change, `deploy` restarts
-            the poolers.
+            the poolers. It also restarts the proxies if the default of `haproxy.maxDirectConnections` changes with them.
 
             | Limit per pooler | Formula | Default manifest | Example `cluster.hapg.json` |
             |---|---|---|---|

@@ -31,13 +31,19 @@ public sealed record VerificationResult(string Repository, bool Passed, string M
     public int? Heartbeats { get; init; }
 
     /// <summary>
-    /// True if the verification could not run, for example after a timeout or on a full disk. It then says nothing about the backups, and
+    /// True if a stage of the verification could not run, for example after a timeout or on a full disk. It then found no fault, and
     /// <see cref="Passed"/> is false.
     /// </summary>
     public bool Inconclusive { get; init; }
 
     /// <summary>True if none of the backups that the verification checked exists any longer.</summary>
     public bool Outdated { get; init; }
+
+    /// <summary>True if the trial restore passed and nothing failed, even if the checksums could not be verified.</summary>
+    internal bool ProvesRestore => !Outdated && (Passed || (Inconclusive && TrialPassed));
+
+    /// <summary>False in the results of earlier releases, which do not record it.</summary>
+    private bool TrialPassed { get; init; }
 
     /// <param name="json">What the image's backup-verify wrote.</param>
     /// <exception cref="JsonException">The text is not that.</exception>
@@ -62,6 +68,7 @@ public sealed record VerificationResult(string Repository, bool Passed, string M
                     ? DateTimeOffset.Parse(time, CultureInfo.InvariantCulture)
                     : null,
             Heartbeats = (int?)root.Number("heartbeats"),
+            TrialPassed = root.TryGetProperty("trialPassed", out JsonElement trial) && trial.GetBoolean(),
         };
 
     /// <summary>One word for a table.</summary>

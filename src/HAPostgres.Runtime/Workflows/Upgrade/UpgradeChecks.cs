@@ -138,9 +138,7 @@ internal sealed class UpgradeChecks(CommandContext context)
             _obstacles.Add($"Could not read the backups: {reason}. Run 'backups' to find the cause.");
         else if (backups.Unseen.Any() || backups.Set.Repositories.Any(static r => r.Fault is not null))
             _obstacles.Add("An upgrade requires that every repository is available and has a backup. Run 'backups' to find the cause.");
-        else if (
-            !backups.Verified.Any(v => v is { Passed: true, Outdated: false } && context.Clock.GetUtcNow() - v.Ended < s_verificationAge)
-        )
+        else if (!backups.Verified.Any(v => v.ProvesRestore && context.Clock.GetUtcNow() - v.Ended < s_verificationAge))
             _obstacles.Add($"No backup has passed a verification in the last {s_verificationAge.Days} days. Run 'restore --verify'.");
     }
 

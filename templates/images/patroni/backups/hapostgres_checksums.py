@@ -21,6 +21,7 @@ UNREAD = re.compile(r': invalid result (.+?): \[(\d+)\] (.*)')
 DUPLICATE = re.compile(r": duplicate WAL '([0-9A-F]{24})'")
 SUMMARY = re.compile(r' backup: (\S+), status: ([a-z -]+), total files checked: (\d+)')
 ABORTED = re.compile(r' ERROR: \[\d+\]: .*')
+LATER_VERSION = re.compile(r' ERROR: \[046\]: unexpected WAL magic')
 WAL_FILE = re.compile(r'/([0-9A-F]{24})-([0-9a-f]{40})')
 
 
@@ -53,6 +54,11 @@ class Report:
             self.wal.add(found[1])
         elif (found := SUMMARY.search(line)) and int(found[3]):
             self.checked.add(found[1])
+        elif LATER_VERSION.search(line):
+            self.incomplete(
+                'pgBackRest cannot read the WAL of a later PostgreSQL version. If an upgrade was rolled back, that WAL remains until the '
+                'backups of that version expire'
+            )
         elif found := ABORTED.search(line):
             self.incomplete(f'pgbackrest verify stopped with{found[0]}')
 

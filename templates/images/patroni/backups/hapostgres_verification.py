@@ -176,6 +176,7 @@ def verify(last: Result | None) -> Result:
     result: Result = {
         'ok': not verdict.failures and not verdict.unknown,
         'message': '; '.join(verdict.failures + verdict.unknown),
+        'trialPassed': trial.get('outcome') == 'passed',
         'recovered': trial.get('recovered', ''),
         'started': started,
         'recoveredAt': trial.get('recoveredAt'),

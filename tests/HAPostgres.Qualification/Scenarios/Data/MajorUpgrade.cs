@@ -76,6 +76,27 @@ internal sealed class UnfinishedUpgrade : MajorUpgrade
     public override Origin Needs => new("aade93c3", 15);
 }
 
+/// <summary>After the rollback, the repository has WAL of version 17, which the pgBackRest of version 15 cannot verify.</summary>
+internal sealed class UpgradeAfterRollback : MajorUpgrade
+{
+    public override async Task Run(LiveCluster cluster)
+    {
+        string checksum = await Prepare(cluster);
+        TimeSpan start = Ledger.Now;
+        await cluster.Hapg(Deploy);
+        await cluster.Hapg([.. Deploy, "--rollback"]);
+        cluster.Writer.Ledger.Revise(a => a.Outcome == Outcome.Acknowledged && a.Ended > start ? Outcome.Unknown : a.Outcome);
+        await AssertData(cluster, 15, checksum);
+
+        (await cluster.TryHapg("restore", "--verify")).Refused(1, "upgrade was rolled back");
+        await cluster.Hapg(Deploy);
+        await cluster.Hapg([.. Deploy, "--finish"]);
+
+        await AssertData(cluster, 17, checksum);
+        await cluster.Hapg("restore", "--verify");
+    }
+}
+
 /// <summary>The leader's host loses power while pg_upgrade runs. The rollback uses the other members and loses no write.</summary>
 internal sealed class PowerLossDuringUpgrade : MajorUpgrade
 {
