@@ -7,8 +7,8 @@ using Npgsql.Internal;
 namespace HAPostgres.Client;
 
 /// <summary>
-/// Closes the sockets whose peer has stopped acknowledging packets, so that a waiting command fails and can be retried through another
-/// host. Npgsql alone waits for the command timeout, and Linux retransmits for about 15 minutes.
+/// Shuts down the sockets whose peer has stopped acknowledging packets, so that a waiting command fails and can be retried through
+/// another host. Npgsql alone waits for the command timeout, and Linux retransmits for about 15 minutes.
 /// </summary>
 /// <param name="limit">How long a peer may be silent. Zero turns the check off.</param>
 /// <param name="silent">Receives the host and port of a silent peer.</param>
@@ -97,9 +97,27 @@ internal sealed class Sockets(TimeSpan limit, Action<string, int> silent, Log lo
             foreach ((Socket socket, Peer peer) in lost)
             {
                 silent(peer.Host, peer.Port);
-                socket.Dispose();
+                ShutDown(socket);
             }
         } while (isAnyLeft);
+    }
+
+    /// <summary>
+    /// Makes every read and write fail, so that Npgsql discards the connection. The socket must not be disposed: Npgsql would fail to set
+    /// its timeout, and would treat the connection as busy from then on.
+    /// </summary>
+    private static void ShutDown(Socket socket)
+    {
+        try
+        {
+            // When Npgsql closes the socket, Linux discards the unsent data instead of delivering it after the host returns.
+            socket.LingerState = new(enable: true, seconds: 0);
+            socket.Shutdown(SocketShutdown.Both);
+        }
+        catch (Exception e) when (e is SocketException or ObjectDisposedException)
+        {
+            // The connection has already ended.
+        }
     }
 
     /// <summary>

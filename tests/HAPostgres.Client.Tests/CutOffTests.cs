@@ -104,6 +104,27 @@ public sealed class CutOffTests(Servers servers) : IClassFixture<Servers>
         cut.Return();
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_write_that_fills_the_send_buffer_fails(bool isAsync)
+    {
+        await using HAPostgresDataSource shop = await ConnectAsync();
+        await using NpgsqlConnection connection = await shop.Pool.OpenConnectionAsync(TestContext.Current.CancellationToken);
+        await using NpgsqlCommand command = new("SELECT length($1)", connection)
+        {
+            Parameters = { new() { Value = new byte[64_000_000] } },
+        };
+        Relay cut = CutOff(connection);
+
+        await Assert.ThrowsAsync<NpgsqlException>(() =>
+            Task.Run(() => command.ScalarAsync(isAsync, CancellationToken.None))
+                .WaitAsync(s_patience, TestContext.Current.CancellationToken)
+        );
+
+        cut.Return();
+    }
+
     /// <summary>With a connection through each host in its pool.</summary>
     private async Task<HAPostgresDataSource> ConnectAsync()
     {

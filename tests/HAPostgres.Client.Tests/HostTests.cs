@@ -36,6 +36,54 @@ public sealed class HostTests(Servers servers) : IClassFixture<Servers>
         await UntilUsedAsync(shop, cut);
     }
 
+    /// <summary>The commit has another timeout than the previous command, so Npgsql sets a socket option before it.</summary>
+    [Fact]
+    public async Task A_unit_of_work_is_retried_if_its_host_becomes_silent_between_two_statements()
+    {
+        await using HAPostgresDataSource shop = servers.Connect();
+        await shop.RunAsync("CREATE TABLE paused (port int)");
+        Relay? cut = null;
+
+        int port = await shop.RunAsync(
+            async (connection, cancel) =>
+            {
+                await connection.AskAsync($"INSERT INTO paused VALUES ({connection.Port})", cancel);
+                if (cut is null)
+                {
+                    cut = servers.Hosts.Single(h => h.Port == connection.Port);
+                    await InterruptAsync(shop, cut);
+                }
+                return connection.Port;
+            },
+            TestContext.Current.CancellationToken
+        );
+
+        Assert.Equal($"{port}", servers.LeadingServer.Sql("SELECT port FROM paused", "shop"));
+    }
+
+    /// <summary>Npgsql queries the host's state with another timeout, and returns the connection to the pool if that fails.</summary>
+    [Fact]
+    public async Task An_idle_connection_to_a_silent_host_is_replaced_after_the_host_returns()
+    {
+        HAPostgresOptions options = servers.Options();
+        options.ConnectionString += ";Host Recheck Seconds=1";
+        await using HAPostgresDataSource shop = new(Servers.Shop, options);
+        foreach (Relay _ in servers.Hosts)
+            await shop.RunAsync("SELECT 1");
+
+        await InterruptAsync(shop, servers.Hosts[0]);
+
+        await UntilUsedAsync(shop, servers.Hosts[0]).WaitAsync(TimeSpan.FromMinutes(1), TestContext.Current.CancellationToken);
+        foreach (Relay _ in servers.Hosts)
+            Assert.Equal(
+                42,
+                await shop.RunAsync(
+                    static (connection, cancel) => connection.AskAsync("SELECT 42", cancel),
+                    TestContext.Current.CancellationToken
+                )
+            );
+    }
+
     /// <summary>As a pooler that is frozen, or waits for a leader that it alone does not find.</summary>
     [LongFact]
     public async Task A_host_that_listens_and_lets_nobody_in_is_left_out_until_it_does()
@@ -118,6 +166,15 @@ public sealed class HostTests(Servers servers) : IClassFixture<Servers>
     [InlineData("server login has been failing, cached error: connect failed (server_login_retry)", false)]
     public void Only_a_rejection_by_the_pooler_is_permanent(string message, bool expected) =>
         Assert.Equal(expected, Failures.IsPermanent(new PostgresException(message, "FATAL", "FATAL", "08P01")));
+
+    /// <summary>Cuts off a host until the client has closed its connections, and waits until the client has seen it return.</summary>
+    private static async Task InterruptAsync(HAPostgresDataSource shop, Relay host)
+    {
+        host.CutOff();
+        await Poll.UntilAsync(() => IsLeftOut(shop, host));
+        host.Return();
+        await Poll.UntilAsync(() => !IsLeftOut(shop, host));
+    }
 
     private static Task<int> PortAsync(HAPostgresDataSource shop) =>
         shop.ReadAsync(static (connection, _) => Task.FromResult(connection.Port), TestContext.Current.CancellationToken);
