@@ -61,9 +61,8 @@ internal static class BuildCommandLine
             return ExitCode.Failed;
         List<(string Directory, ClusterTopology Topology)> clusters =
         [
-            .. check.Sources.Zip(
-                check.Results,
-                (source, result) => (DirectoryOf(source.Manifest.Path, output, result.Topology!.Name), result.Topology!)
+            .. check.Sources.Zip(check.Results, (source, result) =>
+                (DirectoryOf(source.Manifest.Path, output, result.Topology!.Name), result.Topology!)
             ),
         ];
         if (clusters.GroupBy(static c => c.Directory).FirstOrDefault(static g => g.Skip(1).Any()) is { } same)

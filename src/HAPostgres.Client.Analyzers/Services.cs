@@ -27,14 +27,11 @@ internal sealed class Services(Routes routes, INamedTypeSymbol dataSource)
     public void Saves(INamedTypeSymbol context, Diagnostic found)
     {
         _saved[context] = true;
-        WhenConnected(
-            context,
-            (route, report) =>
-            {
-                if (route.Port == Port.Replicas)
-                    report(found);
-            }
-        );
+        WhenConnected(context, (route, report) =>
+        {
+            if (route.Port == Port.Replicas)
+                report(found);
+        });
     }
 
     /// <summary>Takes note of a call that says where a service leads.</summary>

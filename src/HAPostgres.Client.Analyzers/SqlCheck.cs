@@ -98,10 +98,9 @@ internal sealed class SqlCheck(Routes routes, Services services, Reports reports
     /// <summary>Whether a string of the same member has the pattern.</summary>
     private static bool IsSaidAround(IOperation sql, string pattern)
     {
-        SyntaxNode scope =
-            sql.Syntax.FirstAncestorOrSelf<MemberDeclarationSyntax>(static m =>
-                m is not (GlobalStatementSyntax or BaseNamespaceDeclarationSyntax)
-            ) ?? sql.Syntax.SyntaxTree.GetRoot();
+        SyntaxNode scope = sql.Syntax.FirstAncestorOrSelf<MemberDeclarationSyntax>(static m =>
+            m is not (GlobalStatementSyntax or BaseNamespaceDeclarationSyntax)
+        ) ?? sql.Syntax.SyntaxTree.GetRoot();
         Regex words = Patterns.Create($@"\b({pattern})\b", RegexOptions.IgnoreCase);
         return scope
             .DescendantTokens()

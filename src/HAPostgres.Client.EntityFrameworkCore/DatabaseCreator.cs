@@ -19,26 +19,19 @@ internal sealed class DatabaseCreator(RelationalDatabaseCreatorDependencies depe
 
     // The provider calls its own Exists after CREATE DATABASE.
     public override void Create() =>
-        With(
-                OpenMode.Probe,
-                () =>
-                {
-                    inner.Create();
-                    return Task.FromResult(true);
-                }
-            )
+        With(OpenMode.Probe, () =>
+            {
+                inner.Create();
+                return Task.FromResult(true);
+            })
             .GetAwaiter()
             .GetResult();
 
-    public override Task CreateAsync(CancellationToken cancellationToken = default) =>
-        With(
-            OpenMode.Probe,
-            async () =>
-            {
-                await inner.CreateAsync(cancellationToken).ConfigureAwait(false);
-                return true;
-            }
-        );
+    public override Task CreateAsync(CancellationToken cancellationToken = default) => With(OpenMode.Probe, async () =>
+        {
+            await inner.CreateAsync(cancellationToken).ConfigureAwait(false);
+            return true;
+        });
 
     public override void Delete() => inner.Delete();
 

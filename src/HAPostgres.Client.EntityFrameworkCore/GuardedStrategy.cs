@@ -113,9 +113,8 @@ internal sealed class GuardedStrategy(IExecutionStrategy inner, DbContext contex
         catch (Exception e)
             when (Attempt.Current is null
                 && ExecutionStrategy.Current is null
-                && ExecutionStrategy.CallOnWrappedException(
-                    e,
-                    static cause => cause is NpgsqlException { IsTransient: true } or TimeoutException
+                && ExecutionStrategy.CallOnWrappedException(e, static cause =>
+                    cause is NpgsqlException { IsTransient: true } or TimeoutException
                 )
             )
         {

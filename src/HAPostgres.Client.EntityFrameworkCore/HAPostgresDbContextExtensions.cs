@@ -38,16 +38,13 @@ public static class HAPostgresDbContextExtensions
     )
     {
         // All tenants pass the same data source, because providers 8 and 9 build an internal service provider for each one.
-        options.UseNpgsql(
-            database.Root.Pool.DataSource,
-            npgsql =>
-            {
-                npgsql.ExecutionStrategy(dependencies => new FailoverStrategy(dependencies, database));
-                configure?.Invoke(npgsql);
-                if (RelationalOptionsExtension.Extract(options.Options).ExecutionStrategyFactory is { } create)
-                    npgsql.ExecutionStrategy(dependencies => GuardedStrategy.Around(create(dependencies), dependencies));
-            }
-        );
+        options.UseNpgsql(database.Root.Pool.DataSource, npgsql =>
+        {
+            npgsql.ExecutionStrategy(dependencies => new FailoverStrategy(dependencies, database));
+            configure?.Invoke(npgsql);
+            if (RelationalOptionsExtension.Extract(options.Options).ExecutionStrategyFactory is { } create)
+                npgsql.ExecutionStrategy(dependencies => GuardedStrategy.Around(create(dependencies), dependencies));
+        });
         if (options.Options.FindExtension<HAPostgresOptionsExtension>() is null)
             options.AddInterceptors(OrderedInterceptors.Own);
         ((IDbContextOptionsBuilderInfrastructure)options).AddOrUpdateExtension(new HAPostgresOptionsExtension(database));

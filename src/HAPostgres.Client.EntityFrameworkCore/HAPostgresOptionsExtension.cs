@@ -20,23 +20,19 @@ internal sealed class HAPostgresOptionsExtension(HAPostgresDataSource database) 
     public void ApplyServices(IServiceCollection services)
     {
         services.Replace(ServiceDescriptor.Scoped<IInterceptors, OrderedInterceptors>());
-        Decorate<IRelationalDatabaseCreator>(
-            services,
-            static (provider, creator) => new DatabaseCreator(provider.GetRequiredService<RelationalDatabaseCreatorDependencies>(), creator)
+        Decorate<IRelationalDatabaseCreator>(services, static (provider, creator) =>
+            new DatabaseCreator(provider.GetRequiredService<RelationalDatabaseCreatorDependencies>(), creator)
         );
         if (RetryingExecutor.IsNeeded)
             Decorate<IMigrationCommandExecutor>(services, static (_, executor) => RetryingExecutor.Around(executor));
-        Decorate<IRelationalConnection>(
-            services,
-            static (provider, connection) =>
-            {
-                SelectTenant(
-                    connection,
-                    provider.GetRequiredService<IDbContextOptions>().FindExtension<HAPostgresOptionsExtension>()!.Database
-                );
-                return connection;
-            }
-        );
+        Decorate<IRelationalConnection>(services, static (provider, connection) =>
+        {
+            SelectTenant(
+                connection,
+                provider.GetRequiredService<IDbContextOptions>().FindExtension<HAPostgresOptionsExtension>()!.Database
+            );
+            return connection;
+        });
     }
 
     /// <summary>Replaces the connection string of the parent data source, which the provider was given, with that of the tenant.</summary>

@@ -32,8 +32,7 @@ internal static class EarlierRelease
         PostgresTopology postgres = cluster.Postgres;
         bool hasDefaultImage =
             cluster.Patroni.Image == $"{cluster.CliImage.Replace("/cli:", "/patroni:", StringComparison.Ordinal)}-pg{postgres.Version}";
-        bool wouldLoad =
-            postgres.FindParameter("shared_preload_libraries")?.Value.Contains("pg_stat_statements", StringComparison.Ordinal)
+        bool wouldLoad = postgres.FindParameter("shared_preload_libraries")?.Value.Contains("pg_stat_statements", StringComparison.Ordinal)
             ?? (hasDefaultImage && postgres.FindParameter("compute_query_id") is null);
         return wouldLoad && postgres.FindParameter("pg_stat_statements.track_utility") is null;
     }

@@ -42,45 +42,37 @@ internal sealed class Endpoints(ClusterDatabase database, HAPostgresOptions opti
 
     public Endpoints ForDatabase(string name) => new(database with { Name = name }, options, configure) { IsTenant = true };
 
-    public HostsDataSource Pool(Log log) =>
-        Source(
-            log,
-            () =>
-            {
-                PgBouncerTopology pool = Cluster.PgBouncer;
-                NpgsqlConnectionStringBuilder text = FromManifest(
-                    ServiceNames.PgBouncer,
-                    pool.Unpublished ? null : pool.Hosts,
-                    options.PoolPort ?? pool.Port,
-                    ContainerPorts.Pool
-                );
-                text.MaxPoolSize = Cluster.ClientPoolSizeOf(database.Role.Name);
-                // A client cannot reset a session that the pooler shares.
-                text.NoResetOnClose = SharesSessions;
-                return text;
-            }
-        );
+    public HostsDataSource Pool(Log log) => Source(log, () =>
+        {
+            PgBouncerTopology pool = Cluster.PgBouncer;
+            NpgsqlConnectionStringBuilder text = FromManifest(
+                ServiceNames.PgBouncer,
+                pool.Unpublished ? null : pool.Hosts,
+                options.PoolPort ?? pool.Port,
+                ContainerPorts.Pool
+            );
+            text.MaxPoolSize = Cluster.ClientPoolSizeOf(database.Role.Name);
+            // A client cannot reset a session that the pooler shares.
+            text.NoResetOnClose = SharesSessions;
+            return text;
+        });
 
     public HostsDataSource Leader(Log log) => Proxy(log, options.LeaderPort ?? Cluster.HAProxy.PrimaryPort, ContainerPorts.Primary);
 
     public HostsDataSource Replicas(Log log) => Proxy(log, options.ReplicasPort ?? Cluster.HAProxy.ReplicasPort, ContainerPorts.Replicas);
 
-    private HostsDataSource Proxy(Log log, int published, int inside) =>
-        Source(
-            log,
-            () =>
-            {
-                HAProxyTopology proxy = Cluster.HAProxy;
-                NpgsqlConnectionStringBuilder text = FromManifest(
-                    ServiceNames.HAProxy,
-                    proxy.Unpublished ? null : proxy.Hosts,
-                    published,
-                    inside
-                );
-                text.MaxPoolSize = proxy.ClientPoolSize;
-                return text;
-            }
-        );
+    private HostsDataSource Proxy(Log log, int published, int inside) => Source(log, () =>
+        {
+            HAProxyTopology proxy = Cluster.HAProxy;
+            NpgsqlConnectionStringBuilder text = FromManifest(
+                ServiceNames.HAProxy,
+                proxy.Unpublished ? null : proxy.Hosts,
+                published,
+                inside
+            );
+            text.MaxPoolSize = proxy.ClientPoolSize;
+            return text;
+        });
 
     private HostsDataSource Source(Log log, Func<NpgsqlConnectionStringBuilder> fromManifest)
     {

@@ -67,21 +67,15 @@ public static class HAPostgresExtensions
                 LibraryDataSources.ThrowIfMissing(services, provider);
                 return new StartupCheck(provider, provider.GetServices<Registration>());
             });
-        services.AddKeyedSingleton(
-            key,
-            (provider, _) =>
-            {
-                ClusterDatabase[] registered =
-                [
-                    .. provider
-                        .GetServices<Registration>()
-                        .Select(static r => r.Database)
-                        .Where(d => d.Cluster.Name == database.Cluster.Name),
-                ];
-                HAPostgresOptions options = new Settings(configuration, database).Read(registered);
-                return new HAPostgresDataSource(database, options, provider.GetService<ILogger<HAPostgresDataSource>>(), configure);
-            }
-        );
+        services.AddKeyedSingleton(key, (provider, _) =>
+        {
+            ClusterDatabase[] registered =
+            [
+                .. provider.GetServices<Registration>().Select(static r => r.Database).Where(d => d.Cluster.Name == database.Cluster.Name),
+            ];
+            HAPostgresOptions options = new Settings(configuration, database).Read(registered);
+            return new HAPostgresDataSource(database, options, provider.GetService<ILogger<HAPostgresDataSource>>(), configure);
+        });
         services.AddKeyedSingleton<DbDataSource>(key, (provider, _) => registration.Resolve(provider).Pool);
         LibraryDataSources.Add(services, registration);
         if (isFirst)

@@ -80,15 +80,12 @@ internal sealed class Sources : IDisposable
     private NpgsqlDataSource Of(IEnumerable<string> addresses, bool balances)
     {
         string list = string.Join(',', addresses);
-        return Other(
-            $"{list} {balances}",
-            builder =>
-            {
-                builder.ConnectionStringBuilder.Host = list;
-                builder.ConnectionStringBuilder.LoadBalanceHosts &= balances;
-                return BuildMultiHost(builder);
-            }
-        );
+        return Other($"{list} {balances}", builder =>
+        {
+            builder.ConnectionStringBuilder.Host = list;
+            builder.ConnectionStringBuilder.LoadBalanceHosts &= balances;
+            return BuildMultiHost(builder);
+        });
     }
 
     /// <summary>Before version 10, Npgsql accepts Target Session Attributes for a connection, but not for a data source.</summary>
@@ -108,18 +105,15 @@ internal sealed class Sources : IDisposable
     }
 
     private NpgsqlConnection Probe(string address) =>
-        Other(
-                address,
-                builder =>
-                {
-                    NpgsqlConnectionStringBuilder text = builder.ConnectionStringBuilder;
-                    (text.Host, text.TargetSessionAttributes, text.Pooling, text.Multiplexing) = (address, null, false, false);
-                    (text.Timeout, text.CommandTimeout, text.CancellationTimeout) = (Host.ProbeSeconds, Host.ProbeSeconds, -1);
-                    // Loading types is a query, which can wait for a busy pool.
-                    text.ServerCompatibilityMode = ServerCompatibilityMode.NoTypeLoading;
-                    return builder.UsePhysicalConnectionInitializer(null, null).Build();
-                }
-            )
+        Other(address, builder =>
+            {
+                NpgsqlConnectionStringBuilder text = builder.ConnectionStringBuilder;
+                (text.Host, text.TargetSessionAttributes, text.Pooling, text.Multiplexing) = (address, null, false, false);
+                (text.Timeout, text.CommandTimeout, text.CancellationTimeout) = (Host.ProbeSeconds, Host.ProbeSeconds, -1);
+                // Loading types is a query, which can wait for a busy pool.
+                text.ServerCompatibilityMode = ServerCompatibilityMode.NoTypeLoading;
+                return builder.UsePhysicalConnectionInitializer(null, null).Build();
+            })
             .CreateConnection();
 
     private NpgsqlDataSource Other(string key, Func<NpgsqlDataSourceBuilder, NpgsqlDataSource> build)

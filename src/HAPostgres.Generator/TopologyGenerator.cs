@@ -80,16 +80,13 @@ public sealed class TopologyGenerator : IIncrementalGenerator
             .Combine(names)
             .Select(static (pair, _) => GeneratedFile.Of(pair.Left, pair.Right))
             .WithTrackingName(StepNames.Sources);
-        context.RegisterSourceOutput(
-            generated.Combine(pages),
-            static (output, pair) =>
-            {
-                GeneratedFile file = pair.Left;
-                Report(output, file.Diagnostics, pair.Right);
-                if (file.Text is not null)
-                    output.AddSource(file.HintName, Microsoft.CodeAnalysis.Text.SourceText.From(file.Text, Encoding.UTF8));
-            }
-        );
+        context.RegisterSourceOutput(generated.Combine(pages), static (output, pair) =>
+        {
+            GeneratedFile file = pair.Left;
+            Report(output, file.Diagnostics, pair.Right);
+            if (file.Text is not null)
+                output.AddSource(file.HintName, Microsoft.CodeAnalysis.Text.SourceText.From(file.Text, Encoding.UTF8));
+        });
     }
 
     private static void Report(SourceProductionContext output, EquatableArray<ManifestDiagnostic> diagnostics, string rulePages)

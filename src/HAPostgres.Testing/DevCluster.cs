@@ -47,8 +47,7 @@ public sealed class DevCluster : IDisposable
     public async Task<TestDatabase> CreateDatabaseAsync(string database, CancellationToken cancellationToken = default)
     {
         ClusterTopology topology = _context.Topology;
-        DatabaseTopology declared =
-            topology.Postgres.Databases.FirstOrDefault(d => d.Name == database)
+        DatabaseTopology declared = topology.Postgres.Databases.FirstOrDefault(d => d.Name == database)
             ?? throw new ArgumentException(
                 $"The manifest has no database '{database}'. "
                     + $"Use one of: {string.Join(", ", topology.Postgres.Databases.Select(static d => d.Name))}.",

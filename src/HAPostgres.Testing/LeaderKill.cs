@@ -10,8 +10,7 @@ internal static class LeaderKill
 {
     public static async Task<LeaderChange> RunAsync(CommandContext context, CancellationToken cancel)
     {
-        MemberView old =
-            (await GateWait.ForQuorumAsync(context, cancel)).ServingLeader
+        MemberView old = (await GateWait.ForQuorumAsync(context, cancel)).ServingLeader
             ?? throw DeployException.Failed("There is no leader to kill.", "Run 'hapg dev doctor'.");
         await new FaultDrill(context).KillMemberAsync(old, FaultDrill.ContainerFault, cancel);
         // Patroni reports the old state for some time. Every promotion starts a new timeline.

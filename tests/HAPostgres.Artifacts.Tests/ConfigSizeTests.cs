@@ -16,9 +16,8 @@ public class ConfigSizeTests
               { "role": "c", "privileges": ["write"] }]
             """;
 
-        Assert.Contains(
-            Check(Grants),
-            static d => d.Rule.Id == "HAPG0095" && d.Message.Contains("'patroni/post-bootstrap.sql'", StringComparison.Ordinal)
+        Assert.Contains(Check(Grants), static d =>
+            d.Rule.Id == "HAPG0095" && d.Message.Contains("'patroni/post-bootstrap.sql'", StringComparison.Ordinal)
         );
     }
 

@@ -43,13 +43,10 @@ public partial class HandWrittenStackTests
         string stack = Example.Text("docker-compose.infra.yml");
         Assert.DoesNotContain('$', stack.Replace("$$", "", StringComparison.Ordinal));
         Assert.DoesNotContain("env_file", stack, StringComparison.Ordinal);
-        Assert.All(
-            Example.Services(),
-            static s =>
-                Assert.DoesNotContain(
-                    (s.Service.At("environment") ?? s.Service).Keys(),
-                    static key => key.Contains("PASSWORD", StringComparison.Ordinal)
-                )
+        Assert.All(Example.Services(), static s =>
+            Assert.DoesNotContain((s.Service.At("environment") ?? s.Service).Keys(), static key =>
+                key.Contains("PASSWORD", StringComparison.Ordinal)
+            )
         );
     }
 
@@ -94,13 +91,11 @@ public partial class HandWrittenStackTests
         Assert.Contains(" resolvers swarm resolve-prefer ipv4 init-addr none", s_proxy, StringComparison.Ordinal);
         string[] servers = Lines(Section("backend primary"), "server ");
         Assert.Equal(3, servers.Select(static s => s.Split(' ')[2]).Distinct().Count());
-        Assert.All(
-            Example.Topology.Patroni.Members,
-            member =>
-                Assert.Equal(
-                    [$"{member.Name}.saasodoo-db-infra.internal"],
-                    Example.Stack().Scalars($"services/{member.Name}/networks/pgbouncer-backend/aliases")
-                )
+        Assert.All(Example.Topology.Patroni.Members, member =>
+            Assert.Equal(
+                [$"{member.Name}.saasodoo-db-infra.internal"],
+                Example.Stack().Scalars($"services/{member.Name}/networks/pgbouncer-backend/aliases")
+            )
         );
     }
 
@@ -119,14 +114,11 @@ public partial class HandWrittenStackTests
     [Fact]
     public void D12_deploy_changes_one_member_at_a_time()
     {
-        Assert.All(
-            Example.Services(),
-            static s =>
-            {
-                Assert.Equal("1", s.Service.Scalar("deploy/update_config/parallelism"));
-                Assert.Equal("pause", s.Service.Scalar("deploy/update_config/failure_action"));
-            }
-        );
+        Assert.All(Example.Services(), static s =>
+        {
+            Assert.Equal("1", s.Service.Scalar("deploy/update_config/parallelism"));
+            Assert.Equal("pause", s.Service.Scalar("deploy/update_config/failure_action"));
+        });
     }
 
     [Fact]
@@ -142,13 +134,11 @@ public partial class HandWrittenStackTests
     {
         Assert.All(Example.Services(), static s => Assert.NotNull(s.Service.Scalar("stop_grace_period")));
         YamlSequenceNode mounts = (YamlSequenceNode)Example.Stack().At("services/patroni-node1/volumes")!;
-        Assert.Contains(
-            mounts,
-            static m =>
-                m.Scalar("type") == "tmpfs"
-                && m.Scalar("target") == "/dev/shm"
-                && m.Scalar("tmpfs/size")
-                    == Example.Topology.Patroni.SharedMemory.Bytes.ToString(System.Globalization.CultureInfo.InvariantCulture)
+        Assert.Contains(mounts, static m =>
+            m.Scalar("type") == "tmpfs"
+            && m.Scalar("target") == "/dev/shm"
+            && m.Scalar("tmpfs/size")
+                == Example.Topology.Patroni.SharedMemory.Bytes.ToString(System.Globalization.CultureInfo.InvariantCulture)
         );
         Assert.Contains("clitcpka-idle 30s", s_proxy, StringComparison.Ordinal);
         Assert.Contains("srvtcpka-idle 30s", s_proxy, StringComparison.Ordinal);
@@ -165,22 +155,17 @@ public partial class HandWrittenStackTests
         Assert.DoesNotContain("http://", Example.Text("docker-compose.infra.yml"), StringComparison.Ordinal);
         Assert.Equal("optional", s_member.Scalar("restapi/verify_client"));
         Assert.Equal("patroni", s_member.Scalar("restapi/authentication/username"));
-        Assert.All(
-            s_bootstrap.Scalars("bootstrap/dcs/postgresql/pg_hba"),
-            static line => Assert.Matches("^(local .* (scram-sha-256|peer)|hostssl .* scram-sha-256( clientcert=verify-ca)?)$", line)
+        Assert.All(s_bootstrap.Scalars("bootstrap/dcs/postgresql/pg_hba"), static line =>
+            Assert.Matches("^(local .* (scram-sha-256|peer)|hostssl .* scram-sha-256( clientcert=verify-ca)?)$", line)
         );
     }
 
     [Fact]
-    public void D16_every_service_has_limits_and_reservations() =>
-        Assert.All(
-            Example.Services(),
-            static s =>
-            {
-                Assert.NotNull(s.Service.Scalar("deploy/resources/limits/memory"));
-                Assert.NotNull(s.Service.Scalar("deploy/resources/reservations/memory"));
-            }
-        );
+    public void D16_every_service_has_limits_and_reservations() => Assert.All(Example.Services(), static s =>
+        {
+            Assert.NotNull(s.Service.Scalar("deploy/resources/limits/memory"));
+            Assert.NotNull(s.Service.Scalar("deploy/resources/reservations/memory"));
+        });
 
     [Fact]
     public void D17_roles_are_made_by_sql_that_runs_once_and_not_by_bootstrap_users()
@@ -193,14 +178,11 @@ public partial class HandWrittenStackTests
 
     [Fact]
     public void D18_no_script_needs_a_container_on_its_own_host() =>
-        Assert.All(
-            Example.Artifacts.Where(static a => a.RelativePath.StartsWith("scripts/", StringComparison.Ordinal)),
-            static a =>
-            {
-                Assert.DoesNotContain("docker exec", a.Text, StringComparison.Ordinal);
-                Assert.DoesNotContain("ssh ", a.Text, StringComparison.Ordinal);
-            }
-        );
+        Assert.All(Example.Artifacts.Where(static a => a.RelativePath.StartsWith("scripts/", StringComparison.Ordinal)), static a =>
+        {
+            Assert.DoesNotContain("docker exec", a.Text, StringComparison.Ordinal);
+            Assert.DoesNotContain("ssh ", a.Text, StringComparison.Ordinal);
+        });
 
     [Fact]
     public void D19_the_pools_limits_are_those_that_the_checker_counted()

@@ -29,13 +29,11 @@ public class KnownFaultTests
     public void Every_cluster_has_an_etcd_of_its_own()
     {
         Assert.Equal(["etcd.saasodoo-db-infra.internal:2379"], s_member.Scalars("etcd3/hosts"));
-        Assert.All(
-            s_etcd,
-            static name =>
-                Assert.Contains(
-                    "etcd.saasodoo-db-infra.internal",
-                    Example.Stack().Scalars($"services/{name}/networks/patroni-internal/aliases")
-                )
+        Assert.All(s_etcd, static name =>
+            Assert.Contains(
+                "etcd.saasodoo-db-infra.internal",
+                Example.Stack().Scalars($"services/{name}/networks/patroni-internal/aliases")
+            )
         );
     }
 
@@ -75,16 +73,12 @@ public class KnownFaultTests
     }
 
     [Fact]
-    public void Patronis_api_is_in_no_network_of_applications() =>
-        Assert.All(
-            Example.Topology.Patroni.Members,
-            static m =>
-            {
-                YamlNode service = Example.Stack().At($"services/{m.Name}")!;
-                Assert.Equal(["patroni-internal", "pgbouncer-backend"], service.At("networks")!.Keys());
-                Assert.Null(service.At("ports"));
-            }
-        );
+    public void Patronis_api_is_in_no_network_of_applications() => Assert.All(Example.Topology.Patroni.Members, static m =>
+        {
+            YamlNode service = Example.Stack().At($"services/{m.Name}")!;
+            Assert.Equal(["patroni-internal", "pgbouncer-backend"], service.At("networks")!.Keys());
+            Assert.Null(service.At("ports"));
+        });
 
     [Fact]
     public void No_setting_has_patronis_old_names() =>
@@ -182,36 +176,28 @@ public class KnownFaultTests
         );
 
     [Fact]
-    public void The_initial_cluster_is_the_list_of_members() =>
-        Assert.All(
-            s_etcd,
-            static name =>
-            {
-                YamlNode environment = Example.Stack().At($"services/{name}/environment")!;
-                Assert.Equal(name, environment.Scalar("ETCD_NAME"));
-                Assert.Equal(s_etcd, environment.Scalar("ETCD_INITIAL_CLUSTER")!.Split(',').Select(static m => m.Split('=')[0]));
-                Assert.Equal("saasodoo-db-infra", environment.Scalar("ETCD_INITIAL_CLUSTER_TOKEN"));
-                Assert.Contains(
-                    $"{name}={environment.Scalar("ETCD_INITIAL_ADVERTISE_PEER_URLS")}",
-                    environment.Scalar("ETCD_INITIAL_CLUSTER"),
-                    StringComparison.Ordinal
-                );
-            }
-        );
+    public void The_initial_cluster_is_the_list_of_members() => Assert.All(s_etcd, static name =>
+        {
+            YamlNode environment = Example.Stack().At($"services/{name}/environment")!;
+            Assert.Equal(name, environment.Scalar("ETCD_NAME"));
+            Assert.Equal(s_etcd, environment.Scalar("ETCD_INITIAL_CLUSTER")!.Split(',').Select(static m => m.Split('=')[0]));
+            Assert.Equal("saasodoo-db-infra", environment.Scalar("ETCD_INITIAL_CLUSTER_TOKEN"));
+            Assert.Contains(
+                $"{name}={environment.Scalar("ETCD_INITIAL_ADVERTISE_PEER_URLS")}",
+                environment.Scalar("ETCD_INITIAL_CLUSTER"),
+                StringComparison.Ordinal
+            );
+        });
 
     [Fact]
-    public void Etcd_advertises_names_that_peers_resolve() =>
-        Assert.All(
-            s_etcd,
-            static name =>
-            {
-                YamlNode service = Example.Stack().At($"services/{name}")!;
-                string dns = service.Scalars("networks/patroni-internal/aliases").First();
-                Assert.Equal($"{name}.saasodoo-db-infra.internal", dns);
-                Assert.Equal($"https://{dns}:2379", service.Scalar("environment/ETCD_ADVERTISE_CLIENT_URLS"));
-                Assert.Equal($"https://{dns}:2380", service.Scalar("environment/ETCD_INITIAL_ADVERTISE_PEER_URLS"));
-            }
-        );
+    public void Etcd_advertises_names_that_peers_resolve() => Assert.All(s_etcd, static name =>
+        {
+            YamlNode service = Example.Stack().At($"services/{name}")!;
+            string dns = service.Scalars("networks/patroni-internal/aliases").First();
+            Assert.Equal($"{name}.saasodoo-db-infra.internal", dns);
+            Assert.Equal($"https://{dns}:2379", service.Scalar("environment/ETCD_ADVERTISE_CLIENT_URLS"));
+            Assert.Equal($"https://{dns}:2380", service.Scalar("environment/ETCD_INITIAL_ADVERTISE_PEER_URLS"));
+        });
 
     [Fact]
     public void Etcd_compacts_its_history()
@@ -276,14 +262,10 @@ public class KnownFaultTests
         Assert.All(Example.Services(), static s => Assert.Equal("30s", s.Service.Scalar("deploy/update_config/monitor")));
 
     [Fact]
-    public void Every_log_has_a_limit() =>
-        Assert.All(
-            Example.Services(),
-            static s =>
-            {
-                Assert.Equal("json-file", s.Service.Scalar("logging/driver"));
-                Assert.Equal("50m", s.Service.Scalar("logging/options/max-size"));
-                Assert.Equal("5", s.Service.Scalar("logging/options/max-file"));
-            }
-        );
+    public void Every_log_has_a_limit() => Assert.All(Example.Services(), static s =>
+        {
+            Assert.Equal("json-file", s.Service.Scalar("logging/driver"));
+            Assert.Equal("50m", s.Service.Scalar("logging/options/max-size"));
+            Assert.Equal("5", s.Service.Scalar("logging/options/max-file"));
+        });
 }

@@ -48,25 +48,21 @@ public class NetworkTests
 
     /// <summary>A container that is not counted could find no address left.</summary>
     [Fact]
-    public void Every_container_on_a_network_is_counted_for_the_size_of_its_subnet() =>
-        Assert.All(
-            OverlayNetwork.Of(s_topology),
-            network =>
-            {
-                IEnumerable<string> counted = s_topology
-                    .PlacedByHost()
-                    .SelectMany(static h => h)
-                    .Where(s => network.Users.Contains(s.Role))
-                    .Select(static s => s.Name);
-                string[] attached =
-                [
-                    .. Example
-                        .Services(s_topology)
-                        .Where(s => s.Service.At($"networks/{s_names[network.Setting]}") is not null)
-                        .Select(static s => s.Name),
-                ];
-                Assert.NotEmpty(attached);
-                Assert.Empty(attached.Except(counted));
-            }
-        );
+    public void Every_container_on_a_network_is_counted_for_the_size_of_its_subnet() => Assert.All(OverlayNetwork.Of(s_topology), network =>
+        {
+            IEnumerable<string> counted = s_topology
+                .PlacedByHost()
+                .SelectMany(static h => h)
+                .Where(s => network.Users.Contains(s.Role))
+                .Select(static s => s.Name);
+            string[] attached =
+            [
+                .. Example
+                    .Services(s_topology)
+                    .Where(s => s.Service.At($"networks/{s_names[network.Setting]}") is not null)
+                    .Select(static s => s.Name),
+            ];
+            Assert.NotEmpty(attached);
+            Assert.Empty(attached.Except(counted));
+        });
 }

@@ -39,16 +39,12 @@ public class RenderingTests
     }
 
     [Fact]
-    public void Text_has_line_feeds_and_ends_with_one() =>
-        Assert.All(
-            Example.Artifacts,
-            static a =>
-            {
-                Assert.DoesNotContain('\r', a.Text);
-                Assert.DoesNotContain('\uFEFF', a.Text);
-                Assert.EndsWith("\n", a.Text, StringComparison.Ordinal);
-            }
-        );
+    public void Text_has_line_feeds_and_ends_with_one() => Assert.All(Example.Artifacts, static a =>
+        {
+            Assert.DoesNotContain('\r', a.Text);
+            Assert.DoesNotContain('\uFEFF', a.Text);
+            Assert.EndsWith("\n", a.Text, StringComparison.Ordinal);
+        });
 
     /// <summary>
     /// bash 5.2 misses a process that ends between its look for ended ones and its wait, and waits for the next one: an archive_command
@@ -96,14 +92,12 @@ public class RenderingTests
 
     [Fact]
     public void Images_are_those_of_the_repository_with_the_version_filled_in() =>
-        Assert.All(
-            Example.Artifacts.Where(static a => a.RelativePath.StartsWith("images/", StringComparison.Ordinal)),
-            static a =>
-                Assert.Equal(
-                    File.ReadAllText(Path.Combine(Example.Root, "templates", a.RelativePath))
-                        .Replace("@VERSION@", ProductVersion.Full, StringComparison.Ordinal),
-                    a.Text
-                )
+        Assert.All(Example.Artifacts.Where(static a => a.RelativePath.StartsWith("images/", StringComparison.Ordinal)), static a =>
+            Assert.Equal(
+                File.ReadAllText(Path.Combine(Example.Root, "templates", a.RelativePath))
+                    .Replace("@VERSION@", ProductVersion.Full, StringComparison.Ordinal),
+                a.Text
+            )
         );
 
     [Fact]

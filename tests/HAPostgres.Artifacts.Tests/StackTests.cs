@@ -15,10 +15,8 @@ public class StackTests
     {
         Assert.Equal("./topology.json", Example.Stack().Scalar("configs/topology/file"));
         Assert.Matches("^saasodoo-db-infra_topology_[0-9a-f]{12}$", Example.Stack().Scalar("configs/topology/name")!);
-        Assert.All(
-            Example.Services(),
-            static s =>
-                Assert.DoesNotContain(s.Service.At("configs") as YamlSequenceNode ?? [], static c => c.Scalar("source") == "topology")
+        Assert.All(Example.Services(), static s =>
+            Assert.DoesNotContain(s.Service.At("configs") as YamlSequenceNode ?? [], static c => c.Scalar("source") == "topology")
         );
         Assert.Equal(
             Example.Topology,
@@ -183,22 +181,14 @@ public class StackTests
     [Fact]
     public void Secrets_come_from_outside_and_only_the_services_user_reads_them()
     {
-        Assert.All(
-            ((YamlMappingNode)Example.Stack().At("secrets")!).Children.Values,
-            static s => Assert.Equal("true", s.Scalar("external"))
+        Assert.All(((YamlMappingNode)Example.Stack().At("secrets")!).Children.Values, static s =>
+            Assert.Equal("true", s.Scalar("external"))
         );
-        Assert.All(
-            Example.Services(),
-            static s =>
-                Assert.All(
-                    (YamlSequenceNode)s.Service["secrets"],
-                    static m =>
-                    {
-                        Assert.Equal("0400", m.Scalar("mode"));
-                        Assert.Equal("999", m.Scalar("uid"));
-                    }
-                )
-        );
+        Assert.All(Example.Services(), static s => Assert.All((YamlSequenceNode)s.Service["secrets"], static m =>
+            {
+                Assert.Equal("0400", m.Scalar("mode"));
+                Assert.Equal("999", m.Scalar("uid"));
+            }));
     }
 
     [Theory]
@@ -214,9 +204,8 @@ public class StackTests
 
     [Fact]
     public void No_document_tells_clients_to_check_less_than_the_name() =>
-        Assert.All(
-            Example.Artifacts.Where(static a => a.RelativePath.EndsWith(".md", StringComparison.Ordinal)),
-            static a => Assert.DoesNotMatch("sslmode=(?!verify-full)|SSL Mode=(?!VerifyFull)", a.Text)
+        Assert.All(Example.Artifacts.Where(static a => a.RelativePath.EndsWith(".md", StringComparison.Ordinal)), static a =>
+            Assert.DoesNotMatch("sslmode=(?!verify-full)|SSL Mode=(?!VerifyFull)", a.Text)
         );
 
     [Fact]

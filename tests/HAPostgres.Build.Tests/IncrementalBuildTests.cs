@@ -187,9 +187,8 @@ public class IncrementalBuildTests
         NothingIsCommittable();
 
         void NothingIsCommittable() =>
-            Assert.DoesNotContain(
-                project.Git("status", "--porcelain", "--untracked-files=all").Split('\n'),
-                static l => l.EndsWith(".env", StringComparison.Ordinal) || l.EndsWith("ca.key", StringComparison.Ordinal)
+            Assert.DoesNotContain(project.Git("status", "--porcelain", "--untracked-files=all").Split('\n'), static l =>
+                l.EndsWith(".env", StringComparison.Ordinal) || l.EndsWith("ca.key", StringComparison.Ordinal)
             );
     }
 

@@ -35,10 +35,8 @@ public sealed class ApplicationTests : IClassFixture<Servers>, IDisposable
         _server.Sql("SELECT pg_reload_conf()");
         _server.Until($"SELECT pg_conf_load_time() > '{loaded}'", "t");
         _services = new ServiceCollection()
-            .AddHAPostgres(
-                Servers.Shop,
-                _configuration,
-                npgsql => (npgsql.ConnectionStringBuilder.Port, npgsql.ConnectionStringBuilder.SslMode) = (_server.Port, SslMode.Disable)
+            .AddHAPostgres(Servers.Shop, _configuration, npgsql =>
+                (npgsql.ConnectionStringBuilder.Port, npgsql.ConnectionStringBuilder.SslMode) = (_server.Port, SslMode.Disable)
             )
             .AddDbContext<Notes>(static (services, options) => options.UseHAPostgres(services).OneOfMany())
             .BuildServiceProvider();

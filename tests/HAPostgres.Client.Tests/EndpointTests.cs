@@ -123,10 +123,8 @@ public sealed class EndpointTests
     [Fact]
     public async Task A_missing_secret_is_reported_by_the_first_connection()
     {
-        await using HAPostgresDataSource shop = new(
-            Servers.Shop,
-            new() { Hosts = "127.0.0.1" },
-            configure: static npgsql => npgsql.ConnectionStringBuilder.Port = 1
+        await using HAPostgresDataSource shop = new(Servers.Shop, new() { Hosts = "127.0.0.1" }, configure: static npgsql =>
+            npgsql.ConnectionStringBuilder.Port = 1
         );
         Assert.NotNull(shop.Pool.DataSource);
 

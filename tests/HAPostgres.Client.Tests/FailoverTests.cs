@@ -16,20 +16,16 @@ public sealed class FailoverTests(Servers servers) : IClassFixture<Servers>
         await using HAPostgresDataSource shop = servers.Connect();
         await shop.RunAsync("CREATE TABLE orders (id uuid)");
 
-        await Endure(
-            "orders",
-            id =>
-                shop.RunAsync(
-                    async (connection, cancel) =>
+        await Endure("orders", id => shop.RunAsync(
+                async (connection, cancel) =>
+                {
+                    await using NpgsqlCommand command = new("INSERT INTO orders VALUES ($1)", connection)
                     {
-                        await using NpgsqlCommand command = new("INSERT INTO orders VALUES ($1)", connection)
-                        {
-                            Parameters = { new() { Value = id } },
-                        };
-                        await command.ExecuteNonQueryAsync(cancel);
-                    }
-                )
-        );
+                        Parameters = { new() { Value = id } },
+                    };
+                    await command.ExecuteNonQueryAsync(cancel);
+                }
+            ));
     }
 
     [Fact]
@@ -38,29 +34,26 @@ public sealed class FailoverTests(Servers servers) : IClassFixture<Servers>
         await using HAPostgresDataSource shop = servers.Connect();
         await shop.RunAsync("CREATE TABLE items (id uuid PRIMARY KEY, number bigserial, changes int NOT NULL)");
 
-        await Endure(
-            "items",
-            async id =>
+        await Endure("items", async id =>
+        {
+            await using ShopContext context = new(shop);
+            Item item = new() { Id = id };
+            context.Add(item);
+            await context.SaveChangesAsync();
+            Assert.NotEqual(0, item.Number);
+            // A repeated one would count twice.
+            await context
+                .Items.Where(i => i.Id == id)
+                .ExecuteUpdateAsync(static s => s.SetProperty(static i => i.Changes, static i => i.Changes + 1));
+            // ExecuteUpdate does not update the tracked entity.
+            context.ChangeTracker.Clear();
+            await context.RunAsync(async cancel =>
             {
-                await using ShopContext context = new(shop);
-                Item item = new() { Id = id };
-                context.Add(item);
-                await context.SaveChangesAsync();
-                Assert.NotEqual(0, item.Number);
-                // A repeated one would count twice.
-                await context
-                    .Items.Where(i => i.Id == id)
-                    .ExecuteUpdateAsync(static s => s.SetProperty(static i => i.Changes, static i => i.Changes + 1));
-                // ExecuteUpdate does not update the tracked entity.
-                context.ChangeTracker.Clear();
-                await context.RunAsync(async cancel =>
-                {
-                    Item found = await context.Items.SingleAsync(i => i.Id == id, cancel);
-                    found.Changes++;
-                    return await context.SaveChangesAsync(cancel);
-                });
-            }
-        );
+                Item found = await context.Items.SingleAsync(i => i.Id == id, cancel);
+                found.Changes++;
+                return await context.SaveChangesAsync(cancel);
+            });
+        });
         Assert.Equal("", servers.LeadingServer.Sql("SELECT id, changes FROM items WHERE changes <> 2", "shop"));
     }
 

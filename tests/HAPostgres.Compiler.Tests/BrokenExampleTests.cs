@@ -44,9 +44,8 @@ public class BrokenExampleTests
     [Fact]
     public void All_of_them_are_reported_in_one_build()
     {
-        string text = Mistakes.Aggregate(
-            Samples.Example.Text,
-            static (text, mistake) => Break(text, mistake.Data.Item1, mistake.Data.Item2)
+        string text = Mistakes.Aggregate(Samples.Example.Text, static (text, mistake) =>
+            Break(text, mistake.Data.Item1, mistake.Data.Item2)
         );
 
         EquatableArray<ManifestDiagnostic> found = ManifestCompiler.Compile(new ManifestFile("cluster.hapg.json", text)).Diagnostics;

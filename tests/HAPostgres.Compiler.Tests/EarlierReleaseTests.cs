@@ -58,9 +58,8 @@ public class EarlierReleaseTests
         ClusterTopology deployed = TopologyJson.Read(Read(cluster, "topology.json"), wanted);
 
         Assert.DoesNotContain(TopologyChanges.Check(deployed, wanted), static f => f.Rule.Severity == RuleSeverity.Error);
-        Assert.Contains(
-            TopologyChanges.Check(deployed, wanted with { Postgres = wanted.Postgres with { Version = 18 } }),
-            static f => f.Rule.Id == "HAPG3202"
+        Assert.Contains(TopologyChanges.Check(deployed, wanted with { Postgres = wanted.Postgres with { Version = 18 } }), static f =>
+            f.Rule.Id == "HAPG3202"
         );
     }
 
@@ -76,9 +75,8 @@ public class EarlierReleaseTests
     {
         string page = File.ReadAllText(Path.Combine(Samples.Root, "docs", "settings.md"));
 
-        Assert.DoesNotContain(
-            File.ReadLines(Path.Combine(s_releases, release, "settings.txt")),
-            s => !page.Contains($"\n| `{s}` |", StringComparison.Ordinal)
+        Assert.DoesNotContain(File.ReadLines(Path.Combine(s_releases, release, "settings.txt")), s =>
+            !page.Contains($"\n| `{s}` |", StringComparison.Ordinal)
         );
     }
 

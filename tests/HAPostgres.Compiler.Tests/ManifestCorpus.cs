@@ -84,9 +84,8 @@ internal static partial class ManifestCorpus
         foreach ((string memory, int cpus) in new[] { ("1GB", 1), ("2GB", 2), ("8GB", 4), ("32GB", 8), ("512GB", 96) })
             yield return Enumerable
                 .Range(0, hosts.Items.Count)
-                .Aggregate(
-                    manifest,
-                    (text, i) => ManifestText.Set(ManifestText.Set(text, $"hosts[{i}].memory", memory), $"hosts[{i}].cpus", cpus)
+                .Aggregate(manifest, (text, i) =>
+                    ManifestText.Set(ManifestText.Set(text, $"hosts[{i}].memory", memory), $"hosts[{i}].cpus", cpus)
                 );
         foreach (int version in new[] { 15, 18 })
             yield return ManifestText.Set(manifest, "postgres.version", version);

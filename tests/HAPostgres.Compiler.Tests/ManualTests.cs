@@ -27,9 +27,8 @@ public class ManualTests
         string docs = Path.Combine(Samples.Root, "docs"),
             index = File.ReadAllText(Path.Combine(docs, "README.md"));
 
-        Assert.All(
-            Directory.GetFiles(docs, "*.md").Select(Path.GetFileName).Except(["README.md"]),
-            page => Assert.Contains($"]({page})", index, StringComparison.Ordinal)
+        Assert.All(Directory.GetFiles(docs, "*.md").Select(Path.GetFileName).Except(["README.md"]), page =>
+            Assert.Contains($"]({page})", index, StringComparison.Ordinal)
         );
     }
 

@@ -14,12 +14,8 @@ public partial class RecipeTests
         MatchCollection sections = Section().Matches(File.ReadAllText(Path.Combine(Samples.Root, "docs", page)));
 
         Assert.NotEmpty(sections);
-        Assert.All(
-            sections.Select(static m => m.Groups["json"].Value),
-            json =>
-                Assert.Empty(
-                    Samples.Compile($$"""{ "name": "orders", "hosts": ["a", "b", "c"], {{otherSections}} {{json}} }""").Diagnostics
-                )
+        Assert.All(sections.Select(static m => m.Groups["json"].Value), json =>
+            Assert.Empty(Samples.Compile($$"""{ "name": "orders", "hosts": ["a", "b", "c"], {{otherSections}} {{json}} }""").Diagnostics)
         );
     }
 

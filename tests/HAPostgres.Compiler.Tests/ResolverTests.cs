@@ -192,9 +192,8 @@ public class ResolverTests
 
     [Fact]
     public void Every_private_key_is_mounted_by_one_kind_of_service() =>
-        Assert.All(
-            Resolve("""["a", "b", "c"]""").Secrets.Where(static s => s.Kind == SecretKind.PrivateKey),
-            static s => Assert.Single(s.MountedBy)
+        Assert.All(Resolve("""["a", "b", "c"]""").Secrets.Where(static s => s.Kind == SecretKind.PrivateKey), static s =>
+            Assert.Single(s.MountedBy)
         );
 
     private static ClusterTopology Resolve(string hosts) =>

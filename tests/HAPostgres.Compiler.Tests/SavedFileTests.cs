@@ -101,15 +101,12 @@ public sealed class SavedFileTests : IDisposable
 
     /// <summary>Compiles the file as a manifest and as an overlay.</summary>
     private static void AssertRejected(ManifestFile file, string position, string words) =>
-        Assert.All(
-            [ManifestCompiler.Compile(file), ManifestCompiler.Compile(Samples.Example, file)],
-            result =>
-            {
-                ManifestDiagnostic found = Assert.Single(result.Diagnostics);
-                Assert.Equal((RuleSeverity.Error, file.Path + position), (found.Rule.Severity, found.Location.ToString()));
-                Assert.Matches(words, found.Message);
-            }
-        );
+        Assert.All([ManifestCompiler.Compile(file), ManifestCompiler.Compile(Samples.Example, file)], result =>
+        {
+            ManifestDiagnostic found = Assert.Single(result.Diagnostics);
+            Assert.Equal((RuleSeverity.Error, file.Path + position), (found.Rule.Severity, found.Location.ToString()));
+            Assert.Matches(words, found.Message);
+        });
 
     private string Save(string name, string text, string encoding)
     {

@@ -97,9 +97,8 @@ public class SuppressionTests
     {
         foreach (RuleDescriptor rule in RuleCatalogue.All.Where(static r => !r.Suppressible))
             Assert.Equal("HAPG0010", Assert.Single(Compile(Suppress(rule.Id, "x")).Diagnostics).Rule.Id);
-        Assert.All(
-            RuleCatalogue.All.Where(static r => r.Id[4] is '0' or '8'),
-            static r => Assert.True(!r.Suppressible || r.Severity == RuleSeverity.Warning, r.Id)
+        Assert.All(RuleCatalogue.All.Where(static r => r.Id[4] is '0' or '8'), static r =>
+            Assert.True(!r.Suppressible || r.Severity == RuleSeverity.Warning, r.Id)
         );
     }
 

@@ -9,9 +9,8 @@ public class TopologyChangesTests
 
     [Fact]
     public void No_change_is_no_finding_whatever_the_cluster() =>
-        Assert.All(
-            Rules.RuleCatalogue.Rules.Select(static r => Samples.Compile(RulePage.Of(r.Descriptor.Id).Good).Topology!),
-            static t => Assert.Empty(TopologyChanges.Check(t, t))
+        Assert.All(Rules.RuleCatalogue.Rules.Select(static r => Samples.Compile(RulePage.Of(r.Descriptor.Id).Good).Topology!), static t =>
+            Assert.Empty(TopologyChanges.Check(t, t))
         );
 
     [Theory]
@@ -69,9 +68,8 @@ public class TopologyChangesTests
     [Fact]
     public void A_host_that_leaves_is_one_finding_that_names_both_members()
     {
-        ChangeFinding found = Assert.Single(
-            Check("", "", """["a", "b", "c"]""", """["a", "b"]"""),
-            static f => f.Rule.Severity == RuleSeverity.Error
+        ChangeFinding found = Assert.Single(Check("", "", """["a", "b", "c"]""", """["a", "b"]"""), static f =>
+            f.Rule.Severity == RuleSeverity.Error
         );
 
         Assert.Equal(("HAPG1201", "--remove-members"), (found.Rule.Id, found.Permission));
@@ -83,9 +81,8 @@ public class TopologyChangesTests
     public void Nothing_permits_a_lower_version() =>
         Assert.Null(
             Assert
-                .Single(
-                    Check("\"postgres\": { \"version\": 18 }", "\"postgres\": { \"version\": 15 }"),
-                    static f => f.Rule.Id == "HAPG3201"
+                .Single(Check("\"postgres\": { \"version\": 18 }", "\"postgres\": { \"version\": 15 }"), static f =>
+                    f.Rule.Id == "HAPG3201"
                 )
                 .Permission
         );
@@ -227,9 +224,8 @@ public class TopologyChangesTests
                 .ToEquatableArray(),
         };
 
-        Assert.DoesNotContain(
-            TopologyChanges.Check(TopologyJson.Read(TopologyJson.Write(deployed), wanted), wanted),
-            static f => f.Rule.Id == "HAPG8201"
+        Assert.DoesNotContain(TopologyChanges.Check(TopologyJson.Read(TopologyJson.Write(deployed), wanted), wanted), static f =>
+            f.Rule.Id == "HAPG8201"
         );
     }
 

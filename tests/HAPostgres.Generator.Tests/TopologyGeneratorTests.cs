@@ -109,9 +109,8 @@ public class TopologyGeneratorTests
         project.Run();
 
         Assert.Equal("HAPG0003", Assert.Single(project.Diagnostics).Id);
-        Assert.DoesNotContain(
-            project.Output.GetDiagnostics(TestContext.Current.CancellationToken),
-            static d => d.Severity == DiagnosticSeverity.Error
+        Assert.DoesNotContain(project.Output.GetDiagnostics(TestContext.Current.CancellationToken), static d =>
+            d.Severity == DiagnosticSeverity.Error
         );
     }
 

@@ -75,20 +75,17 @@ public class ExtensionImageTests
 
     /// <summary>Builds the image of the cluster's own members, and runs a script in it.</summary>
     private static Task<string> InImageOf(ClusterTopology topology, string script, params (string Path, string Text)[] files) =>
-        WithImageOf(
-            topology,
-            async () =>
-            {
-                (int code, string output) = await ToolImage.Run(
-                    topology.Patroni.Image,
-                    script,
-                    files.ToDictionary(static f => f.Path, static f => f.Text),
-                    ["--tmpfs", "/tmp:exec,mode=1777,size=1g"]
-                );
-                Assert.True(code == 0, output);
-                return output;
-            }
-        );
+        WithImageOf(topology, async () =>
+        {
+            (int code, string output) = await ToolImage.Run(
+                topology.Patroni.Image,
+                script,
+                files.ToDictionary(static f => f.Path, static f => f.Text),
+                ["--tmpfs", "/tmp:exec,mode=1777,size=1g"]
+            );
+            Assert.True(code == 0, output);
+            return output;
+        });
 
     internal static async Task<string> WithImageOf(ClusterTopology topology, Func<Task<string>> use)
     {

@@ -40,9 +40,8 @@ public sealed class ImageBuildTests : IDisposable
         try
         {
             Assert.Equal(images, (await engine.FindAsync(images, Cancel)).Keys);
-            Assert.Contains(
-                await engine.PackagesAsync(images[0], platform, pull: false, Cancel),
-                static p => p.StartsWith("haproxy\t", StringComparison.Ordinal)
+            Assert.Contains(await engine.PackagesAsync(images[0], platform, pull: false, Cancel), static p =>
+                p.StartsWith("haproxy\t", StringComparison.Ordinal)
             );
             Assert.Matches("^HAPostgres", (await engine.DockerAsync(["run", "--rm", "--network=none", images[1], "--version"], Cancel))[0]);
         }

@@ -106,9 +106,7 @@ public sealed class ImageCopyTests : IAsyncLifetime
         Engine(name, $"""case $2/$3 in load/*) {load} ;; image/ls) "$@" {_repository} ;; *) "$@" ;; esac""");
 
     private ImageEngine Engine(string name, string script) =>
-        new(
-            new LocalPrograms(),
-            name,
-            line => new("bash", ["-c", script, "bash", .. line]) { WorkingDirectory = _folder, Environment = { ["DOCKER_HOST"] = _engine } }
+        new(new LocalPrograms(), name, line =>
+            new("bash", ["-c", script, "bash", .. line]) { WorkingDirectory = _folder, Environment = { ["DOCKER_HOST"] = _engine } }
         );
 }

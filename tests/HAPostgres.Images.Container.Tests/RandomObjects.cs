@@ -61,16 +61,11 @@ internal static class RandomObjects
         May(random, database, "connectionLimit", () => random.Next(100, 200));
         May(random, database, "settings", () => Settings(random));
         May(random, database, "encoding", () => random.Next(2) == 0 ? "UTF8" : "LATIN1");
-        May(
-            random,
-            database,
-            "locale",
-            () =>
-            {
-                database["localeProvider"] = random.Next(2) == 0 ? "icu" : "libc";
-                return (string)database["localeProvider"] == "icu" ? "de-DE-u-ks-level2-co-phonebk" : "C";
-            }
-        );
+        May(random, database, "locale", () =>
+        {
+            database["localeProvider"] = random.Next(2) == 0 ? "icu" : "libc";
+            return (string)database["localeProvider"] == "icu" ? "de-DE-u-ks-level2-co-phonebk" : "C";
+        });
         if (!database.ContainsKey("encoding") && !database.ContainsKey("locale"))
             May(random, database, "template", static () => "template0");
         string owner = database.TryGetValue("owner", out object? stated) ? (string)stated : roles[0];

@@ -49,82 +49,62 @@ internal sealed class InMemoryObjects(InMemorySwarm swarm)
 
     public IList<SwarmConfig> ListConfigs() => [.. _configs];
 
-    public SwarmCreateConfigResponse CreateConfig(SwarmConfigSpec spec) =>
-        swarm.Change(
-            "create config",
-            spec.Name!,
-            () =>
+    public SwarmCreateConfigResponse CreateConfig(SwarmConfigSpec spec) => swarm.Change("create config", spec.Name!, () =>
+        {
+            if (_configs.Any(c => c.Spec!.Name == spec.Name))
+                throw Conflict($"config {spec.Name} already exists");
+            SwarmConfig config = new()
             {
-                if (_configs.Any(c => c.Spec!.Name == spec.Name))
-                    throw Conflict($"config {spec.Name} already exists");
-                SwarmConfig config = new()
+                ID = swarm.NewId("config"),
+                Spec = new()
                 {
-                    ID = swarm.NewId("config"),
-                    Spec = new()
-                    {
-                        Name = spec.Name,
-                        Labels = spec.Labels?.ToDictionary()!,
-                        Data = spec.Data?.ToArray()!,
-                    },
-                    CreatedAt = swarm.Now(),
-                };
-                _configs.Add(config);
-                return new SwarmCreateConfigResponse { ID = config.ID };
-            }
-        );
+                    Name = spec.Name,
+                    Labels = spec.Labels?.ToDictionary()!,
+                    Data = spec.Data?.ToArray()!,
+                },
+                CreatedAt = swarm.Now(),
+            };
+            _configs.Add(config);
+            return new SwarmCreateConfigResponse { ID = config.ID };
+        });
 
-    public void RemoveConfig(string name) =>
-        swarm.Change(
-            "remove config",
-            _configs.Find(c => c.ID == name)?.Spec!.Name ?? name,
-            () =>
-            {
-                SwarmConfig config = _configs.Find(c => c.ID == name || c.Spec!.Name == name) ?? throw NotFound($"config {name} not found");
-                if (UserOf(static c => c.Configs?.Select(static s => s.ConfigID), config.ID) is { } user)
-                    throw InUse($"config '{config.Spec!.Name}' is in use by the following service: {user}");
-                return _configs.Remove(config);
-            }
-        );
+    public void RemoveConfig(string name) => swarm.Change("remove config", _configs.Find(c => c.ID == name)?.Spec!.Name ?? name, () =>
+        {
+            SwarmConfig config = _configs.Find(c => c.ID == name || c.Spec!.Name == name) ?? throw NotFound($"config {name} not found");
+            if (UserOf(static c => c.Configs?.Select(static s => s.ConfigID), config.ID) is { } user)
+                throw InUse($"config '{config.Spec!.Name}' is in use by the following service: {user}");
+            return _configs.Remove(config);
+        });
 
     public IList<Secret> ListSecrets() => [.. _secrets];
 
-    public SecretCreateResponse CreateSecret(SwarmSecretSpec spec) =>
-        swarm.Change(
-            "create secret",
-            spec.Name!,
-            () =>
+    public SecretCreateResponse CreateSecret(SwarmSecretSpec spec) => swarm.Change("create secret", spec.Name!, () =>
+        {
+            if (_secrets.Any(s => s.Spec!.Name == spec.Name))
+                throw Conflict($"secret {spec.Name} already exists");
+            // The engine never gives the value back.
+            Secret secret = new()
             {
-                if (_secrets.Any(s => s.Spec!.Name == spec.Name))
-                    throw Conflict($"secret {spec.Name} already exists");
-                // The engine never gives the value back.
-                Secret secret = new()
-                {
-                    ID = swarm.NewId("secret"),
-                    Spec = new SwarmSecretSpec { Name = spec.Name, Labels = spec.Labels },
-                    CreatedAt = swarm.Now(),
-                };
-                _secrets.Add(secret);
-                _values[secret.ID] = Encoding.UTF8.GetString([.. spec.Data ?? []]);
-                return new SecretCreateResponse { ID = secret.ID };
-            }
-        );
+                ID = swarm.NewId("secret"),
+                Spec = new SwarmSecretSpec { Name = spec.Name, Labels = spec.Labels },
+                CreatedAt = swarm.Now(),
+            };
+            _secrets.Add(secret);
+            _values[secret.ID] = Encoding.UTF8.GetString([.. spec.Data ?? []]);
+            return new SecretCreateResponse { ID = secret.ID };
+        });
 
     /// <returns>The secrets that a container finds, by file.</returns>
     public IReadOnlyDictionary<string, string> MountedBy(ContainerSpec container) =>
         (container.Secrets ?? []).ToDictionary(static s => s.File!.Name!, s => _values[s.SecretID!]);
 
-    public void RemoveSecret(string name) =>
-        swarm.Change(
-            "remove secret",
-            _secrets.Find(s => s.ID == name)?.Spec!.Name ?? name,
-            () =>
-            {
-                Secret secret = _secrets.Find(s => s.ID == name || s.Spec!.Name == name) ?? throw NotFound($"secret {name} not found");
-                if (UserOf(static c => c.Secrets?.Select(static s => s.SecretID), secret.ID) is { } user)
-                    throw InUse($"secret '{secret.Spec!.Name}' is in use by the following service: {user}");
-                return _secrets.Remove(secret);
-            }
-        );
+    public void RemoveSecret(string name) => swarm.Change("remove secret", _secrets.Find(s => s.ID == name)?.Spec!.Name ?? name, () =>
+        {
+            Secret secret = _secrets.Find(s => s.ID == name || s.Spec!.Name == name) ?? throw NotFound($"secret {name} not found");
+            if (UserOf(static c => c.Secrets?.Select(static s => s.SecretID), secret.ID) is { } user)
+                throw InUse($"secret '{secret.Spec!.Name}' is in use by the following service: {user}");
+            return _secrets.Remove(secret);
+        });
 
     public IList<NetworkResponse> ListNetworks(NetworksListParameters? parameters)
     {
@@ -140,46 +120,33 @@ internal sealed class InMemoryObjects(InMemorySwarm swarm)
         ];
     }
 
-    public NetworksCreateResponse CreateNetwork(NetworksCreateParameters network) =>
-        swarm.Change(
-            "create network",
-            network.Name!,
-            () =>
+    public NetworksCreateResponse CreateNetwork(NetworksCreateParameters network) => swarm.Change("create network", network.Name!, () =>
+        {
+            if (_networks.Any(n => n.Name == network.Name))
+                throw Conflict($"network with name {network.Name} already exists");
+            NetworkResponse made = new()
             {
-                if (_networks.Any(n => n.Name == network.Name))
-                    throw Conflict($"network with name {network.Name} already exists");
-                NetworkResponse made = new()
-                {
-                    ID = swarm.NewId("net"),
-                    Name = network.Name,
-                    Scope = "swarm",
-                    Driver = network.Driver ?? "overlay",
-                    Attachable = network.Attachable == true,
-                    Internal = network.Internal == true,
-                    Options = network.Options,
-                    Labels = network.Labels,
-                    IPAM = network.IPAM!,
-                };
-                _networks.Add(made);
-                return new NetworksCreateResponse { ID = made.ID };
-            }
-        );
+                ID = swarm.NewId("net"),
+                Name = network.Name,
+                Scope = "swarm",
+                Driver = network.Driver ?? "overlay",
+                Attachable = network.Attachable == true,
+                Internal = network.Internal == true,
+                Options = network.Options,
+                Labels = network.Labels,
+                IPAM = network.IPAM!,
+            };
+            _networks.Add(made);
+            return new NetworksCreateResponse { ID = made.ID };
+        });
 
-    public void RemoveNetwork(string name) =>
-        swarm.Change(
-            "remove network",
-            name,
-            () =>
-            {
-                NetworkResponse network =
-                    _networks.Find(n => n.ID == name || n.Name == name) ?? throw NotFound($"network {name} not found");
-                if (
-                    swarm.Services.FirstOrDefault(s => s.Spec!.TaskTemplate?.Networks?.Any(n => n.Target == network.ID) == true) is { } user
-                )
-                    throw InUse($"network {network.ID} is in use by service {user.ID}");
-                return _networks.Remove(network);
-            }
-        );
+    public void RemoveNetwork(string name) => swarm.Change("remove network", name, () =>
+        {
+            NetworkResponse network = _networks.Find(n => n.ID == name || n.Name == name) ?? throw NotFound($"network {name} not found");
+            if (swarm.Services.FirstOrDefault(s => s.Spec!.TaskTemplate?.Networks?.Any(n => n.Target == network.ID) == true) is { } user)
+                throw InUse($"network {network.ID} is in use by service {user.ID}");
+            return _networks.Remove(network);
+        });
 
     public void RemoveStack(string stack)
     {

@@ -77,8 +77,9 @@ internal sealed class InMemoryRoles(InMemorySwarm swarm, Func<ClusterTopology> t
                 ContainerSpec container = task.Spec!.ContainerSpec!;
                 IReadOnlyDictionary<string, string> mounted = swarm.Objects.MountedBy(container);
                 bool pooler = service.Spec!.Name == $"{topology().Name}_{ServiceNames.PgBouncer}";
-                string second =
-                    (container.Env ?? []).FirstOrDefault(static e => e.StartsWith("HAPG_LOOKUP_ROLE=", StringComparison.Ordinal)) ?? "";
+                string second = (container.Env ?? []).FirstOrDefault(static e =>
+                    e.StartsWith("HAPG_LOOKUP_ROLE=", StringComparison.Ordinal)
+                ) ?? "";
                 found.AddRange(
                     RolePassword
                         .Own(topology())

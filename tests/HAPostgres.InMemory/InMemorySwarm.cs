@@ -224,41 +224,31 @@ internal sealed class InMemorySwarm
         return await created.WaitAsync(cancel);
     }
 
-    public ServiceUpdateResponse Update(string id, ServiceUpdateParameters update) =>
-        Change(
-            "update",
-            NameOf(id),
-            () =>
+    public ServiceUpdateResponse Update(string id, ServiceUpdateParameters update) => Change("update", NameOf(id), () =>
+        {
+            SwarmService there = Find(id);
+            if ((long)there.Version!.Index! != update.Version)
+                throw OutOfSequence();
+            _services[_services.IndexOf(there)] = new SwarmService
             {
-                SwarmService there = Find(id);
-                if ((long)there.Version!.Index! != update.Version)
-                    throw OutOfSequence();
-                _services[_services.IndexOf(there)] = new SwarmService
-                {
-                    ID = there.ID,
-                    Spec = Copy(update.Service!),
-                    Version = Next(),
-                    CreatedAt = there.CreatedAt,
-                    UpdatedAt = Now(),
-                    UpdateStatus = new UpdateStatus(),
-                };
-                _tasks.Reconcile([Find(id)]);
-                return new ServiceUpdateResponse();
-            }
-        );
+                ID = there.ID,
+                Spec = Copy(update.Service!),
+                Version = Next(),
+                CreatedAt = there.CreatedAt,
+                UpdatedAt = Now(),
+                UpdateStatus = new UpdateStatus(),
+            };
+            _tasks.Reconcile([Find(id)]);
+            return new ServiceUpdateResponse();
+        });
 
-    public void RemoveService(string name) =>
-        Change(
-            "remove",
-            NameOf(name),
-            () =>
-            {
-                SwarmService there = Find(name);
-                _services.Remove(there);
-                _tasks.Forget(there);
-                return true;
-            }
-        );
+    public void RemoveService(string name) => Change("remove", NameOf(name), () =>
+        {
+            SwarmService there = Find(name);
+            _services.Remove(there);
+            _tasks.Forget(there);
+            return true;
+        });
 
     /// <summary>As <c>docker stack rm</c>, which also removes the configs, secrets and networks that have the stack's label.</summary>
     public void RemoveStack(string stack)
@@ -292,50 +282,40 @@ internal sealed class InMemorySwarm
 
     public NodeListResponse InspectNode(string id) => Shown(Node(id));
 
-    public void UpdateNode(string id, ulong version, NodeUpdateParameters spec) =>
-        Change(
-            "label",
-            Node(id).Description!.Hostname!,
-            () =>
-            {
-                NodeListResponse node = Node(id);
-                if (node.Version!.Index != version)
-                    throw OutOfSequence();
-                node.Spec = Copy(spec);
-                node.Version = Next();
-                _tasks.Reconcile(_services);
-                return true;
-            }
-        );
+    public void UpdateNode(string id, ulong version, NodeUpdateParameters spec) => Change("label", Node(id).Description!.Hostname!, () =>
+        {
+            NodeListResponse node = Node(id);
+            if (node.Version!.Index != version)
+                throw OutOfSequence();
+            node.Spec = Copy(spec);
+            node.Version = Next();
+            _tasks.Reconcile(_services);
+            return true;
+        });
 
     private async Task<ServiceCreateResponse> CreateAsync(ServiceSpec spec)
     {
         await Creation;
-        return Change(
-            "create",
-            spec.Name!,
-            () =>
+        return Change("create", spec.Name!, () =>
+        {
+            if (_services.Any(s => s.Spec!.Name == spec.Name))
+                throw Conflict($"service {spec.Name} already exists");
+            SwarmService service = new()
             {
-                if (_services.Any(s => s.Spec!.Name == spec.Name))
-                    throw Conflict($"service {spec.Name} already exists");
-                SwarmService service = new()
-                {
-                    ID = NewId("service"),
-                    Spec = CopyWithoutAgent(spec),
-                    Version = Next(),
-                    CreatedAt = Now(),
-                    UpdatedAt = Now(),
-                };
-                // The engine resolves the names of networks, and of nothing else.
-                foreach (NetworkAttachmentConfig network in service.Spec.TaskTemplate?.Networks ?? [])
-                    network.Target =
-                        Objects.NetworkId(network.Target)
-                        ?? throw Because(HttpStatusCode.InternalServerError, $"network {network.Target} not found");
-                _services.Add(service);
-                _tasks.Reconcile([service]);
-                return new ServiceCreateResponse { ID = service.ID };
-            }
-        );
+                ID = NewId("service"),
+                Spec = CopyWithoutAgent(spec),
+                Version = Next(),
+                CreatedAt = Now(),
+                UpdatedAt = Now(),
+            };
+            // The engine resolves the names of networks, and of nothing else.
+            foreach (NetworkAttachmentConfig network in service.Spec.TaskTemplate?.Networks ?? [])
+                network.Target = Objects.NetworkId(network.Target)
+                    ?? throw Because(HttpStatusCode.InternalServerError, $"network {network.Target} not found");
+            _services.Add(service);
+            _tasks.Reconcile([service]);
+            return new ServiceCreateResponse { ID = service.ID };
+        });
     }
 
     /// <returns>The tasks of a service that run on nodes that are up.</returns>

@@ -76,9 +76,8 @@ internal sealed class SwarmRules(SwarmClient swarm, string image)
         await swarm.Api.Configs.CreateConfigAsync(config, cancel);
         await SayAsync("a second config of a name", () => swarm.Api.Configs.CreateConfigAsync(config, cancel));
         await swarm.Api.Secrets.CreateAsync(new SwarmSecretSpec { Name = Prefix + "secret", Data = Bytes("x") }, cancel);
-        await SayAsync(
-            "a second secret of a name",
-            () => swarm.Api.Secrets.CreateAsync(new SwarmSecretSpec { Name = Prefix + "secret", Data = Bytes("x") }, cancel)
+        await SayAsync("a second secret of a name", () =>
+            swarm.Api.Secrets.CreateAsync(new SwarmSecretSpec { Name = Prefix + "secret", Data = Bytes("x") }, cancel)
         );
         NetworksCreateParameters network = new() { Name = Prefix + "network", Driver = "overlay" };
         await swarm.Api.Networks.CreateNetworkAsync(network, cancel);
@@ -108,9 +107,8 @@ internal sealed class SwarmRules(SwarmClient swarm, string image)
         await UntilRunningAsync(cancel);
         TaskResponse first = (await NewestAsync(cancel))!;
         Say($"once a node has the label: {await RunningAsync(Prefix + "member", cancel)}, on that node: {first.NodeID == node.Id}");
-        await SayStaleAsync(
-            "a label by an old version of the node",
-            () => swarm.Api.Swarm.UpdateNodeAsync(node.Id, node.Version, node.Spec, cancel)
+        await SayStaleAsync("a label by an old version of the node", () =>
+            swarm.Api.Swarm.UpdateNodeAsync(node.Id, node.Version, node.Spec, cancel)
         );
         await UpdatesAsync(first, cancel);
     }

@@ -49,8 +49,7 @@ public sealed class BackupTests() : ContainerCluster("a", "b")
     }
 
     private Task UntilSessionAsync(string member, string condition) =>
-        UntilAsync(
-            condition,
-            async () => await PsqlAsync(member, $"SELECT count(*) FROM pg_stat_activity WHERE {condition}", "postgres") != "0"
+        UntilAsync(condition, async () =>
+            await PsqlAsync(member, $"SELECT count(*) FROM pg_stat_activity WHERE {condition}", "postgres") != "0"
         );
 }

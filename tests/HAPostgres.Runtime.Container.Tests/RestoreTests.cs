@@ -40,9 +40,8 @@ public sealed class RestoreTests() : ContainerCluster("a", "b")
         await Swarm.Newest($"orders_{member}").Completion;
         // This saves waiting for the member's lease to expire.
         await EtcdAsync("del", $"members/{member}");
-        await UntilAsync(
-            "the failsafe key lists only the leader",
-            async () => await EtcdAsync("get", "failsafe") is { Length: > 0 } key && !key.Contains(member, StringComparison.Ordinal)
+        await UntilAsync("the failsafe key lists only the leader", async () =>
+            await EtcdAsync("get", "failsafe") is { Length: > 0 } key && !key.Contains(member, StringComparison.Ordinal)
         );
     }
 

@@ -23,17 +23,14 @@ public sealed class HostLogTests(EmptySwarm empty)
         try
         {
             await WriteOnTheHost();
-            await Until(
-                "refused its logs",
-                async () =>
-                {
-                    await LoseTheFirstOfTwoConnections();
-                    return (await Lab.Docker("node1", "service", "logs", Service)).Output.Contains(
-                        "is not available",
-                        StringComparison.Ordinal
-                    );
-                }
-            );
+            await Until("refused its logs", async () =>
+            {
+                await LoseTheFirstOfTwoConnections();
+                return (await Lab.Docker("node1", "service", "logs", Service)).Output.Contains(
+                    "is not available",
+                    StringComparison.Ordinal
+                );
+            });
 
             (await empty.Swarm.Deploy("setup", "--yes")).Succeeded();
         }
@@ -42,9 +39,8 @@ public sealed class HostLogTests(EmptySwarm empty)
             await Lab.Docker("node1", "service", "rm", Service);
             // Its engine connects anew.
             (await Lab.Docker("node1", "node", "promote", Host)).Succeeded();
-            await Until(
-                "a manager again",
-                async () => (await Lab.Docker(Host, "info", "--format", "{{.Swarm.ControlAvailable}}")).Output.Trim() == "true"
+            await Until("a manager again", async () =>
+                (await Lab.Docker(Host, "info", "--format", "{{.Swarm.ControlAvailable}}")).Output.Trim() == "true"
             );
         }
     }
@@ -96,13 +92,11 @@ public sealed class HostLogTests(EmptySwarm empty)
         string[] options = ["--detach", "--name", Service, "--restart-condition", "none", "--constraint", $"node.hostname=={Host}"];
         string image = empty.Swarm.Topology.HAProxy.Image;
         (await Lab.Docker("node1", ["service", "create", .. options, "--entrypoint", "echo", image, "something"])).Succeeded();
-        await Until(
-            "done with the service",
-            async () =>
-                (await Lab.Docker("node1", "service", "ps", "--format", "{{.CurrentState}}", Service)).Output.StartsWith(
-                    "Complete",
-                    StringComparison.Ordinal
-                )
+        await Until("done with the service", async () =>
+            (await Lab.Docker("node1", "service", "ps", "--format", "{{.CurrentState}}", Service)).Output.StartsWith(
+                "Complete",
+                StringComparison.Ordinal
+            )
         );
     }
 

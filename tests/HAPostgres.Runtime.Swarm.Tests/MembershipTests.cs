@@ -123,9 +123,8 @@ public class MembershipTests
         foreach (string kind in new[] { "service", "config", "secret" })
         {
             string names = (await swarm.Lab.Docker("node1", kind, "ls", "--format", "{{.Name}}")).Succeeded().Output;
-            Assert.All(
-                hosts.Where(h => swarm.Topology.Hosts.All(t => t.Name != h)),
-                host => Assert.DoesNotContain(host, names, StringComparison.Ordinal)
+            Assert.All(hosts.Where(h => swarm.Topology.Hosts.All(t => t.Name != h)), host =>
+                Assert.DoesNotContain(host, names, StringComparison.Ordinal)
             );
         }
     }

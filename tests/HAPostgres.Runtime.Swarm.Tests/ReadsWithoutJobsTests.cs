@@ -55,10 +55,8 @@ public sealed class ReadsWithoutJobsTests(DeployedCluster cluster) : IDisposable
         using TcpClient client = await listener.AcceptTcpClientAsync();
         _ = RelayAsync(listener);
         using var certificate = X509Certificate2.CreateFromPemFile($"{_certificates}/cert.pem", $"{_certificates}/key.pem");
-        await using SslStream encrypted = new(
-            client.GetStream(),
-            false,
-            (_, presented, _, _) => presented?.GetCertHashString() == certificate.Thumbprint
+        await using SslStream encrypted = new(client.GetStream(), false, (_, presented, _, _) =>
+            presented?.GetCertHashString() == certificate.Thumbprint
         );
         await encrypted.AuthenticateAsServerAsync(certificate, clientCertificateRequired: true, checkCertificateRevocation: false);
         using Socket socket = new(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);

@@ -19,14 +19,11 @@ public sealed class ReleaseTests : IAsyncDisposable
         string release = Path.Combine(_folder.FullName, "release");
         string[] images = File.ReadAllLines(Path.Combine(release, "images.txt"));
         Assert.Equal(["cli", "etcd", "haproxy", "metrics", "patroni", "pgbouncer", "prometheus"], images.Select(NameOf).Order());
-        Assert.All(
-            images,
-            image =>
-            {
-                string sbom = Assert.Single(Directory.GetFiles(Path.Combine(release, "sbom"), $"{NameOf(image)}-*.cdx.json"));
-                Assert.NotEmpty(JsonNode.Parse(File.ReadAllText(sbom))!["components"]!.AsArray());
-            }
-        );
+        Assert.All(images, image =>
+        {
+            string sbom = Assert.Single(Directory.GetFiles(Path.Combine(release, "sbom"), $"{NameOf(image)}-*.cdx.json"));
+            Assert.NotEmpty(JsonNode.Parse(File.ReadAllText(sbom))!["components"]!.AsArray());
+        });
         await _lab.Up(3, images);
 
         string output = await Bash(

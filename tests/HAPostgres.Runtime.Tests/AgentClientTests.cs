@@ -122,9 +122,8 @@ public class AgentClientTests
 
     [Fact]
     public void Each_part_of_a_bundle_fits_one_environment_variable() =>
-        Assert.All(
-            JobRequest.Types.Keys.SelectMany(AgentProtocol.Code),
-            static part => Assert.InRange($"{part.Key}={part.Value}\0".Length, 0, 128 << 10)
+        Assert.All(JobRequest.Types.Keys.SelectMany(AgentProtocol.Code), static part =>
+            Assert.InRange($"{part.Key}={part.Value}\0".Length, 0, 128 << 10)
         );
 
     private static void AssertInvalid<T>(string response)

@@ -124,16 +124,12 @@ public class BackupFindingsTests
     ];
 
     [Fact]
-    public void Each_fault_is_the_one_finding() =>
-        Assert.All(
-            Faults.Zip(Faulty),
-            static row =>
-            {
-                Finding finding = Assert.Single(Findings(row.Second));
-                Assert.Equal(row.First.Data.Item1, finding.Severity.ToString());
-                Assert.Contains(row.First.Data.Item2, finding.What, StringComparison.Ordinal);
-            }
-        );
+    public void Each_fault_is_the_one_finding() => Assert.All(Faults.Zip(Faulty), static row =>
+        {
+            Finding finding = Assert.Single(Findings(row.Second));
+            Assert.Equal(row.First.Data.Item1, finding.Severity.ToString());
+            Assert.Contains(row.First.Data.Item2, finding.What, StringComparison.Ordinal);
+        });
 
     [Theory]
     [InlineData("\"message\": \"timeout\", \"conclusive\": false", true)]
@@ -207,12 +203,7 @@ public class BackupFindingsTests
         Assert.Equal((null, null, "no route"), (half.MissingWal, half.Verified, half.Fault));
 
         // Nothing is restored from a backup with damaged pages.
-        StoredBackup damaged = s_backup with
-        {
-            Label = "bad",
-            Stop = s_now,
-            Faulty = true,
-        };
+        StoredBackup damaged = s_backup with { Label = "bad", Stop = s_now, Faulty = true };
         RepositoryStatus whole = Assert.Single(Backups(Running(s_set with { Backups = [damaged, s_backup, damaged] })));
         Assert.Equal((s_backup.Stop, s_backup.Label), (whole.RestorableSince, whole.NewestBackup));
         Assert.Equal("corrupt pages: run 'logs backup-c' to list the files", whole.Fault);

@@ -75,10 +75,11 @@ public sealed class BadInputTests
         Run(static async cluster =>
         {
             const string Directory = "/var/lib/patroni/b";
-            Report(
-                cluster,
-                "b",
-                static state => state with { Directories = [new(Directory, "postgres", "17", "billing", "1", HostNeeds.Owner)] }
+            Report(cluster, "b", static state =>
+                state with
+                {
+                    Directories = [new(Directory, "postgres", "17", "billing", "1", HostNeeds.Owner)],
+                }
             );
             await cluster.RefusesAsync(ExitCode.PreconditionMissing, $"{Directory} on host 'b'", UpCommand.Definition, "--yes");
         });

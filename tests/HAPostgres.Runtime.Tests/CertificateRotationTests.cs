@@ -30,9 +30,8 @@ public class CertificateRotationTests
             Assert.Equal(["metrics", .. CommandRun.Members], Strings(shown[2], "holders"));
             Assert.Contains("b", Strings(shown[5], "names"));
             Assert.All(shown, static c => Assert.False(c.GetProperty("due").GetBoolean()));
-            Assert.All(
-                shown[1..],
-                static c => Assert.Equal(7305, (c.GetProperty("ends").GetDateTimeOffset() - DateTimeOffset.UtcNow).TotalDays, 1.0)
+            Assert.All(shown[1..], static c =>
+                Assert.Equal(7305, (c.GetProperty("ends").GetDateTimeOffset() - DateTimeOffset.UtcNow).TotalDays, 1.0)
             );
         });
 
@@ -288,9 +287,8 @@ public class CertificateRotationTests
         Dictionary<string, string> files = Files(cluster);
         ClusterTopology topology = RenderedManifest.Of(cluster.Manifest).Topology;
         foreach ((string service, IReadOnlyDictionary<string, string> mounted) in TrustWatch.Mounted(cluster))
-            Assert.All(
-                topology.Secrets.Where(s => s.Variable.Length == 0 && mounted.ContainsKey(s.Target)),
-                s => Assert.True(files[s.Key] == mounted[s.Target], $"{service} has another {s.Key}")
+            Assert.All(topology.Secrets.Where(s => s.Variable.Length == 0 && mounted.ContainsKey(s.Target)), s =>
+                Assert.True(files[s.Key] == mounted[s.Target], $"{service} has another {s.Key}")
             );
         Assert.False(Directory.Exists($"{Tls(cluster)}/next"));
         using CommandContext context = cluster.Open(cluster.Manifest);

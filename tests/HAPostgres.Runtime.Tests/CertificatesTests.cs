@@ -35,14 +35,11 @@ public sealed class CertificatesTests : IDisposable
         chain.ChainPolicy.TrustMode = X509ChainTrustMode.CustomRootTrust;
         chain.ChainPolicy.RevocationMode = X509RevocationMode.NoCheck;
         chain.ChainPolicy.CustomTrustStore.Add(authority);
-        Assert.All(
-            s_pairs,
-            p =>
-            {
-                using X509Certificate2 leaf = X509Certificate2.CreateFromPemFile(Tls(p + ".crt"), Tls(p + ".key"));
-                Assert.True(chain.Build(leaf));
-            }
-        );
+        Assert.All(s_pairs, p =>
+        {
+            using X509Certificate2 leaf = X509Certificate2.CreateFromPemFile(Tls(p + ".crt"), Tls(p + ".key"));
+            Assert.True(chain.Build(leaf));
+        });
         Assert.Equal(s_pairs.Length, s_pairs.Select(p => File.ReadAllText(Tls(p + ".key"))).Distinct().Count());
         Assert.Empty(Certificates.Complete(s_pairs, s_hosts));
     }

@@ -141,9 +141,8 @@ public class CommandGuardTests
             using InMemoryCluster cluster = await CommandRun.UpAsync(clock);
             string[] before = [.. cluster.Swarm.Names];
             // Any number of lock renewals can precede the probe.
-            await new Interruption(Step: 0, Killed: true, Prefix: "orders-member-probe-").RunAsync(
-                cluster,
-                _ => cluster.RunAsync(SwitchoverCommand.Definition, "--yes")
+            await new Interruption(Step: 0, Killed: true, Prefix: "orders-member-probe-").RunAsync(cluster, _ =>
+                cluster.RunAsync(SwitchoverCommand.Definition, "--yes")
             );
             Assert.Contains("service orders-deploy-lock", cluster.Swarm.Names);
             Assert.Contains(cluster.Swarm.Names, static n => n.StartsWith("service orders-member-probe-", StringComparison.Ordinal));

@@ -104,15 +104,13 @@ public class CommandOutputTests
 
     [Fact]
     public void Option_help_mentions_only_options_that_the_command_accepts() =>
-        Assert.All(
-            CommandLine.Commands,
-            static command =>
-                Assert.Empty(
-                    command
-                        .Options.SelectMany(static o => Regex.Matches(o.Description!, "--[a-z-]+"))
-                        .Select(static m => m.Value)
-                        .Except(command.Options.Concat(GlobalOptions.All).Select(static o => o.Name))
-                )
+        Assert.All(CommandLine.Commands, static command =>
+            Assert.Empty(
+                command
+                    .Options.SelectMany(static o => Regex.Matches(o.Description!, "--[a-z-]+"))
+                    .Select(static m => m.Value)
+                    .Except(command.Options.Concat(GlobalOptions.All).Select(static o => o.Name))
+            )
         );
 
     private static async Task<string> RunAsync(InMemoryCluster cluster, string line)

@@ -71,15 +71,11 @@ public sealed class DevTopologyTests
         );
 
     [Fact]
-    public void No_service_publishes_a_port_or_mounts_a_host_directory() =>
-        Assert.All(
-            DesiredState.Of(s_dev).Services,
-            static service =>
-            {
-                Assert.Empty(service.EndpointSpec!.Ports ?? []);
-                Assert.DoesNotContain(service.TaskTemplate!.ContainerSpec!.Mounts!, static m => m.Type == "bind");
-            }
-        );
+    public void No_service_publishes_a_port_or_mounts_a_host_directory() => Assert.All(DesiredState.Of(s_dev).Services, static service =>
+        {
+            Assert.Empty(service.EndpointSpec!.Ports ?? []);
+            Assert.DoesNotContain(service.TaskTemplate!.ContainerSpec!.Mounts!, static m => m.Type == "bind");
+        });
 
     [Fact]
     public void The_longest_names_stay_distinct_and_within_the_limits_of_Swarm()

@@ -35,9 +35,8 @@ public class DoctorCommandTests
             List<Found> found = Of(await cluster.RunAsync(DoctorCommand.Definition));
             Assert.Contains(found, new Found("problem", "patroni-b", "not streaming (state starting)").Matches);
             Assert.Contains(found, new Found("problem", "patroni-c", "not streaming (state starting)").Matches);
-            Assert.Contains(
-                found,
-                static f => f is { Severity: "warning", Where: "patroni" } && f.What.StartsWith("0 of 1 replicas", StringComparison.Ordinal)
+            Assert.Contains(found, static f =>
+                f is { Severity: "warning", Where: "patroni" } && f.What.StartsWith("0 of 1 replicas", StringComparison.Ordinal)
             );
         });
 
@@ -73,9 +72,8 @@ public class DoctorCommandTests
             CommandAnswer answer = await cluster.RunAsync(DoctorCommand.Definition);
             Assert.Contains(Of(answer), new Found("problem", "patroni", "no leader").Matches);
             Assert.Contains("Run 'resume' to leave", answer.Said, StringComparison.Ordinal);
-            Assert.Contains(
-                Of(answer),
-                static f => f.Severity == "problem" && f.What.StartsWith("maintenance mode", StringComparison.Ordinal)
+            Assert.Contains(Of(answer), static f =>
+                f.Severity == "problem" && f.What.StartsWith("maintenance mode", StringComparison.Ordinal)
             );
         });
 
@@ -88,25 +86,17 @@ public class DoctorCommandTests
             cluster.Refuse("facts", host: "b");
             cluster.Poolers.Silent.Add(cluster.Poolers.Addresses[0]);
             List<Found> found = Of(await cluster.RunAsync(DoctorCommand.Definition));
-            Assert.All(
-                (string[])[Database, "Patroni members: ", "b: "],
-                part =>
-                    Assert.Contains(
-                        found,
-                        f =>
-                            f is { Severity: "problem", Where: "doctor" }
-                            && f.What.Contains($"could not read {part}", StringComparison.Ordinal)
-                    )
+            Assert.All((string[])[Database, "Patroni members: ", "b: "], part =>
+                Assert.Contains(found, f =>
+                    f is { Severity: "problem", Where: "doctor" } && f.What.Contains($"could not read {part}", StringComparison.Ordinal)
+                )
             );
-            Assert.Contains(
-                found,
-                static f =>
-                    f.Severity == "problem"
-                    && f.What.StartsWith("could not read the pooler state: connection to server", StringComparison.Ordinal)
+            Assert.Contains(found, static f =>
+                f.Severity == "problem"
+                && f.What.StartsWith("could not read the pooler state: connection to server", StringComparison.Ordinal)
             );
-            Assert.DoesNotContain(
-                found,
-                static f => f.What.Contains("no leader", StringComparison.Ordinal) || f.What.Contains("is down", StringComparison.Ordinal)
+            Assert.DoesNotContain(found, static f =>
+                f.What.Contains("no leader", StringComparison.Ordinal) || f.What.Contains("is down", StringComparison.Ordinal)
             );
         });
 
@@ -118,12 +108,8 @@ public class DoctorCommandTests
             string pooler = cluster.Poolers.Addresses[2];
             cluster.Poolers.Pause(pooler);
             List<Found> found = Of(await cluster.RunAsync(DoctorCommand.Definition));
-            Assert.Contains(
-                found,
-                f =>
-                    f.Severity == "warning"
-                    && f.Where == $"pooler at {pooler}"
-                    && f.What.Contains("has been resumed", StringComparison.Ordinal)
+            Assert.Contains(found, f =>
+                f.Severity == "warning" && f.Where == $"pooler at {pooler}" && f.What.Contains("has been resumed", StringComparison.Ordinal)
             );
             Assert.Empty(cluster.Poolers.Paused);
             Assert.DoesNotContain("service orders-deploy-lock", cluster.Swarm.Names);

@@ -47,9 +47,8 @@ public class DoctorTests
         IReadOnlyList<Finding> findings = Seeing(Healthy with { Heartbeat = TimeSpan.FromSeconds(seconds) });
 
         Assert.Equal(told ? 1 : 0, findings.Count);
-        Assert.All(
-            findings,
-            static f => Assert.Contains("--dispatcher-heartbeat 30s' to tolerate 60s to 90s", f.Remedy, StringComparison.Ordinal)
+        Assert.All(findings, static f =>
+            Assert.Contains("--dispatcher-heartbeat 30s' to tolerate 60s to 90s", f.Remedy, StringComparison.Ordinal)
         );
         Assert.All(findings, static f => Assert.Contains("other stacks", f.Remedy, StringComparison.Ordinal));
     }
@@ -171,16 +170,12 @@ public class DoctorTests
             ),
             (Waiting(""), Severity.Problem, "0 of 1 tasks are running Run 'logs patroni-a'"),
         ];
-        Assert.All(
-            faults,
-            static fault =>
-                Assert.Contains(
-                    fault.Findings,
-                    f =>
-                        f.Severity == fault.Severity
-                        && $"{f.What} {f.Remedy}".Contains(fault.Words, StringComparison.Ordinal)
-                        && f.Remedy.Length > 0
-                )
+        Assert.All(faults, static fault =>
+            Assert.Contains(fault.Findings, f =>
+                f.Severity == fault.Severity
+                && $"{f.What} {f.Remedy}".Contains(fault.Words, StringComparison.Ordinal)
+                && f.Remedy.Length > 0
+            )
         );
     }
 

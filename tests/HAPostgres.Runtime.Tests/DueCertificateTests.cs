@@ -29,9 +29,8 @@ public class DueCertificateTests
             watch.AssertNobodyDistrusted();
             Assert.Equal(timeline, cluster.Patroni.Timeline);
             Assert.Equal(other, File.ReadAllText($"{tls}/etcd.crt"));
-            Assert.All(
-                (await cluster.RunAsync(CertsCommand.Definition)).Json.EnumerateArray(),
-                static c => Assert.False(c.GetProperty("due").GetBoolean())
+            Assert.All((await cluster.RunAsync(CertsCommand.Definition)).Json.EnumerateArray(), static c =>
+                Assert.False(c.GetProperty("due").GetBoolean())
             );
         });
 

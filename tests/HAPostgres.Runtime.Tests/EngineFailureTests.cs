@@ -57,9 +57,8 @@ public sealed class EngineFailureTests : IDisposable
             Assert.ThrowsAny<Exception>(() => File.WriteAllText("/dev/full", new string('x', 100_000))),
         ];
 
-        Assert.All(
-            failures,
-            static failure => Assert.True(EngineFailure.IsFile(failure) && !EngineFailure.IsConnection(failure), $"{failure}")
+        Assert.All(failures, static failure =>
+            Assert.True(EngineFailure.IsFile(failure) && !EngineFailure.IsConnection(failure), $"{failure}")
         );
         Assert.Contains("No space left on device", failures[3].Message, StringComparison.Ordinal);
     }

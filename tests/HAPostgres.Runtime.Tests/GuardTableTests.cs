@@ -50,29 +50,25 @@ public class GuardTableTests
             s_expected.Keys.Order(StringComparer.Ordinal),
             CommandLine.Commands.Select(static c => c.Name).Order(StringComparer.Ordinal)
         );
-        Assert.All(
-            CommandLine.Commands,
-            static c =>
-            {
-                CommandGuard guard = c.Guard;
-                Command built = c.Build(Example.Topology);
-                Assert.Equal(s_expected[c.Name], Describe(guard));
-                Assert.NotEmpty(guard.Why);
-                Assert.Equal(guard.Locks, built.Options.Any(static o => o.Name == "--break-lock"));
-                Assert.Equal(
-                    guard.Maintenance == InMaintenance.RefusedWhenSeen,
-                    built.Options.Any(static o => o.Name == "--maintenance-unseen")
-                );
-            }
-        );
+        Assert.All(CommandLine.Commands, static c =>
+        {
+            CommandGuard guard = c.Guard;
+            Command built = c.Build(Example.Topology);
+            Assert.Equal(s_expected[c.Name], Describe(guard));
+            Assert.NotEmpty(guard.Why);
+            Assert.Equal(guard.Locks, built.Options.Any(static o => o.Name == "--break-lock"));
+            Assert.Equal(
+                guard.Maintenance == InMaintenance.RefusedWhenSeen,
+                built.Options.Any(static o => o.Name == "--maintenance-unseen")
+            );
+        });
     }
 
     // The lock is what the other refusals rest on: what was seen without it may change before the command begins.
     [Fact]
     public void Whatever_is_refused_in_some_state_takes_the_lock() =>
-        Assert.All(
-            CommandLine.Commands.Select(static c => c.Guard),
-            static g => Assert.True(g.Locks || (g.Maintenance == InMaintenance.Allowed && !g.RefusedInRollout))
+        Assert.All(CommandLine.Commands.Select(static c => c.Guard), static g =>
+            Assert.True(g.Locks || (g.Maintenance == InMaintenance.Allowed && !g.RefusedInRollout))
         );
 
     [Theory]

@@ -27,10 +27,8 @@ public class ImageSupplyTests
                 Assert.Equal(["etcd", "haproxy", "patroni", "pgbouncer"], images.Built.Order());
                 Assert.Equal(16, images.Images.Values.Count(static i => i.Platform == "linux/arm64"));
                 Assert.Single(images.Calls, static c => c.Contains("docker save", StringComparison.Ordinal));
-                Assert.Contains(
-                    images.Calls,
-                    static c =>
-                        c.EndsWith("-oProxyJump=ops@a:2222 -l ops -p 2222 -- 127.77.0.2 docker load --quiet", StringComparison.Ordinal)
+                Assert.Contains(images.Calls, static c =>
+                    c.EndsWith("-oProxyJump=ops@a:2222 -l ops -p 2222 -- 127.77.0.2 docker load --quiet", StringComparison.Ordinal)
                 );
 
                 images.Calls.Clear();

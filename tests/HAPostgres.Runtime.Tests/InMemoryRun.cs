@@ -211,14 +211,11 @@ internal static class InMemoryRun
             context,
             Request(command),
             Request(command)
-                .Guard.AfterRepair(
-                    context,
-                    async token =>
-                    {
-                        await run(context, token);
-                        return ExitCode.Success;
-                    }
-                ),
+                .Guard.AfterRepair(context, async token =>
+                {
+                    await run(context, token);
+                    return ExitCode.Success;
+                }),
             cancel
         );
     }

@@ -29,15 +29,12 @@ public class LogStoreTests
     public void A_line_has_the_severity_that_logs_gives_it(string text, string? level)
     {
         bool ofProxy = LogsTests.ProxyLines.Any(l => l.Data.Item1 == text);
-        Assert.All(
-            Expressions("(?i)^"),
-            expression =>
-            {
-                Match match = expression.Match(text);
-                string? found = LogLevels.All.SingleOrDefault(l => match.Groups[l].Success);
-                Assert.Equal(level, found ?? (ofProxy ? LogLevels.Info : null));
-            }
-        );
+        Assert.All(Expressions("(?i)^"), expression =>
+        {
+            Match match = expression.Match(text);
+            string? found = LogLevels.All.SingleOrDefault(l => match.Groups[l].Success);
+            Assert.Equal(level, found ?? (ofProxy ? LogLevels.Info : null));
+        });
     }
 
     [Theory]

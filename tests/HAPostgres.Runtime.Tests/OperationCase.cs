@@ -37,17 +37,11 @@ internal sealed record OperationCase(string Line, OperationKind Kind, string Con
             ["renew certificates"] = new("certs renew", OperationKind.Rotation, Rolling, RunningAsync),
             ["add a CA"] = new("certs rotate-ca", OperationKind.Rotation, Rolling, RunningAsync) { KeepsLocalKey = true },
             ["retire a CA"] = new("certs rotate-ca", OperationKind.Rotation, Rolling, After("certs rotate-ca")),
-            ["promote"] = new(
-                "promote",
-                OperationKind.Promote,
-                "deploy up restart drill",
-                static clock => PairedAsync(StandbyCommandTests.UpAsync(clock))
+            ["promote"] = new("promote", OperationKind.Promote, "deploy up restart drill", static clock =>
+                PairedAsync(StandbyCommandTests.UpAsync(clock))
             ),
-            ["demote"] = new(
-                "demote",
-                OperationKind.Demote,
-                $"deploy up restart drill switchover reinit {Rotations}",
-                static clock => PairedAsync(StandbyCommandTests.PrimaryAsync(clock))
+            ["demote"] = new("demote", OperationKind.Demote, $"deploy up restart drill switchover reinit {Rotations}", static clock =>
+                PairedAsync(StandbyCommandTests.PrimaryAsync(clock))
             ),
             ["stop"] = new("stop --confirm orders", OperationKind.Stop, $"{Rolling} {Rotations} restore switchover", RunningAsync),
             ["start"] = new("start", OperationKind.Start, $"{Rolling} {Rotations} restore", After("stop --confirm orders")),
@@ -58,11 +52,8 @@ internal sealed record OperationCase(string Line, OperationKind Kind, string Con
                 $"{Rolling} {Rotations} {Repairs} restore resume",
                 static async clock => (await UpgradeRun.UpgradedAsync(clock)).Edit(17)
             ),
-            ["finish an import"] = new(
-                UpgradeRun.Finish,
-                OperationKind.Import,
-                $"drill restore demote {Rotations}",
-                static clock => ImportRun.AfterAsync(clock, "deploy", "promote")
+            ["finish an import"] = new(UpgradeRun.Finish, OperationKind.Import, $"drill restore demote {Rotations}", static clock =>
+                ImportRun.AfterAsync(clock, "deploy", "promote")
             ),
         };
 
@@ -84,17 +75,12 @@ internal sealed record OperationCase(string Line, OperationKind Kind, string Con
     private static Task<InMemoryCluster> RunningAsync(TimeProvider clock) => CommandRun.UpAsync(clock);
 
     private static Func<TimeProvider, Task<InMemoryCluster>> After(string line) =>
-        clock =>
-            ClusterSnapshot.CloneAsync(
-                clock,
-                $"after {line}",
-                async c =>
-                {
-                    InMemoryCluster cluster = await RunningAsync(c);
-                    await RunAsync(cluster, line);
-                    return cluster;
-                }
-            );
+        clock => ClusterSnapshot.CloneAsync(clock, $"after {line}", async c =>
+            {
+                InMemoryCluster cluster = await RunningAsync(c);
+                await RunAsync(cluster, line);
+                return cluster;
+            });
 
     private static async Task<InMemoryCluster> PairedAsync(Task<InMemoryCluster> deployed)
     {
@@ -104,15 +90,10 @@ internal sealed record OperationCase(string Line, OperationKind Kind, string Con
     }
 
     private static OperationCase Deploy(string options, string before, string after) =>
-        new(
-            $"deploy{options}",
-            OperationKind.Deploy,
-            "restart drill",
-            async clock =>
-            {
-                InMemoryCluster cluster = await InMemoryRun.UpAsync(clock, before, "a", "b", "c", "d", "e");
-                cluster.Open(after).Dispose();
-                return cluster;
-            }
-        );
+        new($"deploy{options}", OperationKind.Deploy, "restart drill", async clock =>
+        {
+            InMemoryCluster cluster = await InMemoryRun.UpAsync(clock, before, "a", "b", "c", "d", "e");
+            cluster.Open(after).Dispose();
+            return cluster;
+        });
 }

@@ -196,16 +196,13 @@ public class OperationsTests
     public void The_help_of_each_command_has_the_global_options_examples_and_exit_codes()
     {
         RootCommand root = CommandLine.Build(Example.Topology);
-        Assert.All(
-            root.Subcommands,
-            static command =>
-            {
-                string help = Help(command.Name, "--help");
-                Assert.Contains($"Examples:{Environment.NewLine}", help, StringComparison.Ordinal);
-                Assert.Contains("--host <address>", help, StringComparison.Ordinal);
-                Assert.Contains("Exit codes: 0 ", help, StringComparison.Ordinal);
-            }
-        );
+        Assert.All(root.Subcommands, static command =>
+        {
+            string help = Help(command.Name, "--help");
+            Assert.Contains($"Examples:{Environment.NewLine}", help, StringComparison.Ordinal);
+            Assert.Contains("--host <address>", help, StringComparison.Ordinal);
+            Assert.Contains("Exit codes: 0 ", help, StringComparison.Ordinal);
+        });
     }
 
     [Fact]

@@ -37,11 +37,8 @@ public sealed class PlatformTests : IDisposable
     [Fact]
     public void A_secrets_directory_is_private_and_can_be_opened_in_a_file_manager()
     {
-        SecretsDirectory secrets = SecretsDirectory.Find(
-            Path.Combine(_root, "secrets"),
-            "orders",
-            Path.Combine(_root, "artifacts"),
-            _ => null
+        SecretsDirectory secrets = SecretsDirectory.Find(Path.Combine(_root, "secrets"), "orders", Path.Combine(_root, "artifacts"), _ =>
+            null
         );
         secrets.Open(new("orders", "swarm"));
         PrivateFile.CreateDirectory(secrets.TlsDirectory);

@@ -19,9 +19,8 @@ public class ProgressOutputTests
             using InMemoryCluster cluster = await CommandRun.UpAsync(clock);
             string output = await DeployAsync(cluster, InMemoryRun.RestartsTasks, verbose);
             Assert.Matches(@"step \d+ of \d+: .*patroni-c", output);
-            Assert.All(
-                ["1/1", "orders_patroni-c updated"],
-                detail => Assert.Equal(verbose, output.Contains(detail, StringComparison.Ordinal))
+            Assert.All(["1/1", "orders_patroni-c updated"], detail =>
+                Assert.Equal(verbose, output.Contains(detail, StringComparison.Ordinal))
             );
             Assert.DoesNotContain("waiting: ", output, StringComparison.Ordinal);
         });

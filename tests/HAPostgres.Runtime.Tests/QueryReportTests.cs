@@ -35,9 +35,8 @@ public class QueryReportTests
 
         QueriesOutput.Show(new Reporter(json: false, output, output, redirected: true), new(null, [], session, ["statements: timeout"]));
 
-        Assert.All(
-            ["unknown", @"[red]@a\u000ab ({0})", @"\u001b[2J\u202e"],
-            text => Assert.Contains(text, $"{output}", StringComparison.Ordinal)
+        Assert.All(["unknown", @"[red]@a\u000ab ({0})", @"\u001b[2J\u202e"], text =>
+            Assert.Contains(text, $"{output}", StringComparison.Ordinal)
         );
     }
 

@@ -37,9 +37,8 @@ public class RepairSafetyTests
             CommandAnswer deploy = await cluster.RunAsync(DeployCommand.Definition, "--yes");
 
             Assert.Equal("internal-objects", finding.GetProperty("id").GetString());
-            Assert.All(
-                [$"{verify.Json}".Replace("\\u0027", "'"), plan.Notes[0], deploy.Said],
-                text => Assert.Contains($"{finding.GetProperty("what")}", text, StringComparison.Ordinal)
+            Assert.All([$"{verify.Json}".Replace("\\u0027", "'"), plan.Notes[0], deploy.Said], text =>
+                Assert.Contains($"{finding.GetProperty("what")}", text, StringComparison.Ordinal)
             );
             Assert.Equal(
                 ["objects", "record", "configure", "complete"],

@@ -13,20 +13,17 @@ public class RestoreFallbackTests
 
     [Fact]
     public void A_restore_falls_back_to_an_older_backup_that_must_reach_the_same_wal() =>
-        Run(
-            ["F3", "F2"],
-            static async (cluster, attempts) =>
-            {
-                CommandAnswer answer = await cluster.RunAsync(RestoreCommand.Definition, "--confirm", "orders");
-                Assert.Equal("F1", answer.Text("backup"));
-                Assert.Equal(s_backups, attempts.Select(static a => a.Backup));
-                Assert.All(attempts, static a => Assert.Equal("000000010000000000000009", a.Newest));
-                Assert.Matches(
-                    "(?s)skipping the backup F4: checksum.*backup F3 in backup-c.*F3 is corrupt.*F2 is corrupt.*backup F1",
-                    answer.Said
-                );
-            }
-        );
+        Run(["F3", "F2"], static async (cluster, attempts) =>
+        {
+            CommandAnswer answer = await cluster.RunAsync(RestoreCommand.Definition, "--confirm", "orders");
+            Assert.Equal("F1", answer.Text("backup"));
+            Assert.Equal(s_backups, attempts.Select(static a => a.Backup));
+            Assert.All(attempts, static a => Assert.Equal("000000010000000000000009", a.Newest));
+            Assert.Matches(
+                "(?s)skipping the backup F4: checksum.*backup F3 in backup-c.*F3 is corrupt.*F2 is corrupt.*backup F1",
+                answer.Said
+            );
+        });
 
     [Theory]
     [InlineData(ExitCode.Failed, "the backup F3 is corrupt", 1, "--backup", "F3")]
@@ -36,30 +33,24 @@ public class RestoreFallbackTests
         string words,
         int count,
         params string[] target
-    ) =>
-        Run(
-            s_backups,
-            async (cluster, attempts) =>
-            {
-                await cluster.RefusesAsync(code, words, RestoreCommand.Definition, [.. target, "--confirm", "orders"]);
-                Assert.Equal(count, attempts.Count);
-                cluster.Settle();
-                Assert.Equal(CommandRun.Members, cluster.Patroni.Running);
-            }
-        );
+    ) => Run(s_backups, async (cluster, attempts) =>
+        {
+            await cluster.RefusesAsync(code, words, RestoreCommand.Definition, [.. target, "--confirm", "orders"]);
+            Assert.Equal(count, attempts.Count);
+            cluster.Settle();
+            Assert.Equal(CommandRun.Members, cluster.Patroni.Running);
+        });
 
     [Fact]
     public void The_confirmation_warns_of_a_backup_that_failed_its_verification() =>
-        Run(
-            [],
-            static (cluster, _) =>
-                cluster.RefusesAsync(
-                    ExitCode.NotConfirmed,
-                    "F4 in backup-c, which FAILED VERIFICATION (checksum)",
-                    RestoreCommand.Definition,
-                    "--backup",
-                    "F4"
-                )
+        Run([], static (cluster, _) =>
+            cluster.RefusesAsync(
+                ExitCode.NotConfirmed,
+                "F4 in backup-c, which FAILED VERIFICATION (checksum)",
+                RestoreCommand.Definition,
+                "--backup",
+                "F4"
+            )
         );
 
     /// <param name="corrupt">The backups whose restore fails. F4 is known to be bad.</param>

@@ -16,36 +16,28 @@ public class RestoreInterruptionTests
 
     [Theory, InlineData(false), InlineData(true)]
     public void An_interrupted_restore_is_finished_by_the_next_run(bool killed) =>
-        AfterEachChange(
-            s_restore,
-            killed,
-            async (cluster, data) =>
-            {
-                await ScaleManuallyAsync(cluster);
-                // Without a target, so that only the record can supply it.
-                await cluster.RunAsync(RestoreCommand.Definition, await RecordAsync(cluster) is null ? s_restore : ["--confirm", "orders"]);
-                Assert.Equal(["P", "copy", "copy"], data.Values);
-            }
-        );
+        AfterEachChange(s_restore, killed, async (cluster, data) =>
+        {
+            await ScaleManuallyAsync(cluster);
+            // Without a target, so that only the record can supply it.
+            await cluster.RunAsync(RestoreCommand.Definition, await RecordAsync(cluster) is null ? s_restore : ["--confirm", "orders"]);
+            Assert.Equal(["P", "copy", "copy"], data.Values);
+        });
 
     [Fact]
     public void An_interrupted_restore_is_abandoned_unless_the_restored_member_may_have_started() =>
-        AfterEachChange(
-            s_restore,
-            killed: true,
-            static async (cluster, data) =>
+        AfterEachChange(s_restore, killed: true, static async (cluster, data) =>
+        {
+            if (await RecordAsync(cluster) is true)
             {
-                if (await RecordAsync(cluster) is true)
-                {
-                    await cluster.RunAsync(RestoreCommand.Definition, s_abandon);
-                    Assert.Equal(["old", "old", "old"], data.Values);
-                    Assert.Empty(cluster.Etcd!.DeletedKeys);
-                    return;
-                }
-                await cluster.RefusesAsync(ExitCode.Failed, "cannot be abandoned", RestoreCommand.Definition, s_abandon);
-                await cluster.RunAsync(RestoreCommand.Definition, s_restore);
+                await cluster.RunAsync(RestoreCommand.Definition, s_abandon);
+                Assert.Equal(["old", "old", "old"], data.Values);
+                Assert.Empty(cluster.Etcd!.DeletedKeys);
+                return;
             }
-        );
+            await cluster.RefusesAsync(ExitCode.Failed, "cannot be abandoned", RestoreCommand.Definition, s_abandon);
+            await cluster.RunAsync(RestoreCommand.Definition, s_restore);
+        });
 
     [Fact]
     public void An_interrupted_abandon_is_finished_by_the_next_run() =>
@@ -89,9 +81,8 @@ public class RestoreInterruptionTests
             Run(
                 async (cluster, data) =>
                 {
-                    await new Interruption(step, killed).RunAsync(
-                        cluster,
-                        cancel => cluster.RunUntilAsync(RestoreCommand.Definition, arguments, cancel)
+                    await new Interruption(step, killed).RunAsync(cluster, cancel =>
+                        cluster.RunUntilAsync(RestoreCommand.Definition, arguments, cancel)
                     );
                     await then(cluster, data);
                 }

@@ -22,18 +22,11 @@ public class RestoreOutageTests
             async (cluster, _) =>
             {
                 HashSet<string> failed = [];
-                cluster.Once(
-                    before: true,
-                    "orders-recovery-path-",
-                    () =>
-                        cluster.Swarm.BeforeRequest = request =>
-                        {
-                            if (!failed.Remove(request) && failed.Add(request))
-                                throw status == 0
-                                    ? new HttpRequestException(message)
-                                    : new DockerApiException((HttpStatusCode)status, message);
-                        }
-                );
+                cluster.Once(before: true, "orders-recovery-path-", () => cluster.Swarm.BeforeRequest = request =>
+                    {
+                        if (!failed.Remove(request) && failed.Add(request))
+                            throw status == 0 ? new HttpRequestException(message) : new DockerApiException((HttpStatusCode)status, message);
+                    });
                 Assert.Contains($"{message}; retrying", await RestoreAsync(cluster), StringComparison.Ordinal);
             }
         );
@@ -43,16 +36,11 @@ public class RestoreOutageTests
         Run(
             static async (cluster, _) =>
             {
-                cluster.Once(
-                    before: true,
-                    "orders-recovery-path-",
-                    () =>
-                        cluster.Swarm.AfterChange += static (_, name) =>
-                        {
-                            if (name != Lock)
-                                throw new HttpRequestException("Connection reset by peer");
-                        }
-                );
+                cluster.Once(before: true, "orders-recovery-path-", () => cluster.Swarm.AfterChange += static (_, name) =>
+                    {
+                        if (name != Lock)
+                            throw new HttpRequestException("Connection reset by peer");
+                    });
                 await RestoreAsync(cluster);
             }
         );
@@ -98,16 +86,12 @@ public class RestoreOutageTests
             static async (cluster, clock) =>
             {
                 Disconnect(cluster, clock, "restore", "ListAsync", minutes: 1);
-                cluster.Once(
-                    before: false,
-                    "orders-restore-",
-                    () =>
-                    {
-                        SwarmService held = cluster.Swarm.Inspect(Lock);
-                        held.Spec!.Labels!["hapostgres.lock.owner"] = "another";
-                        cluster.Swarm.Update(Lock, new() { Service = held.Spec, Version = (long)held.Version!.Index! });
-                    }
-                );
+                cluster.Once(before: false, "orders-restore-", () =>
+                {
+                    SwarmService held = cluster.Swarm.Inspect(Lock);
+                    held.Spec!.Labels!["hapostgres.lock.owner"] = "another";
+                    cluster.Swarm.Update(Lock, new() { Service = held.Spec, Version = (long)held.Version!.Index! });
+                });
                 await cluster.RefusesAsync(ExitCode.Failed, "took the lock", RestoreCommand.Definition, "--confirm", "orders");
                 Assert.Empty(cluster.Etcd!.DeletedKeys);
                 Assert.Empty(cluster.Patroni.Running);
@@ -141,18 +125,13 @@ public class RestoreOutageTests
     private static void Disconnect(InMemoryCluster cluster, TimeProvider clock, string job, string first, int minutes)
     {
         DateTimeOffset? end = null;
-        cluster.Once(
-            before: false,
-            $"orders-{job}-",
-            () =>
-                cluster.Swarm.BeforeRequest = request =>
-                {
-                    if (request == first)
-                        end ??= clock.GetUtcNow().AddMinutes(minutes);
-                    if (clock.GetUtcNow() < end)
-                        throw new HttpRequestException("Connection refused");
-                }
-        );
+        cluster.Once(before: false, $"orders-{job}-", () => cluster.Swarm.BeforeRequest = request =>
+            {
+                if (request == first)
+                    end ??= clock.GetUtcNow().AddMinutes(minutes);
+                if (clock.GetUtcNow() < end)
+                    throw new HttpRequestException("Connection refused");
+            });
     }
 
     private static async Task<string> RestoreAsync(InMemoryCluster cluster)

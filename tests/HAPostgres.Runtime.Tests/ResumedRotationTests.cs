@@ -117,9 +117,8 @@ public class ResumedRotationTests
         Assert.Empty((await PlanCommand.MakeAsync(context, s_never)).Changes);
         Assert.DoesNotContain("_NEXT", File.ReadAllText(context.Secrets.EnvPath), StringComparison.Ordinal);
         Assert.All(RolePassword.All(context.Topology), r => Assert.Equal(cluster.Roles.Passwords[r.Role], Local(r.Target)));
-        Assert.All(
-            cluster.Swarm.Services.SelectMany(s => cluster.Swarm.Objects.MountedBy(s.Spec!.TaskTemplate!.ContainerSpec!)),
-            f => Assert.Equal(f.Value, Local(f.Key))
+        Assert.All(cluster.Swarm.Services.SelectMany(s => cluster.Swarm.Objects.MountedBy(s.Spec!.TaskTemplate!.ContainerSpec!)), f =>
+            Assert.Equal(f.Value, Local(f.Key))
         );
 
         string? Local(string target)

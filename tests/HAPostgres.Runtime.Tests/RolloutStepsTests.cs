@@ -34,9 +34,8 @@ public class RolloutStepsTests
             DeployOptions options = new() { RemoveMembers = wanted < members };
             bool interrupted = random.Next(2) == 0;
             if (interrupted)
-                await new Interruption(random.Next(60), Killed: random.Next(2) == 0).RunAsync(
-                    cluster,
-                    cancel => cluster.DeployUntilAsync(to, options, cancel)
+                await new Interruption(random.Next(60), Killed: random.Next(2) == 0).RunAsync(cluster, cancel =>
+                    cluster.DeployUntilAsync(to, options, cancel)
                 );
 
             (string planned, string done) = await cluster.PlanAndDeployAsync(to, options);

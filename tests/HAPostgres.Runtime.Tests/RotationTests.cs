@@ -342,9 +342,8 @@ public class RotationTests
         cluster.Settle();
         ClusterTopology topology = Topology(cluster);
         EnvFile env = Env(cluster);
-        Assert.All(
-            RolePassword.All(topology),
-            r => Assert.Equal(cluster.Roles.Passwords[r.Role], env[topology.Secrets.First(s => s.Target == r.Target).Variable])
+        Assert.All(RolePassword.All(topology), r =>
+            Assert.Equal(cluster.Roles.Passwords[r.Role], env[topology.Secrets.First(s => s.Target == r.Target).Variable])
         );
         Assert.DoesNotContain("_NEXT", File.ReadAllText(env.Path), StringComparison.Ordinal);
         Assert.DoesNotContain(CertificateLogins.SecondLookupRole, cluster.Roles.Passwords.Keys);

@@ -133,9 +133,8 @@ public sealed class SecretsTests : IDisposable
         Assert.Contains((Path.Combine(Chosen, "tls/ca.key"), "mode 0644"), SecretsUpkeep.Exposed(Chosen));
 
         SecretsUpkeep upkeep = new(Find(Chosen), s_owner);
-        Assert.Contains(
-            upkeep.Describe(),
-            l => l.Contains("tls/ca.key", StringComparison.Ordinal) && l.Contains("0644", StringComparison.Ordinal)
+        Assert.Contains(upkeep.Describe(), l =>
+            l.Contains("tls/ca.key", StringComparison.Ordinal) && l.Contains("0644", StringComparison.Ordinal)
         );
         upkeep.Apply(new Reporter(json: true));
 

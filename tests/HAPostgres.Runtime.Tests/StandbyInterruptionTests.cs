@@ -101,10 +101,8 @@ public class StandbyInterruptionTests
         {
             using InMemoryCluster cluster = await StandbyCommandTests.PrimaryAsync(clock);
             cluster.Upstream.IsStandby = true;
-            cluster.Once(
-                before: false,
-                "orders-dr-last-position-",
-                () => cluster.Swarm.BeforeChange = static (_, _) => throw new HttpRequestException("Connection refused")
+            cluster.Once(before: false, "orders-dr-last-position-", () =>
+                cluster.Swarm.BeforeChange = static (_, _) => throw new HttpRequestException("Connection refused")
             );
             await Assert.ThrowsAsync<HttpRequestException>(() => cluster.RunAsync(DemoteCommand.Definition, "--yes"));
             cluster.Swarm.BeforeChange = static (_, _) => { };

@@ -107,10 +107,8 @@ public class StatusCommandTests
             await Assert.ThrowsAsync<DeployException>(() => cluster.DeployAsync(InMemoryRun.RestartsTasks));
             CommandAnswer answer = await cluster.RunAsync(StatusCommand.Definition);
             Assert.Equal(ExitCode.Success, answer.ExitCode);
-            Assert.Contains(
-                Rows(answer, "failures", "service", "node", "error"),
-                static f =>
-                    f.StartsWith("patroni-c c ", StringComparison.Ordinal) && f.Contains("non-zero exit (1)", StringComparison.Ordinal)
+            Assert.Contains(Rows(answer, "failures", "service", "node", "error"), static f =>
+                f.StartsWith("patroni-c c ", StringComparison.Ordinal) && f.Contains("non-zero exit (1)", StringComparison.Ordinal)
             );
         });
 

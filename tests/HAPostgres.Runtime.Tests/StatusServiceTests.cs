@@ -26,9 +26,8 @@ public class StatusServiceTests
 
             await cluster.DeployAsync(InMemoryRun.WithPrometheus);
 
-            Assert.DoesNotContain(
-                cluster.Swarm.Services,
-                static s => s.Spec!.Name is "orders_status" or "orders_status-collector" or "orders_grafana"
+            Assert.DoesNotContain(cluster.Swarm.Services, static s =>
+                s.Spec!.Name is "orders_status" or "orders_status-collector" or "orders_grafana"
             );
             Assert.Equal(3, cluster.Patroni.Starts.Count);
         });

@@ -74,9 +74,8 @@ public class TimelineHistoryTests
     [Fact]
     public void A_cluster_that_follows_none_is_not_asked()
     {
-        Assert.DoesNotContain(
-            Findings(Observation.NotYet<FollowedHistory>()),
-            static f => f.What.Contains("history", StringComparison.Ordinal)
+        Assert.DoesNotContain(Findings(Observation.NotYet<FollowedHistory>()), static f =>
+            f.What.Contains("history", StringComparison.Ordinal)
         );
         Assert.Empty(Report(Observation.NotYet<FollowedHistory>()).Standby.Need("the history", ""));
     }

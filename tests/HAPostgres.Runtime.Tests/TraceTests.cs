@@ -15,18 +15,13 @@ public class TraceTests
     {
         using Collector collector = new();
         string planned = "";
-        (int exitCode, string error) = await TracedAsync(
-            collector.Address,
-            () =>
-                VirtualTime.Run(async clock =>
-                {
-                    using InMemoryCluster cluster = await InMemoryRun.UpAsync(clock, InMemoryRun.Manifest, "a", "b", "c");
-                    await CommandAsync(
-                        "deploy",
-                        async () => (planned, _) = await cluster.PlanAndDeployAsync(InMemoryRun.Restarts, new DeployOptions())
-                    );
-                })
-        );
+        (int exitCode, string error) = await TracedAsync(collector.Address, () => VirtualTime.Run(async clock =>
+            {
+                using InMemoryCluster cluster = await InMemoryRun.UpAsync(clock, InMemoryRun.Manifest, "a", "b", "c");
+                await CommandAsync("deploy", async () =>
+                    (planned, _) = await cluster.PlanAndDeployAsync(InMemoryRun.Restarts, new DeployOptions())
+                );
+            }));
 
         Assert.Equal(0, exitCode);
         Assert.DoesNotContain("OTEL", error, StringComparison.Ordinal);
@@ -62,16 +57,12 @@ public class TraceTests
     public async Task A_failed_step_and_its_command_say_why()
     {
         using Collector collector = new();
-        await TracedAsync(
-            collector.Address,
-            static () =>
-                VirtualTime.Run(static async clock =>
-                {
-                    using InMemoryCluster cluster = await InMemoryRun.UpAsync(clock, InMemoryRun.Manifest, "a", "b", "c");
-                    cluster.Swarm.FailureOf = static (spec, _) => spec.Name == "orders_patroni-c" ? "task: non-zero exit (1)" : null;
-                    await CommandAsync("deploy", () => cluster.DeployAsync(InMemoryRun.RestartsTasks));
-                })
-        );
+        await TracedAsync(collector.Address, static () => VirtualTime.Run(static async clock =>
+            {
+                using InMemoryCluster cluster = await InMemoryRun.UpAsync(clock, InMemoryRun.Manifest, "a", "b", "c");
+                cluster.Swarm.FailureOf = static (spec, _) => spec.Name == "orders_patroni-c" ? "task: non-zero exit (1)" : null;
+                await CommandAsync("deploy", () => cluster.DeployAsync(InMemoryRun.RestartsTasks));
+            }));
 
         Collector.Span command = Assert.Single(collector.Spans, static s => s.Name == "deploy");
         Collector.Span step = Assert.Single(collector.Spans, static s => s.Name == "patroni-c restarts");
@@ -85,9 +76,8 @@ public class TraceTests
     [InlineData("collector:4317", "must be a URL")]
     public async Task A_command_without_its_collector_does_its_work_and_says_so_in_a_line(string endpoint, string words)
     {
-        (int exitCode, string error) = await TracedAsync(
-            endpoint,
-            static () => CommandAsync("plan", static () => Task.CompletedTask).Wait()
+        (int exitCode, string error) = await TracedAsync(endpoint, static () =>
+            CommandAsync("plan", static () => Task.CompletedTask).Wait()
         );
 
         Assert.Equal(0, exitCode);

@@ -47,56 +47,53 @@ public class UnfinishedRestoreTests
 
     [Theory, InlineData(Swapped, true), InlineData(Leading, false)]
     public void Every_changing_command_is_refused_and_status_and_doctor_show_the_restore(string after, bool canAbandon) =>
-        Killed(
-            after,
-            async cluster =>
+        Killed(after, async cluster =>
+        {
+            Assert.Empty(
+                CommandLine
+                    .Commands.Where(static c => c.Guard.WhileUnfinished != WhileUnfinished.Allowed)
+                    .Select(static c => c.Name)
+                    .Except(s_changing.Select(static c => c.Split(' ')[0]))
+            );
+            // Takes over the lock of the killed command.
+            await cluster.RefusesAsync(ExitCode.Failed, "is unfinished", StartCommand.Definition);
+            string before = cluster.Picture();
+            foreach (string[] line in s_changing.Select(static c => c.Split(' ')))
             {
-                Assert.Empty(
-                    CommandLine
-                        .Commands.Where(static c => c.Guard.WhileUnfinished != WhileUnfinished.Allowed)
-                        .Select(static c => c.Name)
-                        .Except(s_changing.Select(static c => c.Split(' ')[0]))
-                );
-                // Takes over the lock of the killed command.
-                await cluster.RefusesAsync(ExitCode.Failed, "is unfinished", StartCommand.Definition);
-                string before = cluster.Picture();
-                foreach (string[] line in s_changing.Select(static c => c.Split(' ')))
-                {
-                    CommandDefinition command = CommandLine.Commands.Single(c => c.Name == line[0]);
-                    DeployException refused = await cluster.RefusesAsync(ExitCode.Failed, "to the restore point P", command, line[1..]);
-                    Assert.Contains("run 'restore' to finish it", refused.Remedy, StringComparison.Ordinal);
-                    Assert.Equal(canAbandon, refused.Remedy.Contains("'restore --abandon'", StringComparison.Ordinal));
-                }
-                using ClusterClient client = new(cluster.Open(cluster.Manifest));
-                foreach (
-                    Func<Task> call in new Func<Task>[]
-                    {
-                        () => client.SetupAsync(),
-                        () => client.DeployAsync(),
-                        () => client.SwitchoverAsync(),
-                    }
-                )
-                    Assert.Contains("is unfinished", (await Assert.ThrowsAsync<DeployException>(call)).Message, StringComparison.Ordinal);
-                Assert.Equal(before, cluster.Picture());
-
-                JsonElement shown = (await cluster.RunAsync(StatusCommand.Definition)).Json.GetProperty("unfinished")[0];
-                Assert.Equal(
-                    ("restore", canAbandon),
-                    (
-                        shown.GetProperty("operation").GetString(),
-                        shown.GetProperty("remedy").GetString()!.Contains("--abandon", StringComparison.Ordinal)
-                    )
-                );
-                using StringWriter text = new();
-                using CommandContext context = cluster.Open(cluster.Manifest) with
-                {
-                    Report = new Reporter(json: false, text, text, redirected: true),
-                };
-                await StatusCommand.RunAsync(context, CancellationToken.None);
-                Assert.Contains("a restore of orders to the restore point P", text.ToString(), StringComparison.Ordinal);
-                Assert.Equal("restore", (await DoctorAsync(cluster))[0].GetProperty("where").GetString());
+                CommandDefinition command = CommandLine.Commands.Single(c => c.Name == line[0]);
+                DeployException refused = await cluster.RefusesAsync(ExitCode.Failed, "to the restore point P", command, line[1..]);
+                Assert.Contains("run 'restore' to finish it", refused.Remedy, StringComparison.Ordinal);
+                Assert.Equal(canAbandon, refused.Remedy.Contains("'restore --abandon'", StringComparison.Ordinal));
             }
-        );
+            using ClusterClient client = new(cluster.Open(cluster.Manifest));
+            foreach (
+                Func<Task> call in new Func<Task>[]
+                {
+                    () => client.SetupAsync(),
+                    () => client.DeployAsync(),
+                    () => client.SwitchoverAsync(),
+                }
+            )
+                Assert.Contains("is unfinished", (await Assert.ThrowsAsync<DeployException>(call)).Message, StringComparison.Ordinal);
+            Assert.Equal(before, cluster.Picture());
+
+            JsonElement shown = (await cluster.RunAsync(StatusCommand.Definition)).Json.GetProperty("unfinished")[0];
+            Assert.Equal(
+                ("restore", canAbandon),
+                (
+                    shown.GetProperty("operation").GetString(),
+                    shown.GetProperty("remedy").GetString()!.Contains("--abandon", StringComparison.Ordinal)
+                )
+            );
+            using StringWriter text = new();
+            using CommandContext context = cluster.Open(cluster.Manifest) with
+            {
+                Report = new Reporter(json: false, text, text, redirected: true),
+            };
+            await StatusCommand.RunAsync(context, CancellationToken.None);
+            Assert.Contains("a restore of orders to the restore point P", text.ToString(), StringComparison.Ordinal);
+            Assert.Equal("restore", (await DoctorAsync(cluster))[0].GetProperty("where").GetString());
+        });
 
     [Fact]
     public void A_record_that_cannot_be_read_is_unknown() =>
@@ -110,97 +107,68 @@ public class UnfinishedRestoreTests
             await cluster.RefusesAsync(ExitCode.PreconditionMissing, "may be unfinished", RestoreCommand.Definition, "--confirm", "orders");
             CommandAnswer status = await cluster.RunAsync(StatusCommand.Definition);
             Assert.Equal(JsonValueKind.Null, status.Json.GetProperty("unfinished").ValueKind);
-            Assert.Contains(
-                status.Strings("gaps"),
-                static g => g!.StartsWith("the record of unfinished operations", StringComparison.Ordinal)
+            Assert.Contains(status.Strings("gaps"), static g =>
+                g!.StartsWith("the record of unfinished operations", StringComparison.Ordinal)
             );
             Assert.Contains("the record of unfinished operations", $"{await DoctorAsync(cluster)}", StringComparison.Ordinal);
         });
 
     [Fact]
-    public void Abandoning_needs_the_typed_name_and_precedes_a_restore_to_another_target() =>
-        Killed(
-            Swapped,
-            static async cluster =>
-            {
-                await cluster.RefusesAsync(ExitCode.NotConfirmed, "will be abandoned", RestoreCommand.Definition, "--abandon", "--yes");
-                await cluster.RefusesAsync(
-                    ExitCode.Failed,
-                    "cannot start",
-                    RestoreCommand.Definition,
-                    "--name",
-                    "Q",
-                    "--confirm",
-                    "orders"
-                );
-                Assert.Equal(["restore a"], cluster.Repository.Done);
-                await cluster.RunAsync(RestoreCommand.Definition, "--abandon", "--confirm", "orders");
-                Assert.Equal(
-                    "the restore point Q",
-                    (await cluster.RunAsync(RestoreCommand.Definition, "--name", "Q", "--confirm", "orders")).Text("restored")
-                );
-            }
-        );
+    public void Abandoning_needs_the_typed_name_and_precedes_a_restore_to_another_target() => Killed(Swapped, static async cluster =>
+        {
+            await cluster.RefusesAsync(ExitCode.NotConfirmed, "will be abandoned", RestoreCommand.Definition, "--abandon", "--yes");
+            await cluster.RefusesAsync(ExitCode.Failed, "cannot start", RestoreCommand.Definition, "--name", "Q", "--confirm", "orders");
+            Assert.Equal(["restore a"], cluster.Repository.Done);
+            await cluster.RunAsync(RestoreCommand.Definition, "--abandon", "--confirm", "orders");
+            Assert.Equal(
+                "the restore point Q",
+                (await cluster.RunAsync(RestoreCommand.Definition, "--name", "Q", "--confirm", "orders")).Text("restored")
+            );
+        });
 
     [Fact]
-    public void If_a_replacing_restore_fails_no_member_starts() =>
-        Killed(
-            Leading,
-            static async cluster =>
-            {
-                cluster.Repository.Faults["restore"] = "PostgreSQL did not recover";
-                await cluster.RefusesAsync(
-                    ExitCode.Failed,
-                    "did not recover",
-                    RestoreCommand.Definition,
-                    "--name",
-                    "Q",
-                    "--confirm",
-                    "orders"
-                );
-                cluster.Settle();
-                Assert.Empty(cluster.Patroni.Running);
-                await cluster.RefusesAsync(
-                    ExitCode.Failed,
-                    "cannot be abandoned",
-                    RestoreCommand.Definition,
-                    "--abandon",
-                    "--confirm",
-                    "orders"
-                );
-                cluster.Repository.Faults.Clear();
-                CommandAnswer done = await cluster.RunAsync(RestoreCommand.Definition, "--member", "patroni-b", "--confirm", "orders");
-                Assert.Equal(("the restore point Q", "patroni-b"), (done.Text("restored"), cluster.Patroni.Leader));
-            }
-        );
+    public void If_a_replacing_restore_fails_no_member_starts() => Killed(Leading, static async cluster =>
+        {
+            cluster.Repository.Faults["restore"] = "PostgreSQL did not recover";
+            await cluster.RefusesAsync(ExitCode.Failed, "did not recover", RestoreCommand.Definition, "--name", "Q", "--confirm", "orders");
+            cluster.Settle();
+            Assert.Empty(cluster.Patroni.Running);
+            await cluster.RefusesAsync(
+                ExitCode.Failed,
+                "cannot be abandoned",
+                RestoreCommand.Definition,
+                "--abandon",
+                "--confirm",
+                "orders"
+            );
+            cluster.Repository.Faults.Clear();
+            CommandAnswer done = await cluster.RunAsync(RestoreCommand.Definition, "--member", "patroni-b", "--confirm", "orders");
+            Assert.Equal(("the restore point Q", "patroni-b"), (done.Text("restored"), cluster.Patroni.Leader));
+        });
 
     [Fact]
-    public void If_the_record_was_deleted_a_failed_restore_starts_no_member() =>
-        Killed(
-            Swapped,
-            static async cluster =>
-            {
-                cluster.Swarm.Objects.RemoveConfig(
-                    cluster
-                        .Swarm.Objects.ListConfigs()
-                        .Single(static c => c.Spec!.Name!.StartsWith("orders_journal_", StringComparison.Ordinal))
-                        .ID!
-                );
-                cluster.Repository.Faults["restore"] = "PostgreSQL did not recover";
-                await cluster.RefusesAsync(
-                    ExitCode.Failed,
-                    "did not recover",
-                    RestoreCommand.Definition,
-                    "--member",
-                    "patroni-b",
-                    "--maintenance-unseen",
-                    "--confirm",
-                    "orders"
-                );
-                cluster.Settle();
-                Assert.Empty(cluster.Patroni.Running);
-            }
-        );
+    public void If_the_record_was_deleted_a_failed_restore_starts_no_member() => Killed(Swapped, static async cluster =>
+        {
+            cluster.Swarm.Objects.RemoveConfig(
+                cluster
+                    .Swarm.Objects.ListConfigs()
+                    .Single(static c => c.Spec!.Name!.StartsWith("orders_journal_", StringComparison.Ordinal))
+                    .ID!
+            );
+            cluster.Repository.Faults["restore"] = "PostgreSQL did not recover";
+            await cluster.RefusesAsync(
+                ExitCode.Failed,
+                "did not recover",
+                RestoreCommand.Definition,
+                "--member",
+                "patroni-b",
+                "--maintenance-unseen",
+                "--confirm",
+                "orders"
+            );
+            cluster.Settle();
+            Assert.Empty(cluster.Patroni.Running);
+        });
 
     [Fact]
     public void A_member_whose_host_is_down_stays_fenced_until_the_restore_is_finished() =>
@@ -227,28 +195,20 @@ public class UnfinishedRestoreTests
         });
 
     [Fact]
-    public void Maintenance_mode_can_be_ended_and_all_data_can_be_removed() =>
-        Killed(
-            Leading,
-            static async cluster =>
-            {
-                cluster.Patroni.Paused = true;
-                await cluster.RunAsync(ResumeCommand.Definition);
-                Assert.False(cluster.Patroni.Paused);
-                await cluster.RefusesAsync(ExitCode.NotConfirmed, "deletion of all data", RemoveCommand.Definition, "--all-data");
-            }
-        );
+    public void Maintenance_mode_can_be_ended_and_all_data_can_be_removed() => Killed(Leading, static async cluster =>
+        {
+            cluster.Patroni.Paused = true;
+            await cluster.RunAsync(ResumeCommand.Definition);
+            Assert.False(cluster.Patroni.Paused);
+            await cluster.RefusesAsync(ExitCode.NotConfirmed, "deletion of all data", RemoveCommand.Definition, "--all-data");
+        });
 
     [Fact]
-    public void Up_with_restore_finishes_the_restore_without_a_deployment() =>
-        Killed(
-            Swapped,
-            static async cluster =>
-            {
-                await cluster.RunAsync(UpCommand.Definition, "--yes", "--restore", "orders");
-                Assert.Equal(["restore a", "restore a", "aside b", "aside c", "archive-check c"], cluster.Repository.Done);
-            }
-        );
+    public void Up_with_restore_finishes_the_restore_without_a_deployment() => Killed(Swapped, static async cluster =>
+        {
+            await cluster.RunAsync(UpCommand.Definition, "--yes", "--restore", "orders");
+            Assert.Equal(["restore a", "restore a", "aside b", "aside c", "archive-check c"], cluster.Repository.Done);
+        });
 
     [Fact]
     public void A_restore_from_another_cluster_is_finished_only_from_that_cluster() =>

@@ -50,31 +50,22 @@ public class UpgradeInterruptionTests
 
     [LongTheory, InlineData(false), InlineData(true)]
     public void A_killed_rollback_is_resumed_and_cannot_be_finished(bool committed) =>
-        AfterEachChange(
-            committed ? UpgradedAsync : ConvertingAsync,
-            Rollback,
-            async cluster =>
-            {
-                await cluster.FailsAsync(Finish, "cannot run");
-                if (cluster.Upgrade.Phase == "rolled-back")
-                    await cluster.FailsAsync(Upgrade, "continue the rollback");
-                await cluster.RunAsync(Rollback);
-                await cluster.AssertCompleteAsync(committed ? [17, 18, 17] : [17]);
-            }
-        );
+        AfterEachChange(committed ? UpgradedAsync : ConvertingAsync, Rollback, async cluster =>
+        {
+            await cluster.FailsAsync(Finish, "cannot run");
+            if (cluster.Upgrade.Phase == "rolled-back")
+                await cluster.FailsAsync(Upgrade, "continue the rollback");
+            await cluster.RunAsync(Rollback);
+            await cluster.AssertCompleteAsync(committed ? [17, 18, 17] : [17]);
+        });
 
     [LongFact]
-    public void A_killed_finish_is_resumed_and_cannot_be_rolled_back() =>
-        AfterEachChange(
-            UpgradedAsync,
-            Finish,
-            static async cluster =>
-            {
-                await cluster.FailsAsync(Rollback, "Run 'deploy --finish' to continue");
-                await cluster.RunAsync(Finish);
-                await cluster.AssertCompleteAsync(17, 18);
-            }
-        );
+    public void A_killed_finish_is_resumed_and_cannot_be_rolled_back() => AfterEachChange(UpgradedAsync, Finish, static async cluster =>
+        {
+            await cluster.FailsAsync(Rollback, "Run 'deploy --finish' to continue");
+            await cluster.RunAsync(Finish);
+            await cluster.AssertCompleteAsync(17, 18);
+        });
 
     private static void AfterEachChange(
         Func<TimeProvider, Task<InMemoryCluster>> prepare,
@@ -108,9 +99,8 @@ public class UpgradeInterruptionTests
                 {
                     TestContext.Current.TestOutputHelper!.WriteLine($"killed after change {step}: {changes[step]}");
                     using InMemoryCluster cluster = await prepare(clock);
-                    await new Interruption(step, Killed: true).RunAsync(
-                        cluster,
-                        cancel => cluster.RunUntilAsync(DeployCommand.Definition, arguments, cancel)
+                    await new Interruption(step, Killed: true).RunAsync(cluster, cancel =>
+                        cluster.RunUntilAsync(DeployCommand.Definition, arguments, cancel)
                     );
                     await continuation(cluster);
                     Assert.DoesNotContain(cluster.Upgrade.Disks, static d => d.Value.HasPrograms);

@@ -33,18 +33,12 @@ internal static class UpgradeRun
     }
 
     public static async Task<InMemoryCluster> UpgradedAsync(TimeProvider clock) =>
-        SettlingAfterUpdates(
-            await ClusterSnapshot.CloneAsync(
-                clock,
-                "upgraded",
-                static async c =>
-                {
-                    InMemoryCluster cluster = await ReadyAsync(c);
-                    await cluster.RunAsync(Upgrade);
-                    return cluster;
-                }
-            )
-        );
+        SettlingAfterUpdates(await ClusterSnapshot.CloneAsync(clock, "upgraded", static async c =>
+            {
+                InMemoryCluster cluster = await ReadyAsync(c);
+                await cluster.RunAsync(Upgrade);
+                return cluster;
+            }));
 
     private static InMemoryCluster SettlingAfterUpdates(InMemoryCluster cluster)
     {

@@ -50,9 +50,8 @@ public class VerifyCommandTests
             Assert.False(answer.Json.GetProperty("passed").GetBoolean());
             List<Check> checks = Of(answer);
             Assert.Equal(s_inside, checks.Where(static c => c.Passed).Select(static c => c.Name));
-            Assert.All(
-                checks.Where(static c => !c.Passed),
-                static c => Assert.Contains(s_atPorts, p => c.Name.StartsWith(p, StringComparison.Ordinal))
+            Assert.All(checks.Where(static c => !c.Passed), static c =>
+                Assert.Contains(s_atPorts, p => c.Name.StartsWith(p, StringComparison.Ordinal))
             );
             Assert.Equal(12, checks.Count(static c => c.Detail.Contains("inside the swarm, but", StringComparison.Ordinal)));
             Assert.Equal(before, cluster.Picture());

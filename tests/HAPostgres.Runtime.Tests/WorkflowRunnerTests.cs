@@ -95,17 +95,10 @@ public class WorkflowRunnerTests
 
         public Checkpoint Checkpoint(bool state) => new("a test", "Run it again.");
 
-        private Step Named(string name, Effect effect) =>
-            new(
-                "test",
-                name,
-                name,
-                effect,
-                _ =>
-                {
-                    Executed.Add(name);
-                    return Task.CompletedTask;
-                }
-            );
+        private Step Named(string name, Effect effect) => new("test", name, name, effect, _ =>
+            {
+                Executed.Add(name);
+                return Task.CompletedTask;
+            });
     }
 }

@@ -65,18 +65,15 @@ internal sealed class Commands(ExampleSwarm swarm, ArtifactsVariant variant)
     private async Task MeasureAsync(string name, int runs, Func<Task<ShellResult>> run)
     {
         List<(double Seconds, int ExitCode)> results = [];
-        int jobs = await JobCount.DuringAsync(
-            swarm.Lab,
-            async () =>
+        int jobs = await JobCount.DuringAsync(swarm.Lab, async () =>
+        {
+            while (results.Count < runs)
             {
-                while (results.Count < runs)
-                {
-                    long start = Stopwatch.GetTimestamp();
-                    int exitCode = (await run()).ExitCode;
-                    results.Add((Stopwatch.GetElapsedTime(start).TotalSeconds, exitCode));
-                }
+                long start = Stopwatch.GetTimestamp();
+                int exitCode = (await run()).ExitCode;
+                results.Add((Stopwatch.GetElapsedTime(start).TotalSeconds, exitCode));
             }
-        );
+        });
         double[] seconds = [.. results.Select(static r => r.Seconds).Order()];
         string figures = FormattableString.Invariant(
             $"{seconds[runs / 2]:0.00} s | {seconds[0]:0.00} to {seconds[^1]:0.00} s | {(double)jobs / runs}"

@@ -32,17 +32,12 @@ internal static class LostHost
             await MeasureAsync($"Npgsql, generated string{more}", hosts, async () => await plain.OpenConnectionAsync());
         }
         await MeasureClientAsync("`Pool.OpenConnectionAsync`", hosts, new() { ConnectionString = generated }, OpenAsync);
-        await MeasureClientAsync(
-            "`Pool.CreateConnection`",
-            hosts,
-            new() { ConnectionString = generated },
-            static async pool =>
-            {
-                var connection = (NpgsqlConnection)pool.CreateConnection();
-                await connection.OpenAsync();
-                return connection;
-            }
-        );
+        await MeasureClientAsync("`Pool.CreateConnection`", hosts, new() { ConnectionString = generated }, static async pool =>
+        {
+            var connection = (NpgsqlConnection)pool.CreateConnection();
+            await connection.OpenAsync();
+            return connection;
+        });
         // The result without access to Npgsql's sockets.
         await MeasureClientAsync(
             "`Pool.OpenConnectionAsync`, TCP keepalives instead of `SilenceTimeout`",

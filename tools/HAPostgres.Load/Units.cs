@@ -31,10 +31,8 @@ internal static class Units
             $"transactions of one INSERT per CPU second, pool mode {mode}",
             [
                 ("Npgsql", () => RateAsync(servers, _ => PlainAsync(plain), s_run)),
-                (
-                    "RunAsync",
-                    () =>
-                        RateAsync(servers, _ => shop.RunAsync(static (connection, cancel) => WriteAsync(connection, Insert, cancel)), s_run)
+                ("RunAsync", () =>
+                    RateAsync(servers, _ => shop.RunAsync(static (connection, cancel) => WriteAsync(connection, Insert, cancel)), s_run)
                 ),
             ],
             runs: 31

@@ -82,10 +82,8 @@ internal sealed class EntityLayout
 
     /// <summary>The fields of a complex type, or the public fields and automatic properties of another mapped value.</summary>
     public Field[] FieldsOfValue(Type type) =>
-        _values.GetOrAdd(
-            type,
-            static type =>
-                [.. AllFields(type).Where(f => f.IsPublic || f.Name[0] == '<' || type.IsValueType).Select(static f => Value(f, null))]
+        _values.GetOrAdd(type, static type =>
+            [.. AllFields(type).Where(f => f.IsPublic || f.Name[0] == '<' || type.IsValueType).Select(static f => Value(f, null))]
         );
 
     private Field[] Map(ITypeBase type, Type declared, IPropertyBase[] others)

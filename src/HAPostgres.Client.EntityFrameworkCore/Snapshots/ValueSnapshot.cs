@@ -25,15 +25,11 @@ internal abstract class ValueSnapshot
     /// <summary>A sequence that is equal for equal states. Keys are left out, because each attempt generates its own.</summary>
     public abstract IEnumerable<object?> Contents();
 
-    private static Recorder? RecorderOf(object value) =>
-        s_recorders.GetOrAdd(
-            value.GetType(),
-            static type =>
-                EntityLayout.IsPlain(type) ? null
-                : !type.IsValueType && ItemType(type) is { } item
-                    ? typeof(Items<>).MakeGenericType(item).GetMethod(nameof(Items<>.Record))!.CreateDelegate<Recorder>()
-                : static (value, walk) => walk is null ? null : new Members(value, walk.Layout.FieldsOfValue(value.GetType()), walk)
-        );
+    private static Recorder? RecorderOf(object value) => s_recorders.GetOrAdd(value.GetType(), static type => EntityLayout.IsPlain(type)
+                ? null
+            : !type.IsValueType && ItemType(type) is { } item
+                ? typeof(Items<>).MakeGenericType(item).GetMethod(nameof(Items<>.Record))!.CreateDelegate<Recorder>()
+            : static (value, walk) => walk is null ? null : new Members(value, walk.Layout.FieldsOfValue(value.GetType()), walk));
 
     private static Type? ItemType(Type type) =>
         Array

@@ -41,8 +41,7 @@ internal sealed class AdviceTrials(Trials trials, ManifestDiagnostic diagnostic)
     {
         // A further change is acceptable for a corrected word, but not for a guessed number or a new key.
         int steps = diagnostic.Choice == AdviceChoice.FirstWithoutError ? MaxFurtherSteps : 0;
-        int chosen =
-            (diagnostic.Choice == AdviceChoice.FirstWithoutWarning ? Find(0, withoutWarnings: true) : null)
+        int chosen = (diagnostic.Choice == AdviceChoice.FirstWithoutWarning ? Find(0, withoutWarnings: true) : null)
             ?? Find(steps, withoutWarnings: false)
             ?? Find(MaxFurtherSteps, withoutWarnings: false)
             ?? (trials.IsExhausted ? 0 : diagnostic.Advice.Count - 1);
@@ -83,8 +82,7 @@ internal sealed class AdviceTrials(Trials trials, ManifestDiagnostic diagnostic)
     {
         if (trials.After(edits) is not { } after)
             return null;
-        ManifestDiagnostic? next =
-            trials.Remaining(diagnostic, after)
+        ManifestDiagnostic? next = trials.Remaining(diagnostic, after)
             ?? trials.New(RuleSeverity.Error, after)
             ?? (withoutWarnings ? trials.New(RuleSeverity.Warning, after) : null);
         if (next is null)

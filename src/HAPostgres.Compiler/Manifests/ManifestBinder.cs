@@ -68,11 +68,8 @@ internal sealed class ManifestBinder
     {
         if (SecretNames.LooksLikeSecret(property.Name) && property.Value is JsonString or JsonNumber)
         {
-            Fail(
-                SyntaxRules.PlaintextSecret,
-                property.Value.Span,
-                path,
-                fix => $"\"{path}\" would store a secret in source control. {fix.Remove(path, "Remove it")}. {SecretNames.Remedy(path)}"
+            Fail(SyntaxRules.PlaintextSecret, property.Value.Span, path, fix =>
+                $"\"{path}\" would store a secret in source control. {fix.Remove(path, "Remove it")}. {SecretNames.Remedy(path)}"
             );
             return null;
         }
@@ -157,13 +154,9 @@ internal sealed class ManifestBinder
                 );
             else if (map.ContainsKey(property.Name))
                 // PostgreSQL's names do not depend on case, and the reader finds only what is spelt alike.
-                Fail(
-                    SyntaxRules.DuplicateName,
-                    property.NameSpan,
-                    itemPath,
-                    fix =>
-                        $"\"{property.Name}\" appears twice in \"{path}\", where names are case-insensitive. "
-                        + $"{fix.Remove(itemPath, "Remove the duplicate")}"
+                Fail(SyntaxRules.DuplicateName, property.NameSpan, itemPath, fix =>
+                    $"\"{property.Name}\" appears twice in \"{path}\", where names are case-insensitive. "
+                    + $"{fix.Remove(itemPath, "Remove the duplicate")}"
                 );
             else
                 map[property.Name] = text;
@@ -181,11 +174,8 @@ internal sealed class ManifestBinder
             _ => "",
         };
         if (!setting.Scalar.Accepts(node))
-            return Fail(
-                SyntaxRules.WrongType,
-                node.Span,
-                path,
-                fix => $"\"{path}\" is {node.Kind}, but must be {setting.Scalar.Words}{Remedy(fix)}"
+            return Fail(SyntaxRules.WrongType, node.Span, path, fix =>
+                $"\"{path}\" is {node.Kind}, but must be {setting.Scalar.Words}{Remedy(fix)}"
             );
         if (setting.Scalar.Parse(text) is not object value)
         {
@@ -195,13 +185,9 @@ internal sealed class ManifestBinder
         if (setting.Matches(text) is false)
             return Fail(SyntaxRules.Malformed, node.Span, path, $"\"{path}\" is \"{text}\". Expected {setting.Attribute.PatternText}");
         if (setting.Contains(value) is false)
-            return Fail(
-                SyntaxRules.OutOfRange,
-                node.Span,
-                path,
-                fix =>
-                    $"\"{path}\" is {text}, but must be {setting.RangeText}. {AsSentence(setting.Attribute.Description)} "
-                    + $"{ValueAdvice.ForRange(fix, setting, path, value)}".TrimEnd()
+            return Fail(SyntaxRules.OutOfRange, node.Span, path, fix =>
+                $"\"{path}\" is {text}, but must be {setting.RangeText}. {AsSentence(setting.Attribute.Description)} "
+                + $"{ValueAdvice.ForRange(fix, setting, path, value)}".TrimEnd()
             );
         return value;
 

@@ -67,8 +67,7 @@ internal sealed class Setting
     public Setting(PropertyInfo property)
     {
         Property = property;
-        Attribute =
-            property.GetCustomAttribute<SettingAttribute>()
+        Attribute = property.GetCustomAttribute<SettingAttribute>()
             ?? throw new InvalidOperationException($"{property.DeclaringType}.{property.Name} has no [Setting]");
         Name = CamelCase(property.Name);
         Type = Nullable.GetUnderlyingType(property.PropertyType) ?? property.PropertyType;

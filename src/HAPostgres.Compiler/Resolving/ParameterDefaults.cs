@@ -94,8 +94,7 @@ internal static class ParameterDefaults
         yield return new("max_parallel_workers_per_gather", Text(perQuery), "half of the member's CPU count, at most 4", Tuner);
         yield return new("max_parallel_maintenance_workers", Text(perQuery), "half of the member's CPU count, at most 4", Tuner);
 
-        ByteSize wal =
-            Size(stated("max_wal_size"))
+        ByteSize wal = Size(stated("max_wal_size"))
             ?? (
                 input.Disk is ByteSize disk
                     ? Between(disk / 20, ByteSize.FromMegabytes(256), ByteSize.FromGigabytes(32))

@@ -223,8 +223,8 @@ internal static class Resolver
     private static EtcdTopology Etcd(Manifest manifest, IReadOnlyList<string> hosts, SizesOn sizes)
     {
         EtcdSettings etcd = manifest.Etcd;
-        IReadOnlyList<EtcdMemberSettings> members =
-            etcd.Members ?? [.. hosts.Take(hosts.Count >= 5 ? 5 : 3).Select(static h => new EtcdMemberSettings { Host = h })];
+        IReadOnlyList<EtcdMemberSettings> members = etcd.Members
+            ?? [.. hosts.Take(hosts.Count >= 5 ? 5 : 3).Select(static h => new EtcdMemberSettings { Host = h })];
         return new EtcdTopology
         {
             Image = etcd.Image ?? OwnImages.NameOf(manifest, "etcd"),
@@ -312,8 +312,8 @@ internal static class Resolver
             StatsUser = proxy.StatsUser,
             MaxConnections = proxy.MaxConnections,
             MaxDirectConnections = direct,
-            MaxConnectionsPerSource =
-                proxy.MaxConnectionsPerSource ?? Math.Max(1, Math.Max(direct / 2, Math.Min(direct - 1, MinPerSource))),
+            MaxConnectionsPerSource = proxy.MaxConnectionsPerSource
+                ?? Math.Max(1, Math.Max(direct / 2, Math.Min(direct - 1, MinPerSource))),
             ConnectTimeout = proxy.ConnectTimeout,
             ClientTimeout = proxy.ClientTimeout ?? proxy.ServerTimeout ?? longest,
             ServerTimeout = proxy.ServerTimeout ?? proxy.ClientTimeout ?? longest,
@@ -342,8 +342,7 @@ internal static class Resolver
             KeepFull = backup.Retention.Full,
             KeepDays = backup.Retention.Days,
             Encrypted = backup.Encrypted,
-            ArchiveQueue =
-                backup.ArchiveQueue
+            ArchiveQueue = backup.ArchiveQueue
                 ?? (disk is ByteSize size ? HostSizes.AtLeast(size / 10, ByteSize.FromGigabytes(1)) : ByteSize.FromGigabytes(10)),
             Resources = sizes(repositories.Select(static r => r.Host)).Backup(backup.Resources),
         };

@@ -19,14 +19,11 @@ public static class Sizing
         var input = SizingInput.Of(topology);
         HashSet<string> followed = new(StringComparer.OrdinalIgnoreCase);
         var derived = ParameterDefaults
-            .Derive(
-                input,
-                n =>
-                {
-                    followed.Add(n);
-                    return Stated(n);
-                }
-            )
+            .Derive(input, n =>
+            {
+                followed.Add(n);
+                return Stated(n);
+            })
             .ToDictionary(static d => d.Name, StringComparer.OrdinalIgnoreCase);
         return
         [

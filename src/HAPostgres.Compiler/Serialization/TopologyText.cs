@@ -147,14 +147,12 @@ internal static class TopologyText
 
     /// <summary>What a record is made of, in the order of its declaration; what it computes is left out.</summary>
     private static PropertyInfo[] PropertiesOf(Type type) =>
-        s_properties.GetOrAdd(
-            type,
-            static t =>
-                [
-                    .. t.GetProperties(BindingFlags.Public | BindingFlags.Instance)
-                        .Where(static p => p.CanWrite)
-                        .OrderBy(static p => p.MetadataToken),
-                ]
+        s_properties.GetOrAdd(type, static t =>
+            [
+                .. t.GetProperties(BindingFlags.Public | BindingFlags.Instance)
+                    .Where(static p => p.CanWrite)
+                    .OrderBy(static p => p.MetadataToken),
+            ]
         );
 
     /// <summary>By the attribute's name: each assembly for .NET Standard has a type of its own for it.</summary>

@@ -5,66 +5,54 @@ internal static class ClassWriter
 {
     /// <summary>The part that every edit of a value changes, and therefore a short one.</summary>
     public static string Write(ClassHeader header, ClusterTopology topology) =>
-        File(
-            header,
-            code =>
-                code.Summary(Describe(topology))
-                    .Part(
-                        header.Claim.ClassName,
+        File(header, code =>
+            code.Summary(Describe(topology))
+                .Part(header.Claim.ClassName, () =>
+                    code.Separated([
                         () =>
-                            code.Separated([
-                                () =>
-                                    TopologyWriter
-                                        .WriteRoot(topology)
-                                        .Write(
-                                            code.Summary("The cluster topology, with all defaults resolved."),
-                                            $"public static {TypeName.Of(typeof(ClusterTopology))} Topology {{ get; }} = ",
-                                            ";"
-                                        ),
-                                () =>
-                                    code.Constant(
-                                        "Digest",
-                                        TopologyDigest.Of(topology),
-                                        "The topology fingerprint, used to verify that the rendered files match this class."
-                                    ),
-                            ])
-                    )
+                            TopologyWriter
+                                .WriteRoot(topology)
+                                .Write(
+                                    code.Summary("The cluster topology, with all defaults resolved."),
+                                    $"public static {TypeName.Of(typeof(ClusterTopology))} Topology {{ get; }} = ",
+                                    ";"
+                                ),
+                        () =>
+                            code.Constant(
+                                "Digest",
+                                TopologyDigest.Of(topology),
+                                "The topology fingerprint, used to verify that the rendered files match this class."
+                            ),
+                    ])
+                )
         );
 
     /// <summary>A part that only an edit of its own section changes.</summary>
     public static string Write(ClassHeader header, string section, object value) =>
-        File(
-            header,
-            code =>
-                code.Part(
-                    header.Claim.ClassName,
-                    () =>
-                        code.Line($"private static partial class {TopologyWriter.SectionsClass}")
-                            .Block(() =>
-                                TopologyWriter
-                                    .Write(value)
-                                    .Write(code, $"internal static {TypeName.Of(value.GetType())} {section} {{ get; }} = ", ";")
-                            )
-                )
+        File(header, code =>
+            code.Part(header.Claim.ClassName, () =>
+                code.Line($"private static partial class {TopologyWriter.SectionsClass}")
+                    .Block(() =>
+                        TopologyWriter
+                            .Write(value)
+                            .Write(code, $"internal static {TypeName.Of(value.GetType())} {section} {{ get; }} = ", ";")
+                    )
+            )
         );
 
     /// <summary>The part that most edits leave as it is.</summary>
     public static string Write(ClassHeader header, ClusterNames names) =>
-        File(
-            header,
-            code =>
-                code.Part(
-                    header.Claim.ClassName,
-                    () =>
-                        code.Separated([
-                            () => MembersWriter.Write(code, names),
-                            () => EndpointsWriter.Write(code, names.Endpoints),
-                            () => ParametersWriter.Write(code, names.Parameters),
-                            () => SecretsWriter.Write(code, names.Secrets),
-                            () => DatabasesWriter.Write(code, FullName(header), header.Claim.ClassName, names),
-                            () => DatabasesWriter.WriteRoles(code, header.Claim.ClassName, names.Roles),
-                        ])
-                )
+        File(header, code =>
+            code.Part(header.Claim.ClassName, () =>
+                code.Separated([
+                    () => MembersWriter.Write(code, names),
+                    () => EndpointsWriter.Write(code, names.Endpoints),
+                    () => ParametersWriter.Write(code, names.Parameters),
+                    () => SecretsWriter.Write(code, names.Secrets),
+                    () => DatabasesWriter.Write(code, FullName(header), header.Claim.ClassName, names),
+                    () => DatabasesWriter.WriteRoles(code, header.Claim.ClassName, names.Roles),
+                ])
+            )
         );
 
     private static string File(ClassHeader header, Action<CodeBuilder> write)

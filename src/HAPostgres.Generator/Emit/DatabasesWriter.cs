@@ -28,25 +28,21 @@ internal static class DatabasesWriter
         );
 
     public static void WriteRoles(CodeBuilder code, string className, EquatableArray<string> roles) =>
-        code.Class(
-            Nested("Roles", className),
-            "The application roles.",
-            () =>
-            {
-                string[] identifiers = Identifier.Distinct([.. roles], [Nested("Roles", className)]);
-                code.Separated(
-                    roles.Select<string, Action>(
-                        (role, i) =>
-                            () =>
-                                code.Summary($"The role {role}.")
-                                    .Line(
-                                        $"public static {TypeName.Of(typeof(ClusterRole))} {identifiers[i]} {{ get; }} = "
-                                            + $"new({Literal.Of(role)});"
-                                    )
-                    )
-                );
-            }
-        );
+        code.Class(Nested("Roles", className), "The application roles.", () =>
+        {
+            string[] identifiers = Identifier.Distinct([.. roles], [Nested("Roles", className)]);
+            code.Separated(
+                roles.Select<string, Action>(
+                    (role, i) =>
+                        () =>
+                            code.Summary($"The role {role}.")
+                                .Line(
+                                    $"public static {TypeName.Of(typeof(ClusterRole))} {identifiers[i]} {{ get; }} = "
+                                        + $"new({Literal.Of(role)});"
+                                )
+                )
+            );
+        });
 
     /// <summary>A class may not have a member of its own name.</summary>
     private static string Nested(string name, string className) => name == className ? $"{name}_" : name;

@@ -8,51 +8,45 @@ namespace HAPostgres.Generator.Emit;
 internal static class EndpointsWriter
 {
     public static void Write(CodeBuilder code, ClusterEndpoints endpoints) =>
-        code.Class(
-            "Endpoints",
-            "The cluster's endpoints. Each endpoint uses the same port on all of its hosts.",
-            () =>
-                code.Separated([
-                    () =>
-                        WriteDatabase(
-                            code,
-                            "Pool",
-                            "Pooled connections to the leader",
-                            endpoints.PoolHosts,
-                            endpoints.PoolPort,
-                            Pooled(endpoints),
-                            () => WriteMode(code, endpoints)
-                        ),
-                    () =>
-                        WriteDatabase(
-                            code,
-                            "Primary",
-                            "Direct connections to the leader",
-                            endpoints.ProxyHosts,
-                            endpoints.PrimaryPort,
-                            Literal.Of(Sessions(endpoints.DirectPoolSize))
-                        ),
-                    () =>
-                        WriteDatabase(
-                            code,
-                            "Replicas",
-                            "Read-only connections to the replicas",
-                            endpoints.ProxyHosts,
-                            endpoints.ReplicasPort,
-                            Literal.Of(Sessions(endpoints.DirectPoolSize))
-                        ),
-                    () =>
-                        code.Class(
-                            "Stats",
-                            $"HAProxy's HTTPS endpoints /stats and /cluster, on {List(endpoints.StatsHosts)}.",
-                            () =>
-                                code.Separated([
-                                    () => code.Constant("Port", endpoints.StatsPort, $"{Literal.Of(endpoints.StatsPort)}, https."),
-                                    () => code.Constant("User", endpoints.StatsUser, "The user name for HTTP basic authentication."),
-                                ])
-                        ),
-                    () => WriteConnect(code),
-                ])
+        code.Class("Endpoints", "The cluster's endpoints. Each endpoint uses the same port on all of its hosts.", () =>
+            code.Separated([
+                () =>
+                    WriteDatabase(
+                        code,
+                        "Pool",
+                        "Pooled connections to the leader",
+                        endpoints.PoolHosts,
+                        endpoints.PoolPort,
+                        Pooled(endpoints),
+                        () => WriteMode(code, endpoints)
+                    ),
+                () =>
+                    WriteDatabase(
+                        code,
+                        "Primary",
+                        "Direct connections to the leader",
+                        endpoints.ProxyHosts,
+                        endpoints.PrimaryPort,
+                        Literal.Of(Sessions(endpoints.DirectPoolSize))
+                    ),
+                () =>
+                    WriteDatabase(
+                        code,
+                        "Replicas",
+                        "Read-only connections to the replicas",
+                        endpoints.ProxyHosts,
+                        endpoints.ReplicasPort,
+                        Literal.Of(Sessions(endpoints.DirectPoolSize))
+                    ),
+                () =>
+                    code.Class("Stats", $"HAProxy's HTTPS endpoints /stats and /cluster, on {List(endpoints.StatsHosts)}.", () =>
+                        code.Separated([
+                            () => code.Constant("Port", endpoints.StatsPort, $"{Literal.Of(endpoints.StatsPort)}, https."),
+                            () => code.Constant("User", endpoints.StatsUser, "The user name for HTTP basic authentication."),
+                        ])
+                    ),
+                () => WriteConnect(code),
+            ])
         );
 
     /// <summary>Seconds for each host: three hosts are tried within the 15 s that Npgsql has by default for one.</summary>
@@ -95,18 +89,15 @@ internal static class EndpointsWriter
         string options,
         params Action[] more
     ) =>
-        code.Class(
-            name,
-            $"{summary}, on {List(hosts)}.",
-            () =>
-                code.Separated([
-                    () => code.Constant("Port", port, $"{Literal.Of(port)}, TCP."),
-                    () => code.Constant("Hosts", string.Join(",", hosts), "The hosts that publish the port."),
-                    () => Verified(code, options),
-                    () => Unverified(code, options),
-                    () => Unspoken(code),
-                    .. more,
-                ])
+        code.Class(name, $"{summary}, on {List(hosts)}.", () =>
+            code.Separated([
+                () => code.Constant("Port", port, $"{Literal.Of(port)}, TCP."),
+                () => code.Constant("Hosts", string.Join(",", hosts), "The hosts that publish the port."),
+                () => Verified(code, options),
+                () => Unverified(code, options),
+                () => Unspoken(code),
+                .. more,
+            ])
         );
 
     /// <summary>What the analyzer of applications goes by.</summary>

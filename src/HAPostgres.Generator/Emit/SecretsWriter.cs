@@ -4,19 +4,15 @@ namespace HAPostgres.Generator.Emit;
 internal static class SecretsWriter
 {
     public static void Write(CodeBuilder code, EquatableArray<SecretFile> secrets) =>
-        code.Class(
-            "Secrets",
-            "The names of the Swarm secrets.",
-            () =>
-            {
-                string[] names = Identifier.Distinct([.. secrets.Select(ShortName)], ["Secrets"]);
-                code.Separated(
-                    secrets.Select<SecretFile, Action>(
-                        (secret, i) => () => code.Constant(names[i], secret.Name, $"Mounted as /run/secrets/{secret.Target}.")
-                    )
-                );
-            }
-        );
+        code.Class("Secrets", "The names of the Swarm secrets.", () =>
+        {
+            string[] names = Identifier.Distinct([.. secrets.Select(ShortName)], ["Secrets"]);
+            code.Separated(
+                secrets.Select<SecretFile, Action>(
+                    (secret, i) => () => code.Constant(names[i], secret.Name, $"Mounted as /run/secrets/{secret.Target}.")
+                )
+            );
+        });
 
     /// <summary>"superuser_password" is Superuser, "postgresql.key" is PostgresqlKey.</summary>
     private static string ShortName(SecretFile secret)

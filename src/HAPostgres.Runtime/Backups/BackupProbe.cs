@@ -91,8 +91,8 @@ internal static class BackupProbe
     {
         string name = $"{context.Topology.Name}_{key}";
         return (await context.Swarm.ServicesAsync(context.Topology.Name, cancel))
-                .FirstOrDefault(s => s.Spec!.Name == name)
-                ?.Spec?.TaskTemplate?.ContainerSpec
+            .FirstOrDefault(s => s.Spec!.Name == name)
+            ?.Spec?.TaskTemplate?.ContainerSpec
             ?? throw DeployException.PreconditionMissing($"The swarm has no service {name}.", "Run 'deploy' first.");
     }
 

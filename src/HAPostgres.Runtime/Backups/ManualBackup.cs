@@ -18,10 +18,8 @@ internal static class ManualBackup
     {
         BackupTopology backup = BackupProbe.Stated(context.Topology);
         foreach (BackupRepository repository in backup.Repositories)
-            await context.Report.StepAsync(
-                $"{kind} backup to {repository.Name}",
-                $"Backing up to {repository.Name} ({kind})",
-                () => RunAsync(context, repository, kind, cancel)
+            await context.Report.StepAsync($"{kind} backup to {repository.Name}", $"Backing up to {repository.Name} ({kind})", () =>
+                RunAsync(context, repository, kind, cancel)
             );
         BackupSet set = await BackupProbe.LookAsync(context, cancel);
         return [.. backup.Repositories.Select(r => set.Backups.LastOrDefault(b => b.Repository == r.Name)).OfType<StoredBackup>()];

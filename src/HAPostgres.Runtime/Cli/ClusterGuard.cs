@@ -98,10 +98,8 @@ internal static class ClusterGuard
             );
         int left = await context.Jobs.RemoveLeftoversAsync(previousOwner, cancel);
         if (left > 0)
-            await Cleanup.TryAsync(
-                context.Report,
-                "the credentials of an import may remain in the swarm",
-                () => new ImportService(context).RemoveUnusedCredentialsAsync(cancel)
+            await Cleanup.TryAsync(context.Report, "the credentials of an import may remain in the swarm", () =>
+                new ImportService(context).RemoveUnusedCredentialsAsync(cancel)
             );
         bool online = await CheckAsync(context, request, cancel);
         // A killed switchover may have left poolers paused. Commands that maintenance mode rejects need a working cluster.

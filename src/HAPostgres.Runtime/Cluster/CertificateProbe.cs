@@ -34,10 +34,8 @@ internal static class CertificateProbe
         {
             known = await MountAsync(context, held, cancel);
             if (record)
-                await Cleanup.TryAsync(
-                    context.Report,
-                    "'status' needs a job to read the certificates",
-                    () => stored.ChangeAsync(_ => known, cancel)
+                await Cleanup.TryAsync(context.Report, "'status' needs a job to read the certificates", () =>
+                    stored.ChangeAsync(_ => known, cancel)
                 );
         }
         return

@@ -25,8 +25,8 @@ internal sealed class ClusterObserver : IDisposable
     {
         _context = context;
         EnvFile env = context.ReadEnv();
-        string variable =
-            context.Topology.Secrets.FirstOrDefault(static s => s.Target == "haproxy_stats_password")?.Variable ?? "HAPROXY_STATS_PASSWORD";
+        string variable = context.Topology.Secrets.FirstOrDefault(static s => s.Target == "haproxy_stats_password")?.Variable
+            ?? "HAPROXY_STATS_PASSWORD";
         IReadOnlyList<string> passwords = env.Accepted(variable);
         if (passwords.Count == 0)
             throw DeployException.PreconditionMissing(

@@ -76,9 +76,9 @@ internal static class MemberServices
     {
         string label = $"node.labels.{topology.LabelPrefix}{(kind == MemberKind.Etcd ? "etcd" : "patroni")}";
         return (spec.TaskTemplate?.Placement?.Constraints ?? [])
-                .Select(static c => c.Split("==", 2, StringSplitOptions.TrimEntries))
-                .FirstOrDefault(c => c is [_, _] && c[0] == label)
-                ?[1]
+            .Select(static c => c.Split("==", 2, StringSplitOptions.TrimEntries))
+            .FirstOrDefault(c => c is [_, _] && c[0] == label)
+            ?[1]
             ?? "";
     }
 }

@@ -23,10 +23,7 @@ internal static class OtherCluster
         var directory = SecretsDirectory.OfOther(secrets, topology.Name, artifacts.FullPath);
         new SecretsOwner(topology.Name, context.Swarm.SwarmId).Check(directory.FullPath);
         // Its hosts may have the names of this one's.
-        RunOptions options = context.Options with
-        {
-            Map = new Dictionary<string, string>(),
-        };
+        RunOptions options = context.Options with { Map = new Dictionary<string, string>() };
         return new CommandContext(topology, artifacts, directory, context.Swarm, context.Report, options);
     }
 }

@@ -199,8 +199,7 @@ internal sealed class PortForward(CommandContext context) : IDisposable
                 topology.Patroni.Image,
                 await RunningImage.OfAsync(context, ServiceKind.Pooler, cancel),
             ];
-            string image =
-                await ImageAsync(engine, [.. images.OfType<string>()], cancel)
+            string image = await ImageAsync(engine, [.. images.OfType<string>()], cancel)
                 ?? throw DeployException.PreconditionMissing(
                     $"No host publishes this port of {topology.Name}. The port cannot be forwarded, because manager "
                         + $"{context.Swarm.Endpoint} has none of the cluster's images.",

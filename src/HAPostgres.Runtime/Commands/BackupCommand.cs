@@ -37,22 +37,17 @@ internal static class BackupCommand
     static BackupCommand() => s_action.AcceptOnlyFromAmong("check", TakeOver);
 
     public static CommandDefinition Definition { get; } =
-        new(
-            "backup",
-            "Take a backup in every repository.",
-            static (context, parsed, cancel) =>
-                Kinds(parsed) switch
-                {
-                    [] when parsed.GetValue(s_action) is TakeOver => TakeOverCommand.RunAsync(context, parsed.GetValue(s_confirm), cancel),
-                    [] when parsed.GetValue(s_action) is not null => BackupCheckCommand.RunAsync(context, cancel),
-                    [] => RunAsync(context, "incr", cancel),
-                    [var kind] when parsed.GetValue(s_action) is null => RunAsync(context, kind, cancel),
-                    _ => throw DeployException.BadUsage(
-                        "check, take-over, --full, --diff and --incr are mutually exclusive.",
-                        "Specify only one of them, or none for an incremental backup."
-                    ),
-                }
-        )
+        new("backup", "Take a backup in every repository.", static (context, parsed, cancel) => Kinds(parsed) switch
+            {
+                [] when parsed.GetValue(s_action) is TakeOver => TakeOverCommand.RunAsync(context, parsed.GetValue(s_confirm), cancel),
+                [] when parsed.GetValue(s_action) is not null => BackupCheckCommand.RunAsync(context, cancel),
+                [] => RunAsync(context, "incr", cancel),
+                [var kind] when parsed.GetValue(s_action) is null => RunAsync(context, kind, cancel),
+                _ => throw DeployException.BadUsage(
+                    "check, take-over, --full, --diff and --incr are mutually exclusive.",
+                    "Specify only one of them, or none for an incremental backup."
+                ),
+            })
         {
             Guard = new(false, InMaintenance.Allowed, false, "it only reads data, and pgBackRest prevents concurrent backups"),
             Arguments = [s_action],

@@ -76,10 +76,8 @@ internal static class CertsCommand
             context.Repairs.Contains(action == Renew ? RepairStep.Renewal : RepairStep.CaReplacement)
             && await UnfinishedOperation.FindAsync(context, OperationKind.Rotation, cancel) is null
         )
-            return OperationOutput.Write(
-                context,
-                [],
-                static () => ("certificates", "the expired certificates were replaced", new object())
+            return OperationOutput.Write(context, [], static () =>
+                ("certificates", "the expired certificates were replaced", new object())
             );
         return action == Renew
             ? await SecretsCommand.RotateAsync(context, new CertificateRenewal(context, names), cancel)

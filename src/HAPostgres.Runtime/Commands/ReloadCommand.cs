@@ -16,10 +16,8 @@ internal static class ReloadCommand
     };
 
     public static CommandDefinition Definition { get; } =
-        new(
-            "reload",
-            "Reload the Patroni and PostgreSQL configuration without a restart.",
-            static (context, parsed, cancel) => RunAsync(context, parsed.GetValue(s_members) ?? [], cancel)
+        new("reload", "Reload the Patroni and PostgreSQL configuration without a restart.", static (context, parsed, cancel) =>
+            RunAsync(context, parsed.GetValue(s_members) ?? [], cancel)
         )
         {
             Guard = new(true, InMaintenance.Allowed, false, "it restarts nothing"),

@@ -31,10 +31,8 @@ internal static class RemoveCommand
     private static readonly Option<bool> s_labels = new("--labels") { Description = "Also remove the cluster's labels from the nodes." };
 
     public static CommandDefinition Definition { get; } =
-        new(
-            "remove",
-            "Remove the stack. Data is kept by default.",
-            static (context, parsed, cancel) => RunAsync(context, Read(parsed), cancel)
+        new("remove", "Remove the stack. Data is kept by default.", static (context, parsed, cancel) =>
+            RunAsync(context, Read(parsed), cancel)
         )
         {
             Guard = new(true, InMaintenance.Allowed, false, "it removes the stack in any state") { WorksStopped = true },

@@ -8,16 +8,13 @@ namespace HAPostgres.Runtime.Commands;
 internal static class StartCommand
 {
     public static CommandDefinition Definition { get; } =
-        new(
-            "start",
-            "Start a cluster after 'stop'. The previous leader becomes the leader again.",
-            static (context, _, cancel) =>
-                OperationOutput.RunAsync(
-                    context,
-                    new StartWorkflow(context),
-                    done => ("started", context.Topology.Name + (done.Steps.Count == 0 ? " is not stopped" : ""), new { Stopped = false }),
-                    cancel
-                )
+        new("start", "Start a cluster after 'stop'. The previous leader becomes the leader again.", static (context, _, cancel) =>
+            OperationOutput.RunAsync(
+                context,
+                new StartWorkflow(context),
+                done => ("started", context.Topology.Name + (done.Steps.Count == 0 ? " is not stopped" : ""), new { Stopped = false }),
+                cancel
+            )
         )
         {
             Guard = new(true, InMaintenance.Allowed, false, "the members are stopped, so maintenance mode does not apply")

@@ -14,16 +14,13 @@ internal static class StopCommand
     };
 
     public static CommandDefinition Definition { get; } =
-        new(
-            "stop",
-            "Shut down the cluster cleanly. All data is kept. Run 'start' to start it again.",
-            static (context, parsed, cancel) =>
-                OperationOutput.RunAsync(
-                    context,
-                    new StopWorkflow(context, parsed.GetValue(s_confirm)),
-                    _ => ("stopped", $"{context.Topology.Name}. Its data is kept. Run 'start' to start it again.", new { Stopped = true }),
-                    cancel
-                )
+        new("stop", "Shut down the cluster cleanly. All data is kept. Run 'start' to start it again.", static (context, parsed, cancel) =>
+            OperationOutput.RunAsync(
+                context,
+                new StopWorkflow(context, parsed.GetValue(s_confirm)),
+                _ => ("stopped", $"{context.Topology.Name}. Its data is kept. Run 'start' to start it again.", new { Stopped = true }),
+                cancel
+            )
         )
         {
             Guard = new(true, InMaintenance.Refused, true, "Patroni would exit without stopping PostgreSQL")

@@ -11,10 +11,8 @@ namespace HAPostgres.Runtime.Commands;
 internal static class VerifyCommand
 {
     public static CommandDefinition Definition { get; } =
-        new(
-            "verify",
-            "Check that the cluster works and runs with the manifest's settings.",
-            static (context, _, cancel) => RunAsync(context, cancel)
+        new("verify", "Check that the cluster works and runs with the manifest's settings.", static (context, _, cancel) =>
+            RunAsync(context, cancel)
         )
         {
             Guard = CommandGuard.Reads,

@@ -7,14 +7,10 @@ internal static partial class DevAdvice
 {
     public static string Translate(string message) =>
         Command()
-            .Replace(
-                message,
-                static m =>
-                    m.Groups["name"].Success ? m.Value
-                    : m.Groups["shared"].Success ? $"'dev {m.Value[1..]}"
-                    : m.Value is "'deploy'" or "'up'" or "'setup'" or "'plan'" or "'start'" ? "'dev up'"
-                    : "'dev down' and 'dev up'"
-            );
+            .Replace(message, static m => m.Groups["name"].Success ? m.Value
+                : m.Groups["shared"].Success ? $"'dev {m.Value[1..]}"
+                : m.Value is "'deploy'" or "'up'" or "'setup'" or "'plan'" or "'start'" ? "'dev up'"
+                : "'dev down' and 'dev up'");
 
     [GeneratedRegex(
         "(?<name>(manifest|service|database|role|member|host|cluster) )?"

@@ -32,13 +32,11 @@ internal sealed class Gate
 
     /// <summary>Every published port responds, at least inside the swarm.</summary>
     public static Gate Ports { get; } =
-        new(
-            StateParts.Ports,
-            static (deployed, state) =>
-                [
-                    .. ReadRules.Unread(state.Ports.Unseen("the published ports")),
-                    .. new PortRules(deployed, state).Find().Where(static f => f.Severity == Severity.Problem),
-                ]
+        new(StateParts.Ports, static (deployed, state) =>
+            [
+                .. ReadRules.Unread(state.Ports.Unseen("the published ports")),
+                .. new PortRules(deployed, state).Find().Where(static f => f.Severity == Severity.Problem),
+            ]
         );
 
     /// <summary>Every service of the stack runs all its tasks.</summary>
@@ -73,9 +71,8 @@ internal sealed class Gate
 
     /// <summary>These services exist, and run at least one task and all their tasks.</summary>
     public static Gate Services(IEnumerable<string> names) =>
-        new(
-            StateParts.Swarm,
-            (deployed, state) => names.Where(name => !state.Service(name).Converged).Select(new ServiceRules(deployed, state).Missing)
+        new(StateParts.Swarm, (deployed, state) =>
+            names.Where(name => !state.Service(name).Converged).Select(new ServiceRules(deployed, state).Missing)
         );
 
     /// <summary>As <see cref="Tasks"/>, for these members. A member that is scaled to zero has all its tasks.</summary>
@@ -83,9 +80,8 @@ internal sealed class Gate
 
     /// <summary>These nodes are up, and accept tasks.</summary>
     public static Gate Nodes(IEnumerable<string> ids) =>
-        new(
-            StateParts.Swarm,
-            (deployed, state) => state.Nodes.IntersectBy(ids, static n => n.Id).Select(new NodeRules(deployed, state).Of).OfType<Finding>()
+        new(StateParts.Swarm, (deployed, state) =>
+            state.Nodes.IntersectBy(ids, static n => n.Id).Select(new NodeRules(deployed, state).Of).OfType<Finding>()
         );
 
     /// <summary>The obstacles of this gate precede those of the next one.</summary>
@@ -94,9 +90,8 @@ internal sealed class Gate
 
     /// <summary>Also open in maintenance mode, in which Patroni elects no leader and starts no server.</summary>
     public Gate OrMaintenance() =>
-        new(
-            Parts | StateParts.Members,
-            (deployed, state) => new MemberRules(deployed, state).Maintenance().Any() ? [] : _query(deployed, state)
+        new(Parts | StateParts.Members, (deployed, state) =>
+            new MemberRules(deployed, state).Maintenance().Any() ? [] : _query(deployed, state)
         );
 
     /// <param name="manifest">Used only if the state has no single deployed topology, as during a deployment.</param>
@@ -113,19 +108,13 @@ internal sealed class Gate
     private static bool IsFenced(Finding finding) => finding.Id == "member-fenced";
 
     private static Gate OfMembers(Func<MemberRules, IEnumerable<Finding>> select, bool ignoresReplay = false) =>
-        new(
-            StateParts.Members,
-            (deployed, state) =>
-                ReadRules
-                    .Unread(state.Members.Unseen("Patroni members"))
-                    .Concat(select(new(deployed, state) { IgnoresReplay = ignoresReplay }))
+        new(StateParts.Members, (deployed, state) =>
+            ReadRules.Unread(state.Members.Unseen("Patroni members")).Concat(select(new(deployed, state) { IgnoresReplay = ignoresReplay }))
         );
 
     private static Gate OfTasks(Func<string, bool> selected) =>
-        new(
-            StateParts.Swarm,
-            (deployed, state) =>
-                state.Incomplete.Select(static s => s.Spec!.Name!).Where(selected).Select(new ServiceRules(deployed, state).Missing)
+        new(StateParts.Swarm, (deployed, state) =>
+            state.Incomplete.Select(static s => s.Spec!.Name!).Where(selected).Select(new ServiceRules(deployed, state).Missing)
         );
 
     private static Gate OfEtcd(Func<EtcdRules, IEnumerable<Finding>> select) =>

@@ -219,10 +219,11 @@ internal static class EtcdSteps
             EtcdStepKind.AddVoter => live with { Members = [.. live.Members, Unstarted(step, wanted, learner: false)] },
             EtcdStepKind.Start => Changed(live, step.Id, m => m with { Name = step.Member, Healthy = true }),
             EtcdStepKind.Promote => Changed(live, step.Id, m => m with { Learner = false, StoredAsLearner = live.ForgetsPromotions }),
-            EtcdStepKind.AddHostUrl or EtcdStepKind.RemoveHostUrl => Changed(
-                live,
-                step.Id,
-                m => m with { HostUrl = wanted.Single(w => w.Name == step.Member).HostUrl }
+            EtcdStepKind.AddHostUrl or EtcdStepKind.RemoveHostUrl => Changed(live, step.Id, m =>
+                m with
+                {
+                    HostUrl = wanted.Single(w => w.Name == step.Member).HostUrl,
+                }
             ),
             EtcdStepKind.MoveLeader => live with { Members = [.. live.Members.Select(m => m with { Leader = m.Id == step.Id })] },
             _ => live,

@@ -30,8 +30,7 @@ internal sealed class HostMapper(ClusterTopology topology, IReadOnlyList<SwarmNo
             SwarmNode? node = Find(host.Name, explicitly.GetValueOrDefault(host.Name));
             if (node is null && ask is not null)
                 node = ask(host.Name, [.. nodes.Where(n => !map.ContainsValue(n))]);
-            map[host.Name] =
-                node
+            map[host.Name] = node
                 ?? throw DeployException.PreconditionMissing(
                     $"The swarm has no node named or labeled '{host.Name}'. Available nodes: "
                         + $"{string.Join(", ", nodes.Select(static n => n.Hostname))}.",

@@ -131,15 +131,11 @@ internal sealed class Reporter
         }
     }
 
-    public Task StepAsync(string title, Func<Task> work) =>
-        StepAsync(
-            title,
-            async () =>
-            {
-                await work();
-                return true;
-            }
-        );
+    public Task StepAsync(string title, Func<Task> work) => StepAsync(title, async () =>
+        {
+            await work();
+            return true;
+        });
 
     public void Summary()
     {

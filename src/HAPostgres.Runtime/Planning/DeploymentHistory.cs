@@ -150,8 +150,7 @@ internal static class RollbackTarget
     /// <exception cref="DeployException">There is no target, or it has other services.</exception>
     public static DesiredState Require(string cluster, IReadOnlyList<DeploymentRecord> all)
     {
-        DesiredState previous =
-            Of(all)
+        DesiredState previous = Of(all)
             ?? throw DeployException.Failed(
                 "There is no previous deployment to roll back to. Either this is the first deployment, or services such as members "
                     + "or exporters have been added or removed.",

@@ -146,8 +146,7 @@ internal static class RolloutSteps
         bool leaderWaits = view.Leader!.PendingRestart;
         // Where some of these settings grow and others shrink, a standby keeps the greater value until its primary has let go of it: what
         // still waits after the first round is what shrinks.
-        MemberStep? next =
-            MemberOrder.Next(view, due.Keys.Concat(Waiting(0)).ToHashSet(), state.LeaderFirst && leaderWaits)
+        MemberStep? next = MemberOrder.Next(view, due.Keys.Concat(Waiting(0)).ToHashSet(), state.LeaderFirst && leaderWaits)
             ?? MemberOrder.Next(view, Waiting(1).ToHashSet(), leaderWaits);
         if (next is null)
             return null;

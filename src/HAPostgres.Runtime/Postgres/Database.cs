@@ -20,8 +20,8 @@ internal sealed class Database
     {
         _context = context;
         EnvFile env = context.ReadEnv();
-        _variable =
-            context.Topology.Secrets.FirstOrDefault(static s => s.Target == "monitor_password")?.Variable ?? "HAPOSTGRES_MONITOR_PASSWORD";
+        _variable = context.Topology.Secrets.FirstOrDefault(static s => s.Target == "monitor_password")?.Variable
+            ?? "HAPOSTGRES_MONITOR_PASSWORD";
         _passwords = env.Accepted(_variable);
         if (_passwords.Count == 0)
             throw DeployException.PreconditionMissing(

@@ -9,16 +9,12 @@ internal static partial class QueryText
     public static string Redact(string sql)
     {
         string text = Tokens()
-            .Replace(
-                sql,
-                static token =>
-                    token.Value[0] switch
-                    {
-                        '\'' or '$' => "'...'",
-                        '-' or '/' => " ",
-                        _ => token.Value,
-                    }
-            );
+            .Replace(sql, static token => token.Value[0] switch
+                {
+                    '\'' or '$' => "'...'",
+                    '-' or '/' => " ",
+                    _ => token.Value,
+                });
         return string.Join(' ', text.Split([' ', '\t', '\r', '\n'], StringSplitOptions.RemoveEmptyEntries));
     }
 

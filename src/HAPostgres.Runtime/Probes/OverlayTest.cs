@@ -48,9 +48,8 @@ internal sealed class OverlayTest(CommandContext context, IReadOnlyDictionary<st
             }
 
             Task<OverlayProbe.Path[]> ProbeAsync(string host) =>
-                OverlayProbe.SendAsync(
-                    targets.FindAll(t => t.Host != host),
-                    r => new AgentClient(context).RunAsync(r, JobOn(hosts[host]), cancel)
+                OverlayProbe.SendAsync(targets.FindAll(t => t.Host != host), r =>
+                    new AgentClient(context).RunAsync(r, JobOn(hosts[host]), cancel)
                 );
         }
         finally

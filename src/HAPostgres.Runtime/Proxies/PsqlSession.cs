@@ -68,10 +68,9 @@ internal static class PsqlSession
         CancellationToken cancel
     )
     {
-        string container =
-            (await RunningImage.TasksAsync(context, ServiceKind.Patroni, cancel))
-                .FirstOrDefault(static t => t.Status?.State == TaskState.Running)
-                ?.Status?.ContainerStatus?.ContainerID
+        string container = (await RunningImage.TasksAsync(context, ServiceKind.Patroni, cancel))
+            .FirstOrDefault(static t => t.Status?.State == TaskState.Running)
+            ?.Status?.ContainerStatus?.ContainerID
             ?? throw DeployException.PreconditionMissing($"No member of {context.Topology.Name} is running.", "Run 'dev up'.");
         string connection = ConnectionString(
             [

@@ -77,8 +77,7 @@ internal sealed class EnvDocument
 
     private static EnvEntry Parse(string path, int line, string text)
     {
-        EnvEntry entry =
-            EnvEntry.Parse(text)
+        EnvEntry entry = EnvEntry.Parse(text)
             ?? throw DeployException.PreconditionMissing(
                 $"{path}({line}): the line is neither an assignment nor a comment.",
                 "Write NAME=value on one line, or start the line with #. If the line looks correct, save the file as UTF-8."

@@ -28,9 +28,8 @@ internal sealed partial record EnvEntry(string Name, string Value, string Commen
     /// <summary>Adds quotes only if the value needs them.</summary>
     /// <exception cref="DeployException">No line can represent the value.</exception>
     public static string Format(string name, string value) =>
-        Array.Find(
-            [$"{name}={value}", $"{name}='{value}'", $"{name}=\"{value}\""],
-            line => !line.AsSpan().ContainsAny('\r', '\n') && Parse(line)?.Value == value
+        Array.Find([$"{name}={value}", $"{name}='{value}'", $"{name}=\"{value}\""], line =>
+            !line.AsSpan().ContainsAny('\r', '\n') && Parse(line)?.Value == value
         )
         ?? throw DeployException.PreconditionMissing(
             $"The value of {name} cannot be stored in .env, because it has a line break or ambiguous quotes.",

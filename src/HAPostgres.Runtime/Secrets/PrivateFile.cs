@@ -13,45 +13,33 @@ internal static class PrivateFile
     public static void Write(string path, string text) => Write(path, System.Text.Encoding.UTF8.GetBytes(text));
 
     /// <exception cref="DeployException">It cannot be written.</exception>
-    public static void Write(string path, byte[] content) =>
-        Try(
-            path,
-            () =>
-            {
-                string fresh = path + ".new";
-                using (FileStream stream = Create(fresh))
-                    stream.Write(content);
-                Protect(fresh);
-                File.Move(fresh, path, overwrite: true);
-            }
-        );
+    public static void Write(string path, byte[] content) => Try(path, () =>
+        {
+            string fresh = path + ".new";
+            using (FileStream stream = Create(fresh))
+                stream.Write(content);
+            Protect(fresh);
+            File.Move(fresh, path, overwrite: true);
+        });
 
     /// <summary>A file or a directory.</summary>
     /// <exception cref="DeployException">It belongs to somebody else, or lies on a file system that cannot be written.</exception>
-    public static void Protect(string path) =>
-        Try(
-            path,
-            () =>
-            {
-                if (OperatingSystem.IsWindows())
-                    WindowsAccess.Protect(path);
-                else
-                    File.SetUnixFileMode(path, Directory.Exists(path) ? OwnerOnly : OwnerFile);
-            }
-        );
+    public static void Protect(string path) => Try(path, () =>
+        {
+            if (OperatingSystem.IsWindows())
+                WindowsAccess.Protect(path);
+            else
+                File.SetUnixFileMode(path, Directory.Exists(path) ? OwnerOnly : OwnerFile);
+        });
 
     /// <exception cref="DeployException">It cannot be made.</exception>
-    public static void CreateDirectory(string path) =>
-        Try(
-            path,
-            () =>
-            {
-                if (OperatingSystem.IsWindows())
-                    WindowsAccess.CreateDirectory(path);
-                else
-                    Directory.CreateDirectory(path, OwnerOnly);
-            }
-        );
+    public static void CreateDirectory(string path) => Try(path, () =>
+        {
+            if (OperatingSystem.IsWindows())
+                WindowsAccess.CreateDirectory(path);
+            else
+                Directory.CreateDirectory(path, OwnerOnly);
+        });
 
     /// <returns>The permissions of a file or directory, such as "mode 0644". Null if it is private.</returns>
     public static string? Exposure(string path)

@@ -84,11 +84,8 @@ internal sealed class SecretsDirectory
     /// <param name="artifacts">Rendered files, in which no secrets may lie.</param>
     /// <exception cref="DeployException">The directory cannot be one for secrets.</exception>
     public static SecretsDirectory OfOther(string? option, string cluster, string artifacts) =>
-        Find(
-            option,
-            cluster,
-            artifacts,
-            static name => name is "HOME" or "XDG_CONFIG_HOME" ? Environment.GetEnvironmentVariable(name) : null
+        Find(option, cluster, artifacts, static name =>
+            name is "HOME" or "XDG_CONFIG_HOME" ? Environment.GetEnvironmentVariable(name) : null
         );
 
     /// <summary>

@@ -112,9 +112,8 @@ public sealed record StatusReport
         Observation<IReadOnlyList<MemberStatus>> members = cluster.Members.IsSeen(out ClusterView? view, out string? reason)
             ? Observation.Seen<IReadOnlyList<MemberStatus>>([.. view.Members.Select(m => Member(topology, m))])
             : Observation.NotSeen<IReadOnlyList<MemberStatus>>($"The cluster state could not be read: {reason}");
-        var backups = Rows(
-            cluster.Backups,
-            report => (topology.Backup?.Repositories ?? []).Select(r => RepositoryStatus.Of(r.Name, report))
+        var backups = Rows(cluster.Backups, report =>
+            (topology.Backup?.Repositories ?? []).Select(r => RepositoryStatus.Of(r.Name, report))
         );
         var standby = Rows(cluster.History, static h => new[] { new StandbyStatus(h.Cluster, h.Follows, $"{h}") });
         var certificates = Rows(cluster.Certificates, all => CertificateStatus.Of(topology, all, DateTimeOffset.UtcNow));

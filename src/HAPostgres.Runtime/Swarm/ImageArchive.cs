@@ -36,8 +36,8 @@ internal sealed class ImageArchive : IDisposable
         HashSet<string> files = [];
         foreach (string name in names.Select(static n => n.StartsWith("docker.io/", StringComparison.Ordinal) ? n.Split('/', 2)[1] : n))
         {
-            SavedImage image =
-                Array.Find(_images, i => i.Names.Contains(name)) ?? throw DeployException.Failed($"'docker save' did not export {name}");
+            SavedImage image = Array.Find(_images, i => i.Names.Contains(name))
+                ?? throw DeployException.Failed($"'docker save' did not export {name}");
             int shared = stored.Select(layers => image.Digests.AsSpan().CommonPrefixLength(layers)).DefaultIfEmpty().Max();
             files.UnionWith([image.Config, .. image.Layers[shared..]]);
             JsonNode entry = new JsonObject

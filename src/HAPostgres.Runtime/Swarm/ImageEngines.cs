@@ -95,10 +95,8 @@ internal sealed class ImageEngines(ILocalPrograms programs, string manager, stri
     private ImageEngine OverSsh(SwarmNode node, IEnumerable<string> login)
     {
         string[] environment = _ssh!.Socket.Length > 0 ? ["env", $"{DockerHost}=unix://{_ssh.Socket}"] : [];
-        return new(
-            programs,
-            node.Hostname,
-            line => new("ssh", [.. SshLogin.Timeouts(10, scale), .. login, .. environment.Concat(line).Select(SshLogin.Quote)])
+        return new(programs, node.Hostname, line =>
+            new("ssh", [.. SshLogin.Timeouts(10, scale), .. login, .. environment.Concat(line).Select(SshLogin.Quote)])
         );
     }
 

@@ -142,8 +142,8 @@ internal static class SpecComparer
             string text = item?.ToString() ?? "";
             return list == "Env" && text.Split('=', 2) is [var variable, var value] ? (variable, value) : (text, text);
         }
-        string key =
-            (parts["File"]?["Name"] ?? parts["PublishedPort"] ?? parts["Target"] ?? parts["Name"])?.ToString() ?? parts.ToJsonString();
+        string key = (parts["File"]?["Name"] ?? parts["PublishedPort"] ?? parts["Target"] ?? parts["Name"])?.ToString()
+            ?? parts.ToJsonString();
         SortedDictionary<string, string> said = new(StringComparer.Ordinal);
         // An id says no more than the name beside it.
         foreach ((string part, JsonNode? value) in parts.Where(static p => p.Key is not ("SecretID" or "ConfigID")))

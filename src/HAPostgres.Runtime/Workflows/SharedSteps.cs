@@ -17,22 +17,16 @@ internal sealed class SharedSteps(CommandContext context)
 
     /// <summary>Stops and fences the members. The leader stops last, because it would hand over its role to a running replica.</summary>
     public Step StopMembers(IEnumerable<DeployedMember> members, string? leader) =>
-        new(
-            "stop",
-            "members",
-            "stop all members",
-            Effect.RestartOfLeader,
-            async cancel =>
+        new("stop", "members", "stop all members", Effect.RestartOfLeader, async cancel =>
+        {
+            foreach (var group in members.GroupBy(m => m.Name == leader, static m => m.Service.Spec!.Name!).OrderBy(static g => g.Key))
             {
-                foreach (var group in members.GroupBy(m => m.Name == leader, static m => m.Service.Spec!.Name!).OrderBy(static g => g.Key))
-                {
-                    // Swarm forgets a stopping task at the next update of its service, so the wait must precede the fence.
-                    await StopAsync([.. group], (service, token) => ServiceScale.SetAsync(context, service, 0, token), cancel);
-                    foreach (string service in group)
-                        await MemberFence.FenceAsync(context, service, cancel);
-                }
+                // Swarm forgets a stopping task at the next update of its service, so the wait must precede the fence.
+                await StopAsync([.. group], (service, token) => ServiceScale.SetAsync(context, service, 0, token), cancel);
+                foreach (string service in group)
+                    await MemberFence.FenceAsync(context, service, cancel);
             }
-        );
+        });
 
     public Step StartMembers(string subject, IEnumerable<DeployedMember> members) =>
         new("start", subject, $"start {subject}", Effect.Nothing, cancel => MemberFence.ReleaseAsync(context, members, cancel));
@@ -61,29 +55,20 @@ internal sealed class SharedSteps(CommandContext context)
 
     /// <param name="accepts">Whether a view with a serving leader is the expected one; null to accept any.</param>
     public Step WaitForLeader(string member, string remedy, Func<ClusterView, bool>? accepts = null) =>
-        new(
-            "wait",
-            "leader",
-            $"wait for {member} to become the leader",
-            Effect.Nothing,
-            async cancel =>
-            {
-                TimeSpan limit = context.Options.Timeout;
-                GateWait wait = new(context, Gate.Leader)
-                {
-                    Until = state => accepts?.Invoke(state.Members.Known!) == false ? $"the leader is {state.Members.Known!.Leader}" : null,
-                };
-                if ((await wait.RunAsync(limit, cancel)).Reason is { } reason)
-                    throw new DeployException(
-                        ExitCode.TimedOut,
-                        $"{member} has not become the leader within {limit.TotalSeconds:0} s: {reason}.",
-                        remedy
-                    );
-            }
-        )
+        new("wait", "leader", $"wait for {member} to become the leader", Effect.Nothing, async cancel =>
         {
-            SpanName = "leader",
-        };
+            TimeSpan limit = context.Options.Timeout;
+            GateWait wait = new(context, Gate.Leader)
+            {
+                Until = state => accepts?.Invoke(state.Members.Known!) == false ? $"the leader is {state.Members.Known!.Leader}" : null,
+            };
+            if ((await wait.RunAsync(limit, cancel)).Reason is { } reason)
+                throw new DeployException(
+                    ExitCode.TimedOut,
+                    $"{member} has not become the leader within {limit.TotalSeconds:0} s: {reason}.",
+                    remedy
+                );
+        }) { SpanName = "leader" };
 
     public Step WaitForReplicas() =>
         new("wait", "replicas", "wait for the replicas", Effect.Nothing, cancel => GateWait.ForMembersAsync(context, Gate.Members, cancel))

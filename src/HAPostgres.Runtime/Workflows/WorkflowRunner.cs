@@ -71,10 +71,8 @@ internal sealed class WorkflowRunner(CommandContext context)
         Step[] steps = [.. workflow.Plan(state)];
         if (context.Options.DryRun)
             result(state);
-        return new(
-            steps,
-            steps.Length > 0 && !context.Options.DryRun ? [.. workflow.Confirmations(state)] : [],
-            async () => result(await Report.StepAsync("apply", () => ExecuteAsync(workflow, state, [.. steps], unfinished, cancel)))
+        return new(steps, steps.Length > 0 && !context.Options.DryRun ? [.. workflow.Confirmations(state)] : [], async () =>
+            result(await Report.StepAsync("apply", () => ExecuteAsync(workflow, state, [.. steps], unfinished, cancel)))
         );
     }
 
@@ -157,10 +155,8 @@ internal sealed class WorkflowRunner(CommandContext context)
         }
         catch (Exception) when (record is not null)
         {
-            await Cleanup.TryAsync(
-                Report,
-                $"{record.Name} is unfinished, and 'status' shows how to continue",
-                () => UndoAsync(workflow, state)
+            await Cleanup.TryAsync(Report, $"{record.Name} is unfinished, and 'status' shows how to continue", () =>
+                UndoAsync(workflow, state)
             );
             throw;
         }

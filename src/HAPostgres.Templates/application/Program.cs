@@ -16,26 +16,20 @@ await contexts.RunAsync((context, cancel) => context.Database.ExecuteSqlRawAsync
 app.MapHealthChecks("/health");
 
 // RunAsync commits exactly once. After a failover the lambda can run again with a new context, so it must change only the database.
-app.MapPost(
-    "/orders",
-    (OrderDetails details, CancellationToken cancel) =>
-        contexts.RunAsync(
-            async (context, cancel) =>
-            {
-                StoredOrder order = new() { Item = details.Item };
-                context.Orders.Add(order);
-                await context.SaveChangesAsync(cancel);
-                return order.Id;
-            },
-            cancel
-        )
-);
+app.MapPost("/orders", (OrderDetails details, CancellationToken cancel) => contexts.RunAsync(
+        async (context, cancel) =>
+        {
+            StoredOrder order = new() { Item = details.Item };
+            context.Orders.Add(order);
+            await context.SaveChangesAsync(cancel);
+            return order.Id;
+        },
+        cancel
+    ));
 
 // A single query is repeated after a failover without RunAsync.
-app.MapGet(
-    "/orders/{id:long}",
-    async (long id, OrderContext context, CancellationToken cancel) =>
-        await context.Orders.FindAsync([id], cancel) is { } order ? Results.Ok(new OrderDetails(order.Item)) : Results.NotFound()
+app.MapGet("/orders/{id:long}", async (long id, OrderContext context, CancellationToken cancel) =>
+    await context.Orders.FindAsync([id], cancel) is { } order ? Results.Ok(new OrderDetails(order.Item)) : Results.NotFound()
 );
 app.Run();
 

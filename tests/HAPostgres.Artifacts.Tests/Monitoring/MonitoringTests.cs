@@ -15,9 +15,8 @@ public class MonitoringTests
         Assert.DoesNotContain("onitoring", Example.Text("topology.json", s_without), StringComparison.Ordinal);
         Assert.DoesNotContain("metrics", Example.Text("docker-compose.infra.yml", s_without), StringComparison.Ordinal);
         Assert.DoesNotContain("metrics", Example.Text("haproxy/haproxy.cfg", s_without), StringComparison.Ordinal);
-        Assert.DoesNotContain(
-            ArtifactRenderer.Render(s_without),
-            static a => a.RelativePath.StartsWith("monitoring/", StringComparison.Ordinal)
+        Assert.DoesNotContain(ArtifactRenderer.Render(s_without), static a =>
+            a.RelativePath.StartsWith("monitoring/", StringComparison.Ordinal)
         );
     }
 

@@ -56,11 +56,9 @@ public sealed class Bench : IDisposable
         _references.GetValueOrDefault(scenario.Name) ?? (_references[scenario.Name] = await PlainAsync(scenario, new()));
 
     internal Task<Execution> PlainAsync(Scenario scenario, Fault fault) =>
-        ExecuteAsync(
-            scenario,
-            fault,
-            ports => new PlainApplication(ConnectionString(scenario.PlainUsesOneHost ? ports[^1..] : ports, scenario.Settings))
-        );
+        ExecuteAsync(scenario, fault, ports => new PlainApplication(
+            ConnectionString(scenario.PlainUsesOneHost ? ports[^1..] : ports, scenario.Settings)
+        ));
 
     internal Task<Execution> ClientAsync(Scenario scenario, Fault fault) =>
         ExecuteAsync(scenario, fault, ports => new ClientApplication(ConnectionString(ports, scenario.Settings)));

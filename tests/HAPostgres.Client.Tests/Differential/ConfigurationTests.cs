@@ -121,9 +121,8 @@ public sealed class ConfigurationTests : IClassFixture<Servers>
     [Fact]
     public async Task A_context_can_ask_for_the_registered_data_source()
     {
-        IServiceProvider services = Build(
-            hasHost: true,
-            static s => s.AddDbContext<Store>(static (p, o) => o.UseNpgsql(p.GetService<NpgsqlDataSource>()!).OneOfMany())
+        IServiceProvider services = Build(hasHost: true, static s =>
+            s.AddDbContext<Store>(static (p, o) => o.UseNpgsql(p.GetService<NpgsqlDataSource>()!).OneOfMany())
         );
 
         await services.GetRequiredService<Store>().Save("new");

@@ -142,18 +142,11 @@ internal static class UnitScenarios
 
     /// <summary>A unit that inserts a row and then fails in a way that no retry can cure.</summary>
     private static Scenario Fails(string cause, string error, Func<NpgsqlConnection, Task> fail) =>
-        new(
-            $"Unit that fails on {cause}",
-            app =>
-                app.Run(async connection =>
-                {
-                    await connection.Insert();
-                    await fail(connection);
-                })
-        )
-        {
-            Throws = error,
-        };
+        new($"Unit that fails on {cause}", app => app.Run(async connection =>
+            {
+                await connection.Insert();
+                await fail(connection);
+            })) { Throws = error };
 
     /// <summary>Repeats code until a pooled connection has been reused.</summary>
     private static async Task Repeat(Func<Task> code)

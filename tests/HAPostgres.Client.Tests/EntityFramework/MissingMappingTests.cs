@@ -13,14 +13,11 @@ public sealed class MissingMappingTests(Servers servers) : StoreTests(servers)
         Exception? scalar = Record.Exception(() => store.Database.SqlQueryRaw<int>("SELECT 'a'::text").ToList());
         Exception? list = Record.Exception(() => store.Database.SqlQueryRaw<List<int>>("SELECT 'a'::text").ToList());
 
-        Assert.All(
-            [scalar, list],
-            error =>
-            {
-                Assert.IsType(hasDetailedErrors ? typeof(InvalidOperationException) : typeof(InvalidCastException), error);
-                Assert.DoesNotContain("AddHAPostgres", error.ToString(), StringComparison.Ordinal);
-            }
-        );
+        Assert.All([scalar, list], error =>
+        {
+            Assert.IsType(hasDetailedErrors ? typeof(InvalidOperationException) : typeof(InvalidCastException), error);
+            Assert.DoesNotContain("AddHAPostgres", error.ToString(), StringComparison.Ordinal);
+        });
     }
 
 #if EF10

@@ -54,15 +54,12 @@ public sealed partial class AlertTests : IDisposable
 
         Assert.Equal(5, dashboards.Select(static d => (string)d["uid"]!).Distinct().Count());
         Assert.All(expressions, static e => Assert.Contains("{cluster=\"$cluster\"", e, StringComparison.Ordinal));
-        Assert.All(
-            asked,
-            selector =>
-            {
-                string metric = selector.Groups[1].Value;
-                string[] labels = [.. Label().Matches(selector.Groups[2].Value).Select(static l => l.Groups[1].Value).Except(ofTargets)];
-                Assert.True(metric is "up" or "ALERTS" || seen[metric].Any(has => !labels.Except(has).Any()), selector.Value);
-            }
-        );
+        Assert.All(asked, selector =>
+        {
+            string metric = selector.Groups[1].Value;
+            string[] labels = [.. Label().Matches(selector.Groups[2].Value).Select(static l => l.Groups[1].Value).Except(ofTargets)];
+            Assert.True(metric is "up" or "ALERTS" || seen[metric].Any(has => !labels.Except(has).Any()), selector.Value);
+        });
     }
 
     [Fact]

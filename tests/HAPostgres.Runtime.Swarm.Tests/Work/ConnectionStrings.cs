@@ -29,17 +29,13 @@ internal static partial class ConnectionStrings
         if (!match.Success)
             throw new InvalidOperationException($"docs/connecting.md has no line that matches {example}");
         return Placeholder()
-            .Replace(
-                match.Groups[1].Value,
-                placeholder =>
-                    placeholder.Value switch
-                    {
-                        "6432" => $"{target.Port}",
-                        "shop" => Target.Role,
-                        "ca.crt" => target.RootCertificate,
-                        string host => target.Hosts[(host[0] - 'a') % target.Hosts.Length],
-                    }
-            );
+            .Replace(match.Groups[1].Value, placeholder => placeholder.Value switch
+                {
+                    "6432" => $"{target.Port}",
+                    "shop" => Target.Role,
+                    "ca.crt" => target.RootCertificate,
+                    string host => target.Hosts[(host[0] - 'a') % target.Hosts.Length],
+                });
     }
 
     [GeneratedRegex("^psql \"(host=.+)\"$", RegexOptions.Multiline)]

@@ -10,10 +10,8 @@ internal static class DriverKinds
         [
             new("Npgsql", "query: 42, copy: 1000, slow statement: timeout, afterward: 1", Npgsql),
             new("JDBC", "query: 42, copy: 1000, cursor: 1000, slow statement: 57014, afterward: 1", Jdbc),
-            new(
-                "psycopg2",
-                "query: 42, copy: 1000, cursor: 1000, slow statement: 57014, afterward: 1",
-                target => plain.RunClient(target, "python3", "-c", File.ReadAllText(Source("libpq_client.py")))
+            new("psycopg2", "query: 42, copy: 1000, cursor: 1000, slow statement: 57014, afterward: 1", target =>
+                plain.RunClient(target, "python3", "-c", File.ReadAllText(Source("libpq_client.py")))
             ),
         ];
 

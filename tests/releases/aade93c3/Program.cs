@@ -49,9 +49,8 @@ await using (AsyncServiceScope scope = host.Services.CreateAsyncScope())
     await context.Items.Where(i => i.Name == "deleted").ExecuteDeleteAsync();
 }
 
-await shop.RunAsync(
-    IsolationLevel.Serializable,
-    static (connection, _, cancel) => Insert("isolated", connection).ExecuteNonQueryAsync(cancel)
+await shop.RunAsync(IsolationLevel.Serializable, static (connection, _, cancel) =>
+    Insert("isolated", connection).ExecuteNonQueryAsync(cancel)
 );
 using (NpgsqlConnection connection = shop.Pool.OpenConnection())
     Insert("sync", connection).ExecuteNonQuery();
@@ -69,9 +68,8 @@ DbContextOptionsBuilder<Shop> ofDirect = new();
 ofDirect.UseHAPostgres(direct, static npgsql => npgsql.CommandTimeout(60));
 await using (Shop context = new(ofDirect.Options))
 {
-    List<string> names = await context.ReadAsync(
-        IsolationLevel.RepeatableRead,
-        cancel => context.Items.OrderBy(i => i.Id).Select(i => i.Name).ToListAsync(cancel)
+    List<string> names = await context.ReadAsync(IsolationLevel.RepeatableRead, cancel =>
+        context.Items.OrderBy(i => i.Id).Select(i => i.Name).ToListAsync(cancel)
     );
     Console.WriteLine(string.Join(',', names));
 }

@@ -27,16 +27,12 @@ internal static class RotationFaults
             Explanation =
                 "Recovery is the same as for `rotation-container-kill`. `secrets rotate` can fail while the Swarm managers elect a "
                 + "leader.",
-            Inject = static scene =>
-                During(
-                    scene,
-                    async () =>
-                    {
-                        await scene.Lab.Cut(scene.Leader);
-                        await Task.Delay(TimeSpan.FromSeconds(40));
-                        await scene.Lab.Heal(scene.Leader);
-                    }
-                ),
+            Inject = static scene => During(scene, async () =>
+                {
+                    await scene.Lab.Cut(scene.Leader);
+                    await Task.Delay(TimeSpan.FromSeconds(40));
+                    await scene.Lab.Heal(scene.Leader);
+                }),
             Heal = static scene => scene.Lab.Heal(scene.Leader),
         },
     ];

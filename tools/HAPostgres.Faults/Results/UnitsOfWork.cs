@@ -19,15 +19,13 @@ internal sealed record UnitsOfWork(int Done, IReadOnlyList<string> Exceptions, i
                 + (Doubled > 0 ? $", {Doubled} duplicated" : "");
 
     public static UnitsOfWork Sum(IEnumerable<UnitsOfWork> all) =>
-        all.Aggregate(
-            new UnitsOfWork(0, [], 0, 0, 0),
-            static (sum, next) =>
-                new(
-                    sum.Done + next.Done,
-                    [.. sum.Exceptions, .. next.Exceptions],
-                    sum.Lost + next.Lost,
-                    sum.Doubled + next.Doubled,
-                    Math.Max(sum.Longest, next.Longest)
-                )
+        all.Aggregate(new UnitsOfWork(0, [], 0, 0, 0), static (sum, next) =>
+            new(
+                sum.Done + next.Done,
+                [.. sum.Exceptions, .. next.Exceptions],
+                sum.Lost + next.Lost,
+                sum.Doubled + next.Doubled,
+                Math.Max(sum.Longest, next.Longest)
+            )
         );
 }

@@ -29,10 +29,8 @@ internal static class Applications
             retried = new DbContextOptionsBuilder().UseNpgsql(pooled, static npgsql => npgsql.EnableRetryOnFailure()).Options;
         Application[] all =
         [
-            new(
-                ApplicationKind.Client,
-                client,
-                row => client.RunAsync((connection, cancel) => InsertAsync(new(UnitRow.Insert, connection), row, cancel))
+            new(ApplicationKind.Client, client, row =>
+                client.RunAsync((connection, cancel) => InsertAsync(new(UnitRow.Insert, connection), row, cancel))
             ),
             new(ApplicationKind.ClientWithEntityFramework, entities, row => SaveAsync(saved, row)),
             new(ApplicationKind.Npgsql, plain, row => InsertAsync(plain.CreateCommand(UnitRow.Insert), row, CancellationToken.None)),

@@ -56,8 +56,7 @@ internal sealed class Matrix(Conditions conditions, ResultsFile file)
         RecoveryEstimate estimate = RecoveryEstimate.Of(cluster.Topology);
         foreach (Fault fault in FaultCatalogue.All.Where(f => arguments.Faults.Contains(f.Name)))
         {
-            FaultResult result =
-                _results.GetValueOrDefault((fault.Name, arguments.Stack))
+            FaultResult result = _results.GetValueOrDefault((fault.Name, arguments.Stack))
                 ?? FaultResult.Of(fault, arguments.Version, WorstCase.Of(fault, estimate), conditions);
             for (int i = 0; i < arguments.Runs; i++)
             {

@@ -32,27 +32,21 @@ internal sealed class AzureEndpointRule : Rule
         string blob = $"blob.{cloud ?? s_clouds[0]}";
         bool isPublic = cloud is not null || s_otherService.IsMatch(endpoint) || new EditDistance().Between(endpoint, blob, 2) is not null;
         if (isPublic && (endpoint != blob || azure.Port != 443))
-            return (
-                "endpoint",
-                fix =>
-                    $"requests would go to {azure.Host}:{azure.Port}, which is not the Blob service of the account "
-                    + $"\"{azure.Account}\". Check the account name, and set \"endpoint\": \"{fix.Set($"{path}.endpoint", blob)}\""
+            return ("endpoint", fix =>
+                $"requests would go to {azure.Host}:{azure.Port}, which is not the Blob service of the account "
+                + $"\"{azure.Account}\". Check the account name, and set \"endpoint\": \"{fix.Set($"{path}.endpoint", blob)}\""
             );
         if (azure.Port == 80)
             return ("endpoint", _ => $"connections to {azure.Host} use TLS, but port 80 serves plain HTTP. Use the HTTPS port");
         if (isPublic && azure.OwnAuthority)
-            return (
-                "ownAuthority",
-                fix =>
-                    $"{azure.Host} has a certificate from a public CA, but ownAuthority trusts only the CA in tls/. Set "
-                    + $"\"ownAuthority\": {fix.Set($"{path}.ownAuthority", false)}"
+            return ("ownAuthority", fix =>
+                $"{azure.Host} has a certificate from a public CA, but ownAuthority trusts only the CA in tls/. Set "
+                + $"\"ownAuthority\": {fix.Set($"{path}.ownAuthority", false)}"
             );
         return !azure.OwnAuthority && PrivateNames.Contains(endpoint) && !OwnContainerRule.IsOwn(azure.Host)
-            ? (
-                "ownAuthority",
-                fix =>
-                    $"public CAs do not issue certificates for the private name {azure.Host}, so certificate verification would "
-                    + $"fail. Set \"ownAuthority\": {fix.Set($"{path}.ownAuthority", true)} and provide the server's CA certificate"
+            ? ("ownAuthority", fix =>
+                $"public CAs do not issue certificates for the private name {azure.Host}, so certificate verification would "
+                + $"fail. Set \"ownAuthority\": {fix.Set($"{path}.ownAuthority", true)} and provide the server's CA certificate"
             )
             : null;
     }

@@ -33,65 +33,49 @@ internal sealed class BucketServerRule : Rule
             s_ofBucket.Match(endpoint) is { Success: true, Groups: var parts }
             && (bucket.PathStyle || parts["bucket"].Value != bucket.Bucket)
         )
-            yield return (
-                "endpoint",
-                fix =>
-                    $"{endpoint} includes the bucket name \"{parts["bucket"].Value}\", and pgBackRest adds \"{bucket.Bucket}\" to "
-                    + $"it. Check the bucket name, and set \"endpoint\": \"{fix.Set($"{path}.endpoint", parts["service"].Value)}\""
+            yield return ("endpoint", fix =>
+                $"{endpoint} includes the bucket name \"{parts["bucket"].Value}\", and pgBackRest adds \"{bucket.Bucket}\" to "
+                + $"it. Check the bucket name, and set \"endpoint\": \"{fix.Set($"{path}.endpoint", parts["service"].Value)}\""
             );
         if (endpoint == "s3.amazonaws.com" && !s_awsRegion.IsMatch(bucket.Region))
-            yield return (
-                "region",
-                fix =>
-                    $"AWS has no region \"{bucket.Region}\". Use the bucket's region, such as \"{fix.Set($"{path}.region", "us-east-1")}\""
+            yield return ("region", fix =>
+                $"AWS has no region \"{bucket.Region}\". Use the bucket's region, such as \"{fix.Set($"{path}.region", "us-east-1")}\""
             );
         if (s_plain.TryGetValue(bucket.Port, out string? usual))
-            yield return (
-                "endpoint",
-                _ =>
-                    FormattableString.Invariant($"connections to {endpoint} use TLS, but port {bucket.Port} usually serves {usual}. ")
-                    + "Use the HTTPS port of the S3 API"
+            yield return ("endpoint", _ =>
+                FormattableString.Invariant($"connections to {endpoint} use TLS, but port {bucket.Port} usually serves {usual}. ")
+                + "Use the HTTPS port of the S3 API"
             );
         if (!bucket.OwnAuthority && PrivateNames.Contains(endpoint))
-            yield return (
-                "ownAuthority",
-                fix =>
-                    $"public CAs do not issue certificates for the private endpoint \"{endpoint}\", so certificate verification "
-                    + $"would fail. Set \"ownAuthority\": {fix.Set($"{path}.ownAuthority", true)} and provide the server's CA "
-                    + "certificate"
+            yield return ("ownAuthority", fix =>
+                $"public CAs do not issue certificates for the private endpoint \"{endpoint}\", so certificate verification "
+                + $"would fail. Set \"ownAuthority\": {fix.Set($"{path}.ownAuthority", true)} and provide the server's CA "
+                + "certificate"
             );
         if (bucket.OwnAuthority && s_public.Any(s => endpoint.EndsWith(s, StringComparison.OrdinalIgnoreCase)))
-            yield return (
-                "ownAuthority",
-                fix =>
-                    $"{endpoint} has a certificate from a public CA, but ownAuthority trusts only the CA in tls/. Certificate "
-                    + $"verification would fail. {fix.Remove($"{path}.ownAuthority", "Remove ownAuthority")}"
+            yield return ("ownAuthority", fix =>
+                $"{endpoint} has a certificate from a public CA, but ownAuthority trusts only the CA in tls/. Certificate "
+                + $"verification would fail. {fix.Remove($"{path}.ownAuthority", "Remove ownAuthority")}"
             );
         // Below an address there are no names at all: HAPG9118.
         if (!bucket.PathStyle && ((PrivateNames.Contains(endpoint) && !PrivateNames.IsAddress(endpoint)) || s_paths.IsMatch(endpoint)))
-            yield return (
-                "pathStyle",
-                fix =>
-                    $"requests go to \"{bucket.Bucket}.{endpoint}\", but "
-                    + $"{(s_paths.IsMatch(endpoint) ? "this provider does not" : "self-hosted servers rarely")} have a DNS name for "
-                    + $"each bucket. Set \"pathStyle\": {fix.Set($"{path}.pathStyle", true)}"
+            yield return ("pathStyle", fix =>
+                $"requests go to \"{bucket.Bucket}.{endpoint}\", but "
+                + $"{(s_paths.IsMatch(endpoint) ? "this provider does not" : "self-hosted servers rarely")} have a DNS name for "
+                + $"each bucket. Set \"pathStyle\": {fix.Set($"{path}.pathStyle", true)}"
             );
         if (bucket.PathStyle && endpoint.EndsWith(".aliyuncs.com", StringComparison.OrdinalIgnoreCase))
-            yield return (
-                "pathStyle",
-                fix =>
-                    $"{endpoint} rejects path-style requests (SecondLevelDomainForbidden). "
-                    + $"{fix.Remove($"{path}.pathStyle", "Remove pathStyle")}"
+            yield return ("pathStyle", fix =>
+                $"{endpoint} rejects path-style requests (SecondLevelDomainForbidden). "
+                + $"{fix.Remove($"{path}.pathStyle", "Remove pathStyle")}"
             );
         if (
             s_region.Match(endpoint) is { Success: true, Groups: var groups }
             && !string.Equals(groups["region"].Value, bucket.Region, StringComparison.OrdinalIgnoreCase)
         )
-            yield return (
-                "region",
-                fix =>
-                    $"{endpoint} is in region \"{groups["region"].Value}\" and may reject requests that are signed for "
-                    + $"\"{bucket.Region}\". Set \"region\": \"{fix.Set($"{path}.region", groups["region"].Value)}\""
+            yield return ("region", fix =>
+                $"{endpoint} is in region \"{groups["region"].Value}\" and may reject requests that are signed for "
+                + $"\"{bucket.Region}\". Set \"region\": \"{fix.Set($"{path}.region", groups["region"].Value)}\""
             );
     }
 

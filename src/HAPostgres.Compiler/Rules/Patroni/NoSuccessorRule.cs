@@ -40,10 +40,8 @@ internal sealed class NoSuccessorRule : Rule
                 : $"if {loss.What} fails while it runs the leader, no other member can be promoted ({obstacles}). Writes stop until "
                     + "it recovers. "
                     + fix.OneOf(
-                        MemberTags.Remove(
-                            fix,
-                            patroni,
-                            m => loss.Left.Contains(m) ? MemberTags.AgainstPromotion(m).Concat(MemberTags.AgainstSynchronous(m)) : []
+                        MemberTags.Remove(fix, patroni, m =>
+                            loss.Left.Contains(m) ? MemberTags.AgainstPromotion(m).Concat(MemberTags.AgainstSynchronous(m)) : []
                         )
                     ),
             "patroni.synchronousNodeCount",

@@ -28,9 +28,8 @@ internal sealed class QueryWaitTimeoutRule : Rule
                 + "clients before it completes. "
                 + fix.OneOf(
                     fix.Change("raise", "pgbouncer.queryWaitTimeout", longest),
-                    ShorterTimeouts.Find(
-                        context.Topology,
-                        e => e.HostLost <= waits && (longest == context.Recovery.HostLost || e.ContainerLost <= waits)
+                    ShorterTimeouts.Find(context.Topology, e =>
+                        e.HostLost <= waits && (longest == context.Recovery.HostLost || e.ContainerLost <= waits)
                     )
                         is { } faster
                         ? fix.Apply(faster)

@@ -22,11 +22,8 @@ internal sealed class ExtensionOptionsRule : Rule
         PostgresTopology postgres = context.Topology.Postgres;
         bool custom = context.Manifest.Patroni.Image is not null;
         foreach ((string parameter, string library) in custom ? context.Libraries : [])
-            CheckName(
-                context,
-                library,
-                $"postgres.parameters.{parameter}",
-                meant => Fixes.ReplaceLibrary(context, parameter, library, meant, "correct it")
+            CheckName(context, library, $"postgres.parameters.{parameter}", meant =>
+                Fixes.ReplaceLibrary(context, parameter, library, meant, "correct it")
             );
         for (int i = 0; i < postgres.Databases.Count; i++)
         {

@@ -39,10 +39,8 @@ internal sealed class IdleParameterRule : Rule
         ("bgwriter_lru_multiplier", "bgwriter_lru_maxpages", Unwritten),
         ("commit_delay", "commit_siblings", static p => p.Number("commit_siblings", 5) >= p.Number("max_connections", 100)),
         ("io_workers", "io_method", static p => p.Version >= 18 && p.Setting("io_method") != "worker"),
-        (
-            "log_min_duration_sample",
-            "log_min_duration_statement",
-            static p => p.Time("log_min_duration_statement") is { } all && p.Time("log_min_duration_sample") >= all
+        ("log_min_duration_sample", "log_min_duration_statement", static p =>
+            p.Time("log_min_duration_statement") is { } all && p.Time("log_min_duration_sample") >= all
         ),
         ("log_statement_sample_rate", "log_min_duration_sample", static p => p.Time("log_min_duration_sample") is null),
         ("max_parallel_maintenance_workers", "max_parallel_workers", static p => p.Number("max_parallel_workers", 8) == 0),

@@ -50,54 +50,44 @@ internal sealed class IneffectiveRoleOptionRule : Rule
                 : role.CreateRole && !assumed.Contains(role.Name!) ? "createRole"
                 : poolOption;
             if (option is not null)
-                yield return (
-                    option,
-                    _ =>
-                        $"the role has \"login\": false, and its members do not inherit {option}. Set the option on each member"
-                        + (
-                            option is "settings" or "createDatabase" or "createRole"
-                                ? ", or suppress this warning if an application uses it after SET ROLE"
-                                : ""
-                        )
+                yield return (option, _ =>
+                    $"the role has \"login\": false, and its members do not inherit {option}. Set the option on each member"
+                    + (
+                        option is "settings" or "createDatabase" or "createRole"
+                            ? ", or suppress this warning if an application uses it after SET ROLE"
+                            : ""
+                    )
                 );
             yield break;
         }
         if (poolOption is not null && (role.DisablePassword || role.Replication))
-            yield return (
-                poolOption,
-                fix =>
-                    $"{poolOption} has no effect, because PgBouncer rejects a role with "
-                    + $"{(role.Replication ? "replication" : "disablePassword")}. "
-                    + fix.Remove($"{path}.{poolOption}", $"Remove {poolOption}")
+            yield return (poolOption, fix =>
+                $"{poolOption} has no effect, because PgBouncer rejects a role with "
+                + $"{(role.Replication ? "replication" : "disablePassword")}. "
+                + fix.Remove($"{path}.{poolOption}", $"Remove {poolOption}")
             );
         else if (role.PoolSize < context.Topology.PgBouncer.MinPoolSize)
-            yield return (
-                "poolSize",
-                fix =>
-                    $"poolSize is {role.PoolSize}, so its pools never reach pgbouncer.minPoolSize "
-                    + $"{context.Topology.PgBouncer.MinPoolSize}. "
-                    + fix.OneOf(
-                        f => $"raise poolSize to {f.Set($"{path}.poolSize", context.Topology.PgBouncer.MinPoolSize)}",
-                        f => $"lower minPoolSize to {f.Set("pgbouncer.minPoolSize", role.PoolSize)}"
-                    )
+            yield return ("poolSize", fix =>
+                $"poolSize is {role.PoolSize}, so its pools never reach pgbouncer.minPoolSize "
+                + $"{context.Topology.PgBouncer.MinPoolSize}. "
+                + fix.OneOf(
+                    f => $"raise poolSize to {f.Set($"{path}.poolSize", context.Topology.PgBouncer.MinPoolSize)}",
+                    f => $"lower minPoolSize to {f.Set("pgbouncer.minPoolSize", role.PoolSize)}"
+                )
             );
         if (role is { DisablePassword: true, ValidUntil: not null })
-            yield return (
-                "validUntil",
-                fix =>
-                    "validUntil applies only to a password, but the role has disablePassword. "
-                    + fix.Remove($"{path}.validUntil", "Remove validUntil")
+            yield return ("validUntil", fix =>
+                "validUntil applies only to a password, but the role has disablePassword. "
+                + fix.Remove($"{path}.validUntil", "Remove validUntil")
             );
         PostgresTopology postgres = context.Topology.Postgres;
         if (role.Replication && postgres.Setting("wal_level") != "logical" && !HasPhysicalAccess(context))
-            yield return (
-                "replication",
-                fix =>
-                    "logical replication needs wal_level \"logical\", and no line of postgres.hba allows physical replication. "
-                    + fix.OneOf(
-                        f => $"set postgres.parameters.wal_level to {f.SetParameter("wal_level", "logical")}",
-                        Fixes.RemoveAt($"{path}.replication", "remove replication")
-                    )
+            yield return ("replication", fix =>
+                "logical replication needs wal_level \"logical\", and no line of postgres.hba allows physical replication. "
+                + fix.OneOf(
+                    f => $"set postgres.parameters.wal_level to {f.SetParameter("wal_level", "logical")}",
+                    Fixes.RemoveAt($"{path}.replication", "remove replication")
+                )
             );
     }
 

@@ -171,17 +171,13 @@ internal sealed class MemoryBudgetRule : Rule
     }
 
     private static Part Sized(string name, ByteSize each, int times, int sixteenths, params string[] others) =>
-        new(
-            new(() => times == 1 ? $"{name} {each}" : $"{times} x {name} {each}", each * times, [name, .. others]),
-            sixteenths,
-            room => times > 0 && room / times >= ByteSize.FromMegabytes(1) ? Resolving.HostSizes.WholeMegabytes(room / times) : null
+        new(new(() => times == 1 ? $"{name} {each}" : $"{times} x {name} {each}", each * times, [name, .. others]), sixteenths, room =>
+            times > 0 && room / times >= ByteSize.FromMegabytes(1) ? Resolving.HostSizes.WholeMegabytes(room / times) : null
         );
 
     private static Part Counted(string name, int count, string text, ByteSize each, int sixteenths, int least, params string[] others) =>
-        new(
-            new(() => text, each * count, [name, .. others]),
-            sixteenths,
-            room => room.Bytes / each.Bytes >= least ? room.Bytes / each.Bytes : null
+        new(new(() => text, each * count, [name, .. others]), sixteenths, room =>
+            room.Bytes / each.Bytes >= least ? room.Bytes / each.Bytes : null
         );
 
     private static ByteSize Larger(ByteSize left, ByteSize right) => left > right ? left : right;

@@ -24,8 +24,8 @@ internal sealed class ReadOnlyByDefaultRule : Rule
     /// <summary>A read-only role or an archived database is common. It is a mistake only if the manifest also expects writes.</summary>
     private void CheckSession(RuleContext context, SessionScope session)
     {
-        IEnumerable<GrantTopology> grants =
-            session.Database?.Grants ?? context.Roles.GrantsOf(session.Role!.Name).Select(static g => g.Grant);
+        IEnumerable<GrantTopology> grants = session.Database?.Grants
+            ?? context.Roles.GrantsOf(session.Role!.Name).Select(static g => g.Grant);
         if (session is { Role: not null, IsBroad: true } || grants.Any(static g => g.Privileges.Any(static p => p != "SELECT")))
             context.Report(
                 Descriptor,

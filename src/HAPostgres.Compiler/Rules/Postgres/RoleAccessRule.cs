@@ -120,32 +120,24 @@ internal sealed class RoleAccessRule : Rule
     )
     {
         if (role.HasPassword && role.ValidUntil is { } day && string.CompareOrdinal(day, FirstDay) < 0)
-            return (
-                "validUntil",
-                fix =>
-                    $"cannot log in: its password expired on {day}. Set a later date, or "
-                    + $"{fix.Remove($"{path}.validUntil", "remove validUntil")}. To disable a role, use the login option"
+            return ("validUntil", fix =>
+                $"cannot log in: its password expired on {day}. Set a later date, or "
+                + $"{fix.Remove($"{path}.validUntil", "remove validUntil")}. To disable a role, use the login option"
             );
         if ((role.DisablePassword || rejects) && !CanAuthenticate(context.Roles, role, lines))
             return role.DisablePassword
-                ? (
-                    "disablePassword",
-                    fix =>
-                        "cannot log in: it has no password, and postgres.hba specifies no other authentication method for its databases. "
-                        + fix.OneOf(Admit(context, role, "cert"), Fixes.RemoveAt($"{path}.disablePassword", "remove disablePassword"))
+                ? ("disablePassword", fix =>
+                    "cannot log in: it has no password, and postgres.hba specifies no other authentication method for its databases. "
+                    + fix.OneOf(Admit(context, role, "cert"), Fixes.RemoveAt($"{path}.disablePassword", "remove disablePassword"))
                 )
-                : (
-                    "login",
-                    fix =>
-                        "cannot log in: a line of postgres.hba rejects all roles before any line accepts this role. "
-                        + fix.First(Admit(context, role, "scram-sha-256"))
+                : ("login", fix =>
+                    "cannot log in: a line of postgres.hba rejects all roles before any line accepts this role. "
+                    + fix.First(Admit(context, role, "scram-sha-256"))
                 );
         return connecting?.Contains(role.Name) == false
-            ? (
-                "name",
-                _ =>
-                    "cannot connect to any declared database: only the owner and the roles in \"grants\" have the CONNECT privilege. Add "
-                    + "it to the grants of a database, or make it a member of a role that has access"
+            ? ("name", _ =>
+                "cannot connect to any declared database: only the owner and the roles in \"grants\" have the CONNECT privilege. Add "
+                + "it to the grants of a database, or make it a member of a role that has access"
             )
             : null;
     }

@@ -41,9 +41,8 @@ internal sealed class TimeoutOrderRule : Rule
                     fix =>
                         $"{name} {timeout} is longer than HAProxy's inactivity timeout of {proxy}, so the client is disconnected without "
                         + "an error message from PostgreSQL. "
-                        + fix.OneOf(
-                            Fixes.Set(name, proxy, "lower"),
-                            f => $"raise {f.Set(s_proxy[1], timeout, s_proxy[1])} and {s_proxy[0]} to {f.Set(s_proxy[0], timeout)} or more"
+                        + fix.OneOf(Fixes.Set(name, proxy, "lower"), f =>
+                            $"raise {f.Set(s_proxy[1], timeout, s_proxy[1])} and {s_proxy[0]} to {f.Set(s_proxy[0], timeout)} or more"
                         ),
                     $"postgres.parameters.{name}",
                     s_proxy[0],

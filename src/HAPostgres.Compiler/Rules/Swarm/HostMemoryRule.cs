@@ -8,15 +8,10 @@ internal sealed class HostMemoryRule : Rule
     public override void Check(RuleContext context)
     {
         // Reservations are less than limits, and Swarm refuses more of them than there is: ReservedMemoryRule.
-        HostsAtFault? found = HostsAtFault.Find(
-            context.Topology.Hosts,
-            host =>
-                host.Memory is ByteSize memory
-                && Limits(context, host) is var sum
-                && sum > memory
-                && !ReservedMemoryRule.Exceeds(context, host)
-                    ? sum.Bytes - memory.Bytes
-                    : null
+        HostsAtFault? found = HostsAtFault.Find(context.Topology.Hosts, host =>
+            host.Memory is ByteSize memory && Limits(context, host) is var sum && sum > memory && !ReservedMemoryRule.Exceeds(context, host)
+                ? sum.Bytes - memory.Bytes
+                : null
         );
         if (found is not { Index: int index, Worst: { Memory: ByteSize has } worst })
             return;

@@ -6,9 +6,8 @@ internal sealed class HostProcessorsRule : Rule
 
     public override void Check(RuleContext context)
     {
-        HostsAtFault? found = HostsAtFault.Find(
-            context.Topology.Hosts,
-            host => host.Cpus is decimal cpus && Reserved(context, host) is var sum && sum > cpus ? sum - cpus : null
+        HostsAtFault? found = HostsAtFault.Find(context.Topology.Hosts, host =>
+            host.Cpus is decimal cpus && Reserved(context, host) is var sum && sum > cpus ? sum - cpus : null
         );
         if (found is not { Index: int index, Worst: { Cpus: decimal has } worst })
             return;
@@ -24,12 +23,8 @@ internal sealed class HostProcessorsRule : Rule
                 + FormattableString.Invariant($"{parts} = {total}, but the host has {has}. ")
                 + "Swarm would leave one of the tasks pending (\"no suitable node\"). "
                 + FormattableString.Invariant($"The reservations must be {total - has} lower in total")
-                + HostShares.Lower(
-                    fix,
-                    context,
-                    worst,
-                    ["reservations.cpus"],
-                    r => r.CpuReservation > total - has ? r.CpuReservation - (total - has) : null
+                + HostShares.Lower(fix, context, worst, ["reservations.cpus"], r =>
+                    r.CpuReservation > total - has ? r.CpuReservation - (total - has) : null
                 ),
             $"hosts[{index}].cpus",
             "patroni.resources.reservations.cpus"

@@ -10,9 +10,8 @@ internal sealed class ReservedMemoryRule : Rule
 
     public override void Check(RuleContext context)
     {
-        HostsAtFault? found = HostsAtFault.Find(
-            context.Topology.Hosts,
-            host => Exceeds(context, host) ? Reserved(context, host).Bytes - host.Memory!.Value.Bytes : null
+        HostsAtFault? found = HostsAtFault.Find(context.Topology.Hosts, host =>
+            Exceeds(context, host) ? Reserved(context, host).Bytes - host.Memory!.Value.Bytes : null
         );
         if (found is not null)
             context.Report(
@@ -21,12 +20,8 @@ internal sealed class ReservedMemoryRule : Rule
                     $"memory reservations on \"{found.Worst.Name}\"{found.Others} add up to {Sum(context, found.Worst)} = "
                     + $"{Reserved(context, found.Worst)}, but the host has {found.Worst.Memory}. Swarm would leave one of the tasks "
                     + "pending (\"no suitable node\"). The reservations must be lower. By default, each is half of the service's limit"
-                    + HostShares.Lower(
-                        fix,
-                        context,
-                        found.Worst,
-                        ["reservations.memory", "limits.memory"],
-                        r => HostShares.Less(r.MemoryReservation, Reserved(context, found.Worst).Bytes - found.Worst.Memory!.Value.Bytes)
+                    + HostShares.Lower(fix, context, found.Worst, ["reservations.memory", "limits.memory"], r =>
+                        HostShares.Less(r.MemoryReservation, Reserved(context, found.Worst).Bytes - found.Worst.Memory!.Value.Bytes)
                     ),
                 $"hosts[{found.Index}].memory",
                 "patroni.resources.reservations.memory",

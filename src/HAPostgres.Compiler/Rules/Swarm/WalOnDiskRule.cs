@@ -13,14 +13,12 @@ internal sealed class WalOnDiskRule : Rule
         (string keeper, ByteSize kept) = Kept(topology);
         string path = keeper == Queue ? Queue : Fixes.PathOf(keeper);
         HashSet<string>? members = null;
-        HostsAtFault? found = HostsAtFault.Find(
-            topology.Hosts,
-            host =>
-                host.Disk is ByteSize disk
-                && wal + kept >= disk
-                && (members ??= [.. topology.Patroni.Members.Select(static m => m.Host)]).Contains(host.Name)
-                    ? (wal + kept).Bytes - disk.Bytes
-                    : null
+        HostsAtFault? found = HostsAtFault.Find(topology.Hosts, host =>
+            host.Disk is ByteSize disk
+            && wal + kept >= disk
+            && (members ??= [.. topology.Patroni.Members.Select(static m => m.Host)]).Contains(host.Name)
+                ? (wal + kept).Bytes - disk.Bytes
+                : null
         );
         if (found is not null)
             context.Report(

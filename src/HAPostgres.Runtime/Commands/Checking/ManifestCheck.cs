@@ -21,12 +21,10 @@ internal sealed record ManifestCheck(IReadOnlyList<ManifestDiagnostic> Findings,
         CompilationResult[] results = [.. sources.Select(static s => ManifestCompiler.Compile(s.Manifest, s.Overlay))];
         SqlFiles[] files =
         [
-            .. sources.Zip(
-                results,
-                static (source, result) =>
-                    result is { HasErrors: false, Topology: { } topology }
-                        ? SqlFiles.Read(topology, source.Manifest, source.Overlay)
-                        : new SqlFiles(new Dictionary<string, string>(), [])
+            .. sources.Zip(results, static (source, result) =>
+                result is { HasErrors: false, Topology: { } topology }
+                    ? SqlFiles.Read(topology, source.Manifest, source.Overlay)
+                    : new SqlFiles(new Dictionary<string, string>(), [])
             ),
         ];
         ProjectManifest[] valid =
@@ -41,9 +39,8 @@ internal sealed record ManifestCheck(IReadOnlyList<ManifestDiagnostic> Findings,
                 .. results.SelectMany(static r => r.Diagnostics),
                 .. files.SelectMany(static f => f.Errors.Concat(f.Warnings)),
                 .. valid.SelectMany(static m => Artifacts.ConfigSizes.Check(m.Topology, m.Path)),
-                .. ProjectRules.Locate(
-                    ProjectRules.Check(valid),
-                    path => sources.Select(static s => (s.Manifest, s.Overlay)).First(s => s.Manifest.Path == path)
+                .. ProjectRules.Locate(ProjectRules.Check(valid), path =>
+                    sources.Select(static s => (s.Manifest, s.Overlay)).First(s => s.Manifest.Path == path)
                 ),
             ],
             results

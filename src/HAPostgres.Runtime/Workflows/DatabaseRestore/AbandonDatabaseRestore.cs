@@ -10,11 +10,8 @@ internal sealed class AbandonDatabaseRestore(CommandContext context, string data
     public OperationKind Kind => OperationKind.DatabaseRestore;
 
     public static Step DeletePrivateCopy(CommandContext context, string member) =>
-        Delete(
-            context,
-            member,
-            "the private copy",
-            cancel => new DatabaseJobs(context).OnDiskAsync(member, new DatabaseJobs.RemoveWorkspace(), cancel)
+        Delete(context, member, "the private copy", cancel =>
+            new DatabaseJobs(context).OnDiskAsync(member, new DatabaseJobs.RemoveWorkspace(), cancel)
         );
 
     public static async Task RunSilentlyAsync(CommandContext context, DatabaseRestoreState state)
@@ -60,18 +57,11 @@ internal sealed class AbandonDatabaseRestore(CommandContext context, string data
         string what,
         Func<CancellationToken, Task<AgentResult<T>>> run,
         Action<T>? report = null
-    ) =>
-        new(
-            "delete-copy",
-            subject,
-            $"delete {what}",
-            Effect.Nothing,
-            async cancel =>
-            {
-                if ((await Observation.OfAsync(async () => (await run(cancel)).Value, cancel)).IsSeen(out T? result, out string? reason))
-                    report?.Invoke(result);
-                else
-                    context.Report.Warn(subject, $"{what} could not be deleted: {reason}. 'restore --discard' deletes it later");
-            }
-        );
+    ) => new("delete-copy", subject, $"delete {what}", Effect.Nothing, async cancel =>
+        {
+            if ((await Observation.OfAsync(async () => (await run(cancel)).Value, cancel)).IsSeen(out T? result, out string? reason))
+                report?.Invoke(result);
+            else
+                context.Report.Warn(subject, $"{what} could not be deleted: {reason}. 'restore --discard' deletes it later");
+        });
 }

@@ -90,8 +90,7 @@ internal sealed class DatabaseRestoreChecks(CommandContext context, DatabaseRest
             .. (await KeptDatabase.Records(context).ReadAsync(cancel)).Where(k => k.Of == request.Database && k.IsAmong(Live)),
         ];
         string names = string.Join(", ", copies.Select(static k => k.Name));
-        KeptDatabase copy =
-            copies.FirstOrDefault(k => k.Name == request.As && (request.Target ?? k.Target) == k.Target)
+        KeptDatabase copy = copies.FirstOrDefault(k => k.Name == request.As && (request.Target ?? k.Target) == k.Target)
             ?? throw DeployException.BadUsage(
                 $"{request.As} is not a copy of {request.Database}{(request.Target is null ? "" : $" as of {request.Target.Text}")} that "
                     + $"'restore' created. {Unchanged}",

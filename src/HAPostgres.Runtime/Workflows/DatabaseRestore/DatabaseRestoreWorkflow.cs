@@ -45,23 +45,15 @@ internal sealed class DatabaseRestoreWorkflow(CommandContext context, DatabaseRe
             {
                 Reason = $"from {source.Path.Describe()}",
             };
-            yield return new(
-                "load-database",
-                state.Database,
-                "load and check the copy",
-                Effect.Nothing,
-                cancel => LoadAsync(state, cancel)
+            yield return new("load-database", state.Database, "load and check the copy", Effect.Nothing, cancel =>
+                LoadAsync(state, cancel)
             );
         }
         if (!state.IsPublished)
             yield return state.Replaced is null
                 ? new("open-database", state.Name, $"open the copy as {state.Name}", Effect.Nothing, cancel => PublishAsync(state, cancel))
-                : new(
-                    "replace-database",
-                    state.Name,
-                    $"replace {state.Name} with the copy",
-                    Effect.DataAtRisk,
-                    cancel => PublishAsync(state, cancel)
+                : new("replace-database", state.Name, $"replace {state.Name} with the copy", Effect.DataAtRisk, cancel =>
+                    PublishAsync(state, cancel)
                 );
         if (state.Source is not null)
             yield return AbandonDatabaseRestore.DeletePrivateCopy(context, state.Source.Member);

@@ -52,10 +52,8 @@ internal sealed class DeployWorkflow(CommandContext command, DeployOptions optio
         SetupPlan? setup = options.Rollback ? null : await EditSetup.PlanAsync(Context, cancel);
         await Context.Report.StepAsync("check", "Checking prerequisites", () => Preconditions.CheckAsync(Context, setup, cancel));
         Leadership? leadership = await LeadershipAsync(Context, cancel);
-        Deployment state = await Context.Report.StepAsync(
-            "plan",
-            "Comparing the cluster with the desired state",
-            () => Deployment.ReadAsync(Context, desired, options, setup, cancel)
+        Deployment state = await Context.Report.StepAsync("plan", "Comparing the cluster with the desired state", () =>
+            Deployment.ReadAsync(Context, desired, options, setup, cancel)
         );
         // The members may have been starting when the guard checked this.
         if (state.Before.Members.IsSeen(out ClusterView? view, out _) && view.Paused && !Context.Topology.IsDevelopment)

@@ -44,12 +44,8 @@ internal sealed class Notifications(CommandContext context)
                 mounts.Add(InternalJob.Reference(url.Target, name, name));
                 if (!before.Secrets.Contains(name))
                     Steps.Add(
-                        new(
-                            "secret",
-                            name,
-                            $"store {url.Variable} in the swarm",
-                            Effect.Nothing,
-                            cancel => CreateAsync(name, value, cancel)
+                        new("secret", name, $"store {url.Variable} in the swarm", Effect.Nothing, cancel =>
+                            CreateAsync(name, value, cancel)
                         )
                     );
             }

@@ -24,8 +24,8 @@ internal sealed class TaskFailures(IEnumerable<TaskResponse> before)
     {
         List<TaskResponse> started = [.. tasks.Where(static t => !string.IsNullOrEmpty(t.Status?.ContainerStatus?.ContainerID))];
         return started.FirstOrDefault(t =>
-                t.Status?.State == TaskState.Running || (TaskFailure.HasFailed(t) && !_before.Contains(t.ID ?? ""))
-            ) ?? started.FirstOrDefault();
+            t.Status?.State == TaskState.Running || (TaskFailure.HasFailed(t) && !_before.Contains(t.ID ?? ""))
+        ) ?? started.FirstOrDefault();
     }
 
     private HashSet<string> Of(string service)

@@ -89,10 +89,8 @@ internal sealed class FaultDrill(CommandContext context)
             // What was measured before a fault went wrong counts all the same.
             show(results);
             if (results.Count > 0)
-                await Cleanup.TryAsync(
-                    context.Report,
-                    "'status' will not show this drill because its results could not be saved",
-                    () => new DrillHistory(context).WriteAsync([.. results.Select(static r => r.Run)], CancellationToken.None)
+                await Cleanup.TryAsync(context.Report, "'status' will not show this drill because its results could not be saved", () =>
+                    new DrillHistory(context).WriteAsync([.. results.Select(static r => r.Run)], CancellationToken.None)
                 );
         }
         return results;
@@ -143,8 +141,7 @@ internal sealed class FaultDrill(CommandContext context)
     {
         ClusterTopology topology = context.Topology;
         string host = topology.Patroni.Members.First(m => m.Name == member.Name).Host;
-        SwarmNode node =
-            (await context.Swarm.NodesAsync(cancel)).FirstOrDefault(n => n.Label($"{topology.LabelPrefix}patroni") == host)
+        SwarmNode node = (await context.Swarm.NodesAsync(cancel)).FirstOrDefault(n => n.Label($"{topology.LabelPrefix}patroni") == host)
             ?? throw DeployException.PreconditionMissing($"No node is labeled as host {host}.", "Run 'setup' to label the nodes.");
         await KillAsync(node, member.Name, fault, cancel);
     }

@@ -70,10 +70,8 @@ internal sealed class ImageRebuild(CommandContext context, ImageEngines engines,
         }
         finally
         {
-            await Cleanup.TryAsync(
-                context.Report,
-                $"images with the tag {tag} remain on {builder.Name}",
-                () => builder.DockerAsync(["image", "rm", "--force", .. fresh], CancellationToken.None)
+            await Cleanup.TryAsync(context.Report, $"images with the tag {tag} remain on {builder.Name}", () =>
+                builder.DockerAsync(["image", "rm", "--force", .. fresh], CancellationToken.None)
             );
         }
     }

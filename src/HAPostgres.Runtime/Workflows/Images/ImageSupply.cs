@@ -55,9 +55,8 @@ internal sealed class ImageSupply(CommandContext context, ImageEngines engines, 
         ILookup<string?, string?> running = RunningImages(await context.Swarm.StackTasksAsync(context.Topology.Name, cancel));
         // A member is deployed even if it is stopped or its host is drained.
         var members = MemberServices.Of(context.Topology, await context.Swarm.ServicesAsync(context.Topology.Name, cancel));
-        ImageConsistency.CheckNodes(
-            [.. hosts.Values],
-            n => running.Contains(n.Id) || members.Any(m => NodeLabels.IsHost(context.Topology, m.Host, n))
+        ImageConsistency.CheckNodes([.. hosts.Values], n =>
+            running.Contains(n.Id) || members.Any(m => NodeLabels.IsHost(context.Topology, m.Host, n))
         );
         List<string> candidates = await CandidatesAsync(running, cancel);
         if (candidates.Count == 0)

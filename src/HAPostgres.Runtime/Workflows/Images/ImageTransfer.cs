@@ -48,9 +48,8 @@ internal sealed class ImageTransfer(CommandContext context, IReadOnlyDictionary<
     private async Task CopyAsync(ImageCopy[] copies, CancellationToken cancel)
     {
         Task<string[][]> failures = Task.WhenAll(copies.Select(c => c.RunAsync(cancel)));
-        await new WaitProgress(context.Report, context.Clock).WatchAsync(
-            failures,
-            () => string.Join(", ", copies.SelectMany(static c => c.Pending))
+        await new WaitProgress(context.Report, context.Clock).WatchAsync(failures, () =>
+            string.Join(", ", copies.SelectMany(static c => c.Pending))
         );
         if (string.Join(' ', (await failures).SelectMany(static f => f)) is { Length: > 0 } message)
             throw DeployException.Failed(

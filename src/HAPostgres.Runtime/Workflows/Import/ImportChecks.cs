@@ -59,10 +59,8 @@ internal sealed class ImportChecks(CommandContext context)
             await RunningImage.OfAsync(context, ServiceKind.Patroni, cancel) is not null
             && (await context.Observer.LookAsync(cancel)).IsSeen(out ClusterView? view, out _)
             && view.ServingLeader is not null;
-        var result = await context.Report.StepAsync(
-            "examine",
-            "Examining the source",
-            () => new ImportService(context).ExamineAsync(deployed, cancel)
+        var result = await context.Report.StepAsync("examine", "Examining the source", () =>
+            new ImportService(context).ExamineAsync(deployed, cancel)
         );
         Findings found = result.Need("The source could not be examined", "Fix the cause, then run 'plan'.");
         if (found.Obstacles.Length > 0)

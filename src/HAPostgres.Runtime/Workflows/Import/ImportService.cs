@@ -65,10 +65,8 @@ internal sealed class ImportService(CommandContext context)
         }
         finally
         {
-            await Cleanup.TryAsync(
-                context.Report,
-                $"the secret {secrets[0].SecretName} remains in the swarm",
-                () => context.Swarm.Api.Secrets.DeleteAsync(secrets[0].SecretID!, CancellationToken.None)
+            await Cleanup.TryAsync(context.Report, $"the secret {secrets[0].SecretName} remains in the swarm", () =>
+                context.Swarm.Api.Secrets.DeleteAsync(secrets[0].SecretID!, CancellationToken.None)
             );
         }
     }
@@ -172,8 +170,7 @@ internal sealed class ImportService(CommandContext context)
         Dictionary<string, string> parameters = s_files
             .Where(f => File.Exists(context.Secrets.TlsFile(f.File)))
             .ToDictionary(static f => f.Parameter, f => File.ReadAllText(context.Secrets.TlsFile(f.File)));
-        parameters["password"] =
-            context.ReadEnv()[PasswordVariable]
+        parameters["password"] = context.ReadEnv()[PasswordVariable]
             ?? throw DeployException.PreconditionMissing(
                 $"The password of {Topology.ImportFrom!.User} at {Topology.ImportFrom.Host} is missing.",
                 $"Set {PasswordVariable} in {context.Secrets.EnvPath} or in the environment."

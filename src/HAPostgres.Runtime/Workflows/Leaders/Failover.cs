@@ -34,21 +34,15 @@ internal static class Failover
                 "Run 'failover' again to reevaluate the candidates."
             );
         string body = JsonSerializer.Serialize(new { candidate = candidate.Name });
-        await context.Report.StepAsync(
-            "failover",
-            $"Promoting {candidate.Name}",
-            async () =>
-            {
-                PatroniAnswer answer = (
-                    await PatroniApi.AskAsync(context, "POST", "/failover", body, [candidate.Name], TimeSpan.FromSeconds(60), cancel)
-                ).Succeeded("The failover");
-                context.Report.Detail("failover", answer.Text);
-            }
-        );
-        await context.Report.StepAsync(
-            "replicas",
-            "Waiting for the replicas",
-            () => GateWait.ForMembersAsync(context, Gate.MembersRunningIn(view), cancel)
+        await context.Report.StepAsync("failover", $"Promoting {candidate.Name}", async () =>
+        {
+            PatroniAnswer answer = (
+                await PatroniApi.AskAsync(context, "POST", "/failover", body, [candidate.Name], TimeSpan.FromSeconds(60), cancel)
+            ).Succeeded("The failover");
+            context.Report.Detail("failover", answer.Text);
+        });
+        await context.Report.StepAsync("replicas", "Waiting for the replicas", () =>
+            GateWait.ForMembersAsync(context, Gate.MembersRunningIn(view), cancel)
         );
         return candidate.Name;
     }

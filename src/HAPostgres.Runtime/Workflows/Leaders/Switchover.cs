@@ -76,17 +76,13 @@ internal static class Switchover
         (SwitchoverPlan plan, WorkInProgress work) = await PlanAsync(context, view, request, cancel);
         work.Announce([], plan);
         context.Report.Confirm($"Switch over from {plan.Leader} to {plan.Candidate}?", context.Options.Yes);
-        SwitchoverResult result = await context.Report.StepAsync(
-            "switchover",
-            "Starting the switchover",
-            () => RunAsync(context, request with { To = plan.Candidate }, cancel)
+        SwitchoverResult result = await context.Report.StepAsync("switchover", "Starting the switchover", () =>
+            RunAsync(context, request with { To = plan.Candidate }, cancel)
         );
         foreach (var phase in result.Phases)
             context.Report.Detail("switchover", $"{phase.Reached} after {Reporter.Seconds(phase.Time)}");
-        await context.Report.StepAsync(
-            "replicas",
-            $"Waiting for the replicas to stream from the new leader {result.To}",
-            () => GateWait.ForMembersAsync(context, Gate.Members, cancel)
+        await context.Report.StepAsync("replicas", $"Waiting for the replicas to stream from the new leader {result.To}", () =>
+            GateWait.ForMembersAsync(context, Gate.Members, cancel)
         );
         context.Report.Good(
             "leader",

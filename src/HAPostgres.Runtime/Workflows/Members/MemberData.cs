@@ -34,8 +34,7 @@ internal sealed class MemberData(CommandContext context)
     /// <summary>Returns a job with the member's host, image, data and secrets.</summary>
     public async Task<SwarmJob> JobAsync(string name, CancellationToken cancel)
     {
-        DeployedMember member =
-            (await MemberFence.MembersAsync(context, cancel)).FirstOrDefault(m => m.Name == name)
+        DeployedMember member = (await MemberFence.MembersAsync(context, cancel)).FirstOrDefault(m => m.Name == name)
             ?? throw DeployException.PreconditionMissing(
                 $"The swarm has no service {context.Topology.Name}_{name}.",
                 "Run 'deploy' first."

@@ -24,8 +24,7 @@ internal sealed class MemberRemoval(CommandContext context, DataDeletion deletio
         ClusterView view = await ClusterObserver.SeeAsync(context, cancel);
         if (view.Leader is not { } leader || leaving.All(m => m.Name != leader.Name))
             return;
-        MemberView next =
-            Successor(view, await WorkInProgress.ReadAsync(context, cancel))
+        MemberView next = Successor(view, await WorkInProgress.ReadAsync(context, cancel))
             ?? throw DeployException.Failed(
                 $"The leader {leader.Name} is no longer in the manifest, and no remaining member can be promoted "
                     + $"({string.Join("; ", view.Members)}). No member was changed.",

@@ -31,10 +31,8 @@ internal static class Reinitialization
         context.Report.ConfirmTyped($"{loss}All data of {name} will be deleted and copied again from {source}.", name, confirm);
         context.Report.Step($"Reinitializing {name}");
         await (divergence is null ? BeginAsync(context, name, cancel) : release());
-        await context.Report.StepAsync(
-            $"reinit {name}",
-            $"Waiting for {name} to copy the data and catch up",
-            () => GateWait.ForMembersAsync(context, Gate.MembersExcept(m => m != name && diverged.ContainsKey(m)), cancel)
+        await context.Report.StepAsync($"reinit {name}", $"Waiting for {name} to copy the data and catch up", () =>
+            GateWait.ForMembersAsync(context, Gate.MembersExcept(m => m != name && diverged.ContainsKey(m)), cancel)
         );
     }
 

@@ -46,16 +46,12 @@ internal sealed class ClusterRemoval(CommandContext context)
         await context.Report.StepAsync("remove services", "Removing services", () => RemoveServicesAsync(cancel));
         await context.Report.StepAsync("remove networks and configs", "Removing networks and configs", () => RemoveObjectsAsync(cancel));
         if (options.EtcdVolumes)
-            await context.Report.StepAsync(
-                "delete data",
-                $"Deleting {(options.AllData ? "all data" : "the etcd volumes")}",
-                () => DataRemover.RunAsync(context, hosts, options.AllData, cancel)
+            await context.Report.StepAsync("delete data", $"Deleting {(options.AllData ? "all data" : "the etcd volumes")}", () =>
+                DataRemover.RunAsync(context, hosts, options.AllData, cancel)
             );
         if (options.AllData)
-            await context.Report.StepAsync(
-                "remove secrets and network",
-                "Removing secrets and the application network",
-                () => RemoveSharedAsync(cancel)
+            await context.Report.StepAsync("remove secrets and network", "Removing secrets and the application network", () =>
+                RemoveSharedAsync(cancel)
             );
         if (options.Labels)
             await context.Report.StepAsync("remove labels", "Removing node labels", () => RemoveLabelsAsync(nodes, cancel));

@@ -40,8 +40,9 @@ internal sealed class Election(CommandContext context, ClusterState state)
         if ((await Observation.OfAsync(() => ExamineAsync(cancel), cancel)).Known is not { Lost: true } record)
             return null;
         await RequireNoPrimaryAsync(cancel);
-        string leader =
-            to ?? record.Candidate ?? throw DeployException.Failed($"No member can lead: {record.Risks}.", ClusterRecord.BringBack);
+        string leader = to
+            ?? record.Candidate
+            ?? throw DeployException.Failed($"No member can lead: {record.Risks}.", ClusterRecord.BringBack);
         if (!record.Eligible.Contains(leader))
             throw DeployException.BadUsage($"{leader} is not a member that has usable data and may lead.", "Omit --to.");
         string risks = $"{(leader == record.Candidate ? "" : $"{record.Candidate} has the newest data; ")}{record.Risks}".TrimEnd(' ', ';');
@@ -80,11 +81,8 @@ internal sealed class Election(CommandContext context, ClusterState state)
 
     private Task RestartEtcdAsync(DeployedMember member, int port, string[] more, CancellationToken cancel)
     {
-        return ServiceRestart.RunAsync(
-            context,
-            [member.Service],
-            cancel,
-            c => c.Env = [.. c.Env!.Except([RepairStep.ForceQuorum.Variable]).Select(WithPort), .. more]
+        return ServiceRestart.RunAsync(context, [member.Service], cancel, c =>
+            c.Env = [.. c.Env!.Except([RepairStep.ForceQuorum.Variable]).Select(WithPort), .. more]
         );
 
         string WithPort(string variable) =>

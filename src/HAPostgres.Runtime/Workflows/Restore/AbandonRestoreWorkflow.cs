@@ -18,8 +18,7 @@ internal sealed class AbandonRestoreWorkflow(CommandContext context, string? con
 
     public Task<UnfinishedRestore> ObserveAsync(UnfinishedOperation? unfinished, CancellationToken cancel)
     {
-        UnfinishedRestore restore =
-            UnfinishedRestore.Of(unfinished)
+        UnfinishedRestore restore = UnfinishedRestore.Of(unfinished)
             ?? throw DeployException.PreconditionMissing(
                 $"{Cluster} has no unfinished restore to abandon. Nothing was changed.",
                 "To reverse a finished restore, run 'restore --time' with a time just before it started."

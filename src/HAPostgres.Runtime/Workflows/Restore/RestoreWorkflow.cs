@@ -104,12 +104,8 @@ internal sealed class RestoreWorkflow(CommandContext context, RestoreRequest req
                 yield return new("switch-wal", "leader", "archive the current WAL", Effect.Nothing, SwitchWalAsync);
             yield return shared.StopMembers(state.Members, state.Leader);
             if (archives || restore.Archiver is not null)
-                yield return new(
-                    "push-wal",
-                    "leader",
-                    "archive the WAL written during the shutdown",
-                    Effect.Nothing,
-                    cancel => restore.Archiver is { } member ? _wal.PushAsync(member, cancel) : Task.CompletedTask
+                yield return new("push-wal", "leader", "archive the WAL written during the shutdown", Effect.Nothing, cancel =>
+                    restore.Archiver is { } member ? _wal.PushAsync(member, cancel) : Task.CompletedTask
                 );
             yield return new("restore", first, $"restore {first}", Effect.DataAtRisk, cancel => RecoverAsync(restore, cancel))
             {

@@ -48,12 +48,8 @@ internal sealed record RotationRound(CommandContext Context, SecretChange Change
         foreach (Step step in Before.Concat(Update?.Plan(Rollout) ?? []))
             yield return step;
         if (Dynamic is not null)
-            yield return new(
-                "configure",
-                "logins",
-                "require passwords again",
-                Effect.Reload,
-                c => new MemberSettings(Context).ApplyAsync(Dynamic, c)
+            yield return new("configure", "logins", "require passwords again", Effect.Reload, c =>
+                new MemberSettings(Context).ApplyAsync(Dynamic, c)
             );
         yield return new("finish", "secrets", "save the new secrets and remove the old ones", Effect.Nothing, FinishAsync);
     }
@@ -98,12 +94,8 @@ internal sealed record RotationRound(CommandContext Context, SecretChange Change
         foreach ((string name, DueService due) in ChangesLookup ? RolloutSteps.DueOf(Topology, state, ServiceKind.Pooler) : [])
         {
             steps.Add(
-                new(
-                    "update",
-                    name,
-                    $"restart {name} with a temporary role",
-                    Effect.Restart,
-                    c => update.UpdateAsync(AsSecondRole(due.Wanted), c)
+                new("update", name, $"restart {name} with a temporary role", Effect.Restart, c =>
+                    update.UpdateAsync(AsSecondRole(due.Wanted), c)
                 )
                 {
                     Key = SecondRole,
@@ -182,10 +174,8 @@ internal sealed record RotationRound(CommandContext Context, SecretChange Change
         if (Update is not null)
             await Update.RemoveUnusedAsync(cancel);
         if (Secrets.Any(static s => s.Kind == SecretKind.Certificate))
-            await Cleanup.TryAsync(
-                Context.Report,
-                "the new certificates were not recorded",
-                () => CertificateProbe.ReadAsync(Context, cancel, record: true)
+            await Cleanup.TryAsync(Context.Report, "the new certificates were not recorded", () =>
+                CertificateProbe.ReadAsync(Context, cancel, record: true)
             );
         if (ChangesLookup)
             await PasswordChange.RunAsync(Context, new() { Dropped = SecondRole }, cancel);

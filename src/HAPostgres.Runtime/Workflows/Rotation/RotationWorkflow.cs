@@ -49,10 +49,8 @@ internal abstract class RotationWorkflow(CommandContext context) : IWorkflow<Rot
         if (!rounds.Any(static r => r.Restarts))
             return rounds;
 
-        ClusterState before = await context.Report.StepAsync(
-            "plan",
-            "Comparing the cluster with the desired state",
-            () => new StateReader(context).ForPlanAsync(cancel)
+        ClusterState before = await context.Report.StepAsync("plan", "Comparing the cluster with the desired state", () =>
+            new StateReader(context).ForPlanAsync(cancel)
         );
         DesiredState desired = DesiredState
             .Of(Topology, context.Swarm.SwarmId)

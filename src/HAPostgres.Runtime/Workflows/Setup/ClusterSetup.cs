@@ -45,10 +45,8 @@ internal static class ClusterSetup
         }
         await plan.Networks.TestUnusedAsync(cancel);
         // Only now every host has them.
-        await context.Report.StepAsync(
-            "check images",
-            "Checking images",
-            () => ImageContents.CheckAsync(context, ImageContents.Named(context.Topology), hosts, cancel)
+        await context.Report.StepAsync("check images", "Checking images", () =>
+            ImageContents.CheckAsync(context, ImageContents.Named(context.Topology), hosts, cancel)
         );
         context.Report.Good(
             "setup",
@@ -70,10 +68,8 @@ internal static class ClusterSetup
         CancellationToken cancel
     )
     {
-        IReadOnlyDictionary<string, HostState> states = await context.Report.StepAsync(
-            "inspect hosts",
-            "Inspecting hosts",
-            () => HostProbe.AllAsync(context, hosts, cancel)
+        IReadOnlyDictionary<string, HostState> states = await context.Report.StepAsync("inspect hosts", "Inspecting hosts", () =>
+            HostProbe.AllAsync(context, hosts, cancel)
         );
         bool deployed = (await context.Swarm.ServicesAsync(context.Topology.Name, cancel)).Count > 0;
         ImageCheck.CheckPlatforms(hosts, states);

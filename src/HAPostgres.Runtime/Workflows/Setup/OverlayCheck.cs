@@ -38,10 +38,8 @@ internal sealed class OverlayCheck(CommandContext context, IReadOnlyDictionary<s
     private async Task<List<OverlayProbe.Fault>> FaultsAsync(string network, CancellationToken cancel)
     {
         const string Untested = "could not test the overlay network";
-        var test = await context.Report.StepAsync(
-            "test network",
-            "Testing the overlay network",
-            () => Observation.OfAsync(() => new OverlayTest(context, hosts, network).RunAsync(cancel), cancel)
+        var test = await context.Report.StepAsync("test network", "Testing the overlay network", () =>
+            Observation.OfAsync(() => new OverlayTest(context, hosts, network).RunAsync(cancel), cancel)
         );
         foreach (string failure in test.Known?.SelectMany(static h => h.Value.Failed($"{Untested} on {h.Key}")) ?? test.Failed(Untested))
             context.Report.Warn("network", failure);

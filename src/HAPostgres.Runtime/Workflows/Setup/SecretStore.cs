@@ -159,8 +159,7 @@ internal sealed class SecretStore(SwarmClient swarm, ClusterTopology topology, S
     {
         if (secret.Variable.Length == 0)
             return File.ReadAllBytes(LocalFile(secret));
-        string password =
-            env[secret.Variable]
+        string password = env[secret.Variable]
             ?? throw DeployException.PreconditionMissing($"{env.Path} has no {secret.Variable}.", "Run 'setup' again.");
         if (secret.Given)
             return password.Any(static c => c is <= ' ' or > '~')

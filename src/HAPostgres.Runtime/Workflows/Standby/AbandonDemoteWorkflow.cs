@@ -17,8 +17,7 @@ internal sealed class AbandonDemoteWorkflow(CommandContext context, string? conf
 
     public async Task<Demotion> ObserveAsync(UnfinishedOperation? unfinished, CancellationToken cancel)
     {
-        Demotion state =
-            Demotion.Of(unfinished)
+        Demotion state = Demotion.Of(unfinished)
             ?? throw DeployException.PreconditionMissing(
                 $"{Cluster} has no unfinished demotion to abandon. Nothing was changed.",
                 "To reverse a finished demotion, run 'promote'."

@@ -147,9 +147,8 @@ internal sealed class DemoteWorkflow(CommandContext context, bool discardWrites,
     {
         string leader = state.Leader!;
         SwarmJob job = await new MemberData(context).JobAsync(leader, cancel);
-        var result = await context.Report.StepAsync(
-            "last position",
-            () => new AgentClient(context).RunAsync(new LastPosition(), job, cancel)
+        var result = await context.Report.StepAsync("last position", () =>
+            new AgentClient(context).RunAsync(new LastPosition(), job, cancel)
         );
         long end = MemberData.Succeeded(leader, result);
         string seen = "";

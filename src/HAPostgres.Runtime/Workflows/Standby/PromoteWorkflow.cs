@@ -60,12 +60,8 @@ internal sealed class PromoteWorkflow(CommandContext context, string? confirm) :
                 SpanName = $"compare with {Other}",
             };
             Effect effect = state.Warning is null ? Effect.Nothing : Effect.DataAtRisk;
-            yield return new(
-                "promote",
-                context.Topology.Name,
-                $"promote {context.Topology.Name}",
-                effect,
-                cancel => RequestAsync(state.Leader!, cancel)
+            yield return new("promote", context.Topology.Name, $"promote {context.Topology.Name}", effect, cancel =>
+                RequestAsync(state.Leader!, cancel)
             );
         }
         else if (!state.Resumes)

@@ -43,10 +43,8 @@ internal sealed class UpgradeChecks(CommandContext context)
         if (state is not null)
             await CheckBackupsAsync(cancel);
         if (state is not null && hasImages)
-            state = await context.Report.StepAsync(
-                "trial",
-                "Running pg_upgrade on a copy of the schema",
-                () => TryAsync(state, before, cancel)
+            state = await context.Report.StepAsync("trial", "Running pg_upgrade on a copy of the schema", () =>
+                TryAsync(state, before, cancel)
             );
 
         string[] unseen = hasImages ? [] : ["the result of the trial upgrade: the hosts lack the new image ('plan --yes' distributes it)"];

@@ -25,8 +25,7 @@ internal sealed record UpgradeState(UpgradeRecord Record, ClusterTopology Deploy
     public static async Task<UpgradeState> ReadAsync(CommandContext context, UnfinishedOperation unfinished, CancellationToken cancel)
     {
         var record = UpgradeRecord.Of(unfinished);
-        DesiredState old =
-            (await new DeploymentHistory(context).ListAsync(cancel)).FirstOrDefault(r => r.Number == record.Previous)?.State
+        DesiredState old = (await new DeploymentHistory(context).ListAsync(cancel)).FirstOrDefault(r => r.Number == record.Previous)?.State
             ?? throw DeployException.Failed(
                 $"The upgrade cannot continue, because the Swarm config of deployment record {record.Previous} was deleted.",
                 "Restore the config from a backup of the swarm."

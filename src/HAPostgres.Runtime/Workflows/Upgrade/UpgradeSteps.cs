@@ -47,38 +47,19 @@ internal sealed class UpgradeSteps(CommandContext context, UpgradeState state)
 
     /// <param name="archives">Whether <see cref="Archive"/> has succeeded. Otherwise, a backup of the other version would count.</param>
     public Step BackUp(DesiredState version, bool archives) =>
-        new(
-            "backup",
-            "backups",
-            "take a full backup",
-            Effect.Nothing,
-            async cancel =>
-            {
-                if (!archives)
-                    await ArchiveAsync(version, cancel);
-                foreach (BackupRepository repository in state.Deployed.Backup!.Repositories)
-                    await RunAsync(repository, new BackUpIfDue(), cancel);
-            }
-        )
+        new("backup", "backups", "take a full backup", Effect.Nothing, async cancel =>
         {
-            DefersFailure = true,
-        };
+            if (!archives)
+                await ArchiveAsync(version, cancel);
+            foreach (BackupRepository repository in state.Deployed.Backup!.Repositories)
+                await RunAsync(repository, new BackUpIfDue(), cancel);
+        }) { DefersFailure = true };
 
-    public Step Clean(DesiredState version) =>
-        new(
-            "clean",
-            "members",
-            "delete the temporary files",
-            Effect.Nothing,
-            async cancel =>
-            {
-                await Update(version).RemoveUnusedAsync(cancel);
-                await Task.WhenAll((await _jobs.AvailableAsync(cancel)).Select(m => _jobs.RunAsync("clean", m, cancel)));
-            }
-        )
+    public Step Clean(DesiredState version) => new("clean", "members", "delete the temporary files", Effect.Nothing, async cancel =>
         {
-            DefersFailure = true,
-        };
+            await Update(version).RemoveUnusedAsync(cancel);
+            await Task.WhenAll((await _jobs.AvailableAsync(cancel)).Select(m => _jobs.RunAsync("clean", m, cancel)));
+        }) { DefersFailure = true };
 
     private async Task ArchiveAsync(DesiredState version, CancellationToken cancel)
     {

@@ -118,9 +118,8 @@ public sealed class EveryStatementTests(Servers servers) : IClassFixture<Servers
             {
                 trial.Reset();
 
-                Exception?[] errors = await trial.BlockAsync(
-                    table,
-                    () => Task.WhenAll(Enumerable.Range(0, instances).Select(_ => trial.MigrateAsync()))
+                Exception?[] errors = await trial.BlockAsync(table, () =>
+                    Task.WhenAll(Enumerable.Range(0, instances).Select(_ => trial.MigrateAsync()))
                 );
 
                 Assert.True(errors.Contains(null), $"{table}: {errors[0]}");

@@ -71,20 +71,12 @@ public sealed class LockTests(Servers servers) : IClassFixture<Servers>
         // In the application's transaction, the provider requires an existing history table.
         Assert.Null(await trial.MigrateAsync(static c => c.GetService<IMigrator>().Migrate(Migration.InitialDatabase)));
 
-        Exception? error = await trial.BlockAsync(
-            "t1",
-            () =>
-                trial.MigrateAsync(
-                    Migrate,
-                    npgsql =>
-                        _ = setup switch
-                        {
-                            "no retries" => npgsql.ExecutionStrategy(static d => new NonRetryingExecutionStrategy(d)),
-                            "one retry" => npgsql.EnableRetryOnFailure(1, TimeSpan.Zero, null),
-                            _ => npgsql,
-                        }
-                )
-        );
+        Exception? error = await trial.BlockAsync("t1", () => trial.MigrateAsync(Migrate, npgsql => _ = setup switch
+                {
+                    "no retries" => npgsql.ExecutionStrategy(static d => new NonRetryingExecutionStrategy(d)),
+                    "one retry" => npgsql.EnableRetryOnFailure(1, TimeSpan.Zero, null),
+                    _ => npgsql,
+                }));
 
         Assert.Null(error);
         Assert.Equal("2", trial.Sql(Columns));

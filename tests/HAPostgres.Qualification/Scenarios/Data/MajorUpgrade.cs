@@ -107,16 +107,12 @@ internal sealed class PowerLossDuringUpgrade : MajorUpgrade
             await cluster.Hapg("switchover", "--yes");
         string leader = await cluster.FindLeader();
         string checksum = await Prepare(cluster);
-        await cluster.KillAt(
-            "wait until",
-            Deploy,
-            async () =>
-            {
-                string[] started = ["test", "-d", $"/var/lib/patroni/{leader}/upgrade/new/pg_upgrade_output.d"];
-                await LabCluster.Until(async () => (await cluster.Lab.Exec(leader, started)).ExitCode == 0, "pg_upgrade did not start");
-                await cluster.Lab.KillEngine(leader);
-            }
-        );
+        await cluster.KillAt("wait until", Deploy, async () =>
+        {
+            string[] started = ["test", "-d", $"/var/lib/patroni/{leader}/upgrade/new/pg_upgrade_output.d"];
+            await LabCluster.Until(async () => (await cluster.Lab.Exec(leader, started)).ExitCode == 0, "pg_upgrade did not start");
+            await cluster.Lab.KillEngine(leader);
+        });
         await cluster.Bash("await 'docker node inspect --format {{.Status.State}} $leader | grep down'");
 
         await cluster.Hapg([.. Deploy, "--rollback"]);

@@ -14,10 +14,8 @@ internal sealed class PointInTimeRestore : Scenario
         RecoveryTarget target = await RecoveryTarget.Now(cluster);
         int timeline = cluster.Writer.Timeline;
 
-        await cluster.KillAt(
-            "step 1 of",
-            ["restore", "--time", target.Time, "--confirm", "orders"],
-            () => LabCluster.Until(() => Exists(cluster, "data.restoring"), "the recovery did not start")
+        await cluster.KillAt("step 1 of", ["restore", "--time", target.Time, "--confirm", "orders"], () =>
+            LabCluster.Until(() => Exists(cluster, "data.restoring"), "the recovery did not start")
         );
         await LabCluster.Until(() => Exists(cluster, "data.before-*"), "the data directory was not swapped");
         (await cluster.TryHapg("deploy", "--yes", "--break-lock", "--maintenance-unseen")).Refused(1, "is unfinished");

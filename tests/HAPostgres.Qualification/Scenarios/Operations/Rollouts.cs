@@ -16,10 +16,8 @@ internal sealed class KilledRollout : Scenario
 
         await cluster.WithoutClientErrors(async () =>
         {
-            await cluster.KillAt(
-                "patroni-node",
-                ["deploy", "--yes"],
-                async () => (await cluster.TryHapg("deploy", "--yes")).Refused(1, "Another command is running", "'deploy'")
+            await cluster.KillAt("patroni-node", ["deploy", "--yes"], async () =>
+                (await cluster.TryHapg("deploy", "--yes")).Refused(1, "Another command is running", "'deploy'")
             );
             Assert.Equal(2, (await cluster.TryHapg("plan")).ExitCode);
             await cluster.Hapg("deploy", "--yes");
