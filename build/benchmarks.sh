@@ -43,7 +43,7 @@ project() { # FOLDER HAPOSTGRES-LINES
 <Project Sdk="Microsoft.NET.Sdk">
   <PropertyGroup>
     <OutputType>Exe</OutputType>
-    <TargetFramework>net10.0</TargetFramework>
+    <TargetFramework>net11.0</TargetFramework>
     <RootNamespace>Acme</RootNamespace>
     <Nullable>enable</Nullable>
     <HAPostgresTasksAssembly>$root/src/HAPostgres.Build/bin/Release/net10.0/HAPostgres.Build.dll</HAPostgresTasksAssembly>

@@ -30,7 +30,7 @@ images() { # of the rendered stack
 }
 
 deploy() { # ARGUMENTS...
-  dotnet src/Deploy/bin/Debug/net10.0/Deploy.dll "$@"
+  dotnet src/Deploy/bin/Debug/net11.0/Deploy.dll "$@"
 }
 
 up() {

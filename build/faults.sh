@@ -33,7 +33,7 @@ for ((i = 1; i <= $#; i++)); do
 done
 
 dotnet build tools/HAPostgres.Faults --verbosity quiet --nologo --consoleloggerparameters:NoSummary >&2
-program=tools/HAPostgres.Faults/bin/Debug/net10.0/HAPostgres.Faults.dll
+program=tools/HAPostgres.Faults/bin/Debug/net11.0/HAPostgres.Faults.dll
 # Wrong arguments are told before anything is started.
 if [[ ${1-} == --list || ${1-} == --page ]]; then
   exec dotnet "$program" "$1"

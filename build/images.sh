@@ -42,18 +42,23 @@ build() { # ARGUMENT of templates/images/build.sh...
 for what in "${@:-17}"; do
   if [[ $what == cli ]]; then
     dotnet build --verbosity quiet --nologo "$here/../src/HAPostgres.Cli"
-    program=$here/../src/HAPostgres.Cli/bin/Debug/net10.0
+    program=$here/../src/HAPostgres.Cli/bin/Debug/net11.0
     # "HAPostgres 0.4.0.1500"
     HAPG_VERSION=$(dotnet "$program/hapg.dll" --version | grep -o '[0-9][^ ,]*' | head -n 1)
     export HAPG_VERSION
     build --program "$program" cli
   elif [[ $what == backup-servers ]]; then
     servers=$here/../tests/lab/backup-servers
-    command -v npm >/dev/null || "$here/packages.sh" --why "to install the tests' S3 server" npm
-    npm ci --prefix "$servers" --no-audit --no-fund --loglevel=error
+    command -v npm >/dev/null || {
+      echo "images.sh: the S3 and Azure test servers require Node.js 26 or later. Install it from https://nodejs.org/en/download" >&2
+      exit 1
+    }
+    npm ci --prefix "$servers" --engine-strict --no-audit --no-fund --loglevel=error
+    # Debian's Node.js is too old for Azurite, so the image uses this machine's.
+    cp "$(node --print process.execPath)" "$servers/node_modules/node"
     docker build --quiet --network host --tag hapostgres/test-backup-servers "$servers"
   elif [[ $what == azurite ]]; then
-    npm ci --prefix "$here/../tests/lab/azurite" --ignore-scripts --no-audit --no-fund --loglevel=error
+    npm ci --prefix "$here/../tests/lab/azurite" --engine-strict --ignore-scripts --no-audit --no-fund --loglevel=error
     docker build --quiet --tag hapostgres/test-azurite "$here/../tests/lab/azurite"
   elif [[ $what == hand-written ]]; then
     for part in patroni etcd pgbouncer; do

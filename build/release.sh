@@ -32,7 +32,7 @@ tool=$(basename "$out"/packages/HAPostgres.Cli.[0-9]*.nupkg .nupkg)
 export HAPG_VERSION=${tool#HAPostgres.Cli.}
 {
   build/images.sh "$@"
-  templates/images/build.sh --program src/HAPostgres.Cli/bin/Release/net10.0/linux-x64/publish cli
+  templates/images/build.sh --program src/HAPostgres.Cli/bin/Release/net11.0/linux-x64/publish cli
 } | awk '$1 ~ "hapostgres[/-]" { print $1 }' | sort --unique >"$out/images.txt"
 
 while read -r image; do

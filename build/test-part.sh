@@ -9,7 +9,7 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
 IFS=: read -r part text <<<"$1"
 options=("${@:2}") status=0
-qualification=tests/HAPostgres.Qualification/bin/Debug/net10.0/HAPostgres.Qualification.dll
+qualification=tests/HAPostgres.Qualification/bin/Debug/net11.0/HAPostgres.Qualification.dll
 commit=$(build/tested-commit.sh)
 log=$(mktemp)
 reasons=$(mktemp)

@@ -128,7 +128,7 @@ if [[ $what == release ]]; then
   start_engine
   # The program builds hapg and the images itself. The default run applies the analyzers.
   dotnet build tests/HAPostgres.Qualification --verbosity quiet -p:RunAnalyzers=false
-  count dotnet tests/HAPostgres.Qualification/bin/Debug/net10.0/HAPostgres.Qualification.dll "${scenarios[@]-release}"
+  count dotnet tests/HAPostgres.Qualification/bin/Debug/net11.0/HAPostgres.Qualification.dll "${scenarios[@]-release}"
   echo "The run took $((SECONDS / 60)) minutes."
   finish
 fi

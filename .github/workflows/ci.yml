@@ -25,6 +25,10 @@ jobs:
       - uses: actions/setup-dotnet@v5
         with:
           global-json-file: global.json
+      - uses: actions/setup-node@v5
+        if: ${{ inputs.part }}
+        with:
+          node-version: 26
       - name: Free disk space for the images and the lab's hosts
         run: sudo rm -rf /usr/local/lib/android /usr/local/.ghcup /opt/hostedtoolcache/CodeQL
       - name: Test as root, which the lab requires

@@ -56,7 +56,7 @@ internal static class BuildCommandLine
     {
         string? output = parsed.GetValue(s_output);
         ManifestCheck check = await ManifestCheck.RunAsync(() => ManifestOptions.Read(parsed, cluster: null), cancel);
-        await Console.Out.WriteAsync(json ? FindingsJson.Write(check) : FindingsText.Write(check));
+        await Console.Out.WriteAsync(json ? FindingsJson.Write(check) : FindingsText.Write(check), cancel);
         if (check.Errors > 0)
             return ExitCode.Failed;
         List<(string Directory, ClusterTopology Topology)> clusters =

@@ -12,6 +12,9 @@ namespace HAPostgres.Client;
 /// </summary>
 internal sealed class GuardedStrategy(IExecutionStrategy inner, DbContext context) : IExecutionStrategy
 {
+    /// <summary>Before version 11, the provider's default strategy wraps a transient failure in an InvalidOperationException.</summary>
+    private static readonly bool s_providerWraps = typeof(NpgsqlDbContextOptionsBuilderExtensions).Assembly.GetName().Version!.Major < 11;
+
     public static IExecutionStrategy Around(IExecutionStrategy strategy, ExecutionStrategyDependencies dependencies) =>
         // Aspire inspects the strategy without a context. RetriesOnFailure of an ExecutionStrategy is false while another one is running.
         dependencies.CurrentContext
@@ -111,7 +114,8 @@ internal sealed class GuardedStrategy(IExecutionStrategy inner, DbContext contex
             throw explained;
         }
         catch (Exception e)
-            when (Attempt.Current is null
+            when (s_providerWraps
+                && Attempt.Current is null
                 && ExecutionStrategy.Current is null
                 && ExecutionStrategy.CallOnWrappedException(e, static cause =>
                     cause is NpgsqlException { IsTransient: true } or TimeoutException

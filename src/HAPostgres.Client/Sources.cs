@@ -108,7 +108,10 @@ internal sealed class Sources : IDisposable
         Other(address, builder =>
             {
                 NpgsqlConnectionStringBuilder text = builder.ConnectionStringBuilder;
-                (text.Host, text.TargetSessionAttributes, text.Pooling, text.Multiplexing) = (address, null, false, false);
+                (text.Host, text.TargetSessionAttributes, text.Pooling) = (address, null, false);
+                // Multiplexing requires a pool. Npgsql 11 has neither the keyword nor its property.
+                if (text.ContainsKey("Multiplexing"))
+                    text["Multiplexing"] = false;
                 (text.Timeout, text.CommandTimeout, text.CancellationTimeout) = (Host.ProbeSeconds, Host.ProbeSeconds, -1);
                 // Loading types is a query, which can wait for a busy pool.
                 text.ServerCompatibilityMode = ServerCompatibilityMode.NoTypeLoading;

@@ -122,7 +122,7 @@ stage_program() {
   RestoreRootConfigDirectory=$PWD dotnet build "$work/runtime" --runtime "$runtime" --disable-build-servers >"$log" 2>&1 ||
     fail "could not get the .NET runtime for $runtime. Last lines of the dotnet output:
 $(tail -n 8 "$log")
-This requires the .NET 10 SDK and a NuGet source that has Microsoft.NETCore.App.Runtime.$runtime."
+This requires the .NET 11 SDK and a NuGet source that has Microsoft.NETCore.App.Runtime.$runtime."
 }
 
 # BuildKit numbers the lines of each step, and ends its output with an excerpt of the Dockerfile.

@@ -8,8 +8,8 @@ public sealed class HapgTests : IDisposable
     private static readonly string s_program = Path.Combine(
         Example.Root,
         AppContext.BaseDirectory.Contains("/Release/", StringComparison.Ordinal)
-            ? "src/HAPostgres.Cli/bin/Release/net10.0/hapg.dll"
-            : "src/HAPostgres.Cli/bin/Debug/net10.0/hapg.dll"
+            ? "src/HAPostgres.Cli/bin/Release/net11.0/hapg.dll"
+            : "src/HAPostgres.Cli/bin/Debug/net11.0/hapg.dll"
     );
 
     private readonly string _directory = Directory.CreateTempSubdirectory("hapostgres-").FullName;

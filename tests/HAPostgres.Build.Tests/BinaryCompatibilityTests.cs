@@ -90,7 +90,9 @@ public sealed class BinaryCompatibilityTests(PackedProjects packed)
         _folder.Git("-C", Repository.Root, "archive", "--output", archive, release);
         TarFile.ExtractToDirectory(archive, Directory.CreateDirectory(_folder.PathOf(release)).FullName, overwriteFiles: false);
         string version = $"0.1.0-release-{release}";
-        string[] options = ["-c", "Debug", "-o", "released", $"-p:PackageVersion={version}", "-p:RunAnalyzers=false"];
+        // A later compiler can have more warnings.
+        const string Lenient = "-p:RunAnalyzers=false;TreatWarningsAsErrors=false";
+        string[] options = ["-c", "Debug", "-o", "released", $"-p:PackageVersion={version}", Lenient];
         foreach (string project in projects)
             _folder.Run(["pack", $"{release}/src/{project}", .. options]).Succeeded();
         return version;
@@ -106,6 +108,7 @@ public sealed class BinaryCompatibilityTests(PackedProjects packed)
             <Project Sdk="Microsoft.NET.Sdk.Web">
               <PropertyGroup>
                 <TargetFramework>net10.0</TargetFramework>
+                <RollForward>Major</RollForward>
                 <RootNamespace>Acme</RootNamespace>
                 <Nullable>enable</Nullable>
                 <ImplicitUsings>enable</ImplicitUsings>

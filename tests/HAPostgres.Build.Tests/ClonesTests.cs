@@ -60,7 +60,7 @@ public class ClonesTests
             """
             <Project Sdk="Microsoft.NET.Sdk">
               <PropertyGroup>
-                <TargetFramework>net10.0</TargetFramework>
+                <TargetFramework>net11.0</TargetFramework>
                 <UseHAPostgres>true</UseHAPostgres>
               </PropertyGroup>
               <ItemGroup>

@@ -21,9 +21,9 @@ public class ConsumerProjectTests
     }
 
     [LongTheory]
-    [InlineData(";net10.0")]
-    [InlineData(" net10.0 ")]
-    [InlineData("\n      net10.0;\n    ")]
+    [InlineData(";net11.0")]
+    [InlineData(" net11.0 ")]
+    [InlineData("\n      net11.0;\n    ")]
     public void A_list_of_frameworks_is_rendered_however_it_is_written(string frameworks)
     {
         using ThrowAwayProject project = new();
@@ -33,7 +33,7 @@ public class ConsumerProjectTests
             project
                 .Read("app/app.csproj")
                 .Replace(
-                    "<TargetFramework>net10.0</TargetFramework>",
+                    "<TargetFramework>net11.0</TargetFramework>",
                     $"<TargetFrameworks>{frameworks}</TargetFrameworks>",
                     StringComparison.Ordinal
                 )
@@ -130,6 +130,5 @@ public class ConsumerProjectTests
         Assert.Equal(project.PathOf("docs/rules/HAPG0003.md"), page.LocalPath);
     }
 
-    private static JsonElement Properties(Outcome outcome) =>
-        JsonDocument.Parse(outcome.Succeeded().Output).RootElement.GetProperty("Properties");
+    private static JsonElement Properties(Outcome outcome) => JsonElement.Parse(outcome.Succeeded().Output).GetProperty("Properties");
 }

@@ -65,7 +65,7 @@ public class IncrementalBuildTests
         string elsewhere = $"-p:OutDir={project.PathOf("elsewhere")}/";
 
         project.Build().Succeeded();
-        Assert.False(Directory.Exists(project.PathOf("app/bin/Debug/net10.0/artifacts")));
+        Assert.False(Directory.Exists(project.PathOf("app/bin/Debug/net11.0/artifacts")));
         project.Run("publish", "app", "--no-restore", "-o", project.PathOf("published")).Succeeded();
         Assert.True(project.Has("published/artifacts/orders/docker-compose.infra.yml"));
 
@@ -87,8 +87,8 @@ public class IncrementalBuildTests
     }
 
     [LongTheory]
-    [InlineData("clusters/cluster.hapg.json", "", "app/bin/Debug/net10.0")]
-    [InlineData("app/cluster.hapg.json", "-p:HAPostgresArtifactsPath=../rendered", "app/bin/Debug/net10.0")]
+    [InlineData("clusters/cluster.hapg.json", "", "app/bin/Debug/net11.0")]
+    [InlineData("app/cluster.hapg.json", "-p:HAPostgresArtifactsPath=../rendered", "app/bin/Debug/net11.0")]
     [InlineData("app/cluster.hapg.json", "-p:OutDir=../out/", "out")]
     [InlineData("app/cluster.hapg.json", "-p:OutDir=bin/../../out/", "out")]
     public void A_program_has_the_files_beside_itself_wherever_else_they_are(string manifest, string setting, string program)
@@ -147,7 +147,7 @@ public class IncrementalBuildTests
         project.Write("app/cluster.hapg.json", ThrowAwayFolder.Orders);
         string[] settings = ["-p:HAPostgresArtifactsPath=../deployment"];
         project.Build(settings).Succeeded();
-        string copy = "app/bin/Debug/net10.0/artifacts/orders/docker-compose.infra.yml";
+        string copy = "app/bin/Debug/net11.0/artifacts/orders/docker-compose.infra.yml";
         string rendered = project.Read("deployment/orders/docker-compose.infra.yml");
         Assert.Equal(rendered, project.Read(copy));
 
@@ -205,7 +205,7 @@ public class IncrementalBuildTests
         Outcome test = project.Build("--no-restore").Succeeded();
         Assert.True(test.Compiled && test.Rendered, test.Output);
         Assert.Contains("7432", project.Read(Stack), StringComparison.Ordinal);
-        Assert.Contains("7432", project.Run("app/bin/Debug/net10.0/app.dll").Succeeded().Output, StringComparison.Ordinal);
+        Assert.Contains("7432", project.Run("app/bin/Debug/net11.0/app.dll").Succeeded().Output, StringComparison.Ordinal);
 
         project.Environment["HAPostgresEnvironment"] = "nowhere";
         Assert.EndsWith(
@@ -247,7 +247,7 @@ public class IncrementalBuildTests
         Assert.True(project.Has("clusters/artifacts/stock/docker-compose.infra.yml"));
         Assert.True(project.Has("published/artifacts/orders/patroni/members/a.yml"));
         Assert.True(project.Has("published/artifacts/stock/patroni/members/x.yml"));
-        Assert.True(project.Has("app/bin/Release/net10.0/artifacts/stock/patroni/members/x.yml"));
+        Assert.True(project.Has("app/bin/Release/net11.0/artifacts/stock/patroni/members/x.yml"));
 
         project.Run("publish", "app", "--no-build", "-o", project.PathOf("again")).Succeeded();
         Assert.True(project.Has("again/artifacts/orders/patroni/members/a.yml"));

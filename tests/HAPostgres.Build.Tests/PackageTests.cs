@@ -30,7 +30,8 @@ public sealed class PackageTests(PackedProjects packed)
                 <PackageVersion Include="HAPostgres.Client.EntityFrameworkCore;HAPostgres.Build" Version="{_version}" />
                 <PackageVersion Include="Npgsql.EntityFrameworkCore.PostgreSQL" Version="8.0.11" />
                 <PackageVersion Update="Npgsql.EntityFrameworkCore.PostgreSQL" Version="9.0.4" Condition="'$(TargetFramework)' == 'net9.0'" />
-                <PackageVersion Update="Npgsql.EntityFrameworkCore.PostgreSQL" Version="10.0.3" Condition="'$(TargetFramework)' == 'net10.0'" />
+                <PackageVersion Update="Npgsql.EntityFrameworkCore.PostgreSQL" Version="10.0.4" Condition="'$(TargetFramework)' == 'net10.0'" />
+                <PackageVersion Update="Npgsql.EntityFrameworkCore.PostgreSQL" Version="11.0.0" Condition="'$(TargetFramework)' == 'net11.0'" />
               </ItemGroup>
             </Project>
             """
@@ -41,7 +42,7 @@ public sealed class PackageTests(PackedProjects packed)
             <Project Sdk="Microsoft.NET.Sdk">
               <PropertyGroup>
                 <OutputType>Exe</OutputType>
-                <TargetFrameworks>net8.0;net9.0;net10.0</TargetFrameworks>
+                <TargetFrameworks>net8.0;net9.0;net10.0;net11.0</TargetFrameworks>
                 <RootNamespace>Acme</RootNamespace>
                 <Nullable>enable</Nullable>
                 <ImplicitUsings>enable</ImplicitUsings>
@@ -72,7 +73,7 @@ public sealed class PackageTests(PackedProjects packed)
 
         _folder.Run("build", "web").Succeeded();
 
-        foreach (string framework in new[] { "net8.0", "net9.0", "net10.0" })
+        foreach (string framework in new[] { "net8.0", "net9.0", "net10.0", "net11.0" })
         {
             OnlyOfTheClient($"web/bin/Debug/{framework}", "HAPostgres.Client.EntityFrameworkCore.dll");
             string output = _folder.Run("--roll-forward", "Major", $"web/bin/Debug/{framework}/web.dll").Succeeded().Output;
@@ -108,10 +109,10 @@ public sealed class PackageTests(PackedProjects packed)
             <Project Sdk="Microsoft.NET.Sdk">
               <PropertyGroup>
                 <OutputType>Exe</OutputType>
-                <TargetFramework>net10.0</TargetFramework>
+                <TargetFramework>net11.0</TargetFramework>
               </PropertyGroup>
               <ItemGroup>
-                <PackageReference Include="xunit.v3" Version="4.0.2" />
+                <PackageReference Include="xunit.v3" Version="4.0.4" />
                 <ProjectReference Include="../library/library.csproj" />
               </ItemGroup>
             </Project>
@@ -135,8 +136,8 @@ public sealed class PackageTests(PackedProjects packed)
 
         _folder.Run("build", "tests", "-warnaserror", $"-p:RestoreAdditionalProjectSources={_folder.PathOf("feed")}").Succeeded();
 
-        Assert.Contains("Total: 1, Errors: 0, Failed: 0", _folder.Run("tests/bin/Debug/net10.0/tests.dll", "-noColor").Succeeded().Output);
-        OnlyOfTheClient("tests/bin/Debug/net10.0");
+        Assert.Contains("Total: 1, Errors: 0, Failed: 0", _folder.Run("tests/bin/Debug/net11.0/tests.dll", "-noColor").Succeeded().Output);
+        OnlyOfTheClient("tests/bin/Debug/net11.0");
     }
 
     /// <summary>Every warning of the trimmer and of the native compiler is an error.</summary>
@@ -152,7 +153,7 @@ public sealed class PackageTests(PackedProjects packed)
             <Project Sdk="Microsoft.NET.Sdk">
               <PropertyGroup>
                 <OutputType>Exe</OutputType>
-                <TargetFramework>net10.0</TargetFramework>
+                <TargetFramework>net11.0</TargetFramework>
                 <RootNamespace>Acme</RootNamespace>
                 <Nullable>enable</Nullable>
                 <ImplicitUsings>enable</ImplicitUsings>
@@ -204,7 +205,7 @@ public sealed class PackageTests(PackedProjects packed)
             $"""
             <Project Sdk="Microsoft.NET.Sdk">
               <PropertyGroup>
-                <TargetFramework>net10.0</TargetFramework>
+                <TargetFramework>net11.0</TargetFramework>
                 <RootNamespace>Acme</RootNamespace>
                 <HAPostgresRender>false</HAPostgresRender>
                 <RestoreAdditionalProjectSources>../feed</RestoreAdditionalProjectSources>
@@ -249,7 +250,7 @@ public sealed class PackageTests(PackedProjects packed)
             _folder.Read("deploy/cluster.hapg.json"),
             StringComparison.Ordinal
         );
-        OnlyOfTheClient("notes/bin/Debug/net10.0", "HAPostgres.Client.EntityFrameworkCore.dll");
+        OnlyOfTheClient("notes/bin/Debug/net11.0", "HAPostgres.Client.EntityFrameworkCore.dll");
     }
 
     /// <summary>Nothing of the deployment lies in an application's output.</summary>
@@ -263,6 +264,7 @@ public sealed class PackageTests(PackedProjects packed)
         Assert.DoesNotContain(files, static f => Path.GetExtension(f) is ".sh" or ".yml" or ".txt");
     }
 
+    /// <summary>The project has the framework and the Npgsql of earlier releases. The tests of the templates cover the current ones.</summary>
     [LongFact]
     public void A_stranger_s_project_builds_renders_and_runs_with_the_packages_alone()
     {
@@ -273,13 +275,15 @@ public sealed class PackageTests(PackedProjects packed)
               <PropertyGroup>
                 <OutputType>Exe</OutputType>
                 <TargetFramework>net10.0</TargetFramework>
+                <RollForward>Major</RollForward>
                 <RootNamespace>Acme</RootNamespace>
                 <Nullable>enable</Nullable>
                 <TreatWarningsAsErrors>true</TreatWarningsAsErrors>
                 <RestoreAdditionalProjectSources>../feed</RestoreAdditionalProjectSources>
               </PropertyGroup>
               <ItemGroup>
-                <PackageReference Include="HAPostgres" Version="{_version}" />
+                <PackageReference Include="HAPostgres;HAPostgres.Testing" Version="{_version}" />
+                <PackageReference Include="Npgsql" Version="10.0.3" />
                 <PackageReference Include="HAPostgres.Build" Version="{_version}" PrivateAssets="all" />
               </ItemGroup>
             </Project>

@@ -58,10 +58,10 @@ public sealed class RenderArtifactsTests : IDisposable
     }
 
     [Theory]
-    [InlineData("/repo/artifacts", "/repo/app/bin/Debug/net10.0/", true)]
+    [InlineData("/repo/artifacts", "/repo/app/bin/Debug/net11.0/", true)]
     [InlineData("/repo/artifacts", "/repository/bin/", false)]
     [InlineData("/repo/artifacts", "/elsewhere/", false)]
-    [InlineData("/repo/deployment", "/repo/app/bin/Debug/net10.0/", false)]
+    [InlineData("/repo/deployment", "/repo/app/bin/Debug/net11.0/", false)]
     public void What_a_program_finds_above_itself_is_not_listed_for_its_folder(string root, string program, bool found)
     {
         ListArtifacts list = new()

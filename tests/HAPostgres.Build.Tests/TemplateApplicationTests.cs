@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Http.Json;
 using System.Net.Sockets;
 using Xunit;
 
@@ -22,7 +21,8 @@ public sealed class TemplateApplicationTests(PackedProjects packed) : IDisposabl
     [LongTheory]
     [InlineData("8.0.11")]
     [InlineData("9.0.4")]
-    [InlineData("10.0.3")]
+    [InlineData("10.0.4")]
+    [InlineData("11.0.0")]
     public async Task All_requests_succeed_while_a_host_is_down_or_its_name_does_not_resolve(string npgsql)
     {
         Assert.Throws<SocketException>(static () => Dns.GetHostAddresses(s_unresolvable));
@@ -54,7 +54,7 @@ public sealed class TemplateApplicationTests(PackedProjects packed) : IDisposabl
     {
         CancellationToken cancel = TestContext.Current.CancellationToken;
         using WebProcess application = new(
-            _folder.PathOf($"{project}/bin/Debug/net10.0/shop.dll"),
+            _folder.PathOf($"{project}/bin/Debug/net11.0/shop.dll"),
             $"--HAPostgres:orders:ConnectionString={_postgres.ConnectionString(failedHost)}"
         );
         using HttpClient client = await application.ConnectAsync(cancel);

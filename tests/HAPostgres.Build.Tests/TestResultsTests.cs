@@ -7,16 +7,16 @@ namespace HAPostgres.Build;
 public sealed class TestResultsTests
 {
     [Theory]
-    [InlineData("a.dll (net10.0|x64) passed (1s)", 0, 0, "7 0 2", "^$")]
+    [InlineData("a.dll (net11.0|x64) passed (1s)", 0, 0, "7 0 2", "^$")]
     [InlineData("failed A.Test (3ms)\n  Values differ\nskipped B.Test", 1, 2, "7 1 2", "^failed A.Test .*\n  Values differ\n$")]
     [InlineData(
-        "a.dll (net10.0|x64) failed (16s)\nExit code: 1\n  Error output: [FATAL ERROR] Foreground threads were left running",
+        "a.dll (net11.0|x64) failed (16s)\nExit code: 1\n  Error output: [FATAL ERROR] Foreground threads were left running",
         0,
         1,
         "7 1 2",
         "(?s)^a.dll.*Foreground threads.*exited with code 1"
     )]
-    [InlineData("a.dll (net10.0|x64) Zero tests ran (22s)\nExit code: 134\n  A.Test failed to finish", 0, 134, "7 1 2", "A.Test failed")]
+    [InlineData("a.dll (net11.0|x64) Zero tests ran (22s)\nExit code: 134\n  A.Test failed to finish", 0, 134, "7 1 2", "A.Test failed")]
     public void Every_failed_run_is_counted_and_explained(string output, int failed, int exitCode, string counts, string report)
     {
         using ThrowAwayFolder folder = new();

@@ -61,7 +61,7 @@ public sealed class ConnectionInterception(InterceptionSetup fixture)
 public sealed class MaterializationInterception(NonSharedFixture fixture)
     : MaterializationInterceptionTestBase<MaterializationInterception.Library>(fixture)
 {
-    protected override ITestStoreFactory TestStoreFactory => Store.OwnConnections;
+    protected override ITestStoreFactory NonSharedTestStoreFactory => Store.OwnConnections;
 
     public sealed class Library(DbContextOptions options) : LibraryContext(options)
     {

@@ -2,7 +2,7 @@ using System.Text.Json;
 using HAPostgres.Client.Specification;
 
 // All suites use the same database.
-[assembly: Xunit.CollectionBehavior(Xunit.CollectionBehavior.CollectionPerAssembly, DisableTestParallelization = true)]
+[assembly: Xunit.CollectionBehavior(Xunit.CollectionBehavior.CollectionPerAssembly)]
 
 if (args is not [var name, var connectionString] || !Enum.TryParse(name, out Mode mode))
 {

@@ -1,21 +1,34 @@
-using Xunit.Abstractions;
+using Xunit;
 using Xunit.Sdk;
+using Xunit.v3;
 
 namespace HAPostgres.Client.Specification;
 
-/// <summary>Runs the xunit 2 tests of this assembly in this process.</summary>
-internal sealed class Runner(Action<Result> report) : Xunit.LongLivedMarshalByRefObject, IMessageSink
+/// <summary>Runs the tests of this assembly in this process, one at a time.</summary>
+internal sealed class Runner(Action<Result> report) : IMessageSink
 {
-    private readonly TaskCompletionSource _finished = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private string _suite = "";
+    private string _test = "";
     private bool _failedOutsideTests;
 
     /// <returns>False if there was an error outside the tests, for example in the cleanup of a fixture.</returns>
     public static async Task<bool> RunAsync(Action<Result> report)
     {
         Runner runner = new(report);
-        using XunitTestFramework framework = new(runner);
-        framework.GetExecutor(typeof(Runner).Assembly.GetName()).RunAll(runner, new DefaultOptions(), new DefaultOptions());
-        await runner._finished.Task;
+        List<ITestCase> cases = [];
+        TestContext.SetForInitialization(diagnosticMessageSink: null, diagnosticMessages: false, internalDiagnosticMessages: false);
+        await using XunitTestFramework framework = new();
+        await framework
+            .GetDiscoverer(typeof(Runner).Assembly)
+            .Find(
+                found =>
+                {
+                    cases.Add(found);
+                    return new(true);
+                },
+                new DefaultOptions()
+            );
+        await framework.GetExecutor(typeof(Runner).Assembly).RunTestCases(cases, runner, new DefaultOptions());
         return !runner._failedOutsideTests;
     }
 
@@ -23,39 +36,41 @@ internal sealed class Runner(Action<Result> report) : Xunit.LongLivedMarshalByRe
     {
         switch (message)
         {
-            case ITestPassed passed:
-                Report(passed, Result.Passed);
+            case ITestClassStarting suite:
+                _suite = suite.TestClassName;
                 break;
-            case ITestSkipped skipped:
-                Report(skipped, Result.Skipped);
+            case ITestStarting test:
+                _test = test.TestDisplayName;
+                break;
+            case ITestPassed:
+                Report(Result.Passed);
+                break;
+            case ITestSkipped:
+                Report(Result.Skipped);
                 break;
             case ITestFailed failed:
-                Report(failed, Describe(failed), string.Join('\n', failed.StackTraces));
+                Report(Describe(failed), string.Join('\n', failed.StackTraces));
                 break;
-            case IFailureInformation error:
+            case IErrorMetadata error:
                 Console.Error.WriteLine(Describe(error));
                 _failedOutsideTests = true;
-                break;
-            case ITestAssemblyFinished:
-                _finished.SetResult();
                 break;
         }
         return true;
     }
 
-    private void Report(ITestMessage message, string outcome, string? stackTrace = null)
-    {
-        string suite = message.TestClass.Class.Name;
-        report(new(suite.Split('.')[^1], message.Test.DisplayName[(suite.Length + 1)..], outcome, stackTrace));
-    }
+    private void Report(string outcome, string? stackTrace = null) =>
+        report(new(_suite.Split('.')[^1], _test[(_suite.Length + 1)..], outcome, stackTrace));
 
-    private static string Describe(IFailureInformation failure) =>
+    private static string Describe(IErrorMetadata failure) =>
         string.Join(" ---> ", failure.ExceptionTypes.Zip(failure.Messages, static (type, text) => $"{type}: {text}"));
 
     private sealed class DefaultOptions : ITestFrameworkDiscoveryOptions, ITestFrameworkExecutionOptions
     {
-        public TValue GetValue<TValue>(string name) => default!;
+        public TValue? GetValue<TValue>(string name) => default;
 
         public void SetValue<TValue>(string name, TValue value) => throw new NotSupportedException();
+
+        public string ToJson() => "{}";
     }
 }

@@ -21,12 +21,13 @@ internal sealed class Store(string name, bool sharesConnection)
         return sharesConnection ? builder.UseNpgsql(Connection) : builder;
     }
 
-    public override async Task CleanAsync(DbContext context)
+    public override async Task CleanAsync(DbContext context, bool createTables = true)
     {
         // Ends a transaction that a failed test left open.
         await Connection.CloseAsync();
         await Provider.Current.AdministerAsync("DROP SCHEMA public CASCADE; CREATE SCHEMA public");
-        await context.Database.EnsureCreatedAsync();
+        if (createTables)
+            await context.Database.EnsureCreatedAsync();
     }
 
     private sealed class Factory(bool sharesConnection) : RelationalTestStoreFactory

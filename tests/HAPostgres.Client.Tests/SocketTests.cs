@@ -10,6 +10,7 @@ public sealed class SocketTests
     [Theory]
     [InlineData("8")]
     [InlineData("9")]
+    [InlineData("10")]
     public void Npgsql_has_its_socket_where_the_client_looks_for_it(string version)
     {
         const BindingFlags Hidden = BindingFlags.Instance | BindingFlags.NonPublic;

@@ -6,7 +6,7 @@ internal sealed class ApplicationSwarm(ManifestSwarm swarm, string manifest) : I
     private const string Functions = """
         set -eo pipefail
         cd "$WORK"
-        hapg() { dotnet "$ROOT/src/HAPostgres.Cli/bin/Debug/net10.0/hapg.dll" "$@" --artifacts "$WORK/deploy/artifacts/orders"; }
+        hapg() { dotnet "$ROOT/src/HAPostgres.Cli/bin/Debug/net11.0/hapg.dll" "$@" --artifacts "$WORK/deploy/artifacts/orders"; }
         export RestoreAdditionalProjectSources=$WORK/feed RestorePackagesPath=$WORK/packages MSBUILDDISABLENODEREUSE=1
         export RestoreAdditionalProjectFallbackFolders=${NUGET_PACKAGES:-$HOME/.nuget/packages}
 
@@ -23,7 +23,7 @@ internal sealed class ApplicationSwarm(ManifestSwarm swarm, string manifest) : I
         Task<string> building = Bash(
             $"""
             dotnet pack "$ROOT" --no-build -c Debug -p:PackageVersion=99.0.0 -o feed
-            dotnet "$ROOT/src/HAPostgres.Cli/bin/Debug/net10.0/hapg.dll" build --manifest deploy/cluster.hapg.json
+            dotnet "$ROOT/src/HAPostgres.Cli/bin/Debug/net11.0/hapg.dll" build --manifest deploy/cluster.hapg.json
             dotnet new install feed/HAPostgres.Templates.99.0.0.nupkg --debug:custom-hive "$WORK/hive"
             dotnet new hapg-app --output my-shop --debug:custom-hive "$WORK/hive"
             cd my-shop

@@ -82,7 +82,7 @@ internal sealed class ExampleSwarm
         Shell.Run("dotnet", [Program, .. arguments], s_bound, Environment(Lab.EngineOf("node1")));
 
     /// <summary>What <c>dotnet run</c> starts; started directly, so that a signal reaches the program and nothing between.</summary>
-    public static string Program => Path.Combine(Repository.Root, "src", "Deploy", "bin", "Debug", "net10.0", "Deploy.dll");
+    public static string Program => Path.Combine(Repository.Root, "src", "Deploy", "bin", "Debug", "net11.0", "Deploy.dll");
 
     public static Dictionary<string, string> Environment(string engine) =>
         new() { ["DOCKER_HOST"] = engine, ["HAPOSTGRES_SECRETS"] = Secrets };

@@ -12,8 +12,11 @@ internal static class JobCount
         ServiceListParameters query = new() { Filters = Filters.Of("label", StackLabels.SwarmJob) };
         HashSet<string?> jobs = [];
         Task working = work();
-        while (await Task.WhenAny(working, Task.Delay(250)) != working)
+        while (!working.IsCompleted)
+        {
             jobs.UnionWith((await swarm.Api.Swarm.ListServicesAsync(query)).Select(static s => s.ID));
+            await Task.Delay(250);
+        }
         await working;
         return jobs.Count;
     }

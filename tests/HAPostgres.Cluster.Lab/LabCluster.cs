@@ -69,7 +69,7 @@ public class LabCluster
             try
             {
                 string json = await client.GetStringAsync(new Uri($"https://{_lab.AddressOf(host)}:{Topology.HAProxy.StatsPort}/cluster"));
-                return JsonDocument.Parse(json).RootElement.GetProperty("members");
+                return JsonElement.Parse(json).GetProperty("members");
             }
             catch (HttpRequestException)
             {
@@ -80,7 +80,7 @@ public class LabCluster
                 // The same: this host does not answer at all.
             }
         }
-        return JsonDocument.Parse("[]").RootElement;
+        return JsonElement.Parse("[]");
     }
 
     /// <summary>The host whose member leads.</summary>

@@ -36,7 +36,9 @@ internal sealed class Release
                 rm -rf "$0"
                 git clone --quiet --no-checkout . "$0"
                 git -C "$0" checkout --quiet {{commit}}
-                dotnet build "$0/src/HAPostgres.Cli" --output "$0/artifacts/hapg" --disable-build-servers -p:RunAnalyzers=false
+                # The release targets .NET 10, which may not be installed. A later compiler can have more warnings.
+                dotnet build "$0/src/HAPostgres.Cli" --output "$0/artifacts/hapg" --disable-build-servers -p:RunAnalyzers=false \
+                  -p:RollForward=Major -p:TreatWarningsAsErrors=false
                 touch "$0/built"
                 """
         );

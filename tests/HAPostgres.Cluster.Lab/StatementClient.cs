@@ -80,8 +80,9 @@ internal sealed class StatementClient : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         _stop.Set();
-        // Its thread ends with the process where it hangs; whoever stops it says so.
-        if (await Task.WhenAny(_end.Task, Task.Delay(s_longestStatement)) == _end.Task)
+        // If the thread hangs, it ends with the process. The caller that stops the client reports the hang.
+        await _end.Task.WaitAsync(s_longestStatement).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (_end.Task.IsCompleted)
             _stop.Dispose();
     }
 

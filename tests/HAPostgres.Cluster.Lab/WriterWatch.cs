@@ -105,6 +105,9 @@ internal sealed class WriterWatch : IAsyncDisposable
             if (mount is null)
                 return null;
             string command = File.ReadAllText($"{process}/cmdline").Replace('\0', ' ').Trim();
+            // The kernel shows no command line during exec and exit. A program that has started is judged at the next look.
+            if (command.Length == 0)
+                return null;
             // rejoin.py reads a setting in this way without the lock. The process writes nothing.
             if (program == "postgres" && command.Contains(" -C ", StringComparison.Ordinal))
                 return null;

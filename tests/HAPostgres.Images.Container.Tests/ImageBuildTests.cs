@@ -19,7 +19,7 @@ public sealed class ImageBuildTests : IDisposable
     public async Task The_runtime_builds_working_images_under_the_compilers_names()
     {
         await ToolImage.Find($"hapostgres/etcd:{ProductVersion.Text}");
-        Environment.SetEnvironmentVariable("HAPG_PROGRAM", Path.Combine(Example.Root, "src/HAPostgres.Cli/bin/Debug/net10.0"));
+        Environment.SetEnvironmentVariable("HAPG_PROGRAM", Path.Combine(Example.Root, "src/HAPostgres.Cli/bin/Debug/net11.0"));
         ClusterTopology topology = Example.Compile("""{ "name": "orders", "hosts": ["a"], "images": { "registry": "docker.io/test" } }""");
         ArtifactWriter.Write(_folder, ArtifactRenderer.Render(topology));
         using SwarmClient swarm = SwarmClient.Open((await ToolImage.Command("printenv", ["DOCKER_HOST"])).Output.Trim());

@@ -59,7 +59,7 @@ public class ImageFilesTests
             context=$(mktemp -d)
             trap 'rm -rf "$context"' EXIT
             cp -R templates/images/. "$context"
-            bash "$context/build.sh" --tag test-umask --program src/HAPostgres.Cli/bin/Debug/net10.0 | cut -d ' ' -f 1
+            bash "$context/build.sh" --tag test-umask --program src/HAPostgres.Cli/bin/Debug/net11.0 | cut -d ' ' -f 1
             """;
         (int code, string output) = await ToolImage.Command("bash", ["-e", "-o", "pipefail", "-c", Build]);
         Assert.True(code == 0, output);

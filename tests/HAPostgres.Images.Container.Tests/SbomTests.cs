@@ -56,7 +56,7 @@ public class SbomTests
     {
         (int code, string output) = await ToolImage.Command("bash", ["templates/images/sbom.sh", image]);
         Assert.True(code == 0, output);
-        return [.. JsonDocument.Parse(output).RootElement.GetProperty("components").EnumerateArray()];
+        return [.. JsonElement.Parse(output).GetProperty("components").EnumerateArray()];
     }
 
     private static string? Text(JsonElement component, string property) =>

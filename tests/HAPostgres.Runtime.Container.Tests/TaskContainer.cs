@@ -48,7 +48,7 @@ internal sealed class TaskContainer
         Task<ContainerWaitResponse> exit = _sandbox.Engine.Containers.WaitContainerAsync(Name);
         Task end = Task.WhenAny(exit, _stop.Task);
         while (!end.IsCompleted && !await IsHealthyAsync())
-            await Task.WhenAny(end, Task.Delay(TimeSpan.FromSeconds(2)));
+            await end.WaitAsync(TimeSpan.FromSeconds(2)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (!end.IsCompleted)
             Report(TaskState.Running);
         await end;

@@ -94,7 +94,7 @@ public sealed class UpdateTests : IAsyncDisposable
 
     private Task<ShellResult> Deploy(params string[] arguments) =>
         Script(
-            $"cd \"$clone\"\ndotnet src/Deploy/bin/Debug/net10.0/Deploy.dll {string.Join(' ', arguments)}",
+            $"cd \"$clone\"\ndotnet --roll-forward Major src/Deploy/bin/Debug/net*/Deploy.dll {string.Join(' ', arguments)}",
             ExampleSwarm.Environment(_swarm.Lab.EngineOf("node1"))
         );
 

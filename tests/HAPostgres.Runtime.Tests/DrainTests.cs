@@ -188,7 +188,7 @@ public class DrainTests
         {
             await RunAsync(cluster, "drain c");
             using SwarmClient swarm = cluster.Swarm.Connect();
-            await swarm.UpdateNodeAsync(cluster.Swarm.Nodes[1].ID, static spec => spec.Labels.Remove("orders.haproxy"), default);
+            await swarm.UpdateNodeAsync(cluster.Swarm.Nodes[1].ID, static spec => spec.Labels!.Remove("orders.haproxy"), default);
             if (edited)
             {
                 cluster.Open(InMemoryRun.Reloads).Dispose();
@@ -199,7 +199,7 @@ public class DrainTests
             else
                 Assert.Contains("was not compared with the manifest", (await RunAsync(cluster, "deploy")).Said, StringComparison.Ordinal);
 
-            Assert.Contains("orders.haproxy", cluster.Swarm.Nodes[1].Spec!.Labels.Keys);
+            Assert.Contains("orders.haproxy", cluster.Swarm.Nodes[1].Spec!.Labels!.Keys);
         });
 
     [Fact]

@@ -42,7 +42,7 @@ public class HostNetworkTests
 
             Assert.Equal(4, Overlays(cluster).DistinctBy(static n => NetworkAddresses.SubnetOf(n.IPAM)).Count());
             Assert.All(Overlays(cluster), static n => Assert.Matches(@"^172\.2[89]\.", NetworkAddresses.SubnetOf(n.IPAM)));
-            Assert.All(Overlays(cluster), n => Assert.Equal(mtu, n.Options.AsReadOnly().GetValueOrDefault(ComposeNetwork.MtuOption)));
+            Assert.All(Overlays(cluster), n => Assert.Equal(mtu, n.Options!.AsReadOnly().GetValueOrDefault(ComposeNetwork.MtuOption)));
             Assert.Empty((await UpgradeRun.PlanAsync(cluster)).Changes);
         });
 

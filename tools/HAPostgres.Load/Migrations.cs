@@ -27,11 +27,11 @@ internal static class Migrations
     private const string Build = """
         rm OrderContext.cs
         cp "$ROOT/tools/HAPostgres.Load/Migrator.cs.in" Program.cs
-        for package in Microsoft.{AspNetCore.Identity.EntityFrameworkCore,EntityFrameworkCore.Design}@10.0.15 \
-          OpenIddict.EntityFrameworkCore@7.9.0; do
+        for package in Microsoft.{AspNetCore.Identity.EntityFrameworkCore,EntityFrameworkCore.Design}@11.0.1 \
+          OpenIddict.EntityFrameworkCore@7.10.1; do
           dotnet add package "${package%@*}" --version "${package#*@}" --no-restore
         done
-        dotnet tool install dotnet-ef --version 10.0.15 --tool-path ../tools
+        dotnet tool install dotnet-ef --version 11.0.1 --tool-path ../tools
         dotnet build
         DOTNET_ROOT=$(dirname "$(readlink -f "$(command -v dotnet)")") ../tools/dotnet-ef migrations add Initial --no-build
         dotnet build --no-restore
@@ -95,7 +95,7 @@ internal static class Migrations
                     export PGHOST={{shop.Swarm.Lab.AddressOf("node1")}} PGPORT=6432 PGUSER={{role}} PGDATABASE={{role}}
                     export PGPASSWORD=$(sed -n "s/^ROLE_${PGUSER^^}_PASSWORD=//p" "$HAPOSTGRES_SECRETS/.env")
                     export CONNECTION="Host=$PGHOST:$PGPORT;Username=$PGUSER;Database=$PGUSER;Password=$PGPASSWORD;No Reset On Close=true"
-                    migrate() { dotnet my-shop/bin/Debug/net10.0/my-shop.dll "${PGUSER%_*}" "$1" || return 1; }
+                    migrate() { dotnet my-shop/bin/Debug/net11.0/my-shop.dll "${PGUSER%_*}" "$1" || return 1; }
                     await() { until [[ $(psql -Atc "SELECT 1 FROM pg_stat_activity WHERE $1") ]]; do ((SECONDS < 180)); sleep 0.5; done; }
                     hold() { psql -c "SELECT pg_sleep($1) FROM pgbench_branches" &>/dev/null & await "wait_event = 'PgSleep'"; }
                     {{script}}

@@ -42,9 +42,12 @@ internal sealed class Tenants(LabCluster cluster)
         {
             // In the last round, the clients want 600 server connections at the same time.
             (int clients, int seconds) = round == 9 ? (10, 20) : (2, 1);
-            var work = Task.WhenAll(busy.SelectMany(source => Enumerable.Range(0, clients).Select(_ => Work(source, seconds))));
-            do peak = Math.Max(peak, await CountThroughNewLogin());
-            while (await Task.WhenAny(work, Task.Delay(500)) != work);
+            Task work = Task.WhenAll(busy.SelectMany(source => Enumerable.Range(0, clients).Select(_ => Work(source, seconds))));
+            do
+            {
+                peak = Math.Max(peak, await CountThroughNewLogin());
+                await work.WaitAsync(TimeSpan.FromMilliseconds(500)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            } while (!work.IsCompleted);
             await work;
         }
         Console.WriteLine(

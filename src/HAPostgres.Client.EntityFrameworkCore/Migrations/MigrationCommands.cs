@@ -42,7 +42,9 @@ internal static class MigrationCommands
             session.Migration?.NoteUnrecordedEffect();
             Attempt.NoteCommit();
         }
-        session.Migration?.NoteStatement(text);
+        // Provider 11 creates the history table in a DO block, which leaves nothing in the session.
+        if (SqlText.ChangesSession(text) && !CreatesHistory(session, text))
+            session.Migration?.NoteSessionChange();
         TimeSpan longest = isExtended ? session.Database.MigrationLimits.PlainWait : TimeSpan.FromSeconds(command.CommandTimeout);
         if (queryable is not null)
             await queryable.LimitLockWaitAsync(text, longest, async, cancel).ConfigureAwait(false);

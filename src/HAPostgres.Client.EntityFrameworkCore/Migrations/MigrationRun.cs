@@ -102,7 +102,7 @@ internal sealed class MigrationRun(ContextSession session, bool ownsConnection)
     /// <summary>Records that a statement may take effect before its migration is recorded.</summary>
     public void NoteUnrecordedEffect() => _isPartlyApplied = true;
 
-    public void NoteStatement(string text) => _changesSession = _changesSession || SqlText.ChangesSession(text);
+    public void NoteSessionChange() => _changesSession = true;
 
     public void NoteCommit() => _hasChangedSession = _changesSession;
 
@@ -152,7 +152,7 @@ internal sealed class MigrationRun(ContextSession session, bool ownsConnection)
             _longAttempts++;
     }
 
-    /// <summary>As with <c>UseNpgsql</c> since EF Core 9, a transient error is wrapped. An outer strategy must not retry it.</summary>
+    /// <summary>Since EF Core 9, wraps a transient error to report the state of the migration. No outer strategy may retry it.</summary>
     private Exception Final(Exception error)
     {
         bool isTransient =

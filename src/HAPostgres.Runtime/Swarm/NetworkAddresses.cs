@@ -14,7 +14,7 @@ internal static class NetworkAddresses
 
     /// <summary>The IPv4 subnets.</summary>
     public static IEnumerable<Subnet> Ranges(IPAM? addresses) =>
-        (addresses?.Config ?? []).Select(static c => c.Subnet).Where(static s => s?.Contains('.') == true).Select(Subnet.Parse);
+        (addresses?.Config ?? []).Select(static c => c.Subnet).OfType<string>().Where(static s => s.Contains('.')).Select(Subnet.Parse);
 
     /// <summary>What to do about a conflict.</summary>
     public const string Remedy = "Choose a free subnet in the manifest.";

@@ -39,10 +39,10 @@ public sealed class SideEffectTests(Servers servers) : StoreTests(servers)
         await holder.CloseAsync();
         Exception? error = await Record.ExceptionAsync(() => query);
 
-        Assert.True(succeeds ? error is null : error is InvalidOperationException, $"{error}");
+        Assert.True(succeeds ? error is null : error?.GetBaseException() is NpgsqlException, $"{error}");
         if (isClient && !succeeds)
         {
-            Assert.Contains("volatile function", error!.Message, StringComparison.Ordinal);
+            Assert.Contains("volatile function", Assert.IsType<InvalidOperationException>(error).Message, StringComparison.Ordinal);
             await store.RunAsync(cancel => store.Database.SqlQueryRaw<string>(sql, 1).ToListAsync(cancel), Cancel);
         }
         await listener.ExecuteAsync("SELECT 1");

@@ -20,7 +20,7 @@ public sealed class MissingMappingTests(Servers servers) : StoreTests(servers)
         });
     }
 
-#if EF10
+#if EF10_OR_GREATER
     [Theory, InlineData(false), InlineData(true)]
     public void Advice_keeps_the_type_of_the_exception(bool hasDetailedErrors)
     {

@@ -16,7 +16,7 @@ internal sealed class OperatorShell : IAsyncDisposable
         Work = Directory.CreateTempSubdirectory("hapostgres-hosts-").FullName;
         Variables = new(ExampleSwarm.Environment(Lab.EngineOf("node1")))
         {
-            ["program"] = Path.Combine(Repository.Root, "src/HAPostgres.Cli/bin/Debug/net10.0/hapg.dll"),
+            ["program"] = Path.Combine(Repository.Root, "src/HAPostgres.Cli/bin/Debug/net11.0/hapg.dll"),
             ["work"] = Work,
             ["artifacts"] = $"{Work}/orders",
             ["PATH"] = $"{Work}:{Environment.GetEnvironmentVariable("PATH")}",

@@ -14,7 +14,7 @@ internal sealed class Matrix(Conditions conditions, ResultsFile file)
     {
         foreach (Arguments deployment in arguments.Deployments())
         {
-            await Console.Out.WriteLineAsync($"Deploying {deployment.Stack}");
+            await Console.Out.WriteLineAsync($"Deploying {deployment.Stack}", cancel);
             await using RunningCluster running = await RunningCluster.DeployAsync(deployment, cancel);
             if (deployment.DuringRotation)
                 await HalfRotation.BeginAsync(running.Cluster);
@@ -27,12 +27,12 @@ internal sealed class Matrix(Conditions conditions, ResultsFile file)
         }
         foreach (IGrouping<string, FaultResult> stack in _results.Values.GroupBy(static r => r.Stack))
         {
-            await Console.Out.WriteLineAsync($"\n{stack.Key}:");
-            await Console.Out.WriteLineAsync(arguments.Seed is null ? MatrixTable.Of(stack) : MatrixTable.OfSeries(stack));
+            await Console.Out.WriteLineAsync($"\n{stack.Key}:", cancel);
+            await Console.Out.WriteLineAsync(arguments.Seed is null ? MatrixTable.Of(stack) : MatrixTable.OfSeries(stack), cancel);
         }
         string[] problems = [.. _results.Values.SelectMany(Verdict.Of)];
         foreach (string problem in problems)
-            await Console.Error.WriteLineAsync($"faults.sh: {problem}");
+            await Console.Error.WriteLineAsync($"faults.sh: {problem}", cancel);
         return problems is [] ? 0 : 1;
     }
 
@@ -62,12 +62,12 @@ internal sealed class Matrix(Conditions conditions, ResultsFile file)
             {
                 RunResult run = await new FaultRun(cluster, fault).RunAsync(cancel);
                 result = Store(result with { Runs = [.. result.Runs, run] }, arguments);
-                await Console.Out.WriteLineAsync(RunLine.Of(fault, result.Runs.Count, run));
+                await Console.Out.WriteLineAsync(RunLine.Of(fault, result.Runs.Count, run), cancel);
                 if (run.NotJudged is null && Verdict.Of(result with { Runs = [run] }).Any())
                     await KeepLogsAsync(cluster, $"{fault.Name}-{result.Runs.Count}");
                 if (!run.Begun)
                 {
-                    await Console.Error.WriteLineAsync("faults.sh: the cluster did not recover, so its remaining runs are skipped");
+                    await Console.Error.WriteLineAsync("faults.sh: the cluster did not recover, so its remaining runs are skipped", cancel);
                     return;
                 }
             }

@@ -257,10 +257,7 @@ internal sealed class Scene
             string container = await lab.Container(member.Host, $"{topology.Name}_{member.Name}");
             string[] command = ["exec", container, "/usr/local/bin/entrypoint", "etcdctl", "endpoint", "status", "--write-out", "json"];
             string json = (await lab.Docker(member.Host, command)).Succeeded().Output;
-            JsonElement status = JsonDocument
-                .Parse(json[json.IndexOf('[', StringComparison.Ordinal)..])
-                .RootElement[0]
-                .GetProperty("Status");
+            JsonElement status = JsonElement.Parse(json[json.IndexOf('[', StringComparison.Ordinal)..])[0].GetProperty("Status");
             ulong id = status.GetProperty("header").GetProperty("member_id").GetUInt64();
             // etcd omits the field during an election.
             if (status.TryGetProperty("leader", out JsonElement leader) && leader.GetUInt64() == id)

@@ -29,7 +29,7 @@ internal sealed class FaultSeries(FaultCluster cluster, SeriesResult series)
             Suffers = static scene => [.. scene.Hosts],
         };
         RunResult run = await new FaultRun(cluster, fault).RunAsync(cancel);
-        await Console.Out.WriteLineAsync(RunLine.Of(fault, 1, run));
+        await Console.Out.WriteLineAsync(RunLine.Of(fault, 1, run), cancel);
         return FaultResult.Of(fault, cluster.Topology.Postgres.Version, null, conditions) with
         {
             Runs = [run],

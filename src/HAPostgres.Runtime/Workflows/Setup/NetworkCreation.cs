@@ -96,7 +96,7 @@ internal sealed class NetworkCreation(
             Internal = network.Internal,
             Attachable = network.Attachable,
             Labels = network.Labels,
-            Options = new Dictionary<string, string>(network.Options),
+            Options = network.Options?.ToDictionary() ?? [],
             IPAM = NetworkAddresses.Of(subnet)!,
         };
         if (mtu != HostNetwork.DefaultMtu)
