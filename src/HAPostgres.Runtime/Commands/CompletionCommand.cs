@@ -32,7 +32,7 @@ internal static class CompletionCommand
         {
             shell,
         };
-        command.SetAction(static _ => Console.Out.WriteLine(Script(Environment.GetCommandLineArgs()[0], Environment.ProcessPath)));
+        command.SetAction(static _ => Console.Out.WriteLine(Script(ProgramFile.Path, Environment.ProcessPath)));
         return command;
     }
 

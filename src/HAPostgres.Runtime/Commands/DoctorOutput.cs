@@ -1,3 +1,4 @@
+using HAPostgres.Runtime.Cli;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Diagnosis;
 using HAPostgres.Runtime.Output;
@@ -73,7 +74,7 @@ internal sealed class DoctorOutput(Reporter report, RunOptions options)
 
     private static string Program()
     {
-        string started = Environment.GetCommandLineArgs()[0];
+        string started = ProgramFile.Path;
         string path = new[] { Path.Join(".", Path.GetRelativePath(".", started)), started }.MinBy(static p => p.Length)!;
         return Path.GetFileNameWithoutExtension(Environment.ProcessPath) == "hapg" ? "hapg"
             : started.EndsWith(".dll", StringComparison.Ordinal) ? $"dotnet {Quoted(path)}"
