@@ -282,7 +282,8 @@ public sealed class PackageTests(PackedProjects packed)
                 <RestoreAdditionalProjectSources>../feed</RestoreAdditionalProjectSources>
               </PropertyGroup>
               <ItemGroup>
-                <PackageReference Include="HAPostgres;HAPostgres.Testing" Version="{_version}" />
+                <PackageReference Include="HAPostgres" Version="{_version}" />
+                <PackageReference Include="HAPostgres.Testing" Version="{_version}" />
                 <PackageReference Include="Npgsql" Version="10.0.3" />
                 <PackageReference Include="HAPostgres.Build" Version="{_version}" PrivateAssets="all" />
               </ItemGroup>

@@ -9,11 +9,11 @@ public sealed class SpecificationTests(Runs runs) : IClassFixture<Runs>
     /// </summary>
     private static readonly Dictionary<string, int> s_suites = new()
     {
-        ["Transaction"] = 107,
-        ["TransactionOnOwnConnections"] = 78,
+        ["Transaction"] = 105,
+        ["TransactionOnOwnConnections"] = 77,
         ["TransactionInterception"] = 36,
         ["TransactionInterceptionOnOwnConnections"] = 26,
-        ["CommandInterception"] = 122,
+        ["CommandInterception"] = 130,
         ["ConnectionInterception"] = 10,
         ["SaveChangesInterception"] = 56,
         ["QueryExpressionInterception"] = 8,

@@ -59,7 +59,19 @@ internal sealed class EntrySnapshot
             property.RestoreCurrent();
     }
 
-    public void Track() => Entry.State = State == EntityState.Modified ? EntityState.Unchanged : State;
+    /// <exception cref="InvalidOperationException">A complex collection differs from the original that the entry has kept.</exception>
+    public void Track()
+    {
+        bool isStored = State is EntityState.Modified or EntityState.Unchanged;
+        Entry.State = isStored ? EntityState.Unchanged : State;
+        // EF Core counts such an entry as changed twice, so HasChanges would remain true after SaveChanges.
+        if (
+            isStored
+            && Entry.State != EntityState.Unchanged
+            && ComplexCollections(Entry, Entry.ComplexProperties).Any(static c => c.IsModified)
+        )
+            throw new InvalidOperationException("The entry of an entity with a complex collection cannot be tracked again.");
+    }
 
     /// <summary>Restores the original values, the flags and the state of the tracked entity.</summary>
     public void RestoreChanges()

@@ -44,15 +44,13 @@ public sealed class MappedStateTests(Servers servers) : StoreTests(servers)
             others.Select(other => (Before: other, Inside: change)).Append((Before: change, Inside: "nothing")),
             async changes =>
             {
-#if EF10
-                // EF Core 10 cannot track the entry of a deleted entity with a complex collection again.
-                if (changes is { Before: not "delete", Inside: "delete" })
+                // EF Core cannot track the entry of a deleted entity again if its complex collection has lost an item.
+                if (changes is ("collection removal", "delete"))
                 {
                     var error = await Assert.ThrowsAsync<InvalidOperationException>(() => RunAsync(client, changes.Before, "delete", 1));
                     Assert.Contains("were not committed", error.Message, StringComparison.Ordinal);
                     return;
                 }
-#endif
                 string expected = await RunAsync(plain, changes.Before, changes.Inside, failures: 0);
                 Assert.Equal(expected, await RunAsync(client, changes.Before, changes.Inside, failures: 3));
             }
