@@ -12,15 +12,21 @@ internal sealed class Units(HostsDataSource pool, Outcomes outcomes, TimeSpan ma
         bool readOnly,
         Func<NpgsqlConnection, NpgsqlTransaction, CancellationToken, Task<T>> work,
         CancellationToken cancel
-    ) =>
-        RetryAsync(
+    )
+    {
+        // This check precedes the open, because Npgsql 11 discards the BEGIN of an enlisted connection that is closed unused.
+        if (WouldEnlist)
+        {
+            return Task.FromException<T>(
+                new InvalidOperationException(
+                    "A unit of work has its own transaction and cannot join a TransactionScope. Move the statements of the scope into "
+                        + "RunAsync, or use Pool.OpenConnectionAsync inside the scope."
+                )
+            );
+        }
+        return RetryAsync(
             async (connection, _) =>
             {
-                if (IsEnlisted(connection))
-                    throw new InvalidOperationException(
-                        "A unit of work has its own transaction and cannot join a TransactionScope. Move the statements of the scope into "
-                            + "RunAsync, or use Pool.OpenConnectionAsync inside the scope."
-                    );
                 if (!readOnly)
                     await outcomes.PrepareAsync(connection, async: true, cancel).ConfigureAwait(false);
                 await using NpgsqlTransaction transaction = await connection.BeginTransactionAsync(level, cancel).ConfigureAwait(false);
@@ -35,6 +41,7 @@ internal sealed class Units(HostsDataSource pool, Outcomes outcomes, TimeSpan ma
             },
             cancel
         );
+    }
 
     private static async Task<T> GuardAsync<T>(
         NpgsqlConnection connection,
@@ -80,7 +87,7 @@ internal sealed class Units(HostsDataSource pool, Outcomes outcomes, TimeSpan ma
                     await Failures.InspectAsync(connection, e, async: true).ConfigureAwait(false);
                     log.Advise(e);
                     // A failure also ends an ambient transaction, and its earlier statements cannot be repeated here.
-                    if (!Failures.MayPass(e) || IsEnlisted(connection))
+                    if (!Failures.MayPass(e) || WouldEnlist)
                         throw;
                     if (attempt.HasCommitted)
                     {
@@ -94,6 +101,5 @@ internal sealed class Units(HostsDataSource pool, Outcomes outcomes, TimeSpan ma
         }
     }
 
-    private static bool IsEnlisted(NpgsqlConnection connection) =>
-        Transaction.Current is not null && new NpgsqlConnectionStringBuilder(connection.ConnectionString).Enlist;
+    private bool WouldEnlist => Transaction.Current is not null && new NpgsqlConnectionStringBuilder(pool.ConnectionString).Enlist;
 }

@@ -147,6 +147,10 @@ public sealed class RetryTests(Servers servers) : IClassFixture<Servers>
         var error = await Assert.ThrowsAsync<InvalidOperationException>(() => shop.RunAsync("SELECT 1"));
 
         Assert.Contains("Pool.OpenConnectionAsync", error.Message, StringComparison.Ordinal);
+        await using NpgsqlConnection connection = await shop.Pool.OpenConnectionAsync(TestContext.Current.CancellationToken);
+        // A savepoint requires the scope's transaction.
+        await using NpgsqlCommand savepoint = new("SAVEPOINT inside", connection);
+        Assert.Null(await Record.ExceptionAsync(() => savepoint.ExecuteNonQueryAsync(TestContext.Current.CancellationToken)));
     }
 
     [Fact]

@@ -132,6 +132,22 @@ public sealed class ContextTransactionTests(Servers servers) : StoreTests(server
         Assert.Equal(expected, Names());
     }
 
+    [Theory, InlineData(false, "a"), InlineData(true, "a,b")]
+    public void A_context_with_an_internal_service_provider_joins_a_TransactionScope(bool completes, string expected)
+    {
+        Seed("a");
+        using ServiceProvider services = new ServiceCollection().AddEntityFrameworkNpgsql().BuildServiceProvider();
+        using (TransactionScope scope = new())
+        {
+            using Store store = new(Options(Database).UseInternalServiceProvider(services).Options);
+            store.Add(new Order { Name = "b" }).Context.SaveChanges();
+            if (completes)
+                scope.Complete();
+        }
+
+        Assert.Equal(expected, Names());
+    }
+
     [Theory, InlineData(false), InlineData(true)]
     public void Writes_join_a_transaction_that_EF_Core_did_not_begin(bool isKnown)
     {
