@@ -1,3 +1,5 @@
+using HAPostgres.Runtime.Cluster;
+
 namespace HAPostgres.Qualification.Scenarios;
 
 /// <summary>A replica is away until the leader has dropped its slot and removed its WAL. It catches up from the repository.</summary>
@@ -34,7 +36,15 @@ internal sealed class ReplicaAwayRejoins : Scenario
 
         await cluster.Bash($"docker service scale --detach orders_patroni-{replica}=1");
         await cluster.WaitForRecovery();
+        // The replica streams before it has replayed everything, and Patroni publishes its position only once per loop.
+        await LabCluster.Until(
+            async () =>
+                (await cluster.View.Members()).EnumerateArray().Any(m => HasCaughtUp(MemberView.From(m, isStandby: false), replica)),
+            $"the replica on {replica} still lags by a segment or more"
+        );
         await cluster.Bash($"on {replica} docker logs $(container {replica}) |& grep 'rejoin: fetching WAL'");
         Assert.Equal(before, await cluster.Bash(fileIdentity));
     }
+
+    private static bool HasCaughtUp(MemberView member, string host) => member.Name == $"patroni-{host}" && member.Lag < 16 << 20;
 }
