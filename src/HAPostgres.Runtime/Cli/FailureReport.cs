@@ -16,6 +16,8 @@ internal static class FailureReport
         CancellationToken cancel
     )
     {
+        // After Ctrl-C, System.CommandLine waits for a command's cleanup only if the command has already returned its task.
+        await Task.Yield();
         using Activity? span = Traces.Source.StartActivity(command);
         try
         {
