@@ -149,23 +149,8 @@ internal sealed class ConnectionInterceptor : DbConnectionInterceptor
         }
         if (session.OpenMode == OpenMode.Open)
             return InterceptionResult.Suppress();
-        await CloseProbeAsync(closed, async, cancel).ConfigureAwait(false);
+        await closed.CloseAsync(async).ConfigureAwait(false);
         return default;
-    }
-
-    private static async Task CloseProbeAsync(NpgsqlConnection connection, bool async, CancellationToken cancel)
-    {
-        try
-        {
-            // Npgsql sends BEGIN with the first statement. Npgsql 11 discards it if an enlisted connection is closed before that, so later
-            // statements would commit immediately. SHOW does not take the transaction's snapshot.
-            if (System.Transactions.Transaction.Current is not null)
-                await connection.ScalarAsync("SHOW transaction_isolation", async, cancel).ConfigureAwait(false);
-        }
-        finally
-        {
-            await connection.CloseAsync(async).ConfigureAwait(false);
-        }
     }
 
     private static PostgresException? MissingDatabase(Exception error) =>

@@ -10,6 +10,7 @@ namespace HAPostgres.Client;
 public sealed class HostsDataSource : DbDataSource
 {
     private static readonly TimeSpan s_slowOpen = TimeSpan.FromSeconds(1);
+    private static readonly bool s_discardsUnsentBegin = typeof(NpgsqlConnection).Assembly.GetName().Version!.Major >= 11;
 
     private readonly Endpoint _endpoint;
     private readonly Log _log;
@@ -129,7 +130,6 @@ public sealed class HostsDataSource : DbDataSource
             try
             {
                 await OpenOnceAsync(connection, validates, async, cancel).ConfigureAwait(false);
-                return connection;
             }
             catch (NpgsqlException e)
             {
@@ -145,7 +145,33 @@ public sealed class HostsDataSource : DbDataSource
                 if (!Failures.MayPass(e))
                     throw;
                 await retries.WaitAsync(e, async, cancel).ConfigureAwait(false);
+                continue;
             }
+            // A failure of this statement is not retried, because an enlisted connection cannot be replaced.
+            if (s_discardsUnsentBegin && IsEnlisted(connection))
+                await SendBeginAsync(connection, async, cancel).ConfigureAwait(false);
+            return connection;
+        }
+    }
+
+    private static bool IsEnlisted(NpgsqlConnection connection) =>
+        Transaction.Current is not null && new NpgsqlConnectionStringBuilder(connection.ConnectionString).Enlist;
+
+    /// <summary>
+    /// Npgsql sends the BEGIN of an ambient transaction with the first statement. Npgsql 11 discards it if the connection is closed before
+    /// that, and the transaction's later statements then commit immediately.
+    /// </summary>
+    private static async Task SendBeginAsync(NpgsqlConnection connection, bool async, CancellationToken cancel)
+    {
+        try
+        {
+            // SHOW does not take the transaction's snapshot.
+            await connection.ScalarAsync("SHOW transaction_isolation", async, cancel).ConfigureAwait(false);
+        }
+        catch
+        {
+            await connection.CloseAsync(async).ConfigureAwait(false);
+            throw;
         }
     }
 

@@ -14,7 +14,6 @@ internal sealed class Units(HostsDataSource pool, Outcomes outcomes, TimeSpan ma
         CancellationToken cancel
     )
     {
-        // This check precedes the open, because Npgsql 11 discards the BEGIN of an enlisted connection that is closed unused.
         if (WouldEnlist)
         {
             return Task.FromException<T>(

@@ -153,6 +153,25 @@ public sealed class RetryTests(Servers servers) : IClassFixture<Servers>
         Assert.Null(await Record.ExceptionAsync(() => savepoint.ExecuteNonQueryAsync(TestContext.Current.CancellationToken)));
     }
 
+    [Theory, InlineData(false), InlineData(true)]
+    public async Task A_TransactionScope_rolls_back_if_its_first_connection_was_unused(bool isRead)
+    {
+        await using HAPostgresDataSource shop = servers.Connect();
+        string table = $"unused_first_{isRead}";
+
+        using (new TransactionScope(TransactionScopeAsyncFlowOption.Enabled))
+        {
+            if (isRead)
+                await shop.ReadAsync(static (_, _) => Task.FromResult("cached"), Cancel);
+            else
+                await (await shop.Pool.OpenConnectionAsync(Cancel)).DisposeAsync();
+            await using NpgsqlConnection connection = await shop.Pool.OpenConnectionAsync(Cancel);
+            await connection.AskAsync($"CREATE TABLE {table} ()", Cancel);
+        }
+
+        Assert.Equal("0", await shop.RunAsync($"SELECT count(to_regclass('{table}'))::text"));
+    }
+
     [Fact]
     public async Task Units_have_an_isolation_level_and_can_be_read_only()
     {
