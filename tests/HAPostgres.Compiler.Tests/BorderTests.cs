@@ -5,18 +5,20 @@ namespace HAPostgres;
 /// <summary>Where a rule begins: what is just inside is left in peace, and what is just outside is reported once.</summary>
 public class BorderTests
 {
+    private const string Pair = """ "patroni": { "members": ["a", "b"], "synchronousModeStrict": true } """;
+
     /// <summary>A rule, sections of a manifest that just keep it, and sections that just break it.</summary>
     public static TheoryData<string, string, string> Borders =>
         new()
         {
             {
                 "HAPG2007",
-                """ "patroni": { "synchronousModeStrict": true } """,
-                """ "patroni": { "members": ["a", "c"], "synchronousModeStrict": true } """
+                """ "patroni": { "members": ["a", "c"], "synchronousModeStrict": true } """,
+                """ "patroni": { "members": ["a", "c"] } """
             },
             {
-                "HAPG2008",
-                """ "patroni": { "members": ["a", "b"], "synchronousMode": "off" }, "objectives": { "dataLoss": "some" } """,
+                "HAPG2007",
+                """ "patroni": { "members": ["a", "b"], "synchronousMode": "on" }, "objectives": { "dataLoss": "some" } """,
                 """ "patroni": { "members": ["b", "c"], "synchronousMode": "on" } """
             },
             { "HAPG2009", Asynchronous("on"), Asynchronous("remote_apply") },
@@ -24,8 +26,8 @@ public class BorderTests
             { "HAPG2009", Synchronous("remote_write"), Synchronous("local") },
             { "HAPG2009", Synchronous("remote_apply"), Synchronous("OFF") },
             { "HAPG2002", Third(""" "failoverPriority": 0 """), Third(""" "noSync": true """, """, "synchronousNodeCount": 2""") },
-            { "HAPG2008", Third(""" "noLoadBalance": true """), Third(""" "noSync": true """) },
-            { "HAPG2008", Third(""" "failoverPriority": 0, "noFailover": true """), Third(""" "replicateFrom": "patroni-b" """) },
+            { "HAPG2007", Third(""" "noLoadBalance": true """), Third(""" "noSync": true """) },
+            { "HAPG2007", Third(""" "failoverPriority": 0, "noFailover": true """), Third(""" "replicateFrom": "patroni-b" """) },
             {
                 "HAPG2004",
                 Third(""" "failoverPriority": 0 """),
@@ -105,7 +107,7 @@ public class BorderTests
             {
                 "HAPG2041",
                 """ "patroni": { "members": ["a", "b", { "host": "c", "noFailover": true }] } """,
-                """ "patroni": { "members": ["a", { "host": "b", "noSync": true }, { "host": "c", "noFailover": true }] } """
+                """ "patroni": { "members": ["a", { "host": "b", "noSync": true }, { "host": "c", "noFailover": true }], "synchronousModeStrict": true } """
             },
             {
                 "HAPG2042",
@@ -165,7 +167,7 @@ public class BorderTests
             {
                 "HAPG2012",
                 """ "haproxy": { "replicasFallback": "none" } """,
-                """ "patroni": { "members": ["a", "b"] }, "haproxy": { "replicasFallback": "none" } """
+                """ "patroni": { "members": ["a", "b"], "synchronousModeStrict": true }, "haproxy": { "replicasFallback": "none" } """
             },
             {
                 "HAPG2014",
@@ -177,11 +179,6 @@ public class BorderTests
                 "HAPG4030",
                 """ "pgbouncer": { "serverLifetime": "30s", "serverIdleTimeout": "30s" } """,
                 """ "pgbouncer": { "serverLifetime": "29s" } """
-            },
-            {
-                "HAPG3040",
-                """ "postgres": { "parameters": { "synchronized_standby_slots": "elsewhere" } } """,
-                """ "postgres": { "parameters": { "synchronized_standby_slots": "patroni_d" } } """
             },
             { "HAPG3068", Statements(1_700_000), Statements(6_000_000) },
             { "HAPG3083", Statements(1_700_000), Statements(1_800_000) },
@@ -331,7 +328,7 @@ public class BorderTests
         Assert.Equal(
             Enumerable.Repeat("HAPG7044", findings),
             Samples
-                .Compile($$"""{ "name": "orders", "hosts": [{{hosts}}], "patroni": { "members": ["a", "b"] }, {{Samples.NoBackup}} }""")
+                .Compile($$"""{ "name": "orders", "hosts": [{{hosts}}], {{Pair}}, {{Samples.NoBackup}} }""")
                 .Diagnostics.Select(static d => d.Rule.Id)
         );
     }
@@ -346,7 +343,7 @@ public class BorderTests
             Samples
                 .Compile(
                     $$"""
-                    { "name": "orders", "patroni": { "members": ["a", "b"] }, "etcd": { "members": ["a", "c", "d"] }, {{Samples.NoBackup}},
+                    { "name": "orders", {{Pair}}, "etcd": { "members": ["a", "c", "d"] }, {{Samples.NoBackup}},
                       "hosts": [{ "name": "a", "failureDomain": "x" }, { "name": "b", "failureDomain": "{{second}}" },
                         { "name": "c", "failureDomain": "{{third}}" }, { "name": "d", "failureDomain": "z" }] }
                     """

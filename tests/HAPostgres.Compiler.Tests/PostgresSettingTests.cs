@@ -14,11 +14,12 @@ public class PostgresSettingTests
     [InlineData("\"version\": 15, \"hba\": [\"host all reporting samenet scram-sha-256\"]")]
     [InlineData("\"databases\": [{ \"name\": \"x\", \"extensions\": [\"pg_stat_statements\", \"pg_trgm\"] }]")]
     [InlineData("\"roles\": [{ \"name\": \"x\", \"connectionLimit\": 187 }]")]
-    [InlineData("\"parameters\": { \"synchronized_standby_slots\": \"other\" }")]
     [InlineData("\"parameters\": { \"ssl_max_protocol_version\": \"TLSv1.2\" }")]
     public void What_is_right_is_left_in_peace(string settings) => Assert.Empty(Compile(settings).Diagnostics);
 
     [Theory]
+    [InlineData("HAPG3002", "\"parameters\": { \"synchronized_standby_slots\": \"other\" }")]
+    [InlineData("HAPG3002", "\"parameters\": { \"synchronized_standby_slots\": \"\" }")]
     [InlineData("HAPG3047", "\"hba\": [\"hostssl all all samenet ldap ldapserver=x ldapprefix=y\"]")]
     [InlineData("HAPG3047", "\"hba\": [\"hostssl all all samenet scram-sha-256 clientcert=verify-ca\"]")]
     [InlineData("HAPG3047", "\"version\": 15, \"hba\": [\"hostssl all all all reject\"]")]

@@ -59,7 +59,7 @@ public class RecoveryEstimateTests
     [InlineData("\"patroni\": { \"primaryStartTimeout\": \"30s\" }", "the leader's PostgreSQL crashes", "45s")]
     [InlineData("\"patroni\": { \"primaryStartTimeout\": \"30s\" }", "the leader's container is killed", "65s")]
     [InlineData(On, "a synchronous replica's host fails", "20s")]
-    [InlineData("\"postgres\": { \"version\": 15 }", "a synchronous replica's host fails", "20s")]
+    [InlineData("\"postgres\": { \"version\": 15 }", "a synchronous replica's host fails", "no downtime")]
     [InlineData(On + Sender + "0 } }", "a synchronous replica's host fails", "25s")]
     [InlineData(On + Sender + "\"1min\" } }", "a synchronous replica's host fails", "25s")]
     [InlineData("\"patroni\": { \"failsafeMode\": false }", "2 of 3 etcd members fail", "until repaired")]

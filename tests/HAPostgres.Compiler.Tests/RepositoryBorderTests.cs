@@ -71,7 +71,8 @@ public class RepositoryBorderTests
     [InlineData("1201GB", 1)]
     public void A_repository_has_room_for_what_it_keeps(string disk, int findings)
     {
-        const string Repository = """ "patroni": { "members": ["a", "b"] }, "backup": { "repositories": [{ "host": "c" }] } """;
+        const string Repository =
+            """ "patroni": { "members": ["a", "b"], "synchronousModeStrict": true }, "backup": { "repositories": [{ "host": "c" }] } """;
         string hosts = string.Join(", ", "ab".Select(h => $$"""{ "name": "{{h}}", "disk": "{{disk}}" }"""));
         CompilationResult result = Samples.Compile(
             $$"""{ "name": "orders", "hosts": [{{hosts}}, { "name": "c", "disk": "200GB" }], {{Repository}} }"""

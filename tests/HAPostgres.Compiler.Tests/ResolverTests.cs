@@ -122,11 +122,15 @@ public class ResolverTests
     [Theory]
     [InlineData("""["a", "b", "c"]""", "", SynchronousMode.Quorum)]
     [InlineData("""["a", "b", "c"]""", """ "postgres": { "version": 18 }, """, SynchronousMode.Quorum)]
-    [InlineData("""["a", "b", "c"]""", """ "postgres": { "version": 15 }, """, SynchronousMode.On)] // Its Patroni has no quorum commit.
-    [InlineData("""["a", "b", "c"]""", """ "patroni": { "members": ["a", "b"] }, """, SynchronousMode.On)] // No spare replica.
+    [InlineData("""["a", "b", "c"]""", """ "postgres": { "version": 15 }, """, SynchronousMode.Quorum)]
+    [InlineData("""["a", "b", "c"]""", """ "patroni": { "members": ["a", "b"], "synchronousModeStrict": true }, """, SynchronousMode.On)]
     [InlineData("""["a", "b", "c"]""", """ "patroni": { "synchronousNodeCount": 2 }, """, SynchronousMode.On)]
     [InlineData("""["a", "b", "c", "d"]""", """ "patroni": { "synchronousNodeCount": 2 }, """, SynchronousMode.Quorum)]
-    [InlineData("""["a", "b", "c"]""", """ "patroni": { "members": ["a", "b", { "host": "c", "noSync": true }] }, """, SynchronousMode.On)]
+    [InlineData(
+        """["a", "b", "c"]""",
+        """ "patroni": { "members": ["a", "b", { "host": "c", "noSync": true }], "synchronousModeStrict": true }, """,
+        SynchronousMode.On
+    )]
     [InlineData(
         """["a", "b", "c"]""",
         """ "postgres": { "version": 18 }, "patroni": { "members": ["a", "b", { "host": "c", "syncPriority": 2 }] }, """,

@@ -40,7 +40,7 @@ public abstract class ContainerCluster(params string[] hosts) : IAsyncLifetime
                 "databases": [{ "name": "shop", "owner": "shop" }],
                 "parameters": { "shared_buffers": "32MB", "wal_level": "logical" }
               },
-              "patroni": { "ttl": "40s", "loopWait": "2s", "retryTimeout": "15s" },
+              "patroni": { "ttl": "40s", "loopWait": "2s", "retryTimeout": "15s", "synchronousModeStrict": true },
               "etcd": { "members": [{ "name": "etcd-a", "host": "a" }] },
               "pgbouncer": {
                 "hosts": ["a"],

@@ -38,6 +38,7 @@ internal sealed class ClusterPair : IAsyncDisposable
                   "patroni": {
                     "dataDirectory": "/var/lib/{{name}}",
                     "slots": [{ "name": "standby" }],
+                    "synchronousModeStrict": true,
                     "resources": { "limits": { "cpus": 2, "memory": "1GB" }, "reservations": { "cpus": 0.05, "memory": "64MB" } }
                   },
                   "etcd": {

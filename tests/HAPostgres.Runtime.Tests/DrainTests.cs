@@ -92,7 +92,7 @@ public class DrainTests
 
     [Theory]
     [InlineData(""" "etcd": { "members": ["a"] } """, "etcd would lose its quorum")]
-    [InlineData(""" "patroni": { "members": ["a", "b"] } """, "too few synchronous replicas")]
+    [InlineData(""" "patroni": { "members": ["a", "b"], "synchronousModeStrict": true } """, "too few synchronous replicas")]
     [InlineData(""" "patroni": { "members": ["a"] } """, "no other member")]
     public void A_host_that_a_quorum_needs_is_refused(string settings, string reason) =>
         Run(cluster => Refused(cluster, "drain a", reason), $$"""{ "name": "orders", "hosts": ["a", "b", "c"], {{settings}} }""");

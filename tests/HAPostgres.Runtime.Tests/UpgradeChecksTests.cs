@@ -10,7 +10,7 @@ namespace HAPostgres.Runtime.Tests;
 public class UpgradeChecksTests
 {
     private const string NoFailover = """
-        "patroni": { "members": [{ "host": "a" }, { "host": "b" }, { "host": "c", "noFailover": true, "noSync": true }] },
+        "patroni": { "members": ["a", "b", { "host": "c", "noFailover": true, "noSync": true }], "synchronousModeStrict": true },
         """;
 
     [Fact]

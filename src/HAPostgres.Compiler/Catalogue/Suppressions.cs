@@ -22,6 +22,9 @@ internal static class Suppressions
         BuildRules.SqlPrivilege.Id,
     ];
 
+    /// <summary>Rules of earlier releases. A manifest may still suppress them, so their IDs must not be used again.</summary>
+    private static readonly string[] s_deleted = ["HAPG2005", "HAPG2008", "HAPG3040"];
+
     /// <summary>To be called after all rules were checked.</summary>
     public static void Apply(RuleContext context, DiagnosticSink sink)
     {
@@ -36,6 +39,8 @@ internal static class Suppressions
         for (int i = 0; i < stated.Count; i++)
         {
             string id = stated[i].Rule!;
+            if (s_deleted.Contains(id))
+                continue;
             if (RuleCatalogue.Find(id) is not RuleDescriptor rule)
                 context.Report(Unknown, fix => $"unknown rule {id}; {Meant(fix, i, spelling.Nearest(id))}", PathOf(i));
             else if (!rule.Suppressible)

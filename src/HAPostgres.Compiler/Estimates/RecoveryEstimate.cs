@@ -61,6 +61,8 @@ public sealed record RecoveryEstimate
 
     private bool Synchronous => Patroni.SynchronousMode != SynchronousMode.Off && !_topology.Postgres.CommitsLocally;
 
+    private bool NeedsBothMembers => Synchronous && Patroni is { SynchronousModeStrict: true, SynchronousCandidates: 1 };
+
     private IEnumerable<FaultEstimate> EachFault()
     {
         if (!Patroni.CanFailOver)
@@ -76,7 +78,7 @@ public sealed record RecoveryEstimate
         else
         {
             yield return HostIsLost();
-            if (_leadersMayShareHost)
+            if (_leadersMayShareHost && !NeedsBothMembers)
                 yield return HostIsLostWithEtcdsLeader();
             yield return HostIsCutOff();
             yield return PostgresDies();
@@ -93,22 +95,32 @@ public sealed record RecoveryEstimate
     }
 
     private FaultEstimate HostIsLost() =>
-        _etcdSurvives
-            ? Limited(LeadersHost, NewLease(1), LostInFailover, ShorterLease, "patroni.ttl")
-            : Unlimited(
+        !_etcdSurvives
+            ? Unlimited(
                 LeadersHost,
                 $"etcd can lose its quorum of {_topology.Etcd.Quorum} with that host",
                 LostInFailover,
                 "place etcd on three hosts",
                 "etcd.members"
-            );
+            )
+        : NeedsBothMembers ? WithoutReplica(LeadersHost)
+        : Limited(LeadersHost, NewLease(1), LostInFailover, ShorterLease, "patroni.ttl");
+
+    private static FaultEstimate WithoutReplica(string fault) =>
+        Unlimited(
+            fault,
+            "strict mode blocks writes without a synchronous replica, and no other replica is eligible",
+            "nothing",
+            "add a member",
+            "patroni.members"
+        );
 
     private FaultEstimate HostIsLostWithEtcdsLeader() =>
         Limited($"{LeadersHost} while it also runs the etcd leader", NewLease(2), LostInFailover, ShorterLease, "patroni.ttl");
 
     private FaultEstimate HostIsCutOff()
     {
-        FaultEstimate worst = _leadersMayShareHost ? HostIsLostWithEtcdsLeader() : HostIsLost();
+        FaultEstimate worst = _leadersMayShareHost && !NeedsBothMembers ? HostIsLostWithEtcdsLeader() : HostIsLost();
         return worst with
         {
             Fault = "a network partition isolates the leader's host",
@@ -167,14 +179,8 @@ public sealed record RecoveryEstimate
             {
                 Because = "another replica in the quorum acknowledges commits",
             };
-        if (Patroni.SynchronousModeStrict && Patroni.SynchronousCandidates == 1)
-            return Unlimited(
-                Fault,
-                "strict mode blocks writes without a synchronous replica, and no other replica is eligible",
-                "nothing",
-                "add a member",
-                "patroni.members"
-            );
+        if (NeedsBothMembers)
+            return WithoutReplica(Fault);
         // wal_sender_timeout on the leader comes first, unless it is 0; then the member's key in etcd expires.
         int sender = _topology.Postgres.Number("wal_sender_timeout", 60_000);
         TimeSum sum =

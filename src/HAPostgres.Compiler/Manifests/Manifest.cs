@@ -305,6 +305,9 @@ internal sealed class ObjectiveSettings
     )]
     public Duration? RestoreTime { get; set; }
 
-    [Setting("Whether an automatic failover may lose acknowledged transactions.", Default = "none")]
+    [Setting(
+        "Whether the loss of a host may lose acknowledged transactions. With none, commits wait while no replica can confirm them.",
+        Default = "none"
+    )]
     public DataLossObjective DataLoss { get; set; }
 }

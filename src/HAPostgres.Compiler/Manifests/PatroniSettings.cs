@@ -55,13 +55,17 @@ internal sealed class PatroniSettings
         "The replication mode. With off, commits do not wait for replicas. With on, they wait for synchronousNodeCount designated "
             + "replicas. With quorum, they wait for any synchronousNodeCount replicas, so a single replica failure does not delay "
             + "commits.",
-        Derived = "off for a single member; quorum on PostgreSQL 17 or 18 if more than synchronousNodeCount replicas are eligible and no "
-            + "member sets syncPriority; otherwise on"
+        Derived = "off for a single member; quorum if more than synchronousNodeCount replicas are eligible and no member "
+            + "sets syncPriority; otherwise on"
     )]
     public SynchronousMode? SynchronousMode { get; set; }
 
-    [Setting("Whether the leader blocks writes while no synchronous replica is available.", Default = "false")]
-    public bool SynchronousModeStrict { get; set; }
+    [Setting(
+        "Whether commits wait while no replica can confirm them. If false, the leader then acknowledges commits that only it has.",
+        Derived = "true if replication is synchronous and objectives.dataLoss is none, otherwise false; a cluster with only one eligible "
+            + "replica must set this to true or dataLoss to some"
+    )]
+    public bool? SynchronousModeStrict { get; set; }
 
     [Setting(
         "Whether a cancel request ends a commit's wait for synchronous replicas, as in unmodified PostgreSQL. If true, such a commit "

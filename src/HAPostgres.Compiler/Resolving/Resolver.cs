@@ -162,15 +162,19 @@ internal static class Resolver
             })
             .ToEquatableArray();
 
-    // Quorum needs one more replica than a commit waits for, and ignores priorities (Patroni's manual, Replication modes). Existing
-    // clusters before PostgreSQL 17 use "on", and an update must not change their mode.
+    // Quorum needs one more replica than a commit waits for, and ignores priorities (Patroni's manual, Replication modes).
     private static SynchronousMode DefaultSynchronousMode(Manifest manifest, EquatableArray<PatroniMember> members) =>
         members.Count < 2 ? SynchronousMode.Off
-        : manifest.Postgres.Version >= 17
-        && PatroniTopology.CountSynchronousCandidates(members) > manifest.Patroni.SynchronousNodeCount
+        : PatroniTopology.CountSynchronousCandidates(members) > manifest.Patroni.SynchronousNodeCount
         && members.All(static m => m.SyncPriority is null or 0)
             ? SynchronousMode.Quorum
         : SynchronousMode.On;
+
+    // A cluster with a single eligible replica has no default: SingleReplicaRule requires a choice.
+    private static bool IsStrictByDefault(Manifest manifest, SynchronousMode mode, EquatableArray<PatroniMember> members) =>
+        mode != SynchronousMode.Off
+        && manifest.Objectives.DataLoss == DataLossObjective.None
+        && PatroniTopology.CountSynchronousCandidates(members) > 1;
 
     private static PatroniTopology Patroni(
         Manifest manifest,
@@ -199,7 +203,7 @@ internal static class Resolver
             // Patroni applies it to synchronous replicas too, which may lack any amount of WAL that no acknowledged commit is in.
             MaximumLagOnFailover = synchronous == SynchronousMode.Off ? patroni.MaximumLagOnFailover ?? ByteSize.FromMegabytes(1) : null,
             SynchronousMode = synchronous,
-            SynchronousModeStrict = patroni.SynchronousModeStrict,
+            SynchronousModeStrict = patroni.SynchronousModeStrict ?? IsStrictByDefault(manifest, synchronous, members),
             AllowCommitCancellation = patroni.AllowCommitCancellation,
             SynchronousNodeCount = patroni.SynchronousNodeCount,
             MaximumLagOnSyncnode = patroni.MaximumLagOnSyncnode,

@@ -40,7 +40,10 @@ internal sealed record MemberView(string Name, string Role, string State, long? 
 
     public bool IsLeader => LeadsAs(Role);
 
-    public bool IsSynchronous => Role is "sync_standby" || IsOfQuorum;
+    public bool IsSynchronous => IsDesignated || IsOfQuorum;
+
+    /// <summary>Whether every commit waits for this replica, as in the mode "on".</summary>
+    public bool IsDesignated => Role is "sync_standby";
 
     /// <summary>Whether it is one of several of which a commit waits for any.</summary>
     public bool IsOfQuorum => Role is "quorum_standby";

@@ -25,7 +25,13 @@ internal sealed class Gate
     public static Gate Members { get; } = MembersExcept(static _ => false);
 
     /// <summary>A leader is running, and its quorum includes every replica that streams. Any one replica can then be stopped.</summary>
-    public static Gate Quorum { get; } = Leader.And(OfMembers(static rules => rules.Uncounted()));
+    /// <remarks>A deployment keeps the mode "on", which has no quorum, until it has updated the members.</remarks>
+    public static Gate Quorum { get; } =
+        Leader.And(
+            new(StateParts.Members, static (deployed, state) =>
+                state.Members.Known?.Members.Any(static m => m.IsDesignated) == true ? [] : new MemberRules(deployed, state).Uncounted()
+            )
+        );
 
     /// <summary>Patroni would fail over, and no operation keeps a member stopped.</summary>
     public static Gate Failover { get; } = OfMembers(static rules => [.. rules.Maintenance(), .. rules.Replicas().Where(IsFenced)]);

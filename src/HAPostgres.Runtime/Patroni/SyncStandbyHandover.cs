@@ -25,9 +25,7 @@ internal static class SyncStandbyHandover
         CancellationToken cancel
     )
     {
-        bool awaited =
-            context.Topology.Patroni.SynchronousMode == SynchronousMode.On && view.Members.Any(m => m.Name == member && m.IsSynchronous);
-        if (!awaited || view.Leader is not { } leader)
+        if (!view.Members.Any(m => m.Name == member && m.IsDesignated) || view.Leader is not { } leader)
         {
             await goesAway();
             return;

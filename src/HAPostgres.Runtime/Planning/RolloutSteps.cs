@@ -95,9 +95,11 @@ internal static class RolloutSteps
             && Update(topology, state, ServiceKind.Proxy) is { } proxies
         )
             return proxies;
+        bool hasOldTasks = due.Any(static d => d.Value.Restarts) || state.Extra.Values.Contains(MemberKind.Patroni);
+        JsonObject wanted = hasOldTasks ? WithoutChangeToQuorum(desired.Dynamic, state.Dynamic) : desired.Dynamic;
         // Where nobody leads all are updated at the same time. One whose role was not seen may lead.
         if (state.Members?.Leader is null)
-            return (state.Members is null ? null : Configure(desired.Dynamic, state))
+            return (state.Members is null ? null : Configure(wanted, state))
                 ?? due.Select(d => Updated(d, state.Members is null ? Effect.RestartOfLeader : Effect.RestartOfReplica)).FirstOrDefault();
         if (state.Altered.Keys.Order(StringComparer.Ordinal).FirstOrDefault() is { } altered)
             return new RolloutStep(RolloutStepKind.ResetAltered, altered, string.Join(", ", state.Altered[altered]), Effect.Reload)
@@ -105,11 +107,22 @@ internal static class RolloutSteps
                 MayRequire = PossibleRestart(state, state.Altered[altered]),
             };
         // A member gets the certificate that a line of pg_hba asks for with its new task.
-        bool tightens = state.Dynamic is not null && MemberAccess.Tightens(desired.Dynamic, state.Dynamic);
-        return Configure(tightens ? MemberAccess.Without(desired.Dynamic) : desired.Dynamic, state)
+        bool tightens = state.Dynamic is not null && MemberAccess.Tightens(wanted, state.Dynamic);
+        return Configure(tightens ? MemberAccess.Without(wanted) : wanted, state)
             ?? due.Where(static d => !d.Value.Restarts).Select(static d => Updated(d, Effect.Nothing)).FirstOrDefault()
             ?? Restart(state, due.ToDictionary())
-            ?? (tightens ? Configure(desired.Dynamic, state) : null);
+            ?? (tightens ? Configure(wanted, state) : null);
+    }
+
+    // A member may still run an earlier image. Patroni 3.0 reads "quorum" as "off", and unpatched Patroni 4 changes the mode unsafely.
+    private static JsonObject WithoutChangeToQuorum(JsonObject wanted, JsonObject? current)
+    {
+        const string Mode = "synchronous_mode";
+        if ($"{wanted[Mode]}" != "quorum" || $"{current?[Mode]}" == "quorum")
+            return wanted;
+        JsonObject interim = wanted.DeepClone().AsObject();
+        interim[Mode] = true;
+        return interim;
     }
 
     private static RolloutStep? Configure(JsonObject wanted, RolloutState state)

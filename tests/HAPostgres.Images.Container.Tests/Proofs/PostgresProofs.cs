@@ -120,19 +120,6 @@ internal static class PostgresProofs
         {
             Consent = "statements: t",
         },
-        Of("HAPG3040", "replication slot \"patroni_b\" specified in parameter \"synchronized_standby_slots\" does not exist", static m =>
-            PostgresTool.Ask(
-                m,
-                """
-                psql -c "SELECT pg_create_logical_replication_slot('feed', 'test_decoding', failover => true)" -c "CREATE TABLE t (i int)"
-                timeout 2 psql -c "SELECT * FROM pg_logical_slot_get_changes('feed', NULL, NULL)"
-                """,
-                "-c wal_level=logical"
-            )
-        ) with
-        {
-            Consent = "COMMIT",
-        },
         Of("HAPG3041", "could not set SSL protocol version range", static m => PostgresTool.Ask(m, options: "$(tls)")),
         Of("HAPG3042", "too many connections for role \"app\"", static m => PostgresTool.Bootstrap(
                 m,

@@ -19,6 +19,15 @@ internal sealed class LosingNothingRule : Rule
                 "patroni.synchronousMode",
                 "objectives.dataLoss"
             );
+        else if (context.Manifest.Patroni.SynchronousModeStrict is false)
+            context.Report(
+                Descriptor,
+                fix =>
+                    $"{objective}, but with synchronousModeStrict false, a leader without replicas acknowledges commits that only it has. "
+                    + fix.OneOf(fix.Change("set", "patroni.synchronousModeStrict", true), fix.Change("set", "objectives.dataLoss", "some")),
+                "patroni.synchronousModeStrict",
+                "objectives.dataLoss"
+            );
         if (topology.Patroni.AllowCommitCancellation)
             context.Report(
                 Descriptor,

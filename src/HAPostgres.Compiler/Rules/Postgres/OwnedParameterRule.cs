@@ -71,7 +71,8 @@ internal sealed class OwnedParameterRule : Rule
             "ssl_cert_file" => "/run/secrets/server.crt",
             "ssl_key_file" => "/run/secrets/server.crt.key",
             "unix_socket_directories" => "/run/postgresql",
-            "config_file" or "hba_file" or "ident_file" or "primary_conninfo" or "primary_slot_name" or "synchronous_standby_names" => null,
+            "config_file" or "hba_file" or "ident_file" or "primary_conninfo" or "primary_slot_name" => null,
+            "synchronized_standby_slots" or "synchronous_standby_names" => null,
             string other => ParameterCatalog.Of(topology.Postgres.Version)?.Find(other)?.BuiltIn,
         };
 
@@ -150,6 +151,7 @@ internal sealed class OwnedParameterRule : Rule
         ["ssl_key_file"] = Product,
         ["ssl_passphrase_command"] = Product,
         ["ssl_passphrase_command_supports_reload"] = Product,
+        ["synchronized_standby_slots"] = "HAPostgres, which lists the slots of the current replicas",
         ["synchronous_standby_names"] = "Patroni, which selects the synchronous replicas",
         ["unix_socket_directories"] = Product,
         ["unix_socket_group"] = Product,
