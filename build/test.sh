@@ -149,6 +149,7 @@ if [[ $what != units ]]; then
   build/packages.sh --why "to test the JDBC driver" libpostgresql-jdbc-java default-jdk-headless
   build/packages.sh --why "to test ssh://" openssh-client openssh-server
   build/packages.sh --why "to test the alerts with promtool" prometheus
+  build/packages.sh --why "to check the model of a failover" spin gcc libc6-dev
   start_engine
   versions=(17) servers=()
   if [[ $what == long ]]; then

@@ -136,5 +136,5 @@ internal sealed class ElectionCluster(MemberContainers containers, string idle) 
 
     public ValueTask DisposeAsync() => containers.DisposeAsync();
 
-    private static string Psql(string statement) => $"PGPASSWORD=secret psql -XAtq -U postgres -c \"{statement}\"";
+    public static string Psql(string statement) => $"PGPASSWORD=secret psql -XAtq -U postgres -c \"{statement}\"";
 }

@@ -60,6 +60,10 @@ internal static class PatroniContainer
         members() { # NUMBER EXPRESSION: over the list m, as the member sees it
           curl -s -m 3 "http://127.0.0.$1:8008/cluster" | python3 -c "import json, sys; m = json.load(sys.stdin)['members']; print($2)"
         }
+        etcd() { # METHOD KEY [VALUE]: prints the value for the method range
+          local request=$(printf '{"key": "%s", "value": "%s"}' $(printf "/service/orders/$2" | base64) "$(printf "${3-}" | base64 -w0)")
+          curl -s "http://127.0.0.1:2379/v3/kv/$1" -d "$request" | grep -Po '"value":"\K[^"]*' | base64 -d
+        }
         holds() { [[ $(members "$1" "$2" 2>/dev/null) == True ]]; }
         # Seconds of a quiet machine: a busy one needs several times as long, and only what never comes is waited for to the end.
         within() { # SECONDS COMMAND...

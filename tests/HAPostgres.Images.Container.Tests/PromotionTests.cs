@@ -3,7 +3,7 @@ namespace HAPostgres.Images.Tests;
 /// <summary>Three real Patronis with the rendered configuration: who becomes the leader.</summary>
 public class PromotionTests
 {
-    private const string StartMembers = """
+    internal const string StartMembers = """
         postmaster() { head -n 1 /tmp/m$1/data/postmaster.pid; }
         crash() { kill -KILL $(postmaster $1) $(pgrep -P $(postmaster $1)); }
         member 1
@@ -94,12 +94,8 @@ public class PromotionTests
             mkdir -p /tmp/m3/conf
             echo '{ postgresql: { recovery_conf: { recovery_min_apply_delay: 1h } }, tags: { failover_priority: 2 } }' >/tmp/m3/conf/30.yml
             {{StartMembers}}
-            quorum() {
-              curl -s http://127.0.0.1:2379/v3/kv/range -d "{\"key\": \"$(printf /service/orders/sync | base64)\"}" |
-                python3 -c "import base64, json, sys; print(base64.b64decode(json.load(sys.stdin)['kvs'][0]['value']).decode())"
-            }
-            both_confirm() { [[ $(quorum) == *'"quorum":0'* && $(quorum) == *m2,m3* ]]; }
-            within 30 both_confirm || die "a replica is not synchronous: $(quorum)"
+            both_confirm() { etcd range sync | grep -E '"quorum": 0.*m2,m3'; }
+            within 30 both_confirm || die "a replica is not synchronous: $(etcd range sync)"
             sql 1 -qc 'create table kept (id int)' -c 'insert into kept values (1)' || die "the insert failed"
             kill -KILL $pid_1 $pid_2 $pid_3
             for n in 1 3; do crash $n; done

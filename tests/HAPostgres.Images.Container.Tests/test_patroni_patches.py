@@ -11,9 +11,9 @@ from unittest.mock import MagicMock, patch
 import hapostgres_addresses
 import hapostgres_handover
 import patroni.postgresql  # Must precede the other modules because of circular imports.
-from patroni import api, ha, thread_pool, utils
+from patroni import api, global_config, ha, thread_pool, utils
 from patroni.__main__ import Patroni
-from patroni.dcs import Member, RemoteMember, etcd
+from patroni.dcs import Member, RemoteMember, SyncState, etcd
 from patroni.postgresql.config import ConfigHandler
 from patroni.postgresql.rewind import Rewind
 from patroni.postgresql.slots import SlotsHandler
@@ -149,3 +149,22 @@ class Patches(unittest.TestCase):
         request = MagicMock(side_effect=[failure, success])
         etcd.AbstractEtcdClientWithFailover._do_http_request(MagicMock(), MagicMock(), ['a', 'b'], request, 'POST', '/')
         self.assertEqual(['a/', 'b/'], [call.args[1] for call in request.call_args_list])
+
+    def test_13_synchronous(self) -> None:
+        config = MagicMock(_server_parameters={})
+        config._postgresql.configure_mock(role='primary', major_version=170000)
+        config.CMDLINE_OPTIONS = {}
+        strict = {'synchronous_mode': True, 'synchronous_mode_strict': True}
+        with patch.object(global_config, '_GlobalConfig__config', strict):
+            parameters = ConfigHandler.get_server_parameters(config, {'parameters': {}, 'listen': '127.0.0.1'})
+        self.assertEqual('hapostgres_no_replica', parameters['synchronous_standby_names'])
+
+    def test_14_promotion(self) -> None:
+        def may_lead(recorded_leader):
+            node = MagicMock(_released_leader_key_timestamp=0)
+            node.dcs.ttl = node.cluster.timeline = node.state_handler.get_primary_timeline.return_value = 1
+            node.is_paused.return_value = node.state_handler.is_starting.return_value = False
+            node.state_handler.name, node.cluster.sync = 'a', SyncState('7', recorded_leader, 'c', 0)
+            return ha.Ha.is_healthiest_node(node)
+
+        self.assertEqual([True, False], [may_lead('a'), may_lead('b')])

@@ -8,6 +8,9 @@
  *
  * The wait still ends if synchronous_standby_names is cleared. It also ends if the backend is terminated; the client then gets a
  * connection error.
+ *
+ * The parameter hapostgres_commit.waits shows whether commits wait for a synchronous standby. After synchronous_standby_names was empty,
+ * they do so only when the checkpointer has processed the reload, which can be much later.
  */
 #include "postgres.h"
 
@@ -16,8 +19,10 @@
 #include "access/xact.h"
 #include "fmgr.h"
 #include "miscadmin.h"
+#include "replication/walsender_private.h"
 #include "tcop/pquery.h"
 #include "tcop/utility.h"
+#include "utils/guc.h"
 
 PG_MODULE_MAGIC;
 
@@ -106,8 +111,17 @@ static void process_utility(PlannedStmt *planned, const char *text, bool read_on
                                                                             environment, receiver, completion);
 }
 
+static const char *show_waits(void)
+{
+    return WalSndCtl->sync_standbys_status & SYNC_STANDBY_DEFINED ? "on" : "off";
+}
+
 void _PG_init(void)
 {
+    static bool unused;
+
+    DefineCustomBoolVariable("hapostgres_commit.waits", "Shows whether commits wait for a synchronous standby.", NULL, &unused, false,
+                             PGC_INTERNAL, GUC_NO_SHOW_ALL | GUC_NOT_IN_SAMPLE | GUC_DISALLOW_IN_FILE, NULL, NULL, show_waits);
     RegisterXactCallback(on_transaction_event, NULL);
     next_process_utility = ProcessUtility_hook;
     ProcessUtility_hook = process_utility;

@@ -6,6 +6,7 @@ from hapg_agent.common import history
 from hapg_agent.common.system import Failure, Json, retry
 from hapg_agent.election.comparison import eligible
 from hapg_agent.election.record import CONFIRMATION, ELECTION, WITNESSES, Record
+from hapg_agent.election.voters import Voters
 from hapg_agent.election.witness import Witness
 from hapg_agent.etcd.client import Client
 from hapg_agent.member.directory import DATA
@@ -13,6 +14,11 @@ from hapg_agent.member.directory import DATA
 
 def open_record(cluster: Cluster, members: list[str], prefix: str) -> Record:
     return Record(Client.of(cluster, *members).call, prefix)
+
+
+def voters(record: Record) -> Json | None:
+    found, leader = Voters.parse(record.sync), record.sync.get('leader')
+    return {'leader': leader, 'names': sorted(found.names), 'copies': found.copies} if leader else None
 
 
 def read(cluster: Cluster, members: list[str], prefix: str) -> Json:
@@ -27,7 +33,7 @@ def read(cluster: Cluster, members: list[str], prefix: str) -> Json:
         lost = not record.is_waived and bool(record.reports or 'initialize' not in record.values)
     return dataclasses.asdict(record.verdict(cluster.members)) | {
         'lost': lost, 'configuration': record.values.get('config', ''), 'eligible': eligible(record.reports), 'waiting': waiting,
-        'diverged': diverged,
+        'diverged': diverged, 'voters': voters(record),
     }
 
 

@@ -9,7 +9,7 @@ from hapg_agent.common import history
 from hapg_agent.common.system import TIME_SCALE, Json
 from hapg_agent.election.comparison import Verdict
 from hapg_agent.election.connection import Connection
-from hapg_agent.election.record import DECISION, ELECTION, MEMBERS, REPORTS, Record
+from hapg_agent.election.record import DECISION, ELECTION, MEMBERS, REPORTS, UNVERIFIED, Record
 from hapg_agent.election.witness import FILE, Witness
 
 # If a member has read a confirmed record within this many seconds, it confirms the record in a new Raft term.
@@ -44,11 +44,18 @@ class Member:
         record = Record(Connection(self.settings['etcd3']).call, self.prefix)
         if not record.exists:
             return record.is_waived or self.has_won(record)
-        return not witness.unverified and not witness.is_forgotten(self.stored(record)) and self.is_confirmed(record)
+        return self.is_trusted(record, witness) and self.is_confirmed(record)
 
     def may_rewind(self) -> bool:
         witness = self.load()
-        return not witness.unverified and not witness.is_forgotten(self.stored(Record(self.connection.call, self.prefix)))
+        return self.is_trusted(Record(self.connection.call, self.prefix), witness)
+
+    def is_trusted(self, record: Record, witness: Witness) -> bool:
+        return not (witness.unverified or witness.is_forgotten(self.stored(record)) or record.first_doubted_timeline(self.name))
+
+    def trust(self, record: Record, witness: Witness) -> None:
+        record.delete(UNVERIFIED + self.name)
+        witness.trust()
 
     def may_start(self) -> bool:
         """Runs before Patroni, repeatedly until it returns True."""
@@ -64,14 +71,15 @@ class Member:
         if not record.exists:
             allowed = self.elect(record, witness)
         elif history.is_empty(self.data) or history.is_incomplete(self.data):
-            witness.trust()
+            self.trust(record, witness)
             allowed = True
         elif not (witness.unverified or restored) and self.is_confirmed(record):
             allowed = True
         elif self.follows_leader(record):
             if witness.unverified or restored:
                 self.verify(record, witness)
-            allowed = not witness.unverified
+            # Restored data can lack commits that this member has confirmed.
+            allowed = not witness.unverified and (not restored or record.remove_voter(self.name))
         else:
             self.await_leader(record, witness)
             allowed = False
@@ -84,8 +92,9 @@ class Member:
     def watch(self) -> bool:
         """Runs beside Patroni, repeatedly. Returns False if the member has diverged and must stop."""
         record, witness = self.observe()
-        if record.exists and record.leader == self.name and self.is_leading(record):
-            witness.trust()
+        is_superseded = record.first_doubted_timeline(self.name) and record.sync.get('leader') != self.name
+        if record.exists and record.leader == self.name and self.is_leading(record) and not is_superseded:
+            self.trust(record, witness)
             self.confirmed_until = time.monotonic() + CONTINUITY
             record.delete(ELECTION)
         elif record.exists and witness.unverified and history.is_standby(self.data) and self.follows_leader(record):
@@ -101,9 +110,12 @@ class Member:
         record = Record(self.connection.call, self.prefix)
         forgotten = witness.is_forgotten(self.stored(record))
         if not record.exists and (self.has_won(record) or record.is_waived and not witness.diverged):
-            witness.trust()
+            self.trust(record, witness)
         elif forgotten or not record.exists:
             self.confirmed_until = 0
+            witness.doubt(history.latest_timeline(self.data))
+            self.save(witness)
+        elif record.first_doubted_timeline(self.name) and not witness.unverified:
             witness.doubt(history.latest_timeline(self.data))
             self.save(witness)
         if forgotten and record.exists and not self.is_rewritten(record):
@@ -173,7 +185,8 @@ class Member:
         # The members of a standby cluster accept no commits.
         if leader.get('role') != 'standby_leader' and not history.is_empty(self.data) and not history.is_incomplete(self.data):
             source = divergence.conninfo(leader, self.settings['postgresql']['authentication']['replication'])
-            known_timeline = witness.timeline_known_to(self.name, record.witnesses.get(name, {}))
+            theirs = record.witnesses.get(name, {})
+            known_timeline = record.first_doubted_timeline(self.name) or witness.timeline_known_to(self.name, theirs)
             if witness.unverified and (reason := divergence.find(self.data, source, known_timeline)):
                 witness.diverged, self.compared = reason, (name, leader.get('timeline'))
                 self.save(witness)
@@ -182,7 +195,7 @@ class Member:
             if divergence.is_snapshot_of_primary(self.data, source):
                 self.log(f'the data is an earlier copy of a running primary, and {name} has all of it. Patroni replaces it')
                 history.mark_unusable(self.data)
-        witness.trust()
+        self.trust(record, witness)
 
     def attest(self, record: Record, witness: Witness) -> None:
         """A failed write does not keep the member from starting. etcd rejects all writes while it is full."""
@@ -192,6 +205,8 @@ class Member:
         if confirmed:
             self.confirmed_until = time.monotonic() + CONTINUITY
             witness.seen |= {name: other['count'] for name, other in record.witnesses.items() if not other['unverified']}
+            # Even if etcd loses its record, a member whose commits were given up must not count as left behind by an ordinary failover.
+            witness.seen = {name: count for name, count in witness.seen.items() if not record.first_doubted_timeline(name)}
         count = witness.count
         witness.advance(self.stored(record))
         facts = {name: getattr(witness, name) for name in ('count', 'before', 'unverified', 'diverged')}

@@ -12,6 +12,7 @@ from pathlib import Path
 from hapg_agent.common import history
 from hapg_agent.common.system import Json
 from hapg_agent.election.comparison import Verdict, decide, eligible
+from hapg_agent.election.voters import Voters
 from hapg_agent.election.witness import Witness
 
 ELECTION = 'election/'
@@ -19,6 +20,10 @@ DECISION = 'election/leader'
 CONFIRMATION = 'election/confirmed'
 REPORTS = 'election/members/'
 WITNESSES = 'witness/'
+# The timeline that the last promotion created.
+PROMOTION = 'promotion'
+# The members that must compare their data with the leader's, each with the first timeline that may have commits to keep.
+UNVERIFIED = 'unverified/'
 # An outdated configuration or system identifier is as wrong as an outdated leader. The next leader writes all of these again.
 PATRONI = ('status', 'leader', 'sync', 'failsafe', 'failover', 'history', 'config', 'initialize', 'members/')
 # The entry of the dynamic configuration that lists the members.
@@ -42,12 +47,28 @@ class Operations:
     def delete(self, *names: str) -> list[Json]:
         return [{'request_delete_range': self.select(name)} for name in names]
 
+    def is_unchanged(self, name: str, revision: str | int) -> Json:
+        return self.select(name) | {'target': 'MOD', 'mod_revision': revision}
+
+    def announce(self, timeline: int, others: list[str], gives_up: bool) -> list[Json]:
+        """Precedes the promotion that creates the timeline. The other members must compare their data in two cases.
+
+        An operator may have given up commits. Or a leader was lost before its timeline was known, so that the number is used twice.
+        """
+        def branch(condition: Json, *operations: Json) -> Json:
+            return {'request_txn': {'compare': [condition], 'success': operations}}
+
+        first = str(timeline - gives_up)
+        doubts = [branch(self.is_unchanged(UNVERIFIED + name, 0), self.put(UNVERIFIED + name, first)) for name in others]
+        is_used = self.put(PROMOTION, f'{timeline - 1:08X}')['request_put'] | {'target': 'VALUE', 'result': 'GREATER'}
+        return [*(doubts if gives_up else [branch(is_used, *doubts)]), self.put(PROMOTION, f'{timeline:08X}')]
+
     def waive(self, *more: str) -> list[Json]:
         """Lets any member lead without a comparison, because a restore or an upgrade selects the leader.
 
         Patroni would not promote a member that is behind the position in 'status', or is missing from 'failsafe'.
         """
-        return [*self.delete('leader', 'status', 'failover', 'failsafe', *more), self.put(DECISION, '')]
+        return [*self.delete('leader', 'status', 'failover', 'failsafe', PROMOTION, UNVERIFIED, *more), self.put(DECISION, '')]
 
 
 class Record:
@@ -58,10 +79,11 @@ class Record:
         self.term = int(response['header']['raft_term'])
         self.values: dict[str, str] = {}
         self._created: dict[str, str] = {}
+        self._modified: dict[str, str] = {}
         for entry in response.get('kvs', []):
             key, value = (base64.b64decode(entry.get(part, '')).decode(errors='replace') for part in ('key', 'value'))
             name = key.removeprefix(self._operations.prefix)
-            self.values[name], self._created[name] = value, entry['create_revision']
+            self.values[name], self._created[name], self._modified[name] = value, entry['create_revision'], entry['mod_revision']
         self.reports, self.witnesses, self.members = self._directory(REPORTS), self._directory(WITNESSES), self._directory('members/')
         self.exists, self.leader = 'status' in self.values, self.values.get('leader')
 
@@ -72,6 +94,22 @@ class Record:
     @property
     def configuration(self) -> Json:
         return parse(self.values.get('config', ''))
+
+    @property
+    def sync(self) -> Json:
+        return parse(self.values.get('sync', ''))
+
+    def first_doubted_timeline(self, name: str) -> int:
+        """Returns 0 unless a promotion has required the member to compare its data."""
+        return int(self.values.get(UNVERIFIED + name, 0))
+
+    def remove_voter(self, name: str) -> bool:
+        """Writes the key in any case, which voids what the leader knows of the member's position. Returns False if the key has changed."""
+        if not (leader := self.sync.get('leader')):
+            return True
+        change = self._operations.put('sync', json.dumps(Voters.parse(self.sync).without(name).as_key(leader)))
+        unchanged = self._operations.is_unchanged('sync', self._modified['sync'])
+        return self._call('kv/txn', compare=[unchanged], success=[change]).get('succeeded', False)
 
     def is_confirmed(self, reader: str) -> bool:
         """Whether enough members have checked the record in this Raft term. A restored etcd always starts a new term.
