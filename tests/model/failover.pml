@@ -120,9 +120,11 @@ end:
         }
 
     /* The leader's two writes of the voters */
-    :: d_step { lock == NONE && (IS_PRIMARY(me) || state[me] == Standby && claims < CLAIMS) -> lock = me }
+    :: d_step { IS_PRIMARY(me) && lock == NONE -> lock = me }
     :: atomic { IS_PRIMARY(me) && lock == me && leader == me && changes < CHANGES ->
             select(set : 0 .. ALL); set = set & ~BIT(me);
+            /* The first leader's replicas are interchangeable, so its first change needs only one set of each size. */
+            if :: changes == 0 && claims == 0 -> set = BIT(COUNT(set) + 1) - 2 :: else fi;
             if :: count = MIN(1, COUNT(set)) :: count = MIN(2, COUNT(set)) fi;
             changes++; invalidate(); is_current = true; state[me] = Joined; wanted[me] = set; wanted_copies[me] = count;
             record(voters | set, MIN(copies, count));
@@ -141,8 +143,8 @@ end:
     :: d_step { state[me] == CaughtUp -> leader = me; record(awaited[me], awaited_copies[me]); invalidate(); state[me] = Primary }
 
     /* The election */
-    :: d_step { state[me] == Standby && lock == me && claims < CLAIMS ->
-            source[me] = NONE; is_current = true; covered = BIT(me); state[me] = Comparing
+    :: d_step { state[me] == Standby && (lock == NONE || lock == me) && claims < CLAIMS ->
+            lock = me; source[me] = NONE; is_current = true; covered = BIT(me); state[me] = Comparing
         }
     :: d_step { state[me] == Comparing && !has_stopped && HAS_LEFT(leader) -> has_stopped = true }
     :: atomic { state[me] == Comparing ->

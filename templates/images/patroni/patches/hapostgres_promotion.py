@@ -28,8 +28,12 @@ from patroni.exceptions import PostgresConnectionException  # type: ignore[impor
 from patroni.postgresql.config import parse_dsn  # type: ignore[import]
 
 POLL = 0.02
-# The entry of a member's status that holds the revision of the lock for which it has left the former leader.
-DETACHED = 'detached_for'
+# Entries of a member's status: the revision of the lock for which it has left the former leader, and whether its position is complete.
+DETACHED, REPLAYED = 'detached_for', 'wal_replayed'
+# After a restart, which Patroni does not always notice, a standby's position is too low until it streams or waits for more WAL.
+AT_END_OF_WAL = """
+SELECT pg_last_wal_receive_lsn() IS NOT NULL
+  OR EXISTS (SELECT FROM pg_stat_activity WHERE backend_type = 'startup' AND wait_event = 'RecoveryRetrieveRetryInterval')"""
 SOURCES = """
 SELECT pg_is_in_recovery(), current_setting('primary_conninfo'),
   (SELECT pid FROM pg_stat_activity WHERE backend_type = 'walreceiver'), (SELECT conninfo FROM pg_stat_wal_receiver)"""
@@ -66,12 +70,15 @@ def promise(handler: Any) -> Json:
     """Runs before the REST API reads the member's position. Patroni's loop follows only the holder of this lock or of a later one."""
     ha = handler.server.patroni.ha
     cluster = ha.cluster
-    is_asked = cluster and cluster.leader and not cluster.sync.is_empty and cluster.leader.name != cluster.sync.leader
-    if is_asked and ha._async_executor.scheduled_action != 'promote' and ha.state_handler.role == 'replica':
-        with contextlib.suppress(psycopg.Error, PostgresConnectionException):
-            if is_detached(handler.query, cluster.leader.conn_kwargs() if cluster.leader.conn_url else {}):
-                return {DETACHED: cluster.leader.version}
-    return {DETACHED: None}
+    status: Json = {DETACHED: None, REPLAYED: False}
+    if ha._async_executor.scheduled_action == 'promote' or (ha.state_handler.role, ha.state_handler.state) != ('replica', 'running'):
+        return status
+    with contextlib.suppress(psycopg.Error, PostgresConnectionException):
+        is_asked = cluster and cluster.leader and not cluster.sync.is_empty and cluster.leader.name != cluster.sync.leader
+        if is_asked and is_detached(handler.query, cluster.leader.conn_kwargs() if cluster.leader.conn_url else {}):
+            status[DETACHED] = cluster.leader.version
+        status[REPLAYED] = handler.query(AT_END_OF_WAL)[0][0]
+    return status
 
 
 def ask(ha: Any, member: Any) -> Json:
@@ -86,7 +93,7 @@ def is_covered(ha: Any, member: Any, status: Json) -> bool:
     # patroni.ha imports this module.
     from patroni.ha import _MemberStatus  # type: ignore[import]
 
-    if status.get('state') != 'running' or 'xlog' not in status:
+    if status.get('state') != 'running' or 'xlog' not in status or not status.get(REPLAYED, True):
         return False
     other = _MemberStatus.from_api_response(member, status)
     return other.in_recovery and not hapostgres_timelines.is_ahead(ha, other, ha.state_handler.last_operation())

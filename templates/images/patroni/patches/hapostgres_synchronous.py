@@ -95,8 +95,9 @@ def configure(ha: Any, wanted: Voters) -> None:
     settings = {NAMES: standby_names(wanted)}
     if postgresql.major_version >= 170000:
         settings[SLOTS] = standby_slots(ha, wanted, slots)
-    postgresql.config._server_parameters.update(settings)
-    if (names, slots) != (settings[NAMES], settings.get(SLOTS, slots)):
+    written, effective = postgresql.config._server_parameters, {NAMES: names, SLOTS: slots}
+    if any({written.get(name), effective[name]} != {value} for name, value in settings.items()):
+        written.update(settings)
         logging.info('Setting %s', ', '.join(f"{name} = '{value}'" for name, value in settings.items()))
         postgresql.config.write_postgresql_conf()
         postgresql.query('SELECT pg_reload_conf()')
