@@ -266,7 +266,7 @@ internal sealed class InMemoryCluster : IDisposable
             ClusterRecord.Request or Election.Examine or Election.Select or Election.Confirm when !Etcd!.HasQuorum => JobAnswer.Failure(
                 "no etcd member responded"
             ),
-            ClusterRecord.Request => Record.Read(Patroni.Dynamic),
+            ClusterRecord.Request => Record.Read(Patroni.Dynamic, Patroni.Voters),
             Election.Examine request => Record.Examine(request.Member),
             Election.Confirm => Record.Confirm(),
             Election.Discard request => Record.Discard(request.Member),
@@ -347,6 +347,7 @@ internal sealed class InMemoryCluster : IDisposable
                 : new ServerAccess(name)
                 {
                     Primary = primary,
+                    CommitsWait = primary && Patroni.CommitsWait,
                     WrongPasswords = primary ? Roles.Differing(job, request.Roles) : [],
                     Barriers = primary ? Roles.Barriers : [],
                     Objects = primary ? [.. Items(InternalObjects.Of(_topology!))] : [],

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Etcd;
 
 namespace HAPostgres.InMemory;
 
@@ -17,6 +18,7 @@ internal sealed class InMemoryPatroni(TimeProvider clock, Func<string, string?> 
 
     private readonly SortedDictionary<string, InMemoryMember> _members = new(StringComparer.Ordinal);
     private string? _lastLeader;
+    private string[] _voters = [];
 
     public JsonObject Dynamic { get; private set; } = [];
 
@@ -66,10 +68,20 @@ internal sealed class InMemoryPatroni(TimeProvider clock, Func<string, string?> 
     public IEnumerable<string> Synchronous =>
         Mode switch
         {
-            "on" => Replicas.Take((int?)Dynamic["synchronous_node_count"] ?? 1),
+            "on" => Replicas.Take(Count),
             "quorum" => Replicas.Where(r => CountedFrom.GetValueOrDefault(r) <= clock.GetUtcNow()),
             _ => [],
         };
+
+    /// <summary>The replicas that were synchronous when the leader last had any. Null if replication is asynchronous.</summary>
+    public Voters? Voters =>
+        Mode is "on" or "quorum" && _lastLeader is not null ? new(_lastLeader, _voters, Math.Min(_voters.Length, Count)) : null;
+
+    public bool CommitsWait =>
+        Mode is "on" or "quorum"
+        && (bool?)Dynamic["synchronous_mode_strict"] == true
+        && Dynamic[ClusterRecord.Unreplicated] is null
+        && !Replicas.Any();
 
     /// <summary>From when on the leader counts on a replica that streams already, with quorum commit.</summary>
     public Dictionary<string, DateTimeOffset> CountedFrom { get; } = [];
@@ -83,6 +95,8 @@ internal sealed class InMemoryPatroni(TimeProvider clock, Func<string, string?> 
     /// <summary>Whether the leader follows the one of another cluster.</summary>
     public bool IsStandby => Dynamic["standby_cluster"] is not null;
 
+    private int Count => (int?)Dynamic["synchronous_node_count"] ?? 1;
+
     private JsonObject Parameters => Dynamic["postgresql"]?["parameters"] as JsonObject ?? [];
 
     private IEnumerable<string> Replicas => _members.Keys.Where(m => m != Leader && Runs(m));
@@ -91,6 +105,11 @@ internal sealed class InMemoryPatroni(TimeProvider clock, Func<string, string?> 
     /// <param name="bootstrap">The dynamic configuration that the first member of a new cluster brings.</param>
     public void Settle(IEnumerable<string> names, Func<JsonObject> bootstrap)
     {
+        if (Leader is not null && Synchronous.ToArray() is [_, ..] voters)
+        {
+            _voters = voters;
+            Dynamic.Remove(ClusterRecord.Unreplicated);
+        }
         HashSet<string> there = [.. names.Where(n => task(n) is not null)];
         string? standby = Synchronous.FirstOrDefault(there.Contains) ?? Replicas.FirstOrDefault(there.Contains);
         foreach (string gone in _members.Keys.Where(m => !there.Contains(m) || _members[m].Task != task(m)).ToList())

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using HAPostgres.Runtime.Etcd;
 
 namespace HAPostgres.InMemory;
 
@@ -157,7 +158,8 @@ internal sealed class InMemoryRecord(TimeProvider clock, InMemoryRaft raft, Func
         Keys = Keys with { Reports = Keys.Reports.SetItem(member, report) };
     }
 
-    public JobAnswer Read(JsonObject configuration) => JobAnswer.Of(Keys.Read(Members, configuration.ToJsonString()));
+    public JobAnswer Read(JsonObject configuration, Voters? voters) =>
+        JobAnswer.Of(Keys.Read(Members, configuration.ToJsonString()) with { Voters = voters });
 
     public JobAnswer Examine(string member)
     {

@@ -129,6 +129,7 @@ public sealed class RaisedAlertTests(MonitoredSwarm swarm)
                 "EtcdNearlyFull",
                 .. Each("ProxySeesNoReplica haproxy"),
                 "NoFailoverPossible",
+                $"CommitsWait patroni-{leader}",
                 $"ReplicationStopped patroni-{replicas[1]}",
                 $"PostgresNotRunning patroni-{replicas[0]}",
                 $"PostgresNotSeen patroni-{replicas[0]}",

@@ -24,11 +24,12 @@ public class FailoverCommandTests
         VirtualTime.Run(async clock =>
         {
             using InMemoryCluster cluster = await CommandRun.LeaderlessAsync(clock);
+            cluster.Patroni.Behind["patroni-c"] = 8;
             string before = cluster.Picture();
             string[] confirmation = typed is null ? [] : ["--confirm", typed];
             await cluster.RefusesAsync(
                 ExitCode.NotConfirmed,
-                "permanently lost",
+                "will lose the acknowledged commits",
                 FailoverCommand.Definition,
                 ["--to", "patroni-c", "--yes", .. confirmation]
             );
@@ -78,7 +79,7 @@ public class FailoverCommandTests
         VirtualTime.Run(static async clock =>
         {
             using InMemoryCluster cluster = await CommandRun.LeaderlessAsync(clock);
-            cluster.Once(before: false, "orders-member-probe-", () => cluster.Patroni.Dynamic["synchronous_mode"] = false);
+            cluster.Once(before: false, "orders-api-", () => cluster.Patroni.Dynamic["synchronous_mode"] = false);
             await cluster.RefusesAsync(
                 ExitCode.NotConfirmed,
                 "could now be lost: patroni-b was not synchronous",
@@ -123,24 +124,6 @@ public class FailoverCommandTests
             Assert.Equal(before, cluster.Picture());
         });
 
-    /// <summary>A manifest that was edited and not deployed does not say for whom commits wait.</summary>
-    [Fact]
-    public void Of_a_quorum_that_runs_the_role_alone_says_nothing_whatever_the_manifest_says() =>
-        VirtualTime.Run(static async clock =>
-        {
-            using InMemoryCluster cluster = await CommandRun.LeaderlessAsync(clock);
-            cluster.Patroni.Dynamic["synchronous_mode"] = "quorum";
-            cluster.Patroni.Behind["patroni-b"] = 8;
-            await cluster.RefusesAsync(
-                ExitCode.NotConfirmed,
-                "patroni-b may have received less WAL",
-                FailoverCommand.Definition,
-                "--to",
-                "patroni-b",
-                "--yes"
-            );
-        });
-
     [Fact]
     public void A_replica_that_falls_behind_another_while_the_question_stands_is_not_promoted() =>
         VirtualTime.Run(static async clock =>
@@ -176,7 +159,15 @@ public class FailoverCommandTests
         {
             using InMemoryCluster cluster = await CommandRun.LeaderlessAsync(clock);
             cluster.Patroni.Silent.Add("patroni-b");
-            await cluster.RefusesAsync(ExitCode.Failed, "on patroni-b: could not connect", FailoverCommand.Definition, "--yes");
+            await cluster.RefusesAsync(
+                ExitCode.Failed,
+                "on patroni-b: could not connect",
+                FailoverCommand.Definition,
+                "--to",
+                "patroni-b",
+                "--confirm",
+                "patroni-b"
+            );
             Assert.Null(cluster.Patroni.Leader);
         });
 
@@ -203,7 +194,11 @@ public class FailoverCommandTests
         VirtualTime.Run(static async clock =>
         {
             using InMemoryCluster cluster = await CommandRun.LeaderlessAsync(clock);
-            cluster.Once(before: false, "orders-api-", () => cluster.Patroni.Broken.Add("patroni-c"));
+            cluster.Swarm.AfterChange = (_, _) =>
+            {
+                if (cluster.Patroni.Leader is not null)
+                    cluster.Patroni.Broken.Add("patroni-c");
+            };
             await cluster.RefusesAsync(
                 ExitCode.TimedOut,
                 "The cluster is not healthy after 60 s: patroni-c: the replica is not streaming (state starting)",

@@ -3,6 +3,7 @@ using System.Globalization;
 using HAPostgres.Runtime.Cli;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Commands;
+using HAPostgres.Runtime.Etcd;
 using HAPostgres.Runtime.Patroni;
 using HAPostgres.Runtime.Planning;
 using HAPostgres.Runtime.Proxies;
@@ -90,58 +91,42 @@ public class OperationsTests
     }
 
     [Theory]
-    [InlineData(1, "b 3/8, c 3/8", "", "b c")]
-    [InlineData(1, "b 3/8, c 3/16", "", "c")]
-    [InlineData(1, "b 4/8, c 3/16", "", "b")] // A later timeline begins behind the end of the earlier one.
-    [InlineData(1, "b 3/8", "", "")] // The row may be on the one that is silent.
-    [InlineData(1, "b 3/8", "a", "")]
-    [InlineData(1, "b 3/8", "c", "")] // Which of the others led is not known.
-    [InlineData(1, "b 3/8", "a c", "b")] // No commit waited for any other.
-    [InlineData(2, "b 3/8", "", "b")] // A commit waits for both.
-    [InlineData(1, "", "", "")]
-    public void Of_a_quorum_a_replica_has_every_row_that_received_as_much_as_all_that_may_have_it(
-        int count,
+    [InlineData("b c", 1, "b 3/8, c 3/8", "b c")]
+    [InlineData("b c", 1, "b 3/8, c 3/16", "c")]
+    [InlineData("b c", 1, "b 4/8, c 3/16", "b")] // A later timeline begins behind the end of the earlier one.
+    [InlineData("b c", 1, "b 3/8", "")] // The row may be on the one that is silent.
+    [InlineData("b c", 1, "a 3/8, b 3/8", "b")] // The former leader has every row.
+    [InlineData("b c", 2, "b 3/8", "b")] // A commit waits for both.
+    [InlineData("b", 1, "b 3/8, c 3/16", "b c")]
+    [InlineData("b", 1, "c 3/16", "")]
+    [InlineData("", 0, "b 3/8, c 3/8", "")]
+    [InlineData("b c", 1, "", "")]
+    public void A_replica_has_every_row_if_it_has_received_as_much_as_enough_voters(
+        string names,
+        int copies,
         string answers,
-        string others,
         string complete
     )
     {
-        ClusterTopology topology = Example.Topology with { Patroni = Example.Topology.Patroni with { SynchronousNodeCount = count } };
+        Voters voters = new("a", names.Split(' ', StringSplitOptions.RemoveEmptyEntries), copies);
         ReceivedWal wal = new(
             answers
                 .Split(", ", StringSplitOptions.RemoveEmptyEntries)
                 .ToDictionary(
-                    static a => $"patroni-{a[0]}",
+                    static a => a[..1],
                     static a => (long.Parse(a[2..3], CultureInfo.InvariantCulture), long.Parse(a[4..], CultureInfo.InvariantCulture))
                 )
         );
-        ClusterView view = new(
-            [
-                .. wal.Positions.Keys.Select(static n => new MemberView(n, "quorum_standby", "running", 3, 0, false)),
-                .. others
-                    .Split(' ', StringSplitOptions.RemoveEmptyEntries)
-                    .Select(static o => new MemberView($"patroni-{o}", "replica", "stopped", null, null, false)),
-            ],
-            Paused: true
-        );
-        Assert.Equal(
-            complete,
-            string.Join(' ', "bc".Select(static c => $"{c}").Where(m => wal.IsComplete(topology, view, $"patroni-{m}")))
-        );
+        Assert.Equal(complete, string.Join(' ', "b c".Split(' ').Where(m => voters.AreRepresentedBy(wal.CoveredBy(m)))));
     }
 
-    [Fact]
-    public void A_leader_that_was_never_synchronous_is_not_taken_for_the_missing_replica()
-    {
-        PatroniTopology patroni = Example.Topology.Patroni;
-        ClusterTopology topology = Example.Topology with
-        {
-            Patroni = patroni with { Members = new([patroni.Members[0] with { NoSync = true }, .. patroni.Members.Skip(1)]) },
-        };
-        ReceivedWal wal = new(new Dictionary<string, (long, long)> { ["patroni-b"] = (3, 8) });
-        ClusterView view = new([new MemberView("patroni-b", "quorum_standby", "running", 3, 0, false)], Paused: true);
-        Assert.False(wal.IsComplete(topology, view, "patroni-b"));
-    }
+    [Theory]
+    [InlineData("", 0, "the former leader a")]
+    [InlineData("b c", 1, "c or the former leader a")]
+    [InlineData("b c d e", 3, "c or d or e or the former leader a")]
+    [InlineData("b c d e", 2, "2 of c, d, e, or the former leader a")]
+    public void The_awaited_members_complete_the_quorum(string names, int copies, string awaited) =>
+        Assert.Equal(awaited, new Voters("a", names.Split(' ', StringSplitOptions.RemoveEmptyEntries), copies).Awaited(["b"]));
 
     [Fact]
     public void The_gap_counts_only_what_ends_after_the_fault()

@@ -10,6 +10,7 @@ internal static class PatroniAlerts
         [
             .. Leadership(topology),
             .. topology.Patroni.Members.Count > 1 ? [NoFailoverPossible(topology)] : Array.Empty<Alert>(),
+            .. topology.Patroni.SynchronousModeStrict ? WithoutReplica() : [],
             .. Replication(topology),
             new(
                 "UpgradeUnfinished",
@@ -118,11 +119,33 @@ internal static class PatroniAlerts
             FiveMinutes,
             topology.Patroni.SynchronousMode == SynchronousMode.Off || topology.StandbyOf is not null
                 ? "max by (cluster) (patroni_replica{$} * patroni_postgres_streaming{$}) == 0"
-                : "max by (cluster) (patroni_sync_standby{$} + patroni_quorum_standby{$}) == 0",
+                : "max by (cluster) ((patroni_sync_standby{$} + patroni_quorum_standby{$}) * patroni_postgres_streaming{$}) == 0",
             "No replica is known to be eligible for failover",
             "If the leader fails, the cluster is unavailable until the leader recovers.",
             "Check the replicas with `hapg status`. If a replica cannot catch up, rebuild it with `hapg reinit MEMBER`."
         );
+
+    private static Alert[] WithoutReplica() =>
+        [
+            new(
+                "CommitsWait",
+                Critical,
+                Minute,
+                "hapostgres_commits_waiting{$} == 1",
+                $"Commits on {Instance} wait, because no replica is streaming",
+                "Writes are unavailable until a replica streams.",
+                "Run `hapg doctor` to repair a replica. To accept commits that only the leader has, run `hapg resume --unreplicated`."
+            ),
+            new(
+                "CommitsUnreplicated",
+                Critical,
+                default,
+                "hapostgres_commits_unreplicated{$} == 1",
+                $"{Instance} acknowledges commits that no replica has",
+                "An operator has run `hapg resume --unreplicated`. The commits are lost if the leader's disk fails.",
+                "Run `hapg doctor` to repair a replica. The exception ends when a replica streams."
+            ),
+        ];
 
     private static IEnumerable<Alert> Replication(ClusterTopology topology)
     {

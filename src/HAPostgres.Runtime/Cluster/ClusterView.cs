@@ -40,6 +40,9 @@ internal sealed record MemberView(string Name, string Role, string State, long? 
 
     public bool IsLeader => LeadsAs(Role);
 
+    /// <summary>Whether its PostgreSQL accepts connections.</summary>
+    public bool IsRunning => State is "running" or "streaming" or FromArchive;
+
     public bool IsSynchronous => IsDesignated || IsOfQuorum;
 
     /// <summary>Whether every commit waits for this replica, as in the mode "on".</summary>

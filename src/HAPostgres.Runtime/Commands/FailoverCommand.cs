@@ -12,7 +12,7 @@ internal static class FailoverCommand
 {
     private static readonly Option<string?> s_to = new("--to")
     {
-        Description = "Member to promote. Default: the synchronous replica or, in quorum mode, the replica that has received the most WAL.",
+        Description = "Member to promote. Default: the replica that has received the most WAL.",
         HelpName = "member",
     };
     private static readonly Option<string?> s_confirm = new("--confirm")
@@ -24,7 +24,8 @@ internal static class FailoverCommand
     public static CommandDefinition Definition { get; } =
         new(
             "failover",
-            "Promote a replica when the cluster has no leader. Commits that the replica has not received are lost. "
+            "Promote a replica when the cluster has no leader. The cluster loses the commits that the replica has not received. "
+                + "A member that has such commits stays stopped when it returns. "
                 + "If a leader is running, use 'switchover'.",
             RunAsync
         )
@@ -40,6 +41,7 @@ internal static class FailoverCommand
         Election election = new(context, await new StateReader(context).StackAsync(cancel));
         string leader = await election.ForceAsync(to, confirm, cancel) ?? await Failover.RunAsync(context, to, confirm, cancel);
         context.Report.Good("failover", $"{leader} is the leader");
+        await UnreplicatedCommits.WarnIfWaitingAsync(context, cancel);
         context.Report.Json(new { Leader = leader });
         return ExitCode.Success;
     }

@@ -102,7 +102,7 @@ internal sealed class Causes(ClusterTopology deployed, ClusterState state)
             (Area.Etcd, _) or (_, ServiceKind.Etcd) => !etcdServes,
             (_, ServiceKind.Proxy or ServiceKind.Pooler) => symptom.Id != "repository-error",
             (_, ServiceKind.Backup) => symptom.Id is "unread" or "test-failed",
-            _ => affectsLeader || symptom.Id is "synchronous" or "commits-wait" or "test-failed",
+            _ => affectsLeader || symptom.Id is "synchronous" or "test-failed",
         };
     }
 

@@ -56,7 +56,7 @@ internal sealed class Gate
 
     /// <summary>As <see cref="Members"/>, but only for the members whose PostgreSQL server was running in an earlier view.</summary>
     public static Gate MembersRunningIn(ClusterView before) =>
-        MembersExcept(name => !before.Members.Any(m => m.Name == name && m.State is "streaming" or "running" or MemberView.FromArchive));
+        MembersExcept(name => !before.Members.Any(m => m.Name == name && m.IsRunning));
 
     /// <summary>The member is the running leader, or it streams.</summary>
     public static Gate Serving(string member) =>

@@ -29,7 +29,7 @@ internal sealed class MemberRules(ClusterTopology manifest, ClusterState state) 
     public IEnumerable<Finding> Leader()
     {
         if (View is { Leader: null })
-            yield return Symptom("no-leader", "patroni", "the cluster has no leader and cannot accept writes")
+            yield return Symptom("no-leader", "patroni", $"the cluster has no leader and cannot accept writes{Awaited(View)}")
                 .Advise("Check the members' 'logs' for the cause.")
                 .Advise("Only if the member with the latest commits is permanently lost, run 'failover --to <member>'.")
                 .Advise("That command can lose commits.")
@@ -53,7 +53,7 @@ internal sealed class MemberRules(ClusterTopology manifest, ClusterState state) 
         bool hasCandidate = view.Replicas.Any(r => Streams(r) && !r.IsSynchronous && Declared(r)?.MayBeSynchronous != false);
         string some = $"{actual} of {wanted} replicas";
         if (actual < wanted && (hasCandidate || !awaited))
-            yield return Warning("synchronous", "patroni", $"{some} are synchronous, so a failover could lose commits")
+            yield return Warning("synchronous", "patroni", $"{some} are synchronous, so automatic failover may not be possible")
                 .Advise("No action is needed once the replicas stream again.")
                 .As(FindingRole.Symptom)
                 .Fails("synchronous");
@@ -83,6 +83,14 @@ internal sealed class MemberRules(ClusterTopology manifest, ClusterState state) 
             .. absent.Select(name => Absent(name, view).Fails("replicas")),
             .. view.Replicas.Select(r => Of(r, view.Leader)).OfType<Finding>(),
         ];
+    }
+
+    private string Awaited(ClusterView view)
+    {
+        string[] running = [.. view.Members.Where(static m => m.IsRunning).Select(static m => m.Name)];
+        return State.Record.Known is { Lost: false, Voters: { } voters } && !voters.AreRepresentedBy(running)
+            ? $". It waits for {voters.Awaited(running)}, because the running members may lack acknowledged commits"
+            : "";
     }
 
     private IEnumerable<Finding> PendingRestarts() =>

@@ -1,3 +1,4 @@
+using HAPostgres.Runtime.Etcd;
 using HAPostgres.Runtime.Planning;
 using HAPostgres.Runtime.Postgres;
 using HAPostgres.Runtime.Probes;
@@ -9,6 +10,12 @@ namespace HAPostgres.Runtime.Diagnosis;
 /// <summary>The errors that the servers and their logs show. They explain why a member does not serve.</summary>
 internal sealed class ServerRules(ClusterTopology manifest, ClusterState state) : Rules(manifest, state)
 {
+    /// <summary>It is no symptom, because the remedy of its cause would replace the advice on how to continue without a replica.</summary>
+    public static Finding CommitsWait(string leader) =>
+        Problem("commits-wait", leader, "commits wait, because no synchronous replica is connected")
+            .Advise("Bring back a replica.")
+            .Advise("To accept commits that only the leader has until then, run 'resume --unreplicated'.");
+
     public override IEnumerable<Finding> Find()
     {
         if (State.History.Known is { Follows: false } history)
@@ -42,8 +49,14 @@ internal sealed class ServerRules(ClusterTopology manifest, ClusterState state) 
         foreach (ServerAccess server in State.Access.Known ?? [])
         {
             if (server.CommitsWait)
-                yield return Symptom("commits-wait", server.Name, "commits wait, because no synchronous replica is connected")
-                    .Advise("Bring back a replica.");
+                yield return CommitsWait(server.Name);
+            else if (server.Primary && State.Record.Known?.ParseConfiguration()?[ClusterRecord.Unreplicated] is not null)
+                yield return Problem(
+                        "commits-unreplicated",
+                        server.Name,
+                        "commits are acknowledged without a replica, as an operator allowed"
+                    )
+                    .Advise("Bring back a replica. The exception ends when a replica streams.");
             if (server.Primary && server.Blocks(Deployed) is { } setting)
                 yield return Repair(Symptom("blocking-setting", server.Name, $"{setting} makes {AccessBarrier.Rejected(setting)} fail"));
         }

@@ -22,9 +22,15 @@ internal sealed record ClusterRecord(
     Dictionary<string, string> Diverged
 )
 {
+    /// <summary>The entry of the dynamic configuration that lets a leader without replicas commit. The leader removes it.</summary>
+    public const string Unreplicated = "hapostgres_unreplicated";
+
     public const string Missing = "etcd has lost the cluster's state or may have an outdated copy";
     public const string BringBack = "Bring back each of these members with its data. If noFailover excludes it, change the manifest.";
     public const string AcceptLoss = "To continue without that data, run 'failover', which can lose commits and asks for a member's name.";
+
+    /// <summary>Null if replication is asynchronous.</summary>
+    public Voters? Voters { get; init; }
 
     public string Reason => $"{Missing}, and no member may lead yet: {Risks}";
 

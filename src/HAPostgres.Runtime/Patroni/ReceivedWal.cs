@@ -13,31 +13,18 @@ internal sealed record ReceivedWal(IReadOnlyDictionary<string, (long Timeline, l
 {
     public static ReceivedWal None { get; } = new(new Dictionary<string, (long, long)>());
 
-    /// <summary>Asks all replicas of a quorum.</summary>
+    /// <summary>Asks all running replicas.</summary>
     public static async Task<ReceivedWal> AskAsync(CommandContext context, ClusterView view, CancellationToken cancel)
     {
-        List<string> names = [.. view.Replicas.Where(static r => r.IsSynchronous).Select(static r => r.Name)];
+        List<string> names = [.. view.Replicas.Where(static r => r.IsRunning).Select(static r => r.Name)];
         return names.Count == 0 ? None : Read(await PatroniApi.AskEachAsync(context, "GET", "/patroni", "", names, cancel));
     }
 
-    /// <summary>
-    /// Whether a replica has every acknowledged row: it has received as much as any of the quorum that answered, and those of which nothing
-    /// is known are too few to be the only ones with a row.
-    /// </summary>
-    /// <param name="view">Names those that commits wait for. A member that is not in it may have been one of them.</param>
-    public bool IsComplete(ClusterTopology topology, ClusterView view, string member)
-    {
-        if (!Positions.TryGetValue(member, out (long, long) own) || Positions.Values.Any(other => other.CompareTo(own) > 0))
-            return false;
-        HashSet<string> known = [.. view.Members.Where(static m => !m.IsSynchronous).Select(static m => m.Name), .. Positions.Keys];
-        int unknown = topology.Patroni.Members.Count(m => m.MayBeSynchronous && !known.Contains(m.Name));
-        // No commit waited for the leader. Where all that are seen are of the quorum, it is one of those that are not; it counts above
-        // unless it may have been one that is never synchronous.
-        IEnumerable<PatroniMember> unseen = topology.Patroni.Members.Where(m => view.Members.All(v => v.Name != m.Name));
-        if (view.Members.All(static m => m.IsSynchronous) && unseen.Where(static m => m.MayLead).All(static m => m.MayBeSynchronous))
-            unknown--;
-        return unknown < topology.Patroni.SynchronousNodeCount;
-    }
+    /// <summary>The member, and those that have no WAL that it lacks. Empty if the member's position is unknown.</summary>
+    public string[] CoveredBy(string member) =>
+        Positions.TryGetValue(member, out (long, long) own)
+            ? [.. Positions.Where(other => other.Value.CompareTo(own) <= 0).Select(static other => other.Key)]
+            : [];
 
     public override string ToString() =>
         Positions.Count == 0

@@ -65,7 +65,10 @@ internal sealed record AlertCase(string Alert, string[] Fires, string[] Silent, 
         ),
         new("UnplannedFailover", NewLeader(0), NewLeader(1)),
         new("UnplannedFailover", NewLeader(0), NewLeader(0)[2..]),
-        new("NoFailoverPossible", Members("patroni_quorum_standby", 0, 0), Members("patroni_quorum_standby", 0, 1)),
+        new("NoFailoverPossible", Voter(isVoter: 0, streams: 1), Voter(isVoter: 1, streams: 1)),
+        new("NoFailoverPossible", Voter(isVoter: 1, streams: 0), Voter(isVoter: 1, streams: 1)),
+        new("CommitsWait", ["hapostgres_commits_waiting{$} 1x999"], ["hapostgres_commits_waiting{$} 0x999"]),
+        new("CommitsUnreplicated", ["hapostgres_commits_unreplicated{$} 1x999"], ["hapostgres_commits_unreplicated{$} 0x999"]),
         new("MaintenanceMode", ["patroni_is_paused{$} 1x999"], ["patroni_is_paused{$} 1x50 0x5 1x50"]),
         new("PostgresNotRunning", ["patroni_postgres_running{$} 0x999"], ["patroni_postgres_running{$} 1x999"]),
         new("RestartPending", ["patroni_pending_restart{$} 1x999"], ["patroni_pending_restart{$} 0x999"]),
@@ -209,6 +212,9 @@ internal sealed record AlertCase(string Alert, string[] Fires, string[] Silent, 
             "patroni_xlog_replayed_location{$,instance=\"a\"} 0x999",
             "patroni_xlog_replayed_location{$,instance=\"b\"} 5000000000x999",
         ];
+
+    private static string[] Voter(int isVoter, int streams) =>
+        [.. Members("patroni_quorum_standby", 0, isVoter), $"patroni_postgres_streaming{{$,instance=\"b\"}} {streams}x999"];
 
     private static string[] Streaming(int streams) =>
         [

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Diagnosis;
+using HAPostgres.Runtime.Etcd;
 using HAPostgres.Runtime.Patroni;
 
 namespace HAPostgres.Runtime.Workflows.Leaders;
@@ -20,7 +21,7 @@ internal static class Failover
             );
         else
             context.Report.ConfirmTyped(
-                $"{candidate.Because}. Acknowledged commits that did not reach it will be permanently lost.",
+                $"{candidate.Because}. The cluster will lose the acknowledged commits that did not reach it.",
                 candidate.Name,
                 confirm
             );
@@ -55,24 +56,19 @@ internal static class Failover
                 $"{leader.Name} is the leader and is running. 'failover' is only for a cluster without a leader.",
                 "Run 'switchover' to change the leader without data loss."
             );
-        // The mode that runs, not the manifest's: an edit that is not deployed changes nothing about who has a row.
-        bool quorum = view.Members.Any(static m => m.IsOfQuorum);
-        ReceivedWal wal = quorum ? await ReceivedWal.AskAsync(context, view, cancel) : ReceivedWal.None;
-        MemberView member = to is null ? Best(topology, view, wal) : CandidateChoice.Find(topology, view, to);
-        bool complete = quorum ? wal.IsComplete(topology, view, member.Name) : member.IsSynchronous;
-        return new Candidate(
-            member.Name,
-            complete,
-            !quorum ? $"{member.Name} {(complete ? "was" : "was not")} synchronous"
-                : complete ? $"{member.Name} has received at least as much WAL as every other quorum replica"
-                : $"{member.Name} may have received less WAL than another quorum replica ({wal})"
-        );
+        Voters? voters = (await ClusterRecord.ReadAsync(context, cancel)).Voters;
+        ReceivedWal wal = voters is null ? ReceivedWal.None : await ReceivedWal.AskAsync(context, view, cancel);
+        string name = (to is null ? Best(topology, view, wal) : CandidateChoice.Find(topology, view, to)).Name;
+        string[] covered = wal.CoveredBy(name);
+        return voters is null ? new(name, false, $"{name} was not synchronous")
+            : voters.AreRepresentedBy(covered) ? new(name, true, $"{name} has received all WAL that a synchronous replica has confirmed")
+            : new(name, false, $"{name} may have received less WAL than {voters.Awaited(covered)} ({wal})");
     }
 
     internal static MemberView Best(ClusterTopology topology, ClusterView view, ReceivedWal wal) =>
         view.Replicas.Where(r => topology.Patroni.Members.FirstOrDefault(m => m.Name == r.Name) is not { NoFailover: true })
-            .OrderByDescending(static r => r.IsSynchronous)
-            .ThenByDescending(r => wal.Positions.GetValueOrDefault(r.Name))
+            .OrderByDescending(r => wal.Positions.GetValueOrDefault(r.Name))
+            .ThenByDescending(static r => r.IsSynchronous)
             .ThenByDescending(static r => r.Timeline ?? 0)
             .ThenBy(static r => r.ReceiveLag ?? long.MaxValue)
             .ThenBy(static r => r.Name, StringComparer.Ordinal)

@@ -154,6 +154,7 @@ internal sealed class MemberDiverged()
             """
             for host in $(others $leader); do docker service scale --detach orders_patroni-$host=0; done
             for host in $(others $leader); do await '[[ -z $(container $host) ]]'; done
+            hapg resume --unreplicated --confirm orders
             """
         );
         await cluster.Bash(
