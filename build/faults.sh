@@ -5,7 +5,8 @@
 #                     [--transaction-pooling]                        use transaction pooling instead of session pooling
 #                     [--during-rotation]                            inject faults during an incomplete password rotation
 #   build/faults.sh --random SEED [--minutes N=10]                   run a series of random faults; the seed determines their order
-#                     [--runs N=1]                                   run N series with consecutive seeds
+#                     [--faults N]                                   end the series after N faults instead of a time
+#                     [--runs N=1]                                   run N series with consecutive seeds on one cluster
 #                     [--etcd-host-port]                             set etcd.hostPort in the manifest
 #   build/faults.sh --hand-written [FAULT...] [--runs N=1]           measure the baseline: the same settings with unpatched programs
 #   build/faults.sh --compare [FAULT...] [--runs N=1]                alternate with the baseline; by default, run the main faults

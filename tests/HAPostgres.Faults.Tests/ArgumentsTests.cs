@@ -62,6 +62,8 @@ public class ArgumentsTests
         Assert.Null(arguments.Mistake);
         Assert.Equal((0, 3), (arguments.Seed, arguments.Minutes));
         Assert.Equal(20, Arguments.Parse(["--random", "1", "--runs", "20"], s_known).Runs);
+        Assert.Null(arguments.FaultCount);
+        Assert.Equal(20, Arguments.Parse(["--random", "1", "--faults", "20"], s_known).FaultCount);
         Assert.False(arguments.EtcdHostPort);
         Assert.True(Arguments.Parse(["--random", "0", "--etcd-host-port"], s_known).EtcdHostPort);
         Assert.Null(Arguments.Parse([], s_known).Seed);
@@ -96,6 +98,17 @@ public class ArgumentsTests
     [InlineData("not '16'", "--version", "16")]
     [InlineData("--random must be an integer seed from 0 to 2147483547, not 'x'", "--random", "x")]
     [InlineData("--minutes must be an integer from 1 to 1000, not '0'", "--random", "1", "--minutes", "0")]
+    [InlineData("--faults must be an integer from 1 to 1000, not '0'", "--random", "1", "--faults", "0")]
+    [InlineData("--faults requires --random SEED, and cannot be combined with --minutes", "--faults", "5")]
+    [InlineData(
+        "--faults requires --random SEED, and cannot be combined with --minutes",
+        "--random",
+        "1",
+        "--faults",
+        "5",
+        "--minutes",
+        "5"
+    )]
     [InlineData("--minutes requires --random SEED", "--minutes", "5")]
     [InlineData("--etcd-host-port requires --random SEED", "host-cut-40", "--etcd-host-port")]
     [InlineData("--random cannot be combined", "--random", "1", "host-cut-40")]

@@ -17,7 +17,59 @@ public class SeriesTests
 
     [Fact]
     public void Every_fault_comes_on_every_host() =>
-        Assert.Equal(3 * SeriesFault.All.Count, s_many.Select(static s => (s.Fault, s.Host)).Distinct().Count());
+        Assert.Equal(
+            3 * SeriesFault.All.Count,
+            s_many.Where(static s => s.Faults.Count == 1).Select(static s => (s.Faults[0].Fault, s.Faults[0].Host)).Distinct().Count()
+        );
+
+    [Fact]
+    public void Twenty_faults_leave_only_a_lagging_replica_twice() => Assert.All(Enumerable.Range(0, 50), static seed =>
+        {
+            SeriesStep[] steps = [.. SeriesPlan.Of(seed).Take(16)];
+            var overlaps = steps.Select(static s => s.Faults).Where(static f => f.Count > 1).ToArray();
+
+            Assert.Equal((20, 2), (steps.Sum(static s => s.Faults.Count), overlaps.Length));
+            Assert.All(overlaps, static faults =>
+            {
+                Assert.Equal((SeriesFault.Slowed, SeriesFault.StoppedDuringLoad), (faults[0].Fault, faults[1].Fault));
+                Assert.Equal([1, 2], faults.Take(2).Select(static f => f.Host).Order());
+                Assert.Equal(0, faults[2].Host);
+                Assert.True(faults[2].Hold >= TimeSpan.FromSeconds(30));
+                Assert.All(faults, static f => Assert.NotNull(f.Fault.Heal));
+            });
+        });
+
+    [Fact]
+    public void A_series_ends_after_its_faults_or_its_minutes()
+    {
+        SeriesResult timed = new(7, 10, EtcdHostPort: false, 50, []),
+            counted = timed with { Faults = 20 };
+
+        Assert.Equal((false, true), (timed.IsOver(TimeSpan.FromMinutes(9), 99), timed.IsOver(TimeSpan.FromMinutes(10), 1)));
+        Assert.Equal((false, true), (counted.IsOver(TimeSpan.FromHours(1), 19), counted.IsOver(TimeSpan.Zero, 20)));
+        Assert.Equal("--random 7 --faults 20", counted.Name());
+    }
+
+    [Theory]
+    [InlineData(0, 0, 0, 0)]
+    [InlineData(3, 0, 0, 1)]
+    [InlineData(0, 1, 0, 1)]
+    [InlineData(0, 0, 1, 1)]
+    public void A_cluster_may_wait_for_a_member_but_must_keep_every_row(int lost, int lostUnits, int doubledUnits, int problems)
+    {
+        FaultResult series = Series(worstCase: 20, Gap(next: 60) with { MayWait = true });
+        RunResult run = series.Runs[0] with { Lost = lost, Units = new(100, ["timeout"], lostUnits, doubledUnits, 33) };
+
+        Assert.Equal(problems, Verdict.Of(series with { Runs = [run] }).Count());
+    }
+
+    [Fact]
+    public void A_short_wait_does_not_excuse_an_exception_of_the_client()
+    {
+        FaultResult series = Series(worstCase: 50, Gap(next: 60) with { MayWait = true });
+
+        Assert.Single(Verdict.Of(series with { Runs = [series.Runs[0] with { Units = new(100, ["timeout"], 0, 0, 33) }] }));
+    }
 
     [Fact]
     public void A_fault_comes_seconds_or_minutes_after_the_one_before()

@@ -10,6 +10,7 @@ internal sealed record Arguments(IReadOnlyList<string> Faults, int Runs, int Ver
     private const int MostRuns = 100;
     private const int MostSeed = int.MaxValue - MostRuns;
     private const int MostMinutes = 1000;
+    private const int MostFaults = 1000;
     private const string HandWrittenOption = "--hand-written";
     private const string CompareOption = "--compare";
     private const string ReleaseOption = "--release";
@@ -22,6 +23,9 @@ internal sealed record Arguments(IReadOnlyList<string> Faults, int Runs, int Ver
 
     /// <summary>How long a series goes on.</summary>
     public int Minutes { get; private init; }
+
+    /// <summary>The number of faults that ends a series instead of <see cref="Minutes"/>.</summary>
+    public int? FaultCount { get; private init; }
 
     /// <summary>Whether etcd's members have <c>etcd.hostPort</c> in a series.</summary>
     public bool EtcdHostPort { get; private init; }
@@ -63,7 +67,7 @@ internal sealed record Arguments(IReadOnlyList<string> Faults, int Runs, int Ver
         for (int i = 0; i < args.Count; i++)
         {
             string argument = args[i];
-            if (argument is "--runs" or "--version" or "--random" or "--minutes")
+            if (argument is "--runs" or "--version" or "--random" or "--minutes" or "--faults")
             {
                 string value = ++i < args.Count ? args[i] : "";
                 if (!int.TryParse(value, NumberStyles.None, CultureInfo.InvariantCulture, out int number))
@@ -74,6 +78,7 @@ internal sealed record Arguments(IReadOnlyList<string> Faults, int Runs, int Ver
                     "--version" when number is not (15 or 17 or 18) => "--version must be 15, 17 or 18",
                     "--random" when number is < 0 or > MostSeed => $"--random must be an integer seed from 0 to {MostSeed}",
                     "--minutes" when number is < 1 or > MostMinutes => $"--minutes must be an integer from 1 to {MostMinutes}",
+                    "--faults" when number is < 1 or > MostFaults => $"--faults must be an integer from 1 to {MostFaults}",
                     _ => null,
                 };
                 if (wrong is not null)
@@ -95,7 +100,7 @@ internal sealed record Arguments(IReadOnlyList<string> Faults, int Runs, int Ver
             else if (argument.StartsWith('-'))
             {
                 return Wrong(
-                    $"unknown option '{argument}'. Options: --runs N, --version 15|17|18, --random SEED, --minutes N, "
+                    $"unknown option '{argument}'. Options: --runs N, --version 15|17|18, --random SEED, --minutes N, --faults N, "
                         + $"{EtcdHostPortOption}, {TransactionPoolingOption}, {DuringRotationOption}, {HandWrittenOption}, "
                         + $"{CompareOption}, {ReleaseOption} COMMIT, --list and --page"
                 );
@@ -133,6 +138,9 @@ internal sealed record Arguments(IReadOnlyList<string> Faults, int Runs, int Ver
         int? seed = numbers.TryGetValue("--random", out int given) ? given : null;
         if (seed is null && numbers.ContainsKey("--minutes"))
             return Wrong("--minutes requires --random SEED");
+        int? faultCount = numbers.TryGetValue("--faults", out int count) ? count : null;
+        if (faultCount is not null && (seed is null || numbers.ContainsKey("--minutes")))
+            return Wrong("--faults requires --random SEED, and cannot be combined with --minutes");
         bool etcdHostPort = args.Contains(EtcdHostPortOption);
         if (seed is null && etcdHostPort)
             return Wrong($"{EtcdHostPortOption} requires --random SEED");
@@ -144,6 +152,7 @@ internal sealed record Arguments(IReadOnlyList<string> Faults, int Runs, int Ver
             Release = release,
             Seed = seed,
             Minutes = numbers.GetValueOrDefault("--minutes", 10),
+            FaultCount = faultCount,
             EtcdHostPort = etcdHostPort,
             TransactionPooling = args.Contains(TransactionPoolingOption),
             DuringRotation = duringRotation,

@@ -26,9 +26,8 @@ internal static class NetworkFaults
             Name = "leader-replicas-cut",
             What = "the leader is partitioned from both replicas, but not from etcd, for 40 s",
             Explanation =
-                "The leader keeps the lock. Commits wait for `wal_sender_timeout` and Patroni's next loop. The leader then accepts "
-                + "unreplicated writes, unless `synchronousModeStrict` is set. If it fails in that state, no replica is promoted "
-                + "automatically.",
+                "The leader keeps the lock. Commits wait until a replica streams again, so the downtime includes the partition. With "
+                + "`dataLoss` set to `some`, the leader accepts unreplicated writes after `wal_sender_timeout` and Patroni's next loop.",
             Inject = static scene => scene.Separate(scene.Leader, scene.PatroniContainers(scene.Synchronous, scene.Other)),
             Heal = static scene => scene.RemoveRules(),
             Hold = s_hold,

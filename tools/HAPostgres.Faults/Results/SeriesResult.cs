@@ -4,8 +4,14 @@ namespace HAPostgres.Faults.Results;
 /// <param name="WorstCase">What one fault may cost a cluster that was healthy before, in seconds.</param>
 internal sealed record SeriesResult(int Seed, int Minutes, bool EtcdHostPort, double WorstCase, IReadOnlyList<SeriesGap> Events)
 {
+    /// <summary>The number of faults, if it ends the series instead of <see cref="Minutes"/>.</summary>
+    public int? Faults { get; init; }
+
     /// <summary>As it is asked for.</summary>
-    public string Name() => $"--random {Seed} --minutes {Minutes}{(EtcdHostPort ? " --etcd-host-port" : "")}";
+    public string Name() =>
+        $"--random {Seed} {(Faults is null ? $"--minutes {Minutes}" : $"--faults {Faults}")}{(EtcdHostPort ? " --etcd-host-port" : "")}";
+
+    public bool IsOver(TimeSpan elapsed, int injected) => Faults is int wanted ? injected >= wanted : elapsed.TotalMinutes >= Minutes;
 
     /// <summary>In seconds; null where not recorded.</summary>
     public double? SlowestPooler() => Events.Max(static e => e.SlowestPooler?.Seconds);
@@ -13,7 +19,7 @@ internal sealed record SeriesResult(int Seed, int Minutes, bool EtcdHostPort, do
     /// <summary>The longest gap of all has no limit of its own: it may reach over several faults.</summary>
     public IEnumerable<string> Problems() =>
         Events
-            .Where(e => e.AfterHealing > WorstCase)
+            .Where(e => !e.MayWait && e.AfterHealing > WorstCase)
             .Select(e =>
                 $"{e.What}: no write for {MatrixTable.Seconds(e.AfterHealing)} s after the repair, "
                 + $"but the computed worst case of one fault is {MatrixTable.Seconds(WorstCase)} s"
@@ -30,6 +36,9 @@ internal sealed record SeriesGap(string What, double Lasted, double Longest, dou
 {
     /// <summary>Null where not recorded.</summary>
     public PoolerGap? SlowestPooler { get; init; }
+
+    /// <summary>Whether another member was impaired too. The cluster may then wait until a member has restarted and caught up.</summary>
+    public bool MayWait { get; init; }
 
     public override string ToString() =>
         FormattableString.Invariant(

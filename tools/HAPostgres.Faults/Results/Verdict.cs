@@ -32,7 +32,9 @@ internal static class Verdict
             foreach (string wrong in run.History?.Wrong ?? [])
                 yield return $"{name}: {wrong}";
             UnitsOfWork?[] ours = [run.Units, run.Others.GetValueOrDefault(ApplicationKind.ClientWithEntityFramework)];
-            foreach (UnitsOfWork units in ours.OfType<UnitsOfWork>().Where(static u => !u.IsWhole))
+            // The client's retries are sized for one failover, so a longer wait for a member can end in an exception.
+            bool waited = result.Series is { } series && series.Events.Any(static e => e.MayWait) && run.Gaps[Port.Pool] > series.WorstCase;
+            foreach (UnitsOfWork units in ours.OfType<UnitsOfWork>().Where(u => waited ? u.Lost + u.Doubled > 0 : !u.IsWhole))
                 yield return $"{name}: an application on HAPostgres.Client lost {units.Lost} rows, duplicated {units.Doubled}, "
                     + "and received "
                     + (units.Exceptions is [] ? "no exception" : string.Join(", ", units.Exceptions.Distinct()));

@@ -42,7 +42,7 @@ internal sealed class Matrix(Conditions conditions, ResultsFile file)
         await RaiseHeartbeatAsync(cluster.Lab, cancel);
         foreach (int seed in Enumerable.Range(firstSeed, arguments.Runs))
         {
-            SeriesResult series = new(seed, arguments.Minutes, arguments.EtcdHostPort, worstCase, []);
+            SeriesResult series = new(seed, arguments.Minutes, arguments.EtcdHostPort, worstCase, []) { Faults = arguments.FaultCount };
             FaultResult result = Store(await new FaultSeries(cluster, series).RunAsync(conditions, cancel), arguments);
             if (Verdict.Of(result).Any() || result.Series!.SlowestPooler() > worstCase)
                 await KeepLogsAsync(cluster, $"random-{seed}");

@@ -8,6 +8,9 @@ namespace HAPostgres.Faults.Series;
 /// <param name="Healed">When its healing began.</param>
 internal sealed record SeriesEvent(string What, TimeSpan Injected, TimeSpan Healed)
 {
+    /// <inheritdoc cref="SeriesGap.MayWait"/>
+    public bool MayWait { get; init; }
+
     /// <param name="next">When the next event began, or the series was over.</param>
     /// <param name="longestGap">The longest time without a write between two moments.</param>
     /// <param name="ofAll">What all writers tried.</param>
@@ -18,7 +21,10 @@ internal sealed record SeriesEvent(string What, TimeSpan Injected, TimeSpan Heal
             Seconds(longestGap(Injected, next)),
             Seconds(longestGap(Healed, next)),
             Seconds(Ledger.LongestGap(ofAll, Injected, next))
-        );
+        )
+        {
+            MayWait = MayWait,
+        };
 
     /// <summary>The longest wait for one pooler that reaches into this event, less the time in which faults lasted.</summary>
     /// <param name="answers">When the pooler of each host answered.</param>

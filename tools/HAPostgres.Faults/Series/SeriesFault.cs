@@ -4,11 +4,25 @@ namespace HAPostgres.Faults.Series;
 /// <param name="Heal">Null for what is over as soon as it has happened.</param>
 internal sealed record SeriesFault(string Name, Func<SeriesHost, Task> Inject, Func<SeriesHost, Task>? Heal = null)
 {
-    public static IReadOnlyList<SeriesFault> All { get; } =
+    /// <summary>It affects only a replica, so it is not in <see cref="All"/>.</summary>
+    public static SeriesFault Slowed { get; } =
+        new("replication slowed", static host => host.SlowReplication(), static host => host.FreeReplication());
+
+    public static SeriesFault StoppedDuringLoad { get; } =
+        new("member stopped during a bulk load", static host => host.StopDuringLoad(), static host => host.StartMember());
+
+    /// <summary>The faults during which a leader's lock can expire.</summary>
+    public static IReadOnlyList<SeriesFault> OutlastingLock { get; } =
     [
         new("host cut off", static host => host.Lab.Cut(host.Name), static host => host.Lab.Heal(host.Name)),
         new("host without power", static host => host.Lab.KillEngine(host.Name), static host => host.Lab.StartEngine(host.Name)),
         new("PostgreSQL's container frozen", static host => host.Docker("pause", host.PatroniMember), static host => host.Thaw()),
+    ];
+
+    public static IReadOnlyList<SeriesFault> All { get; } =
+    [
+        .. OutlastingLock,
+        StoppedDuringLoad,
         new("PostgreSQL's container killed", static host => host.Docker("kill", host.PatroniMember)),
         new("etcd's container frozen", static host => host.Docker("pause", host.EtcdMember), static host => host.Thaw()),
         new("etcd's container killed", static host => host.Docker("kill", host.EtcdMember)),

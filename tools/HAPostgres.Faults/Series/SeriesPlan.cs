@@ -1,27 +1,49 @@
 namespace HAPostgres.Faults.Series;
 
-/// <summary>What breaks next.</summary>
+/// <summary>One fault of a step.</summary>
 /// <param name="Host">0 for the leader's, 1 and 2 for the others in the order of their names.</param>
-/// <param name="Hold">Until it is healed, where it does not pass by itself.</param>
-/// <param name="Pause">From then until the next one.</param>
-internal sealed record SeriesStep(SeriesFault Fault, int Host, TimeSpan Hold, TimeSpan Pause);
+/// <param name="Hold">The time until the step's next fault, or until the step is healed.</param>
+internal sealed record PlannedFault(SeriesFault Fault, int Host, TimeSpan Hold);
 
-/// <summary>An order of faults without an end; the same for the same seed.</summary>
+/// <summary>Faults that are injected in order, and then healed together.</summary>
+/// <param name="Pause">The longest time from the healing to the next step.</param>
+internal sealed record SeriesStep(EquatableArray<PlannedFault> Faults, TimeSpan Pause);
+
+/// <summary>An endless sequence of steps, which the seed determines.</summary>
 internal static class SeriesPlan
 {
+    /// <summary>Each round has ten faults: this number of single ones, and three that overlap.</summary>
+    private const int SinglesPerRound = 7;
+
     public static IEnumerable<SeriesStep> Of(int seed)
     {
-#pragma warning disable CA5394 // To be repeated is what it is for.
+#pragma warning disable CA5394 // A series must be repeatable.
         Random random = new(seed);
         while (true)
         {
-            SeriesFault fault = SeriesFault.All[random.Next(SeriesFault.All.Count)];
-            // Half of them where it hurts most.
-            int host = random.Next(2) == 0 ? 0 : 1 + random.Next(2);
-            yield return new(fault, host, Between(3, 40), Between(3, 120));
+            int overlapping = random.Next(SinglesPerRound + 1);
+            for (int i = 0; i <= SinglesPerRound; i++)
+                yield return new(i == overlapping ? LeaveLaggingReplica() : Single(), Between(3, 120));
         }
 
-        // As many below the middle of their orders of magnitude as above it: short ones find what long ones give time for.
+        // Half of the faults affect the leader's host.
+        EquatableArray<PlannedFault> Single() =>
+            EquatableArray.Of(new PlannedFault(OneOf(SeriesFault.All), random.Next(2) == 0 ? 0 : 1 + random.Next(2), Between(3, 40)));
+
+        // The leader has time to stop counting on the stopped replica. Its own failure lasts long enough for a promotion.
+        EquatableArray<PlannedFault> LeaveLaggingReplica()
+        {
+            int slow = 1 + random.Next(2);
+            return EquatableArray.Of<PlannedFault>(
+                new(SeriesFault.Slowed, slow, TimeSpan.Zero),
+                new(SeriesFault.StoppedDuringLoad, 3 - slow, Between(12, 20)),
+                new(OneOf(SeriesFault.OutlastingLock), 0, Between(30, 35))
+            );
+        }
+
+        SeriesFault OneOf(IReadOnlyList<SeriesFault> faults) => faults[random.Next(faults.Count)];
+
+        // The logarithm is uniform, because short and long times find different defects.
         TimeSpan Between(double least, double most) => TimeSpan.FromSeconds(least * Math.Pow(most / least, random.NextDouble()));
 #pragma warning restore CA5394
     }
