@@ -32,7 +32,9 @@ internal sealed class MemberContainers : IAsyncDisposable
     /// <summary>With one etcd that answers.</summary>
     public static async Task<MemberContainers> Open()
     {
-        MemberContainers containers = await Prepare(Example.Topology);
+        // These tests commit on a leader that has no replica.
+        PatroniTopology patroni = Example.Topology.Patroni with { SynchronousModeStrict = false };
+        MemberContainers containers = await Prepare(Example.Topology with { Patroni = patroni });
         containers._etcd = await containers.StartEtcd("etcd");
         await Until(containers._etcd, "etcd answers", "/usr/local/bin/entrypoint etcdctl endpoint health");
         return containers;

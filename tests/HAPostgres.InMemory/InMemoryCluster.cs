@@ -16,6 +16,7 @@ using HAPostgres.Runtime.Proxies;
 using HAPostgres.Runtime.Secrets;
 using HAPostgres.Runtime.Status;
 using HAPostgres.Runtime.Swarm;
+using HAPostgres.Runtime.Workflows.DatabaseRestore;
 using HAPostgres.Runtime.Workflows.Deploy;
 using HAPostgres.Runtime.Workflows.Import;
 using HAPostgres.Runtime.Workflows.Leaders;
@@ -225,10 +226,23 @@ internal sealed class InMemoryCluster : IDisposable
     private JobAnswer Answer(JobRequest job)
     {
         Settle();
+        if (Patroni.CommitsWait && NeedsReplica(job.Request))
+            return JobAnswer.Failure("no replica can confirm a commit");
         return job.Request is null
             ? RunScript(job)
             : AskHost(job) ?? AskEtcd(job) ?? AskRepository(job) ?? AskPostgres(job) ?? Databases.Answer(job) ?? AskService(job);
     }
+
+    /// <summary>The jobs that call <c>writable_leader</c>. The repairs commit locally.</summary>
+    private static bool NeedsReplica(object? request) =>
+        request
+            is PasswordChange.Request { Leader: null }
+                or DeclaredObjects.ChangeObjects
+                or SqlFileRun.Request
+                or ObjectRemoval.Request { Drop: true }
+                or DatabaseJobs.Load
+                or DatabaseJobs.Publish
+                or DatabaseJobs.Drop;
 
     private JobAnswer RunScript(JobRequest job) =>
         job.Purpose switch

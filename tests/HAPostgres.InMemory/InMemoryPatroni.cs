@@ -77,8 +77,10 @@ internal sealed class InMemoryPatroni(TimeProvider clock, Func<string, string?> 
     public Voters? Voters =>
         Mode is "on" or "quorum" && _lastLeader is not null ? new(_lastLeader, _voters, Math.Min(_voters.Length, Count)) : null;
 
+    /// <summary>Whether strict mode holds commits, because no replica streams.</summary>
     public bool CommitsWait =>
-        Mode is "on" or "quorum"
+        Leader is not null
+        && Mode is "on" or "quorum"
         && (bool?)Dynamic["synchronous_mode_strict"] == true
         && Dynamic[ClusterRecord.Unreplicated] is null
         && !Replicas.Any();

@@ -11,10 +11,10 @@ public class QuorumRolloutTests
     [InlineData("true", "on")]
     [InlineData("false", "on")]
     [InlineData("\"quorum\"", "quorum")]
-    public void Quorum_commit_starts_after_the_last_member_is_updated(string before, string meanwhile) =>
+    public void Quorum_commit_starts_after_the_last_member_iInMemoryRun.QuorumRestartsTasksd(string before, string meanwhile) =>
         VirtualTime.Run(async clock =>
         {
-            using InMemoryCluster cluster = await InMemoryRun.UpAsync(clock, InMemoryRun.Manifest, "a", "b", "c");
+            using InMemoryCluster cluster = await InMemoryRun.UpAsync(clock, InMemoryRun.Quorum, "a", "b", "c");
             cluster.Patroni.Dynamic["synchronous_mode"] = JsonNode.Parse(before);
             cluster.Patroni.Dynamic["synchronous_mode_strict"] = false;
             List<(string, bool)> seen = [];
@@ -24,7 +24,7 @@ public class QuorumRolloutTests
                     seen.Add((cluster.Patroni.Mode, (bool)cluster.Patroni.Dynamic["synchronous_mode_strict"]!));
             };
 
-            await cluster.DeployAsync(InMemoryRun.RestartsTasks);
+            await cluster.DeployAsync(InMemoryRun.QuorumRestartsTasks);
 
             Assert.Equal(Enumerable.Repeat((meanwhile, true), 3), seen);
             Assert.Equal("quorum", cluster.Patroni.Mode);
@@ -34,13 +34,13 @@ public class QuorumRolloutTests
     public void An_interrupted_update_changes_the_mode_when_it_is_finished() =>
         VirtualTime.Run(static async clock =>
         {
-            using InMemoryCluster cluster = await InMemoryRun.UpAsync(clock, InMemoryRun.Manifest, "a", "b", "c");
+            using InMemoryCluster cluster = await InMemoryRun.UpAsync(clock, InMemoryRun.Quorum, "a", "b", "c");
             cluster.Patroni.Dynamic["synchronous_mode"] = true;
 
-            await cluster.InterruptAsync(InMemoryRun.RestartsTasks, after: "update orders_patroni-b");
+            await cluster.InterruptAsync(InMemoryRun.QuorumRestartsTasks, after: "update orders_patroni-b");
             Assert.Equal("on", cluster.Patroni.Mode);
 
-            await cluster.DeployAsync(InMemoryRun.RestartsTasks);
+            await cluster.DeployAsync(InMemoryRun.QuorumRestartsTasks);
             Assert.Equal("quorum", cluster.Patroni.Mode);
         });
 }

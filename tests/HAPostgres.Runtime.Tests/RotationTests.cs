@@ -64,6 +64,23 @@ public class RotationTests
         });
 
     [Fact]
+    public void The_password_of_an_application_changes_only_when_a_replica_can_confirm_it() =>
+        VirtualTime.Run(static async clock =>
+        {
+            using InMemoryCluster cluster = await CommandRun.UpAsync(clock, Manifest);
+            string before = cluster.Roles.Passwords["shop"];
+            cluster.Patroni.Broken.UnionWith(CommandRun.Members.Where(m => m != cluster.Patroni.Leader));
+
+            await cluster.RefusesAsync(ExitCode.Failed, "no replica can confirm", SecretsCommand.Definition, "rotate", "shop", "--yes");
+            Assert.Equal(before, cluster.Roles.Passwords["shop"]);
+
+            cluster.Patroni.Broken.Clear();
+            await cluster.RunAsync(SecretsCommand.Definition, "rotate", "shop", "--yes");
+            Assert.NotEqual(before, cluster.Roles.Passwords["shop"]);
+            Assert.Equal(cluster.Roles.Passwords["shop"], Env(cluster)["ROLE_SHOP_PASSWORD"]);
+        });
+
+    [Fact]
     public void The_password_of_an_application_changes_without_a_restart() =>
         VirtualTime.Run(static async clock =>
         {

@@ -3,12 +3,18 @@ import dataclasses
 from pathlib import Path
 
 from hapg_agent.common import sql
-from hapg_agent.common.system import SECRETS, TIME_SCALE, Failure, secret
+from hapg_agent.common.system import SECRETS, TIME_SCALE, Failure, secret, wait_until
 
 # DDL that waits for a lock blocks all later queries on the same object.
 LOCK_TIMEOUT = 'lock_timeout=5s'
 # A library that cannot be loaded makes every login fail.
 NO_LIBRARIES = 'session_preload_libraries='
+COMMITS_WAIT = '''
+NOT pg_is_in_recovery() AND current_setting('synchronous_standby_names') <> ''
+  AND NOT EXISTS (SELECT FROM pg_stat_replication WHERE sync_state IN ('sync', 'quorum'))
+'''
+# In seconds. After a promotion, the replicas reconnect within this time.
+REPLICA_WAIT = 15
 
 
 def login(host: str, port: int, user: str, password: str) -> sql.Endpoint:
@@ -71,3 +77,10 @@ class Cluster:
         """Selects one host, because libpq would try a replica first, which may not have a new database yet."""
         server = self.as_superuser(*self.members).replace(target_session_attrs=role)
         return server.replace(host=server.with_options(NO_LIBRARIES).value(r'\echo :HOST'))
+
+    def writable_leader(self) -> sql.Endpoint:
+        """Requires that a commit can complete. A commit that waits for a replica cannot be canceled, and keeps its locks after the job."""
+        server = self.leader()
+        if not wait_until(lambda: server.with_options(NO_LIBRARIES).value(f'SELECT {COMMITS_WAIT}') == 'f', REPLICA_WAIT * TIME_SCALE, 0.5):
+            raise Failure("no replica can confirm a commit. Bring back a replica, or run 'resume --unreplicated'")
+        return server

@@ -63,7 +63,7 @@ def drop_retired_loaders(leader: Endpoint) -> dict[str, str]:
 
 def drop(cluster: Cluster, databases: dict[str, int], staging: bool) -> dict[str, str]:
     """Drops a database only if it still has both the name and the OID. Returns warnings by subject."""
-    leader = cluster.leader()
+    leader = cluster.writable_leader()
     for name, oid in databases.items():
         leader.psql(DROP.format(f"datname = :'name' AND oid = {oid}"), name=name)
     return drop_staging(leader) if staging else {}

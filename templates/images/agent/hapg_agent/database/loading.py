@@ -26,7 +26,7 @@ from hapg_agent.postgres.session import Session
 def load(cluster: Cluster, reserve: int) -> Json:
     """Replaces the copy of an earlier attempt."""
     workspace.hold()
-    leader = cluster.leader().with_options('lock_timeout=0')
+    leader = cluster.writable_leader().with_options('lock_timeout=0')
     live.drop_staging(leader)
     live.require_free_names(leader)
     watch = Watch(cluster, leader, reserve)

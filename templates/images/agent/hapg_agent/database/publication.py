@@ -16,7 +16,7 @@ REPLAY_SECONDS = 60
 
 def publish(cluster: Cluster, copy: int, name: str, replaced: int | None, previous_name: str) -> dict[str, str]:
     """The numbers are OIDs. Returns warnings by subject."""
-    leader = cluster.leader().with_options('synchronous_commit=on')
+    leader = cluster.writable_leader().with_options('synchronous_commit=on')
     with connect(leader) as session, connect(leader) as other:
         names = dict(session.run('SELECT oid, datname FROM pg_database WHERE datconnlimit <> -2 OR oid <> %s', copy))
         if copy not in names or (names[copy] == STAGING and session.run(INCOMPLETE)):

@@ -91,7 +91,8 @@ class Switchover:
             raise Failure(f'the leader {self.leader} could not complete a checkpoint: {failure}', 'refused') from None
         transactions.wait()
         try:
-            server.with_options('statement_timeout=10s').psql(FILL_WAL)
+            # statement_timeout does not end a commit's wait for a replica.
+            server.with_options('statement_timeout=10s').psql(FILL_WAL, timeout=15)
         except Failure as failure:
             self.warnings.append(f"could not fill the leader's WAL segment in advance, so clients may wait a second longer: {failure}")
         self._catch_up(replaying, max(deadline, time.monotonic() + replay.STALL))

@@ -1,5 +1,5 @@
 """Whether each member accepts the superuser, and what prevents logins or writes on the primary."""
-from hapg_agent.cluster import Cluster
+from hapg_agent.cluster import COMMITS_WAIT, Cluster
 from hapg_agent.common.system import Failure, Json, describe, in_parallel, secret
 from hapg_agent.postgres import internal
 from hapg_agent.postgres.passwords import matches
@@ -9,8 +9,7 @@ BLOCKING = '^(default_transaction_read_only=(on|t|y|1)|(statement|transaction|id
 SERVER = f'''
 SELECT NOT pg_is_in_recovery() AS primary,
   ARRAY(SELECT name FROM pg_file_settings WHERE applied AND name || '=' || setting ~* '{BLOCKING}') AS blocking,
-  NOT pg_is_in_recovery() AND current_setting('synchronous_standby_names') <> ''
-    AND NOT EXISTS (SELECT FROM pg_stat_replication WHERE sync_state IN ('sync', 'quorum')) AS commits_wait,
+  {COMMITS_WAIT} AS commits_wait,
   ARRAY(SELECT name FROM pg_file_settings WHERE sourcefile ~ 'postgresql[.]auto[.]conf$' AND error IS NOT NULL AND name <> '') AS unapplied
 '''
 BARRIERS = f'''

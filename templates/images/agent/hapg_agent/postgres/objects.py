@@ -142,5 +142,6 @@ def read(cluster: Cluster, roles: list[str], databases: list[str], standby: bool
 def change(cluster: Cluster, roles: list[str], databases: list[str], script: str, passwords: dict[str, str]) -> list[Json]:
     """The passwords are secret names, by the variable that the script reads."""
     # The script starts each session by setting a safe search path. The script of postgis_tiger_geocoder resets it, and then needs public.
-    cluster.leader().with_options('search_path=public').psql(script, hidden={name: secret(file) for name, file in passwords.items()})
+    server = cluster.writable_leader().with_options('search_path=public')
+    server.psql(script, hidden={name: secret(file) for name, file in passwords.items()})
     return read(cluster, roles, databases, standby=False)

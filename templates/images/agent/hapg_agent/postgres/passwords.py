@@ -45,7 +45,8 @@ def change(cluster: Cluster, leader: str | None, roles: dict[str, str], waits: b
         except Failure as failure:
             raise Failure(f'{member} does not accept certificate authentication for the superuser: {failure}') from None
     # A repair names the leader. Its commits wait for no replica, because the replicas may be locked out.
-    server = (cluster.open(leader).with_options('synchronous_commit=local') if leader else cluster.leader()).with_options(*UNLOGGED)
+    server = cluster.open(leader).with_options('synchronous_commit=local') if leader else cluster.writable_leader()
+    server = server.with_options(*UNLOGGED)
     server.psql(LOOKUP_ROLES, second=second, lookup=cluster.pooler_user, drop=dropped)
     if leader and cluster.superuser in roles:
         # An expired password is rejected like a wrong one.

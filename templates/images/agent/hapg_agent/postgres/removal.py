@@ -45,7 +45,7 @@ ORDER BY 1 DESC, 2
 
 def run(cluster: Cluster, roles: list[str], databases: list[str], drop: bool) -> list[Json]:
     """Returns those that exist afterward. If one is in use, none is dropped."""
-    leader = cluster.leader()
+    leader = cluster.writable_leader() if drop else cluster.leader()
     if drop:
         if uses := leader.value(USES, roles=roles, databases=databases):
             raise Failure(f'in use: {uses}')

@@ -54,7 +54,7 @@ COMMIT;
 
 def run(cluster: Cluster, database: str, owner: str, file: str, sum: str, begin: str, overload_check: str) -> None:
     """After an error other than 'verifier' and 'rolled-back', the file may have been committed."""
-    server = cluster.leader().replace(dbname=database)
+    server = cluster.writable_leader().replace(dbname=database)
     as_superuser = owner == cluster.superuser
     # The file may call any role's code. Unlike SET ROLE, a separate login gives that code no way back to the superuser.
     # In both cases, the file gets the search path of the owner's sessions.
