@@ -11,17 +11,17 @@ internal sealed record SeriesFault(string Name, Func<SeriesHost, Task> Inject, F
     public static SeriesFault StoppedDuringLoad { get; } =
         new("member stopped during a bulk load", static host => host.StopDuringLoad(), static host => host.StartMember());
 
-    /// <summary>The faults during which a leader's lock can expire.</summary>
-    public static IReadOnlyList<SeriesFault> OutlastingLock { get; } =
+    /// <summary>The faults of a whole host. They can outlast a leader's lock.</summary>
+    public static IReadOnlyList<SeriesFault> OfHosts { get; } =
     [
         new("host cut off", static host => host.Lab.Cut(host.Name), static host => host.Lab.Heal(host.Name)),
         new("host without power", static host => host.Lab.KillEngine(host.Name), static host => host.Lab.StartEngine(host.Name)),
-        new("PostgreSQL's container frozen", static host => host.Docker("pause", host.PatroniMember), static host => host.Thaw()),
     ];
 
     public static IReadOnlyList<SeriesFault> All { get; } =
     [
-        .. OutlastingLock,
+        .. OfHosts,
+        new("PostgreSQL's container frozen", static host => host.Docker("pause", host.PatroniMember), static host => host.Thaw()),
         StoppedDuringLoad,
         new("PostgreSQL's container killed", static host => host.Docker("kill", host.PatroniMember)),
         new("etcd's container frozen", static host => host.Docker("pause", host.EtcdMember), static host => host.Thaw()),

@@ -37,7 +37,7 @@ internal static class SeriesPlan
             return EquatableArray.Of<PlannedFault>(
                 new(SeriesFault.Slowed, slow, TimeSpan.Zero),
                 new(SeriesFault.StoppedDuringLoad, 3 - slow, Between(12, 20)),
-                new(OneOf(SeriesFault.OutlastingLock), 0, Between(30, 35))
+                new(OneOf(SeriesFault.OfHosts), 0, Between(30, 35))
             );
         }
 
