@@ -20,17 +20,18 @@ internal static class EtcdMembers
             (
               . "$settings/$name"
               at=127.0.0.${name#etcd}
-              export ETCD_DATA_DIR=/tmp/$name ETCD_LISTEN_PEER_URLS=https://$peers.${name#etcd}:2380 ETCD_LISTEN_CLIENT_URLS=https://$at:2379 ETCD_LISTEN_METRICS_URLS=http://$at:2381
+              export ETCD_DATA_DIR=/tmp/$name ETCD_LISTEN_PEER_URLS=https://$peers.${name#etcd}:2380 ETCD_LISTEN_CLIENT_URLS=https://$at:${port-2379} ETCD_LISTEN_METRICS_URLS=http://$at:2381
               install -d -m 0700 "$ETCD_DATA_DIR"
               exec /usr/local/bin/entrypoint
             ) >"/tmp/$name.log" 2>&1 &
             printf -v "pid_$name" %s $!
           done
         }
-        agent() { # JOB ARGUMENTS: those other than the members. The response is written to /tmp/agent.log.
+        agent() { job "$1" '{"members": ["etcd1", "etcd2", "etcd3"]'"${2:+, $2}}"; } # JOB ARGUMENTS: those other than the members
+        job() { # JOB JSON: the response is written to /tmp/agent.log.
           local try
           for try in {1..300}; do { exec 7<>/dev/tcp/127.0.0.1/7000; } 2>/dev/null && break; sleep 0.2; done
-          echo "$1"' {"members": ["etcd1", "etcd2", "etcd3"]'"${2:+, $2}}" >&7
+          echo "$1 $2" >&7
           cat <&7 >/tmp/agent.log
           grep -q '"result":' /tmp/agent.log
         }

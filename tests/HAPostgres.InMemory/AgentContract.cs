@@ -66,7 +66,7 @@ internal sealed class AgentContract(CommandContext context, CancellationToken ca
     private async Task EtcdAsync(string[] members)
     {
         await ReturnsAsync(new EtcdProbe.Request([.. members, "absent"], members, 30), r =>
-            r["absent"] is null && members.All(m => r[m] is { Healthy: true, Alarms: [], Size: > 0 })
+            r["absent"] is null && members.All(m => r[m] is { Healthy: true, Alarms: [], Size: > 0, Copy: 0 })
         );
         await ReturnsAsync(new EtcdAdministration.ReadMembers(members, Stored: false, 30), r =>
             r is { DatabaseRead: false, Full: false }

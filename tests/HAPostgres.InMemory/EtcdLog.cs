@@ -34,4 +34,11 @@ internal sealed record EtcdLog(int Term, long Index, ImmutableList<EtcdLog.Membe
 
 /// <param name="Id">The member that the data belongs to.</param>
 /// <param name="IsCopy">Whether it was restored file by file, which the entrypoint detects.</param>
-internal sealed record EtcdVolume(ulong Id, EtcdLog Log, bool IsCopy = false);
+internal sealed record EtcdVolume(ulong Id, EtcdLog Log, bool IsCopy = false)
+{
+    /// <summary>The number of entries that the database contains, although a forced quorum has cut them from the log.</summary>
+    public int Surplus { get; init; }
+
+    /// <summary>Whether a new member receives the database instead of the log, because the log starts at a Raft snapshot.</summary>
+    public bool HasSnapshot { get; init; }
+}

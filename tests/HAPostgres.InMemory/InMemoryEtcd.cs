@@ -40,6 +40,19 @@ internal sealed class InMemoryEtcd(InMemoryRaft raft, Func<string?> postgresLead
         return JobAnswer.Done;
     }
 
+    public JobAnswer Reduce()
+    {
+        List<Member> healthy = [.. Members.Where(m => m.Votes && raft.Runs(m) && raft.IsPrivate(m.Name))];
+        if (Leader is not { } leader || !healthy.Contains(leader))
+            return JobAnswer.Failure("etcd has no quorum");
+        Member survivor = healthy.MaxBy(m => (healthy.Count(o => Surplus(o) == Surplus(m)), m == leader))!;
+        Lead(survivor);
+        raft.Commit(log => log.Without(m => m.Id != survivor.Id));
+        return JobAnswer.Of(survivor.Name);
+
+        int Surplus(Member member) => raft.VolumeOf(member.Name).Surplus;
+    }
+
     public JobAnswer Administer(object request)
     {
         if (!HasQuorum)
@@ -123,8 +136,11 @@ internal sealed class InMemoryEtcd(InMemoryRaft raft, Func<string?> postgresLead
 
     private EtcdProbe.State? State(string name) =>
         Members.FirstOrDefault(m => m.Name == name && raft.Runs(m)) is { } member
-            ? new(HasQuorum && member.Votes, member == Leader, 20480, "3.5.16", Full ? ["NOSPACE"] : [])
+            ? new(HasQuorum && member.Votes, member == Leader, 20480, "3.5.16", Full ? ["NOSPACE"] : [], CopyOf(member))
             : null;
+
+    private int? CopyOf(Member member) =>
+        HasQuorum && member.Votes && Members.Count(m => m.Votes && raft.Runs(m)) > 1 ? raft.VolumeOf(member.Name).Surplus : null;
 
     private JobAnswer List(IReadOnlyCollection<string> asked, bool stored)
     {

@@ -34,6 +34,11 @@ internal sealed class InMemoryRaft(Action<string, EtcdExit> exit)
     /// <summary>Whether etcd runs with the identity of this member.</summary>
     public bool Runs(EtcdLog.Member member) => _processes.ContainsKey(member.Name) && VolumeOf(member.Name).Id == member.Id;
 
+    public EtcdVolume VolumeOf(string member) => Volumes[_processes[member].Volume];
+
+    /// <summary>Whether a running member listens on the repair's port instead of the clients' port.</summary>
+    public bool IsPrivate(string member) => _processes[member].IsPrivate;
+
     /// <param name="containers">The running containers of etcd's services.</param>
     public void Settle(IReadOnlyList<Container> containers)
     {
@@ -70,7 +75,7 @@ internal sealed class InMemoryRaft(Action<string, EtcdExit> exit)
             if (volume.Log.Index < _acknowledged.GetValueOrDefault(volume.Id))
                 Exit(name, EtcdExit.Panicked);
             else
-                (Volumes[_processes[name].Volume], _acknowledged[volume.Id]) = (new(volume.Id, Log), Log.Index);
+                (Volumes[_processes[name].Volume], _acknowledged[volume.Id]) = (volume with { Log = Log, IsCopy = false }, Log.Index);
         }
     }
 
@@ -93,8 +98,6 @@ internal sealed class InMemoryRaft(Action<string, EtcdExit> exit)
 
     private IEnumerable<EtcdLog> Logs => _processes.Keys.Select(m => VolumeOf(m).Log);
 
-    private EtcdVolume VolumeOf(string member) => Volumes[_processes[member].Volume];
-
     /// <summary>A member that was added but has not started yet.</summary>
     private EtcdLog.Member? Added(Container container) =>
         Logs.MaxBy(static l => l.Progress)?.Members.Find(m => m.Name.Length == 0 && m.PeerUrl == container.PeerUrl);
@@ -103,9 +106,18 @@ internal sealed class InMemoryRaft(Action<string, EtcdExit> exit)
     {
         EtcdVolume volume = Volumes[container.Volume] with { IsCopy = false };
         if (Added(container) is { } added && added.Id != volume.Id)
-            volume = new(added.Id, Logs.MaxBy(static l => l.Progress)! with { Term = 0, Index = 0 });
+        {
+            EtcdVolume source = _processes.Keys.Select(VolumeOf).MaxBy(static v => v.Log.Progress)!;
+            volume = new(added.Id, source.Log with { Term = 0, Index = 0 }) { Surplus = source.HasSnapshot ? source.Surplus : 0 };
+            volume = volume with { HasSnapshot = source.HasSnapshot };
+        }
         else if (container.Forces)
-            volume = volume with { Log = volume.Log.Without(m => m.Id != volume.Id) with { Keys = new() } };
+        {
+            // The worst case: the member has lost power after it applied an entry, and before it stored the commit index.
+            EtcdLog forced = volume.Log.Without(m => m.Id != volume.Id) with { Keys = new() };
+            volume = volume with { Log = forced, Surplus = volume.Surplus + 1 };
+        }
+        volume = volume with { HasSnapshot = volume.HasSnapshot || container.TakesSnapshots };
         (Volumes[container.Volume], _processes[container.Name]) = (volume, container);
     }
 
@@ -192,6 +204,8 @@ internal sealed class InMemoryRaft(Action<string, EtcdExit> exit)
         public string PeerUrl => InitialCluster[Name];
 
         public bool Forces => Variable("ETCD_FORCE_NEW_CLUSTER") == "true";
+
+        public bool TakesSnapshots => Variable("ETCD_SNAPSHOT_COUNT") == "1";
 
         public bool IsPrivate { get; } = !Environment.Contains($"ETCD_LISTEN_CLIENT_URLS=https://0.0.0.0:{ClientPort}");
 

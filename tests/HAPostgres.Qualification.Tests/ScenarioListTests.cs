@@ -28,7 +28,7 @@ public sealed class ScenarioListTests
     }
 
     [Theory]
-    [InlineData("older", "older", "UnfinishedUpgrade OneYearCertificatesExpired EtcdLostBeforeUpdate")]
+    [InlineData("older", "older", "UnfinishedUpgrade OneYearCertificatesExpired EtcdLostBeforeUpdate EtcdMembersDiffer")]
     [InlineData("diskfull", "selected", "DiskFull")]
     [InlineData("AllDisksFull Import", "selected", "AllDisksFull Import")]
     [InlineData("--from AddressChanged", "selected", "AddressChanged HostReplaced")]

@@ -84,6 +84,7 @@ internal static class ScenarioList
                 new StackFileDeployedWithoutEtcdState(),
                 new VolumesPrunedAfterStop(),
                 new QuorumForcedFromOutdatedVolume(),
+                new QuorumForcedAfterPowerLoss(),
                 new StackRemovedWhileHostOff(),
                 new EtcdVolumesRestored(),
                 new HostSnapshotRestored(),
@@ -108,7 +109,7 @@ internal static class ScenarioList
 
     /// <summary>Each scenario needs a new cluster of an earlier release.</summary>
     public static Part Older { get; } =
-        new("older", [new UnfinishedUpgrade(), new OneYearCertificatesExpired(), new EtcdLostBeforeUpdate()]);
+        new("older", [new UnfinishedUpgrade(), new OneYearCertificatesExpired(), new EtcdLostBeforeUpdate(), new EtcdMembersDiffer()]);
 
     public static Part[] Parts { get; } = [Release, Variants, Older];
 }

@@ -11,7 +11,7 @@ namespace HAPostgres.Runtime.Tests;
 public class EtcdRepairTests
 {
     private const string Lost = "has lost its data or its membership";
-    private const string FiveMembers = """
+    internal const string FiveMembers = """
         { "name": "orders", "hosts": ["a", "b", "c", "d", "e"],
           "etcd": { "members": [{ "host": "a" }, { "host": "b" }, { "host": "c" }, { "host": "d" }, { "host": "e" }] } }
         """;
@@ -218,7 +218,7 @@ public class EtcdRepairTests
             Assert.Equal(("node-down", true), (first.GetProperty("id").GetString(), first.GetProperty("needsPerson").GetBoolean()));
         });
 
-    private static void Prune(InMemoryCluster cluster, string hosts)
+    internal static void Prune(InMemoryCluster cluster, string hosts)
     {
         foreach (char host in hosts.Where(h => cluster.Swarm.HasContainer($"orders_etcd-{h}")))
             cluster.Swarm.Exit($"orders_etcd-{host}", 1);
@@ -227,7 +227,7 @@ public class EtcdRepairTests
         cluster.Settle();
     }
 
-    private static async Task AssertHealthyAsync(InMemoryCluster cluster, int members)
+    internal static async Task AssertHealthyAsync(InMemoryCluster cluster, int members)
     {
         CommandAnswer doctor = await cluster.RunAsync(DoctorCommand.Definition);
         Assert.Empty(doctor.Problems());

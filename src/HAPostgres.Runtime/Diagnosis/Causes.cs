@@ -40,7 +40,7 @@ internal sealed class Causes(ClusterTopology deployed, ClusterState state)
         cause.Id switch
         {
             "certificates-expired" or SecretRules.CaKeyMissing => Area.Certificates | Area.FromServices,
-            "etcd-alarm" or "etcd-record-lost" or "election-blocked" => Area.FromEtcd,
+            "etcd-alarm" or "etcd-repair-interrupted" or "etcd-record-lost" or "election-blocked" => Area.FromEtcd,
             "maintenance" or "history-diverged" => Area.FromMembers,
             "edit-config" or "alter-system" => Area.Settings | Area.FromMembers,
             "internal-objects" or "internal-password" => Area.Services | Area.FromMembers,

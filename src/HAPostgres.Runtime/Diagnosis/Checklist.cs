@@ -1,3 +1,4 @@
+using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Output;
 using HAPostgres.Runtime.Planning;
 using HAPostgres.Runtime.Postgres;
@@ -33,6 +34,12 @@ internal static class Checklist
         (finding.Where == check ? finding.What : finding.Quote)
         + (finding.Role == FindingRole.Symptom || finding.Remedy.Length == 0 ? "" : $". {finding.Remedy.TrimEnd('.')}");
 
+    private static string Comparison(IReadOnlyList<EtcdView> etcd) =>
+        etcd.Count < 2 ? ""
+        : etcd.Where(static m => m.Copy is null).Select(static m => m.Name).ToList() is [_, ..] unknown
+            ? $"; could not compare the data of {string.Join(", ", unknown)}"
+        : ", with the same data";
+
     private static IEnumerable<(string Name, string Detail)> Subjects(ClusterTopology topology, ClusterState state)
     {
         if (state.Members.Known is { } view)
@@ -48,7 +55,7 @@ internal static class Checklist
             yield return ("pending restart", "none");
         }
         if (state.Etcd.Known is { } etcd)
-            yield return ("etcd", $"{etcd.Count} of {etcd.Count} members healthy");
+            yield return ("etcd", $"{etcd.Count} of {etcd.Count} members healthy{Comparison(etcd)}");
         foreach (Check test in state.Tests)
             yield return (test.Name, test.Detail);
         if (state.History.Known is { } history)

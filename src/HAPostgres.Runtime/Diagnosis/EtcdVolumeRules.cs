@@ -6,7 +6,9 @@ using static HAPostgres.Runtime.Diagnosis.Finding;
 
 namespace HAPostgres.Runtime.Diagnosis;
 
-/// <summary>Each etcd member needs a usable volume. A deployment adds the other members again, for which it needs a quorum.</summary>
+/// <summary>
+/// Each etcd member needs a usable volume with the same data. A deployment adds the other members again, for which it needs a quorum.
+/// </summary>
 internal sealed class EtcdVolumeRules(ClusterTopology manifest, ClusterState state) : Rules(manifest, state)
 {
     private readonly DeployedMember[] _members = state.Active(manifest, MemberKind.Etcd);
@@ -14,10 +16,36 @@ internal sealed class EtcdVolumeRules(ClusterTopology manifest, ClusterState sta
 
     private int Quorum => (_members.Length / 2) + 1;
 
+    /// <summary>The quorum does not need a member that a repair has removed.</summary>
+    private bool CanFormQuorum => _members.Length - _exits.Count(static e => e.Value != EtcdExit.Removed) >= Quorum;
+
     public override IEnumerable<Finding> Find() =>
         _members.Any(IsForced) ? _members.Where(IsForced).Select(Interrupted)
-        : _exits.Count > 0 ? [Lost()]
-        : [];
+        : _members.Any(static m => RepairStep.ReduceEtcd.IsPrivate(m.Service.Spec!)) && CanFormQuorum ? [InterruptedReduction()]
+        : _exits.Count > 0 ? [.. Differing(), Lost()]
+        : Differing();
+
+    private IEnumerable<Finding> Differing()
+    {
+        var copies = (State.Etcd.Known ?? [])
+            .Where(static m => m.Copy is not null)
+            .GroupBy(static m => m.Copy, static m => m.Name)
+            .ToList();
+        if (copies.Count < 2)
+            yield break;
+        string what =
+            $"the etcd members hold different data ({string.Join(" / ", copies.Select(List))}), so a failover can fail or lose commits";
+        yield return Repair(Problem("etcd-data-differs", "etcd", what).Fails("etcd"), Reduction());
+    }
+
+    private Finding InterruptedReduction() =>
+        Repair(
+            Outage("etcd-repair-interrupted", "etcd", "a repair of the etcd members was interrupted, so etcd may not serve the cluster"),
+            Reduction()
+        );
+
+    private static RepairStep.ReduceEtcd Reduction() =>
+        new() { Warning = "After the repair, a running leader remains the leader. Without one, all members must compare their data." };
 
     /// <summary>If the member is still the only one with data, its record may not have been discarded yet.</summary>
     private Finding Interrupted(DeployedMember member) =>

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Docker.DotNet.Models;
 using HAPostgres.Objects;
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Planning;
@@ -44,6 +45,20 @@ internal abstract record RepairStep(string Kind, string Subject, string Title, E
 
     internal sealed record EndForcedQuorum(DeployedMember Member)
         : RepairStep("restart", Member.Name, $"restart {Member.Name} as an ordinary etcd member", Effect.Restart);
+
+    internal sealed record ReduceEtcd()
+        : RepairStep("reduce-etcd", "etcd", "keep one etcd member, and discard its record of the cluster", Effect.Restart)
+    {
+        /// <summary>No member connects to this port of etcd.</summary>
+        public const int PrivatePort = 2377;
+
+        public static bool IsListener(string variable) => variable.StartsWith("ETCD_LISTEN_CLIENT_URLS=", StringComparison.Ordinal);
+
+        public static bool IsPrivate(ServiceSpec service) =>
+            service.TaskTemplate?.ContainerSpec?.Env?.Any(static v =>
+                IsListener(v) && v.EndsWith($":{PrivatePort}", StringComparison.Ordinal)
+            ) == true;
+    }
 
     /// <param name="Primary">The member that is still serving; null if the data must be compared.</param>
     internal sealed record Rejoin(string? Primary)

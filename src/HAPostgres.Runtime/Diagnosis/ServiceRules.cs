@@ -57,7 +57,11 @@ internal sealed class ServiceRules(ClusterTopology manifest, ClusterState state)
         {
             if (State.Spec(wanted.Name!) is not { } spec)
                 yield return Repair(Outage("service-removed", wanted.Name!, "the service was removed"));
-            else if (!State.Service(wanted.Name!).Converged && ServiceChanges.Differences(spec, wanted) is { Count: > 0 } changes)
+            else if (
+                !State.Service(wanted.Name!).Converged
+                && !RepairStep.ReduceEtcd.IsPrivate(spec)
+                && ServiceChanges.Differences(spec, wanted) is { Count: > 0 } changes
+            )
             {
                 string parts = List(changes.Select(static c => SpecPath.Describe(c.Path)));
                 yield return Repair(Outage("service-changed", wanted.Name!, $"the service does not run after a manual change of {parts}"));

@@ -25,7 +25,11 @@ internal static class EtcdProbe
         [
             .. members.Select(m =>
                 states[m.Name] is { } s
-                    ? new(m.Name, m.Host, s.Healthy, s.Leads, new ByteSize(s.Size), s.Version) { Alarms = s.Alarms.ToEquatableArray() }
+                    ? new(m.Name, m.Host, s.Healthy, s.Leads, new ByteSize(s.Size), s.Version)
+                    {
+                        Alarms = s.Alarms.ToEquatableArray(),
+                        Copy = s.Copy,
+                    }
                     : new EtcdView(m.Name, m.Host, false, false, null, "")
             ),
         ];
@@ -34,5 +38,5 @@ internal static class EtcdProbe
     [AgentJob("etcd", "etcd.health.read", Reads = true)]
     internal sealed record Request(string[] Members, string[] Awaited, double Patience) : IAgentRequest<Dictionary<string, State?>>;
 
-    internal sealed record State(bool Healthy, bool Leads, long Size, string Version, string[] Alarms);
+    internal sealed record State(bool Healthy, bool Leads, long Size, string Version, string[] Alarms, int? Copy);
 }

@@ -23,8 +23,8 @@ internal sealed class Examination(CommandContext context, StateParts parts)
     private const StateParts Services =
         StateParts.Dynamic | StateParts.Learners | StateParts.Poolers | StateParts.Database | StateParts.Backups;
     private const StateParts First = ForRepair | StateParts.Applications | StateParts.Activity | StateParts.Hosts | StateParts.Overlay;
-    private const StateParts Causes =
-        StateParts.Hosts | StateParts.Overlay | StateParts.Errors | StateParts.Record | StateParts.Certificates;
+    private const StateParts Causes = StateParts.Hosts | StateParts.Overlay | StateParts.Errors | StateParts.Certificates | NeedQuorum;
+    private const StateParts NeedQuorum = StateParts.Record | StateParts.Etcd;
 
     /// <summary>These are read when no job is running.</summary>
     private const StateParts Last = StateParts.PoolerLogins | StateParts.Upkeep | StateParts.OpenPorts | StateParts.Tests;
@@ -111,10 +111,10 @@ internal sealed class Examination(CommandContext context, StateParts parts)
         if (!IsReadable(state) || state.IsOffline || !parts.HasFlag(ForRepair))
             return etcd | (parts & StateParts.Hosts);
         bool runs = state.MembersRun(deployed);
-        StateParts wanted = etcd | (parts & First) | (!runs || state.Incomplete.Any() || state.Active(deployed).Any(Fails) ? Causes : 0);
+        StateParts wanted = (parts & First) | (!runs || state.Incomplete.Any() || state.Active(deployed).Any(Fails) ? Causes : 0);
         // After a forced quorum, one member is enough.
         bool hasQuorum = !state.IsEtcdDown(deployed) || state.Etcd.Known?.Any(static m => m.Healthy) == true;
-        return wanted & ~(runs ? 0 : StateParts.Access | StateParts.Activity) & ~(hasQuorum ? 0 : StateParts.Record);
+        return etcd | (wanted & ~(runs ? 0 : StateParts.Access | StateParts.Activity) & ~(hasQuorum ? 0 : NeedQuorum));
 
         bool Fails(DeployedMember member) =>
             (state.Access.IsAsked && state.Server(member.Name)?.IsImpaired(deployed) != false)

@@ -31,6 +31,10 @@ has_quorum_elsewhere() {
 }
 
 # A forced quorum keeps only the log of this member. The record is deleted before any client can read it.
+#
+# etcd also cuts that log at the last commit index that it has stored, although the database can contain later entries. A member that
+# replays the log would then have other data. After a Raft snapshot and a restart, new members receive a copy of the database instead.
+# etcd skips as many new entries as it has cut, so the deletion is repeated until it is acknowledged.
 discard_forced_record() { # DATA
   local url=http://127.0.0.1:2378 server
   [[ -d $1/wal && -n ${HAPG_LEADER_KEY-} ]] || return 0
@@ -38,7 +42,7 @@ discard_forced_record() { # DATA
   [[ ! ${ETCD_FORCE_NEW_CLUSTER-} =~ ^(1|t|T|true|True|TRUE)$ ]] || { touch "$1/forced" && sync "$1"; }
   [[ -e $1/forced ]] || return 0
   echo "entrypoint: the quorum is forced, so the record of the cluster may be outdated. Deleting it" >&2
-  ETCD_LISTEN_CLIENT_URLS=$url ETCD_LOG_LEVEL=error etcd >&2 &
+  ETCD_FORCE_NEW_CLUSTER=true ETCD_SNAPSHOT_COUNT=1 ETCD_LISTEN_CLIENT_URLS=$url ETCD_LOG_LEVEL=error etcd >&2 &
   server=$!
   trap 'kill "$server"; exit 143' TERM INT
   until etcdctl --endpoints "$url" del --prefix "$(tr --squeeze-repeats / <<<"/${HAPG_LEADER_KEY%leader}")" &>/dev/null; do
@@ -50,4 +54,5 @@ discard_forced_record() { # DATA
   trap - TERM INT
   record_identity "$1"
   rm "$1/forced"
+  unset ETCD_FORCE_NEW_CLUSTER
 }

@@ -29,7 +29,7 @@ internal sealed class ClusterRepair(CommandContext context, RepairScope scope)
     public async Task PlanAsync(CancellationToken cancel)
     {
         StateParts parts =
-            scope == RepairScope.All ? Examination.ForRepair
+            scope == RepairScope.All ? Examination.ForRepair | StateParts.Etcd
             : scope == RepairScope.None || context.Topology.IsDevelopment ? StateParts.None
             : StateParts.Certificates;
         _state = await new Examination(context, parts) { MayReplaceCa = scope == RepairScope.NewCa }.RunAsync(cancel);

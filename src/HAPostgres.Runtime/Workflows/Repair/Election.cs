@@ -1,6 +1,5 @@
 using HAPostgres.Runtime.Agent;
 using HAPostgres.Runtime.Cluster;
-using HAPostgres.Runtime.Diagnosis;
 using HAPostgres.Runtime.Etcd;
 using HAPostgres.Runtime.Hosts;
 using HAPostgres.Runtime.Patroni;
@@ -16,11 +15,6 @@ namespace HAPostgres.Runtime.Workflows.Repair;
 /// </summary>
 internal sealed class Election(CommandContext context, ClusterState state)
 {
-    private const string Listen = "ETCD_LISTEN_CLIENT_URLS=";
-
-    /// <summary>No member connects to this port of etcd.</summary>
-    private const int PrivatePort = 2377;
-
     private readonly EtcdAdministration _etcd = new(context);
     private readonly DeployedMember[] _members = state.Active(context.Topology);
 
@@ -57,36 +51,12 @@ internal sealed class Election(CommandContext context, ClusterState state)
         return leader;
     }
 
-    /// <summary>
-    /// Makes one member the whole etcd cluster. Its record may be outdated, so no member may read it before it is discarded.
-    /// </summary>
-    public async Task ForceQuorumAsync(DeployedMember survivor, CancellationToken cancel)
-    {
-        await RestartEtcdAsync(survivor, PrivatePort, [RepairStep.ForceQuorum.Variable], cancel);
-        var discarded = await new InternalJob(context).RunAsync(new Discard(survivor.Name, PrivatePort, _etcd.Prefix), cancel);
-        discarded.Need($"Could not discard the record of {survivor.Name}", "Run the command again.");
-        await EndForcedQuorumAsync(survivor, cancel);
-    }
-
-    public Task EndForcedQuorumAsync(DeployedMember member, CancellationToken cancel) =>
-        RestartEtcdAsync(member, state.Running(context.Topology).Etcd.ClientPort, [], cancel);
-
     public async Task RestartPatroniAsync(DeployedMember member, CancellationToken cancel)
     {
         if (state.NodeOf(context.Topology, member.Host) is not { Availability: "active" } node)
             return;
         var result = await new AgentClient(context).RunAsync(new RestartPatroni(member.Service.Spec!.Name!), HostJob.On(node), cancel);
         result.Need($"Could not restart Patroni on {member.Name}", "Fix the cause, then run the command again.");
-    }
-
-    private Task RestartEtcdAsync(DeployedMember member, int port, string[] more, CancellationToken cancel)
-    {
-        return ServiceRestart.RunAsync(context, [member.Service], cancel, c =>
-            c.Env = [.. c.Env!.Except([RepairStep.ForceQuorum.Variable]).Select(WithPort), .. more]
-        );
-
-        string WithPort(string variable) =>
-            variable.StartsWith(Listen, StringComparison.Ordinal) ? $"{variable[..variable.LastIndexOf(':')]}:{port}" : variable;
     }
 
     private async Task RequireNoPrimaryAsync(CancellationToken cancel)
@@ -151,9 +121,6 @@ internal sealed class Election(CommandContext context, ClusterState state)
 
     [AgentJob("confirm-record", "election.jobs.confirm")]
     internal sealed record Confirm(string[] Members, string Prefix) : IAgentRequest<Done>;
-
-    [AgentJob("discard-record", "election.jobs.discard")]
-    internal sealed record Discard(string Member, int Port, string Prefix) : IAgentRequest<Done>;
 
     [AgentJob("release", "election.jobs.release")]
     internal sealed record Release : IAgentRequest<Done>;

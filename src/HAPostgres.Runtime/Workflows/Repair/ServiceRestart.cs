@@ -19,8 +19,7 @@ internal static class ServiceRestart
     )
     {
         HashSet<string> left = [.. services.Select(static s => s.Spec!.Name!)];
-        foreach (string name in left)
-            await context.Swarm.UpdateServiceAsync(name, Restarted, cancel);
+        await BeginAsync(context, services, change, cancel);
         WaitProgress progress = new(context.Report, context.Clock);
         if (
             !await Wait.UntilAsync(
@@ -32,19 +31,31 @@ internal static class ServiceRestart
         )
             context.Report.Warn("repair", $"not running yet: {string.Join(", ", left)}");
 
-        ServiceSpec Restarted(ServiceSpec spec)
-        {
-            spec.TaskTemplate!.ForceUpdate++;
-            change?.Invoke(spec.TaskTemplate.ContainerSpec!);
-            return spec;
-        }
-
         async Task<bool> IsDoneAsync()
         {
             ClusterState now = await new StateReader(context).SwarmAsync(cancel);
             left.IntersectWith(now.Services.Where(s => IsRestarting(now, s)).Select(static s => s.Spec!.Name!));
             progress.Report(left.Count > 0 ? $"restarting {string.Join(", ", left)}" : null);
             return left.Count == 0;
+        }
+    }
+
+    /// <summary>Does not wait for the new tasks.</summary>
+    public static async Task BeginAsync(
+        CommandContext context,
+        IEnumerable<SwarmService> services,
+        Action<ContainerSpec>? change,
+        CancellationToken cancel
+    )
+    {
+        foreach (string name in services.Select(static s => s.Spec!.Name!).Distinct())
+            await context.Swarm.UpdateServiceAsync(name, Restarted, cancel);
+
+        ServiceSpec Restarted(ServiceSpec spec)
+        {
+            spec.TaskTemplate!.ForceUpdate++;
+            change?.Invoke(spec.TaskTemplate.ContainerSpec!);
+            return spec;
         }
     }
 

@@ -5,7 +5,7 @@ from hapg_agent.cluster import Cluster
 from hapg_agent.common import history
 from hapg_agent.common.system import Failure, Json, retry
 from hapg_agent.election.comparison import eligible
-from hapg_agent.election.record import CONFIRMATION, ELECTION, WITNESSES, Record
+from hapg_agent.election.record import CONFIRMATION, Operations, Record
 from hapg_agent.election.voters import Voters
 from hapg_agent.election.witness import Witness
 from hapg_agent.etcd.client import Client
@@ -54,9 +54,12 @@ def confirm(cluster: Cluster, members: list[str], prefix: str) -> None:
 
 
 def discard(cluster: Cluster, member: str, port: int, prefix: str) -> None:
-    """Runs after a forced quorum, on a port that no member uses. The etcd image of an earlier release keeps the record."""
+    """Deletes all keys of the cluster from the only etcd member, on a port that Patroni does not use.
+
+    After a forced quorum, etcd can skip a write without a response. It skips none after the first one that it has acknowledged.
+    """
     client = Client([f'https://{cluster.host(member)}:{port}'])
-    retry(lambda: Record(client.call, prefix).discard(ELECTION, WITNESSES), 60)
+    retry(lambda: client.call('kv/txn', success=Operations(prefix).delete('')), 60)
 
 
 def release() -> None:

@@ -4,6 +4,7 @@ import re
 
 from hapg_agent.cluster import Cluster
 from hapg_agent.common.system import Failure, Json, in_parallel, retry, wait_until
+from hapg_agent.etcd import comparison
 from hapg_agent.etcd.client import Client, Unavailable
 
 
@@ -28,7 +29,9 @@ def read(cluster: Cluster, members: list[str], awaited: list[str], patience: flo
         return in_parallel(lambda name: state(Client.of(cluster, name)), names)
 
     wait_until(lambda: all(found and found['healthy'] for found in states(awaited)), patience, 0.5)
-    return dict(zip(members, states(members)))
+    current = dict(zip(members, states(members)))
+    copies = comparison.compare({name: Client.of(cluster, name) for name, found in current.items() if found and found['healthy']})
+    return {name: found and found | {'copy': copies.get(name)} for name, found in current.items()}
 
 
 def free_space(cluster: Cluster, members: list[str]) -> None:

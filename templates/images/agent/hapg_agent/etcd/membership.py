@@ -1,9 +1,10 @@
 """Reads and changes etcd's member list."""
 import dataclasses
+import functools
 import re
 
 from hapg_agent.cluster import Cluster
-from hapg_agent.common.system import Json, in_parallel, read_each, retry
+from hapg_agent.common.system import Failure, Json, in_parallel, read_each, retry
 from hapg_agent.etcd import health, snapshot
 from hapg_agent.etcd.client import Client, Unavailable
 
@@ -44,6 +45,30 @@ def change(cluster: Cluster, members: list[str], change: Change, patience: float
     client = Client.of(cluster, *members)
     retry(lambda: apply(client, change), patience)
     return read(cluster, members, False, patience)
+
+
+def reduce(cluster: Cluster, members: list[str], port: int, patience: float) -> str:
+    """Removes all members except one that has the most common data, and returns its name. The members are restarting on this port."""
+    private = dataclasses.replace(cluster, etcd_port=port)
+
+    def find_healthy() -> Json:
+        healthy = {name: state for name, state in health.read(private, members, members, 15).items() if state and state['healthy']}
+        if not any(state['leads'] for state in healthy.values()):
+            raise Failure('etcd has no quorum')
+        return healthy
+
+    states = retry(find_healthy, patience)
+    copies = [state['copy'] for state in states.values() if state['copy'] is not None]
+    survivor = max(states, key=lambda name: (copies.count(states[name]['copy']), states[name]['leads']))
+    own, client = states[survivor]['id'], Client.of(private, *states)
+    listed = retry(lambda: client.call('cluster/member/list', linearizable=True), patience)['members']
+    # The members that do not respond are first, because the others are needed for the quorum.
+    others = [f"{int(member['ID']):x}" for member in sorted(listed, key=lambda member: member.get('name') in states)]
+    retry(lambda: apply(client, Change('move-leader', own, [])), patience)
+    for other in others:
+        if other != own:
+            retry(functools.partial(apply, Client.of(private, survivor), Change('remove', other, [])), patience)
+    return survivor
 
 
 def read(cluster: Cluster, members: list[str], stored: bool, patience: float) -> Json:
