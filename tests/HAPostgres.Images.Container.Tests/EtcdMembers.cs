@@ -20,7 +20,8 @@ internal static class EtcdMembers
             (
               . "$settings/$name"
               at=127.0.0.${name#etcd}
-              export ETCD_DATA_DIR=/tmp/$name ETCD_LISTEN_PEER_URLS=https://$peers.${name#etcd}:2380 ETCD_LISTEN_CLIENT_URLS=https://$at:${port-2379} ETCD_LISTEN_METRICS_URLS=http://$at:2381
+              export ETCD_DATA_DIR=/tmp/$name ETCD_LISTEN_PEER_URLS=https://$peers.${name#etcd}:2380
+              export ETCD_LISTEN_CLIENT_URLS=https://$at:${port-2379} ETCD_LISTEN_METRICS_URLS=http://$at:2381
               install -d -m 0700 "$ETCD_DATA_DIR"
               exec /usr/local/bin/entrypoint
             ) >"/tmp/$name.log" 2>&1 &

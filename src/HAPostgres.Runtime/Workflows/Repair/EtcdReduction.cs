@@ -13,7 +13,7 @@ namespace HAPostgres.Runtime.Workflows.Repair;
 /// </summary>
 internal sealed class EtcdReduction(CommandContext context, ClusterState state)
 {
-    /// <summary>After a Raft snapshot and a restart, new members copy the database instead of replaying a log that may differ from it.</summary>
+    /// <summary>After a Raft snapshot and a restart, new members copy the database. The log may differ from it.</summary>
     private const string Snapshots = "ETCD_SNAPSHOT_COUNT=1";
 
     private const int PrivatePort = RepairStep.ReduceEtcd.PrivatePort;

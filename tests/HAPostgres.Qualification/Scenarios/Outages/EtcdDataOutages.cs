@@ -2,7 +2,7 @@ namespace HAPostgres.Qualification.Scenarios;
 
 internal sealed class QuorumForcedAfterPowerLoss : Scenario
 {
-    /// <summary>The etcd member on the leader's host is a follower. It has applied its last entry, but not stored that commit index.</summary>
+    /// <summary>The surviving etcd member is a follower. It has applied its last entry, but not stored that commit index.</summary>
     public const string Script = """
         manager=$(other $leader)
         await 'etcdctl $leader endpoint status | grep ", false, false,"'
