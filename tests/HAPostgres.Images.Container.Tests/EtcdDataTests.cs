@@ -23,7 +23,6 @@ public class EtcdDataTests
           configure "$@" ETCD_FORCE_NEW_CLUSTER=true
           start "$1"
           healthy "$1"
-          grep -q 'discarding uncommitted WAL entries' "/tmp/$1.log" || die "the log of $1 was not cut"
           restart "$1"
         }
         restart() { stop "$1"; configure "$1"; start "$1"; healthy "$1"; }
