@@ -54,7 +54,10 @@ internal sealed class EtcdMembersDiffer() : Outage("The etcd members hold differ
         before=$(server)
         members=$(etcdctl $leader member list | cut -d , -f 1)
         COMMAND &
-        await '(($(etcdctl $leader member list | grep ", started," | grep --count --invert-match "$members") == 2))'
+        until (($(etcdctl $leader member list | grep ', started,' | grep --count --invert-match "$members") == 2)); do
+          kill -0 $!
+          sleep 2
+        done
         after=$(server)
         wait $!
         [[ $after == "$before" ]]
