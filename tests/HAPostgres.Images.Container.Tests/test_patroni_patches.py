@@ -168,3 +168,31 @@ class Patches(unittest.TestCase):
             return ha.Ha.is_healthiest_node(node)
 
         self.assertEqual([True, False], [may_lead('a'), may_lead('b')])
+
+    def test_15_stale_reads(self) -> None:
+        def status(after: float, evidence=None, config=None, **member) -> int:
+            handler = MagicMock(path='/replica', path_query={})
+            handler.get_postgresql_status.return_value = {'state': 'running', 'role': 'replica', **member}
+            handler.server.patroni.configure_mock(noloadbalance=False, dcs=MagicMock(ttl=20, loop_wait=5, cluster=None))
+            handler.server.patroni.ha.is_leader.return_value = False
+            now[0] += 1000
+            with patch('time.monotonic', lambda: now[0]), patch.object(api, 'global_config') as configs:
+                configs.from_cluster.return_value = MagicMock(**{'is_paused': False, 'is_standby_cluster': False, **(config or {})})
+                if evidence:
+                    evidence()
+                now[0] += after
+                api.RestApiHandler.do_GET(handler, True)
+            return handler._write_status_code_only.call_args.args[0]
+
+        def loop(renewed: bool = True, locked: bool = True) -> None:
+            node = MagicMock()
+            node.dcs.touch_member.return_value, node.dcs.cluster.is_unlocked.return_value = renewed, not locked
+            ha.Ha.touch_member(node)
+
+        now = [0.0]
+        self.assertEqual([200, 503], [status(29, loop), status(31, loop)])
+        self.assertEqual([503, 503], [status(0, lambda: loop(renewed=False)), status(0, lambda: loop(locked=False))])
+        self.assertEqual([200, 503], [status(after, lambda: ha.Ha.update_failsafe(MagicMock(), {})) for after in (29, 31)])
+        self.assertEqual(503, status(0, replication_state='streaming'))
+        for mode in {'is_paused': True}, {'is_standby_cluster': True}:
+            self.assertEqual([200, 503], [status(0, config=mode, replication_state='streaming'), status(0, config=mode)], mode)

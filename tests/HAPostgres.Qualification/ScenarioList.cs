@@ -20,6 +20,7 @@ internal static class ScenarioList
                 new EngineRestartWithSlowCheckpoint(),
                 new LeaderPartitioned(),
                 new LaggingReplicaNotPromoted(),
+                new ReplicaPartitioned(),
                 new EtcdLeaderYields(),
                 new ManualFailover(),
                 new MemberCommands(),
