@@ -40,7 +40,7 @@ public class SlotTests
         PatroniContainer.Run(
             Start
                 + """
-                await() { agent postgres.replication.await_slots '{"members": ['"$1"'], "slots": {'"$2"'}, "timeout": '"$3"'}'; }
+                await() { agent postgres.slots.await_slots '{"members": ['"$1"'], "slots": {'"$2"'}, "timeout": '"$3"'}'; }
                 m1='"/tmp/m1"' changes='"changes": "later"'
                 await "$m1" "$changes" 0 || die "a slot without a database was expected"
                 sql 1 -qc 'CREATE DATABASE later'
@@ -59,7 +59,7 @@ public class SlotTests
             Start
                 + """
                 export MEMBERS='["/tmp/m1"]'
-                drop() { agent postgres.replication.drop_slots '{"slots": ['"$1"'], "settle": 7, "timeout": '"$2"'}'; }
+                drop() { agent postgres.slots.drop_slots '{"slots": ['"$1"'], "settle": 7, "timeout": '"$2"'}'; }
                 within 30 has archive || die "Patroni made no slot"
                 # Patroni makes again what is dropped while it is in the configuration: the remedy that does not work.
                 sql 1 -c "SELECT pg_drop_replication_slot('archive')" >/dev/null

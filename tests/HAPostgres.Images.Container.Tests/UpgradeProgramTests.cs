@@ -8,6 +8,7 @@ public class UpgradeProgramTests
     [LongTheory]
     [InlineData("Checks")]
     [InlineData("Members")]
+    [InlineData("Slots")]
     public Task The_upgrade_program_passes_its_tests_with_real_servers(string group) => RunAsync(group);
 
     [LongFact]

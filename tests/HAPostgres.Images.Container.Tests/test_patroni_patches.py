@@ -1,4 +1,5 @@
 """Tests for each patch in templates/images/patroni/patches. Each calls Patroni's own code, and fails on unpatched Patroni."""
+import json
 import os
 import socket
 import tempfile
@@ -196,3 +197,25 @@ class Patches(unittest.TestCase):
         self.assertEqual(503, status(0, replication_state='streaming'))
         for mode in {'is_paused': True}, {'is_standby_cluster': True}:
             self.assertEqual([200, 503], [status(0, config=mode, replication_state='streaming'), status(0, config=mode)], mode)
+
+    def test_16_logical_slots(self) -> None:
+        def creates(created: dict) -> bool:
+            handler = MagicMock(_replication_slots={})
+            config = {'slots': {'changes': slot}, 'hapostgres_created_slots': created}
+            with patch.object(global_config, 'get', config.get):
+                SlotsHandler._ensure_logical_slots_primary(handler, {'changes': dict(slot)})
+            return handler.get_local_connection_cursor.called
+
+        slot = {'type': 'logical', 'database': 'app', 'plugin': 'pgoutput'}
+        self.assertEqual([True, False, True], [creates(c) for c in ({}, {'changes': slot}, {'changes': slot | {'plugin': 'other'}})])
+        handler = MagicMock(_postgresql=MagicMock(major_version=170000))
+        self.assertNotIn('failover', SlotsHandler.pg_replication_slots_query(handler))
+
+    def test_16_logical_slots_of_a_standby_cluster_are_not_created_after_its_promotion(self) -> None:
+        config = {'slots': {'changes': {'type': 'logical', 'database': 'app', 'plugin': 'pgoutput'}}, 'standby_cluster': {'host': 'a'}}
+        node = MagicMock()
+        node.cluster.config.data = config
+        with patch.object(global_config, 'get', config.get):
+            ha.Ha._sync_replication_slots(node, False)
+        written = [json.loads(call.args[0]) for call in node.dcs.set_config_value.call_args_list]
+        self.assertEqual([config | {'hapostgres_created_slots': config['slots']}], written)

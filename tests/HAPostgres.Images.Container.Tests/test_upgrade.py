@@ -17,7 +17,7 @@ from hapg_agent.common.system import Failure, retry, run
 from hapg_agent.member import installation
 from hapg_agent.member.directory import DATA, HOME
 from hapg_agent.pooler import control as poolers
-from hapg_agent.upgrade import checks, completion, member, rehearsal, relink, shutdown, sql
+from hapg_agent.upgrade import checks, completion, member, rehearsal, relink, shutdown, slots, sql
 from hapg_agent.upgrade.server import old_server
 from hapg_agent.upgrade.settings import WORK, Settings
 from hapg_agent.upgrade.store import Phase
@@ -238,6 +238,23 @@ def killed_after(function: Callable[..., object]) -> Callable[..., None]:
         raise Killed
 
     return call
+
+
+class Slots(unittest.TestCase):
+    def test_only_a_slot_without_unconfirmed_changes_is_carried_over(self) -> None:
+        create()
+        execute('CREATE TABLE t (id int)')
+        for name in 'stopped', 'advanced', 'connected':
+            execute(f"SELECT pg_create_logical_replication_slot('{name}', 'test_decoding')")
+        execute('INSERT INTO t VALUES (1)', "SELECT pg_replication_slot_advance('advanced', pg_current_wal_lsn())", 'CREATE TABLE u ()')
+        consumer = subprocess.Popen('pg_recvlogical -h /tmp -d postgres -S connected --start -n -F2 -s2 -f /tmp/x'.split())
+        self.addCleanup(consumer.kill)
+        assert member.wait_until(lambda: execute("SELECT 1 FROM pg_stat_replication WHERE state = 'streaming'"), 60)
+        with SERVER.connect() as session:
+            state = json.loads(json.dumps(slots.read(session)))
+        stop()
+        consumed = slots.consumed(old_server(SETTINGS, with_programs(WORK)), state)
+        self.assertEqual(['advanced', 'connected'], sorted(slot[1] for slot in consumed))
 
 
 class Members(unittest.TestCase):

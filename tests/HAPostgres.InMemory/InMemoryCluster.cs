@@ -334,7 +334,8 @@ internal sealed class InMemoryCluster : IDisposable
             SqlFileRun.Request request => RunFile(request),
             ObjectRemoval.Request request => Drop(request),
             DamagedRelations.Request => JobAnswer.Of(new Dictionary<string, string>()),
-            LogicalSlotCopies.Request or DroppedSlots.Request or AlteredSettings.Request => JobAnswer.Done,
+            LogicalSlotCopies.Request => JobAnswer.Of(Array.Empty<string>()),
+            DroppedSlots.Request or AlteredSettings.Request => JobAnswer.Done,
             _ => null,
         };
 

@@ -148,6 +148,16 @@ public class ActivityFindingsTests
         MemberActivity Retaining(int? megabytes) => new() { Slots = megabytes is { } size ? [new(name, false, (long)size << 20)] : [] };
     }
 
+    [Fact]
+    public void A_lost_slot_is_a_problem_and_is_not_also_reported_as_inactive()
+    {
+        MemberActivity replica = new() { Slots = [new("changes", false, 5000L << 20)] };
+
+        Finding finding = Assert.Single(Diagnose(With(replica with { LostSlots = ["changes"] }, replica)));
+
+        Assert.Equal(("slot-lost", Severity.Problem, true), (finding.Id, finding.Severity, finding.NeedsPerson));
+    }
+
     [Theory]
     [InlineData(79, 50, null)]
     [InlineData(85, 4, null)]

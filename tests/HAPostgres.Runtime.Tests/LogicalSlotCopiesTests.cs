@@ -29,6 +29,19 @@ public class LogicalSlotCopiesTests
         });
 
     [Fact]
+    public void A_deployment_completes_with_a_lost_slot_and_reports_it() =>
+        VirtualTime.Run(static async clock =>
+        {
+            using InMemoryCluster cluster = await CommandRun.UpAsync(clock, Manifest);
+            Func<JobRequest, JobAnswer> run = cluster.Swarm.RunJob;
+            cluster.Swarm.RunJob = job => job.Request is LogicalSlotCopies.Request request ? JobAnswer.Of(request.Slots.Keys) : run(job);
+
+            CommandAnswer answer = await cluster.RunAsync(DeployCommand.Definition, "--yes");
+
+            Assert.Contains("slot changes: the logical slot is invalidated or missing", answer.Said, StringComparison.Ordinal);
+        });
+
+    [Fact]
     public void A_deployment_warns_about_a_missing_logical_slot() =>
         VirtualTime.Run(static async clock =>
         {

@@ -3,12 +3,27 @@ using HAPostgres.Runtime.Planning;
 
 namespace HAPostgres.Runtime.Diagnosis;
 
-/// <summary>No member may retain WAL for a slot that nothing reads.</summary>
+/// <summary>No declared logical slot may be lost, and no member may retain WAL for a slot that nothing reads.</summary>
 internal sealed class SlotRules(ClusterTopology manifest, ClusterState state) : ActivityRules(manifest, state)
 {
-    public override IEnumerable<Finding> Find() =>
+    private IEnumerable<string> LostSlots => Members.Values.SelectMany(static m => m.LostSlots).Distinct();
+
+    public override IEnumerable<Finding> Find() => [.. LostSlots.Select(Lost), .. Inactive()];
+
+    public static Finding Lost(string slot) =>
+        Finding
+            .Problem(
+                "slot-lost",
+                $"slot {slot}",
+                "the logical slot is invalidated or missing on the leader, so its consumer cannot continue"
+            )
+            .First("Stop the consumer, remove the slot from patroni.slots, and build.")
+            .Advise("Run 'deploy'. Then declare the slot again, build, run 'deploy', and let the consumer take a new snapshot.");
+
+    private IEnumerable<Finding> Inactive() =>
         from member in Members
         from slot in member.Value.Slots
+        where !LostSlots.Contains(slot.Name)
         where !slot.Active && (IsLeader(member.Key) || !IsCopy(slot) || LagsBehindLeader(slot))
         select Of(member.Key, slot);
 
@@ -41,7 +56,7 @@ internal sealed class SlotRules(ClusterTopology manifest, ClusterState state) : 
         }
         // PostgreSQL allows only letters, digits and underscores in the name.
         return Manifest.Patroni.Slots.Any(s => s.Name == slot.Name)
-            ? finding.Advise("If the slot is no longer needed, remove it from patroni.slots and deploy. Otherwise, Patroni recreates it.")
+            ? finding.Advise("If the slot is no longer needed, remove it from patroni.slots and deploy.")
             : RunOn(member, finding, "If the slot is no longer needed", $"SELECT pg_drop_replication_slot($${slot.Name}$$)");
     }
 }

@@ -26,6 +26,9 @@ internal sealed record MemberActivity
 
     public IReadOnlyList<SlotState> Slots { get; init; } = [];
 
+    /// <summary>The declared logical slots that have been invalidated or no longer exist. Only a primary lists them.</summary>
+    public IReadOnlyList<string> LostSlots { get; init; } = [];
+
     public CrashTraces Recovery { get; init; } = new(default, null, null, null);
 
     /// <summary>It is read only if <see cref="Recovery"/> suggests a crash. The value is null if the log has none.</summary>

@@ -36,6 +36,6 @@ internal static class DroppedSlots
             );
     }
 
-    [AgentJob("drop-slots", "postgres.replication.drop_slots")]
+    [AgentJob("drop-slots", "postgres.slots.drop_slots")]
     internal sealed record Request(IReadOnlyList<string> Slots, double Settle, double Timeout) : IAgentRequest<Done>;
 }

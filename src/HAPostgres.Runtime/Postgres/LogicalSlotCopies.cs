@@ -1,5 +1,6 @@
 using HAPostgres.Runtime.Agent;
 using HAPostgres.Runtime.Cluster;
+using HAPostgres.Runtime.Diagnosis;
 
 namespace HAPostgres.Runtime.Postgres;
 
@@ -21,7 +22,10 @@ internal static class LogicalSlotCopies
         string[] members = [.. topology.Patroni.Members.Where(static m => !m.NoFailover).Select(static m => m.Name)];
         Request request = new(members, SlotsOf(topology), (Cycles * topology.Patroni.LoopWait.Seconds) + RestartSeconds);
         var result = await InternalJob.AsSuperuser(context).RunAsync(request, cancel);
-        if (!result.Succeeded)
+        if (result.Succeeded)
+            foreach (Finding lost in result.Value.Select(SlotRules.Lost))
+                context.Report.Warn("slots", $"{lost.Quote}. {lost.Remedy}");
+        else
             context.Report.Warn(
                 "slots",
                 $"could not confirm that the members have the logical slots: {result.Error}. A failover to a member without a slot "
@@ -32,6 +36,7 @@ internal static class LogicalSlotCopies
     private static Dictionary<string, string> SlotsOf(ClusterTopology topology) =>
         topology.Patroni.Slots.Where(static s => s.Database is not null).ToDictionary(static s => s.Name, static s => s.Database!);
 
-    [AgentJob("await-slots", "postgres.replication.await_slots", Reads = true)]
-    internal sealed record Request(string[] Members, Dictionary<string, string> Slots, double Timeout) : IAgentRequest<Done>;
+    /// <summary>Returns the lost slots, which are not awaited.</summary>
+    [AgentJob("await-slots", "postgres.slots.await_slots", Reads = true)]
+    internal sealed record Request(string[] Members, Dictionary<string, string> Slots, double Timeout) : IAgentRequest<string[]>;
 }

@@ -1,6 +1,6 @@
 """Moves the leader's role while the poolers hold their clients. The job resumes them even if hapg has disconnected.
 
-The leader is unchanged after the error codes 'refused', 'paused' and 'behind'. The last two describe the candidate's replay.
+The leader is unchanged after the error codes 'refused', 'paused' and 'behind'. The last two describe the candidate.
 The other codes are 'rejected' (by Patroni), 'timeout' and 'interrupted'.
 """
 import contextlib
@@ -19,6 +19,7 @@ from hapg_agent.pooler import control
 from hapg_agent.pooler.transactions import PooledTransactions
 from hapg_agent.postgres import replay
 from hapg_agent.postgres.polling import Polling
+from hapg_agent.postgres.slots import CONFIRMATION, SLOW_CONSUMERS, await_copies
 
 # A server that archives fills its WAL segment with zeros when it stops, and sends them to the replicas while clients wait. This fills most
 # of the segment in advance. It writes in parts, so that no other commit waits for more than one part.
@@ -41,13 +42,6 @@ BEGIN
 END $$
 '''
 POSITION = "CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_flush_lsn() END - '0/0'"
-# A shutdown waits until each client of a logical slot has confirmed all WAL.
-SLOW_CONSUMERS = '''
-SELECT {columns} FROM pg_stat_replication JOIN pg_replication_slots ON active_pid = pid
-WHERE slot_type = 'logical' AND coalesce(flush_lsn, write_lsn, confirmed_flush_lsn) - '0/0' < {position}
-'''
-# In seconds. A consumer that keeps up confirms its position every 10 seconds by default.
-CONFIRMATION = 12
 # In seconds. By default, a proxy finds a new leader within this time.
 PROXY_CHECK = 0.5
 COMMITS = '''
@@ -231,6 +225,9 @@ def run(
     """The followers are the replicas for which the new leader's commits will wait. The pooled members serve the poolers' clients."""
     switchover = Switchover(cluster, leader, candidate, standby)
     warn = switchover.warnings.append
+    start = time.monotonic()
+    await_copies(cluster, leader, candidate, preparation_timeout)
+    preparation_timeout -= int(time.monotonic() - start)
     switchover.find_proxies()
     try:
         with (

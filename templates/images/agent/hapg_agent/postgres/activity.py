@@ -6,7 +6,7 @@ import time
 from hapg_agent.cluster import NO_LIBRARIES, Cluster
 from hapg_agent.common.sql import Endpoint
 from hapg_agent.common.system import Failure, Json, read_each
-from hapg_agent.postgres import locks
+from hapg_agent.postgres import locks, slots
 
 # The number of queues, and of sessions with temporary files, that are reported for one member.
 REPORTED = 5
@@ -72,7 +72,7 @@ FROM pg_stat_archiver
 LISTS = {'connections': CONNECTIONS, 'clients': CLIENTS, 'sessions': SESSIONS, 'locks': locks.LOCKS, 'temporary': TEMPORARY, 'slots': SLOTS}
 # Only system views are read, so a lock on a user's table cannot block this query.
 ACTIVITY = f'''
-SELECT NOT pg_is_in_recovery() AS primary, (SELECT to_json(r) FROM ({RECOVERY}) r) AS recovery,
+SELECT NOT pg_is_in_recovery() AS primary, (SELECT to_json(r) FROM ({RECOVERY}) r) AS recovery, ARRAY({slots.LOST}) AS lost_slots,
   {', '.join(f'ARRAY(SELECT to_json(r) FROM ({query}) r) AS {name}' for name, query in LISTS.items())}
 '''
 RELATION = "SELECT relnamespace::regnamespace || '.' || quote_ident(relname) FROM pg_class WHERE oid = :oid"

@@ -84,7 +84,7 @@ def warnings(settings: Settings, leader: Connector) -> list[str]:
     slots = (
         'Logical slots are preserved, but the upgrade is rolled back if one has unconsumed changes at the pause: {}.'
         if settings.old_version >= 17
-        else 'Logical slots are recreated, so their consumers miss any changes that they have not received at the pause: {}.'
+        else 'Logical slots are recreated, but one that has unconfirmed changes at the pause is lost: {}.'
     )
     found = [
         (logical, slots),

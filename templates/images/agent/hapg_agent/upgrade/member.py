@@ -16,7 +16,7 @@ from hapg_agent.common.system import Failure, run, tail, wait_until
 from hapg_agent.etcd.client import Unavailable
 from hapg_agent.member.directory import DATA, HOME
 from hapg_agent.postgres.session import Error
-from hapg_agent.upgrade import relink, sql
+from hapg_agent.upgrade import relink, slots, sql
 from hapg_agent.upgrade.server import Server, new_server, old_server
 from hapg_agent.upgrade.settings import SETTINGS, WORK, Settings, log
 from hapg_agent.upgrade.store import Phase, Store
@@ -99,23 +99,15 @@ def convert(settings: Settings, state: dict[str, Any]) -> dict[str, str]:
     else:
         require_checkpoint(old, 'shut down', state)
         write(STARTED)
+    consumed = slots.consumed(old, state) if settings.old_version < 17 else []
     log(f'running pg_upgrade from version {settings.old_version} to {settings.new_version}')
     old.upgrade_to(new)
-    if settings.old_version < 17 and state['slots']:
-        create_slots(new, state['slots'])
+    slots.create(new, consumed)
     log('packing the catalog for the replicas')
     control = new.control()
     relink.pack(NEW, control["Latest checkpoint's REDO WAL file"], settings.new_configuration['slots'])
     run('sync', '--file-system', NEW)
     return control
-
-
-def create_slots(new: Server, slots: list[list[Any]]) -> None:
-    """The slots must exist before the first write, which Patroni does not guarantee."""
-    with new.running():
-        for database, name, plugin, two_phase in slots:
-            with new.endpoint.connect(database) as session:
-                session.run('SELECT pg_create_logical_replication_slot(%s, %s, false, %s)', name, plugin, two_phase)
 
 
 def commit(settings: Settings, store: Store, control: dict[str, str]) -> None:

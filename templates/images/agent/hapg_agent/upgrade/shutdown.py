@@ -11,7 +11,7 @@ from hapg_agent.member.directory import DATA
 from hapg_agent.patroni import api
 from hapg_agent.pooler.control import paused
 from hapg_agent.postgres.session import Error, Session
-from hapg_agent.upgrade import checks, sql
+from hapg_agent.upgrade import checks, slots, sql
 from hapg_agent.upgrade.server import old_server
 from hapg_agent.upgrade.settings import WORK, Settings, log
 from hapg_agent.upgrade.store import Phase, Store
@@ -96,12 +96,10 @@ def stop(cluster: Cluster, settings: Settings) -> None:
         # Clients could change the schema until now.
         require_no_obstacles(settings)
         archive(leader)
-        slots = leader.run(
-            "SELECT database, slot_name, plugin, two_phase FROM pg_replication_slots WHERE slot_type = 'logical' AND NOT temporary"
-        )
+        logical = slots.read(leader) if settings.old_version < 17 else {}
         request_stop(leader)
         if not wait_until(lambda: not (DATA / 'postmaster.pid').exists(), STOP) or (control := old.control())[STATE] != 'shut down':
             raise Failure(f'{settings.leader} did not shut down cleanly within {STOP} s')
         stop_replicas(settings, replicas, control[CHECKPOINT])
-    facts = {'checkpoint': control[CHECKPOINT], 'system_id': control[SYSTEM_ID], 'slots': slots, 'paused': since, 'revision': revision}
+    facts = {'checkpoint': control[CHECKPOINT], 'system_id': control[SYSTEM_ID], 'paused': since, 'revision': revision, **logical}
     store.advance((Phase.PAUSED,), Phase.STOPPED, **facts)
