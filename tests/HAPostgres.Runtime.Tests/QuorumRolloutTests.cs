@@ -11,7 +11,7 @@ public class QuorumRolloutTests
     [InlineData("true", "on")]
     [InlineData("false", "on")]
     [InlineData("\"quorum\"", "quorum")]
-    public void Quorum_commit_starts_after_the_last_member_iInMemoryRun.QuorumRestartsTasksd(string before, string meanwhile) =>
+    public void Quorum_commit_starts_after_the_last_member_is_updated(string before, string meanwhile) =>
         VirtualTime.Run(async clock =>
         {
             using InMemoryCluster cluster = await InMemoryRun.UpAsync(clock, InMemoryRun.Quorum, "a", "b", "c");
