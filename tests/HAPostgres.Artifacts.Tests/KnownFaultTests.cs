@@ -147,6 +147,7 @@ public class KnownFaultTests
                       { "host": "b", "syncPriority": 3 },
                       { "host": "c", "noSync": true, "noLoadBalance": true, "replicateFrom": "patroni-b" }
                     ],
+                    "synchronousModeStrict": true,
                     "maximumLagOnSyncnode": "1MB",
                     "slots": ["archive", { "name": "debezium", "database": "app" }]
                   }

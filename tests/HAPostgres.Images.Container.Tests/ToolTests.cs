@@ -256,6 +256,7 @@ public class ToolTests
               "postgres": { "version": {{version}}, "parameters": { "wal_level": "logical" } },
               "patroni": {
                 "members": ["a", {{member}}, "c", { "host": "d", "noLoadBalance": true, "replicateFrom": "patroni-b" }],
+                "synchronousModeStrict": true,
                 "slots": ["archive", { "name": "debezium", "database": "app" }]
               }
             }
