@@ -67,6 +67,25 @@ public class PostgresRuleTests
     public void What_is_wrong_is_reported_once(string id, string parameters) =>
         Assert.Equal(id, Assert.Single(Compile(parameters).Diagnostics).Rule.Id);
 
+    [Fact]
+    public void PostgreSQL_cannot_synchronize_slots_beside_a_declared_logical_slot()
+    {
+        CompilationResult result = Samples.Compile(
+            $$"""
+            {
+              "name": "orders", "hosts": ["a", "b", "c"], {{Samples.NoBackup}},
+              "patroni": { "slots": [{ "name": "changes", "database": "app" }] },
+              "postgres": {
+                "databases": ["app"],
+                "parameters": { "sync_replication_slots": "on", "wal_level": "logical", "hot_standby_feedback": "on" }
+              }
+            }
+            """
+        );
+
+        Assert.Contains("Patroni copies the slot 'changes'", Assert.Single(result.Diagnostics).Message, StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData(15, "+ 1 internal")]
     [InlineData(17, "+ 2 internal")]

@@ -154,7 +154,7 @@ class Patches(unittest.TestCase):
     def test_13_synchronous(self) -> None:
         config = MagicMock(_server_parameters={})
         config._postgresql.configure_mock(role='primary', major_version=170000)
-        config.CMDLINE_OPTIONS = {}
+        config.CMDLINE_OPTIONS = ConfigHandler.CMDLINE_OPTIONS
         strict = {'synchronous_mode': True, 'synchronous_mode_strict': True}
         with patch.object(global_config, '_GlobalConfig__config', strict):
             parameters = ConfigHandler.get_server_parameters(config, {'parameters': {}, 'listen': '127.0.0.1'})

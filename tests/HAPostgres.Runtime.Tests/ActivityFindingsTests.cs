@@ -282,7 +282,7 @@ public class ActivityFindingsTests
             .. Findings
                 .Of(s_topology, state)
                 .Where(static f =>
-                    f.Id is "lock-queue" or "slot-inactive" or "disk-space" or "unread"
+                    f.Id is "lock-queue" or "slot-inactive" or "slot-lost" or "disk-space" or "unread"
                     || f.Id.Contains("pool")
                     || f.Id.Contains("connections")
                 ),

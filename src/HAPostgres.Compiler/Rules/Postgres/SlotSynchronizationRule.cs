@@ -11,6 +11,18 @@ internal sealed class SlotSynchronizationRule : Rule
         // A parameter of 17 and later.
         if (postgres.FindParameter("sync_replication_slots") is null || postgres.Setting("sync_replication_slots") != "on")
             return;
+        if (context.Topology.Patroni.Slots.FirstOrDefault(static s => s.Database is not null) is { } slot)
+        {
+            context.Report(
+                Descriptor,
+                fix =>
+                    $"sync_replication_slots is on, but Patroni copies the slot '{slot.Name}' to the replicas. "
+                    + "PostgreSQL then synchronizes no slot, because that name is in use. "
+                    + $"Declare all logical slots in patroni.slots, and set the parameter to {fix.SetParameter("sync_replication_slots", "off")}.",
+                "postgres.parameters.sync_replication_slots"
+            );
+            return;
+        }
         (string Name, string Needed)[] missing = [.. s_needed.Where(n => postgres.Setting(n.Name) != n.Needed)];
         if (missing.Length == 0)
             return;

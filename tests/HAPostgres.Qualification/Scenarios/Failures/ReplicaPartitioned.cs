@@ -33,8 +33,9 @@ internal sealed class ReplicaPartitioned : Scenario
 
     private static Task<ShellResult> Query(LiveCluster cluster, string host, string statement)
     {
-        NpgsqlConnectionStringBuilder login = new(cluster.Login("app", cluster.Topology.HAProxy.ReplicasPort));
-        string target = $"host={cluster.Lab.AddressOf(host)} port={login.Port} user=app sslmode=require connect_timeout=5";
+        int port = cluster.Topology.HAProxy.ReplicasPort;
+        NpgsqlConnectionStringBuilder login = new(cluster.Login("app", port));
+        string target = $"host={cluster.Lab.AddressOf(host)} port={port} user=app sslmode=require connect_timeout=5";
         return Shell.Run(
             "nsenter",
             [$"--net={cluster.Lab.NetworkOf(host)}", "psql", "-XAtwc", statement, target],
