@@ -107,7 +107,11 @@ public class BorderTests
             {
                 "HAPG2041",
                 """ "patroni": { "members": ["a", "b", { "host": "c", "noFailover": true }] } """,
-                """ "patroni": { "members": ["a", { "host": "b", "noSync": true }, { "host": "c", "noFailover": true }], "synchronousModeStrict": true } """
+                """
+                    "patroni": {
+                      "members": ["a", { "host": "b", "noSync": true }, { "host": "c", "noFailover": true }], "synchronousModeStrict": true
+                    }
+                    """
             },
             {
                 "HAPG2042",

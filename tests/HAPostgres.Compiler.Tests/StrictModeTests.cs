@@ -73,7 +73,8 @@ public class StrictModeTests
     private static CompilationResult Compile(string patroni, string objectives) =>
         Samples.Compile(
             $$"""
-            { "name": "orders", "hosts": ["a", "b", "c"], "patroni": { {{patroni}} }, "objectives": { {{objectives}} }, {{Samples.NoBackup}} }
+            { "name": "orders", "hosts": ["a", "b", "c"], "patroni": { {{patroni}} },
+              "objectives": { {{objectives}} }, {{Samples.NoBackup}} }
             """
         );
 }

@@ -70,7 +70,8 @@ public class ElectionModelTests
                     **{record.REPORTS + name: json.dumps(report(value)) for name, value in case['reports'].items()},
                     **{record.WITNESSES + name: json.dumps(value) for name, value in case['witnesses'].items()},
                 }
-                kvs = [{'key': encode(f'/p/{k}'), 'value': encode(v), 'create_revision': 1} for k, v in values.items() if v is not None]
+                revisions = {'create_revision': 1, 'mod_revision': 1}
+                kvs = [{'key': encode(f'/p/{k}'), 'value': encode(v), **revisions} for k, v in values.items() if v is not None]
                 found = record.Record(lambda *_, **__: {'header': {'raft_term': TERM}, 'kvs': kvs}, 'p')
                 jobs.open_record = lambda *_: found
                 lost = real_read(types.SimpleNamespace(members=MEMBERS), [], '')['lost']

@@ -1,9 +1,9 @@
 /*
  * A model of synchronous replication and promotion: hapostgres_synchronous.py, hapostgres_promotion.py and hapostgres_voters.py.
  *
- * The model follows one commit, which any primary can write at any time. A member's position is its timeline and whether it has that commit.
- * Any step can be delayed without limit, and the lock can expire at any time. That covers lag, partitions, frozen processes and hosts
- * that stay down. The leader can want any replicas and any number of copies, which covers both modes and every change between them.
+ * The model follows one commit, which any primary can write at any time. A member's position is its timeline and whether it has that
+ * commit. Any step can be delayed without limit, and the lock can expire at any time. That covers lag, partitions, frozen processes and
+ * hosts that stay down. The leader can want any replicas and one or two copies, which covers both modes and every change between them.
  * Any standby can take the lock, so the result does not depend on Patroni's own comparison.
  *
  * -DN sets the number of members. -DCLAIMS, -DCHANGES and -DWIPES limit the promotions, the changes of the wanted replicas and the lost

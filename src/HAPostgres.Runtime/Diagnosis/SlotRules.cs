@@ -1,5 +1,6 @@
 using HAPostgres.Runtime.Cluster;
 using HAPostgres.Runtime.Planning;
+using HAPostgres.Runtime.Postgres;
 
 namespace HAPostgres.Runtime.Diagnosis;
 
@@ -10,15 +11,8 @@ internal sealed class SlotRules(ClusterTopology manifest, ClusterState state) : 
 
     public override IEnumerable<Finding> Find() => [.. LostSlots.Select(Lost), .. Inactive()];
 
-    public static Finding Lost(string slot) =>
-        Finding
-            .Problem(
-                "slot-lost",
-                $"slot {slot}",
-                "the logical slot is invalidated or missing on the leader, so its consumer cannot continue"
-            )
-            .First("Stop the consumer, remove the slot from patroni.slots, and build.")
-            .Advise("Run 'deploy'. Then declare the slot again, build, run 'deploy', and let the consumer take a new snapshot.");
+    private static Finding Lost(string slot) =>
+        Finding.Problem("slot-lost", $"slot {slot}", LogicalSlotCopies.Lost).First(LogicalSlotCopies.Replacement);
 
     private IEnumerable<Finding> Inactive() =>
         from member in Members

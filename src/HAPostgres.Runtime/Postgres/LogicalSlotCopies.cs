@@ -1,12 +1,17 @@
 using HAPostgres.Runtime.Agent;
 using HAPostgres.Runtime.Cluster;
-using HAPostgres.Runtime.Diagnosis;
 
 namespace HAPostgres.Runtime.Postgres;
 
 /// <summary>Patroni copies each permanent logical slot to the replicas that can be promoted, and restarts them to load it.</summary>
 internal static class LogicalSlotCopies
 {
+    public const string Lost = "the logical slot is invalidated or missing on the leader, so its consumer cannot continue";
+
+    public const string Replacement =
+        "Stop the consumer, remove the slot from patroni.slots, and build. "
+        + "Run 'deploy'. Then declare the slot again, build, run 'deploy', and let the consumer take a new snapshot.";
+
     /// <summary>Patroni cycles in which the leader creates and publishes a slot and a replica copies it, with one to spare.</summary>
     private const int Cycles = 4;
 
@@ -23,8 +28,8 @@ internal static class LogicalSlotCopies
         Request request = new(members, SlotsOf(topology), (Cycles * topology.Patroni.LoopWait.Seconds) + RestartSeconds);
         var result = await InternalJob.AsSuperuser(context).RunAsync(request, cancel);
         if (result.Succeeded)
-            foreach (Finding lost in result.Value.Select(SlotRules.Lost))
-                context.Report.Warn("slots", $"{lost.Quote}. {lost.Remedy}");
+            foreach (string slot in result.Value)
+                context.Report.Warn("slots", $"slot {slot}: {Lost}. {Replacement}");
         else
             context.Report.Warn(
                 "slots",

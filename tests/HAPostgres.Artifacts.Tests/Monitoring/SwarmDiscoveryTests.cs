@@ -12,7 +12,10 @@ public class SwarmDiscoveryTests
     [Theory]
     [InlineData(""" "hosts": ["a", "b", "c"], "backup": { "repositories": [{ "host": "c" }] } """)]
     [InlineData(
-        """ "hosts": ["a", "b", "c"], "labelPrefix": "my-orders.", "patroni": { "members": ["a", { "host": "b", "name": "second" }], "synchronousModeStrict": true } """
+        """
+            "hosts": ["a", "b", "c"], "labelPrefix": "my-orders.",
+            "patroni": { "members": ["a", { "host": "b", "name": "second" }], "synchronousModeStrict": true }
+            """
     )]
     [InlineData(""" "hosts": ["a", "b", "c"], "haproxy": { "hosts": ["b", "c"] }, "pgbouncer": { "hosts": ["b", "c"] } """)]
     public void It_finds_the_targets_that_the_other_file_names(string manifest)

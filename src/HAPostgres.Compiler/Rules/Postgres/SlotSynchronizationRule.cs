@@ -18,7 +18,8 @@ internal sealed class SlotSynchronizationRule : Rule
                 fix =>
                     $"sync_replication_slots is on, but Patroni copies the slot '{slot.Name}' to the replicas. "
                     + "PostgreSQL then synchronizes no slot, because that name is in use. "
-                    + $"Declare all logical slots in patroni.slots, and set the parameter to {fix.SetParameter("sync_replication_slots", "off")}.",
+                    + "Declare all logical slots in patroni.slots, "
+                    + $"and set the parameter to {fix.SetParameter("sync_replication_slots", "off")}.",
                 "postgres.parameters.sync_replication_slots"
             );
             return;

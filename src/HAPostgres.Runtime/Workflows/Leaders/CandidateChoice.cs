@@ -61,11 +61,9 @@ internal static class CandidateChoice
     )
     {
         var others = ByReadiness(view.Replicas.Where(r => r != candidate && Gate.Serving(r.Name).IsOpen(topology, view)), work);
-        // At a promotion, Patroni keeps a quorum. Otherwise, commits wait only in strict mode, and then for any replica.
-        if (view.Replicas.Any(static r => r.IsOfQuorum))
-            return others.Where(static r => r.IsOfQuorum).Take(topology.Patroni.SynchronousReplicas);
-        bool isStrict = topology.Patroni is { SynchronousModeStrict: true, SynchronousMode: not SynchronousMode.Off };
-        return isStrict && !view.IsStandby ? others.Take(1) : [];
+        return others
+            .Where(r => topology.Patroni.Members.Any(m => m.Name == r.Name && m is { MayBeSynchronous: true, MayLead: true }))
+            .Take(view.IsStandby ? 0 : topology.Patroni.SynchronousReplicas);
     }
 
     /// <summary>The first replica needs the least to catch up: no resumed replay, no canceled query, and little WAL.</summary>

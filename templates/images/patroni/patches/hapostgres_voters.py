@@ -70,7 +70,7 @@ def screen(cluster: Any, name: str) -> Any:
     if not global_config.is_synchronous_mode or global_config.is_paused or cluster.sync.is_empty or cluster.is_unlocked():
         return cluster
     # Failsafe mode presents its leader as a remote member.
-    is_primary = isinstance(leader.member, RemoteMember) or leader.member.data.get('role') == 'primary'
+    is_primary = isinstance(leader.member, RemoteMember) or leader.member.data.get('role') in ('primary', 'promoted')
     if not is_primary or leader.name in (name, cluster.sync.leader):
         return cluster
     return Cluster(*cluster[:2], Leader(leader.version, leader.session, Member(leader.version, leader.name, None, {})), *cluster[3:])
