@@ -4,7 +4,7 @@ namespace HAPostgres.Images.Tests;
 public class FailoverModelTests
 {
     private const string Three = "-DN=3 -DCLAIMS=2 -DCHANGES=2 -DWIPES=1";
-    private const string Five = "-DN=5 -DCLAIMS=1 -DCHANGES=1 -DWIPES=0";
+    private const string Five = "-DN=5 -DCLAIMS=1 -DATTEMPTS=1 -DCHANGES=1 -DWIPES=0";
 
     [Theory]
     [InlineData(Three)]

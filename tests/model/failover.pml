@@ -7,7 +7,7 @@
  * Any standby can take the lock, so the result does not depend on Patroni's own comparison.
  *
  * -DN sets the number of members. -DCLAIMS, -DCHANGES and -DWIPES limit the promotions, the changes of the wanted replicas and the lost
- * disks. Each -DWITHOUT_... removes one safeguard.
+ * disks. -DATTEMPTS also limits how often a standby takes the lock. Each -DWITHOUT_... removes one safeguard.
  */
 #define NONE       N
 #define BIT(m)     (1 << (m))
@@ -69,6 +69,15 @@ inline stop(m) {
 #define STREAMING(m)  (m < N && STREAMS(m % N) -> BIT(m) : 0)
 #define CAUGHT_UP     (STREAMING(0) | STREAMING(1) | STREAMING(2) | STREAMING(3) | STREAMING(4))
 
+#ifdef ATTEMPTS
+byte attempts;
+#define MAY_ATTEMPT   (attempts < ATTEMPTS)
+#define COUNT_ATTEMPT attempts++
+#else
+#define MAY_ATTEMPT   true
+#define COUNT_ATTEMPT skip
+#endif
+
 #ifdef WITHOUT_DETACHING
 #define HAS_LEFT(m)   (state[m] == Standby)
 #else
@@ -81,7 +90,8 @@ inline stop(m) {
 #define MAY_FOLLOW    (lock == leader || !IS_PRIMARY(lock))
 #endif
 
-proctype Member(byte me) {
+/* The search ends where no assertion can fail: the commit will never be acknowledged, or it was and no promotion is left. */
+proctype Member(byte me) provided ((is_acknowledged -> claims < CLAIMS : writer != NONE || !holders)) {
     byte set, count;
 end:
     do
@@ -143,8 +153,8 @@ end:
     :: d_step { state[me] == CaughtUp -> leader = me; record(awaited[me], awaited_copies[me]); invalidate(); state[me] = Primary }
 
     /* The election */
-    :: d_step { state[me] == Standby && (lock == NONE || lock == me) && claims < CLAIMS ->
-            lock = me; source[me] = NONE; is_current = true; covered = BIT(me); state[me] = Comparing
+    :: d_step { state[me] == Standby && (lock == NONE || lock == me) && claims < CLAIMS && MAY_ATTEMPT ->
+            COUNT_ATTEMPT; lock = me; source[me] = NONE; is_current = true; covered = BIT(me); state[me] = Comparing
         }
     :: d_step { state[me] == Comparing && !has_stopped && HAS_LEFT(leader) -> has_stopped = true }
     :: atomic { state[me] == Comparing ->
