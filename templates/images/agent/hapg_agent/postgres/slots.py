@@ -5,9 +5,10 @@ from hapg_agent.cluster import Cluster
 from hapg_agent.common.system import Failure, read_each, retry
 
 # Patroni saves the dynamic configuration in the data directory. hapostgres_slots.py adds the slots that have existed.
+# PostgreSQL 15 tolerates a missing file only if the call has a length.
 DECLARED = '''
 SELECT key AS name, wal_status, coalesce(config -> 'hapostgres_created_slots' -> key = value, false) AS created
-FROM (SELECT pg_read_file('patroni.dynamic.json', true)::jsonb) saved (config) CROSS JOIN jsonb_each(config -> 'slots')
+FROM (SELECT pg_read_file('patroni.dynamic.json', 0, 1 << 24, true)::jsonb) saved (config) CROSS JOIN jsonb_each(config -> 'slots')
   LEFT JOIN pg_replication_slots ON slot_name = key AND database = value ->> 'database'
 WHERE value ->> 'type' = 'logical' AND NOT pg_is_in_recovery()
 '''
