@@ -148,6 +148,7 @@ public sealed class RaisedAlertTests(MonitoredSwarm swarm)
         await Member(
             leader,
             $"""
+            export PGOPTIONS='-c synchronous_commit=local' # No replica streams.
             file=$(psql -U postgres -qAt -c 'CREATE TABLE damaged AS SELECT 1' -c "SELECT pg_relation_filepath('damaged')")
             {StopPostgres}
             printf %8192s >$PGDATA/$file
