@@ -58,6 +58,32 @@ public class AcknowledgedCommitTests
             Quorum
         );
 
+    /// <summary>Member 3 already follows member 2 when that compares the positions. The first comparison must decide.</summary>
+    [Theory]
+    [InlineData("", 2)]
+    [LongData("""kill -STOP $(sql 1 -c "select pid from pg_stat_replication where application_name = 'm2'")""", 3)]
+    public Task The_holder_of_the_lock_does_not_wait_for_a_voter_that_has_answered(string lag, int successor) =>
+        PatroniContainer.Run(
+            $$"""
+            {{Start}}
+            within 30 voters '"m2,m3"' || die "a replica is no voter"
+            {{lag}}
+            sql 1 -qc 'insert into kept values (1)' || die "the insert failed"
+            kill -STOP $pid_2
+            lose 1
+            kv() { curl -s http://127.0.0.1:2379/v3/kv/$1 -d "{\"key\": \"$(printf /service/orders/$2 | base64)\"${3-} }"; }
+            kv put leader ", \"value\": \"$(printf m2 | base64)\", $(kv range members/m2 | grep -Po '"lease":"\d+"')"
+            follows() { sql 3 -c 'show primary_conninfo' | grep 127.0.0.2; }
+            within 30 follows || die "member 3 does not follow member 2"
+            kill -CONT $pid_2
+            within 60 elected 2 3 && ((n == {{successor}})) || die "member {{successor}} was not promoted"
+            ! grep 'Releasing the lock' /tmp/m$n/log || die "member $n needed a second attempt"
+            ((n == 2)) || grep 'm3 has later WAL' /tmp/m2/log || die "member 2 waited for member 3"
+            echo done
+            """,
+            Quorum
+        );
+
     /// <summary>
     /// The leader's Patroni is frozen, and its server runs. Member 3 applies no new primary_conninfo, as during a recovery conflict. When
     /// the former leader resumes, its successor has failed before it wrote the history.

@@ -314,7 +314,7 @@ class Members(unittest.TestCase):
         member.upgrade(SETTINGS, 'a')
         self.assert_data(upgraded=True)
         configuration = self.store.configure.call_args.args[0]
-        self.assertEqual((True, True), (configuration['synchronous_mode'], configuration['synchronous_mode_strict']))
+        self.assertEqual(('quorum', True), (configuration['synchronous_mode'], configuration['synchronous_mode_strict']))
         shutil.copy(relink.PACKAGE, HOME / 'package')
 
         self.become('b', 'lagging')

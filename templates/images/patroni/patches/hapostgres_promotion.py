@@ -54,7 +54,8 @@ def is_detached(query: Callable[[str], Any], permitted: Json) -> bool:
     PostgreSQL applies a new primary_conninfo only after it has replayed the received WAL, so this function stops the WAL receiver.
     """
     def is_other(conninfo: str) -> bool:
-        return bool(conninfo) and (parse_dsn(conninfo) or {}).get('host') != permitted.get('host')
+        # hapostgres_addresses.add_last repeats the host's name.
+        return bool(conninfo) and set((parse_dsn(conninfo) or {}).get('host', '').split(',')) != {permitted.get('host')}
 
     is_standby, configured, receiver, connected = query(SOURCES)[0]
     if not is_standby or is_other(configured):
@@ -88,15 +89,15 @@ def ask(ha: Any, member: Any) -> Json:
         return {}
 
 
-def is_covered(ha: Any, member: Any, status: Json) -> bool:
-    """Whether the member has replayed its own WAL, and has nothing that the candidate lacks."""
+def is_ahead(ha: Any, member: Any, status: Json) -> bool | None:
+    """Whether the member has WAL that the candidate lacks. Returns None unless it is a standby that has replayed its own WAL."""
     # patroni.ha imports this module.
     from patroni.ha import _MemberStatus  # type: ignore[import]
 
     if status.get('state') != 'running' or 'xlog' not in status or not status.get(REPLAYED, True):
-        return False
+        return None
     other = _MemberStatus.from_api_response(member, status)
-    return other.in_recovery and not hapostgres_timelines.is_ahead(ha, other, ha.state_handler.last_operation())
+    return hapostgres_timelines.is_ahead(ha, other, ha.state_handler.last_operation()) if other.in_recovery else None
 
 
 def detach(postgresql: Any, end: float) -> bool:
@@ -136,8 +137,11 @@ def has_every_commit(ha: Any) -> bool:
             # During an update, a member with the image of an earlier release cannot promise anything. Its position must suffice.
             has_left = status.get('role') == 'replica' and status.get(DETACHED, lock) == lock
             has_stopped |= member.name == sync.leader and (has_left or status.get('role') == 'demoted')
-            if (is_final or has_left) and is_covered(ha, member, status):
+            if (ahead := is_ahead(ha, member, status)) is False and (is_final or has_left):
                 covered.add(member.name)
+            elif ahead and not voters.are_represented_by(set(voters.names) - {member.name}):
+                logging.info('%s has later WAL than this member', member.name)
+                return False
     return True
 
 

@@ -113,8 +113,8 @@ def convert(settings: Settings, state: dict[str, Any]) -> dict[str, str]:
 def commit(settings: Settings, store: Store, control: dict[str, str]) -> None:
     configuration = {**settings.new_configuration, 'pause': None, 'loop_wait': 1}
     if configuration['synchronous_mode']:
-        # In quorum mode, Patroni would promote the leader before it requires a replica.
-        configuration.update(synchronous_mode=True, synchronous_mode_strict=True)
+        # The leader is promoted before its replicas have started, and must not acknowledge commits alone.
+        configuration['synchronous_mode_strict'] = True
     operations = [store.configure(configuration), *store.hand_over(control[SYSTEM_ID], settings.leader)]
     store.advance((Phase.STOPPED,), Phase.COMMITTED, *operations, segment=control["Latest checkpoint's REDO WAL file"])
     log(f'the cluster now uses version {settings.new_version}')
