@@ -1,6 +1,6 @@
 namespace HAPostgres.Images.Tests;
 
-/// <summary>The failover flag of a declared logical slot, and the ways in which the slot is lost.</summary>
+/// <summary>The failover flag of a logical slot, and the ways in which a declared slot is lost.</summary>
 public class LogicalSlotTests
 {
     private const string Timing = """{ "ttl": "20s", "loopWait": "1s", "retryTimeout": "5s" }""";
@@ -19,9 +19,27 @@ public class LogicalSlotTests
         member 1
         within 60 leads /tmp/m1 && within 30 grep -q 'the leader with the lock' /tmp/m1/log || die "no leader"
         for number in 1 2; do ln -s "/tmp/m$number" "/tmp/m$number.orders.internal"; done
-        sql 1 -qc 'CREATE TABLE t (value text)'
+        sql 1 -qc 'SET synchronous_commit = local' -c 'CREATE TABLE t (value text)'
 
         """;
+
+    [Fact]
+    public Task A_consumer_that_creates_its_own_slot_receives_only_replicated_commits() =>
+        PatroniContainer.Run(
+            Start
+                + """
+                consume 1 --create-slot --plugin test_decoding &
+                within 20 slot 1 failover || die "no failover flag"
+                within 20 slot 1 active || die "the consumer has not reconnected"
+                insert 1 held
+                sleep 3
+                ! received held || die "the consumer received an unreplicated commit"
+                member 2
+                within 60 received held || die "the consumer does not receive the replicated commit"
+                echo done
+                """,
+            """{ "synchronousMode": "quorum", "synchronousModeStrict": true, "loopWait": "1s" }"""
+        );
 
     [LongFact]
     public Task An_existing_slot_gets_the_flag_and_follows_the_leader_without_a_gap() =>

@@ -1,19 +1,22 @@
-"""Creates each declared logical slot only once, and gives it the failover flag.
+"""Creates each declared logical slot only once, and sets the failover flag of the logical slots.
 
 The dynamic configuration lists the slots that have existed. It survives restores and upgrades, and each member saves a copy of it.
 """
 import concurrent.futures
 import json
 import logging
+import random
+import time
 from typing import Any
 
 from patroni import global_config, thread_pool  # type: ignore[import]
 
 # The agent's postgres/slots.py reads this entry.
 CREATED = 'hapostgres_created_slots'
+# A subscriber uses a slot with the prefix pg_ only while it copies a table.
 SLOTS = '''
 SELECT slot_name, database, plugin, wal_status <> 'lost' AND to_jsonb(s) -> 'failover' = 'false' FROM pg_replication_slots s
-WHERE slot_type = 'logical' AND confirmed_flush_lsn IS NOT NULL
+WHERE slot_type = 'logical' AND confirmed_flush_lsn IS NOT NULL AND NOT temporary AND slot_name !~ '^pg_[0-9]+_sync_'
 '''
 DISCONNECT = 'SELECT pg_terminate_backend(active_pid) FROM pg_replication_slots WHERE slot_name = %s AND active_pid <> %s'
 # In seconds. Patroni's loop waits for this time before it disconnects a consumer, and again before it gives up.
@@ -34,7 +37,7 @@ def created_slots() -> dict[str, dict[str, str]]:
 
 def maintain(ha: Any, dcs_failed: bool) -> None:
     """Runs in each loop after Patroni has created the slots. The next loop repeats a step that has failed."""
-    if not ha.has_lock(False) or not (declared_slots() or global_config.get(CREATED)):
+    if not ha.has_lock(False) or not (declared_slots() or global_config.get(CREATED) or global_config.is_synchronous_mode):
         return
     try:
         # A standby cluster has no logical slots. After its promotion, a new slot would hide a gap from the primary cluster's consumer.
@@ -46,16 +49,22 @@ def maintain(ha: Any, dcs_failed: bool) -> None:
 
 
 def adopt(postgresql: Any) -> dict[str, dict[str, str]]:
-    """Returns the declared slots that exist, and sets their failover flag where PostgreSQL has one."""
-    declared, existing = declared_slots(), {}
+    """Returns the declared slots that exist. With synchronous replication, the other slots need the failover flag too."""
+    declared, existing, unflagged = declared_slots(), {}, []
     for name, database, plugin, lacks_flag in postgresql.query(SLOTS, retry=False):
         if name in declared and (declared[name]['database'], declared[name]['plugin']) == (database, plugin):
             existing[name] = declared[name]
-            if lacks_flag and postgresql.is_primary():
-                try:
-                    enable_failover(postgresql, name, database)
-                except Exception as error:
-                    logger.error("Could not set the failover flag of the slot '%s': %r", name, error)
+        if lacks_flag and (name in existing or global_config.is_synchronous_mode):
+            unflagged.append((name, database))
+    # The loop must renew the lock in time. The random order keeps a slot that always fails from blocking the others.
+    random.shuffle(unflagged)
+    end = time.monotonic() + 2 * ALTER_WAIT
+    while unflagged and postgresql.is_primary() and time.monotonic() < end:
+        name, database = unflagged.pop()
+        try:
+            enable_failover(postgresql, name, database)
+        except Exception as error:
+            logger.error("Could not set the failover flag of the slot '%s': %r", name, error)
     return existing
 
 
