@@ -14,6 +14,8 @@ public class ElectionModelTests
 
     private static readonly string[] s_members = CommandRun.Members;
 
+    private static readonly string[] s_voters = ["a", "b", "c", "d"];
+
     private static readonly Report?[] s_reports =
     [
         null,
@@ -135,6 +137,24 @@ public class ElectionModelTests
             """
         );
 
+    [Fact]
+    public Task The_runtime_requires_the_same_voters_as_the_image()
+    {
+        string[][] subsets = [.. Enumerable.Range(0, 16).Select(static set => s_voters.Where((_, i) => (set >> i & 1) == 1).ToArray())];
+        return CompareAsync(
+            from names in subsets
+            from copies in Enumerable.Range(0, names.Length + 1)
+            from present in subsets
+            select new { Voters = new Etcd.Voters("leader", names, copies), Present = present },
+            static c => $"{c.Voters.AreRepresentedBy(c.Present)}",
+            """
+            def evaluate(case):
+                recorded = voters.Voters(frozenset(case['voters']['names']), case['voters']['copies'])
+                return str(recorded.are_represented_by(set(case['present'])))
+            """
+        );
+    }
+
     private static string Text(Comparison.Verdict verdict) =>
         string.Join(' ', [verdict.Candidate, .. verdict.Obstacles.Keys, .. verdict.Obstacles.Values]);
 
@@ -147,7 +167,7 @@ public class ElectionModelTests
         // The request only carries the agent's modules. Its function is replaced.
         string setup = $$"""
             import json, pathlib, types
-            from hapg_agent.election import comparison, jobs, record, witness
+            from hapg_agent.election import comparison, jobs, record, voters, witness
             from hapg_agent.etcd.client import encode
             MEMBERS, TERM, real_read = {{JsonSerializer.Serialize(s_members)}}, {{Term}}, jobs.read
             def report(value):
