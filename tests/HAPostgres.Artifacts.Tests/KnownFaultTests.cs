@@ -1,3 +1,4 @@
+using System.Globalization;
 using YamlDotNet.RepresentationModel;
 
 namespace HAPostgres.Artifacts.Tests;
@@ -41,6 +42,19 @@ public class KnownFaultTests
     [Fact]
     public void Members_of_etcd_give_up_a_silent_peer_within_seconds() =>
         Assert.All(s_etcd, static name => Assert.Equal("4", Example.Stack().Scalar($"services/{name}/sysctls/net.ipv4.tcp_retries2")));
+
+    /// <summary>pg_rewind only reads while it waits, so only a keepalive ends its connection to a lost leader.</summary>
+    [Fact]
+    public void A_member_gives_up_an_idle_connection_to_a_lost_leader_within_a_minute()
+    {
+        Assert.InRange(Keepalive("time") + (Keepalive("intvl") * Keepalive("probes")), 1, 60);
+
+        static int Keepalive(string name) =>
+            int.Parse(
+                Example.Stack().Scalar($"services/patroni-node1/sysctls/net.ipv4.tcp_keepalive_{name}")!,
+                CultureInfo.InvariantCulture
+            );
+    }
 
     /// <summary>Requests for /cluster hold all five of Patroni 4.1 while etcd is away, and a healthy leader demotes itself.</summary>
     [Fact]
@@ -250,9 +264,7 @@ public class KnownFaultTests
     {
         YamlNode check = Example.Stack().At("services/patroni-node1/healthcheck")!;
         Assert.True(Duration.TryParse(check.Scalar("interval")!, out Duration interval));
-        Assert.True(
-            int.Parse(check.Scalar("retries")!, System.Globalization.CultureInfo.InvariantCulture) * interval > Example.Topology.Patroni.Ttl
-        );
+        Assert.True(int.Parse(check.Scalar("retries")!, CultureInfo.InvariantCulture) * interval > Example.Topology.Patroni.Ttl);
         Assert.NotNull(check.Scalar("start_period"));
         Assert.Contains("/liveness", Example.Text("images/patroni/healthcheck.sh"), StringComparison.Ordinal);
         Assert.Contains("/livez", Example.Text("images/etcd/healthcheck.sh"), StringComparison.Ordinal);

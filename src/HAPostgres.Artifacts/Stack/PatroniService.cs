@@ -5,6 +5,16 @@ namespace HAPostgres.Artifacts.Stack;
 /// <summary>A member of Patroni with its PostgreSQL.</summary>
 internal static class PatroniService
 {
+    /// <summary>
+    /// pg_rewind and pg_basebackup use the kernel's keepalives. With its defaults, they would wait for a lost leader for two hours.
+    /// </summary>
+    private static readonly OrderedDictionary<string, string> s_deadPeerTimeout = new(ServiceParts.DeadPeerTimeout)
+    {
+        ["net.ipv4.tcp_keepalive_time"] = "30",
+        ["net.ipv4.tcp_keepalive_intvl"] = "10",
+        ["net.ipv4.tcp_keepalive_probes"] = "3",
+    };
+
     public static ComposeService Of(ClusterTopology topology, PatroniMember member, ConfigFiles configs)
     {
         PatroniTopology patroni = topology.Patroni;
@@ -37,7 +47,7 @@ internal static class PatroniService
             ],
             CapDrop = ServiceParts.AllCapabilities,
             ReadOnly = true,
-            Sysctls = ServiceParts.DeadPeerTimeout,
+            Sysctls = s_deadPeerTimeout,
             // Patroni hands the leadership over and then stops PostgreSQL, which writes a checkpoint first.
             StopGracePeriod = patroni.StopGracePeriod.TimeSpan,
             // Swarm must not restart a member before Patroni has decided, which takes up to ttl.
