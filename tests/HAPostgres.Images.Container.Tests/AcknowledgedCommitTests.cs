@@ -250,6 +250,27 @@ public class AcknowledgedCommitTests
         await UntilLogged(cluster[ahead], $"this member has diverged from patroni-node{behind}: it has ");
     }
 
+    /// <summary>These keys remain if two promotions have failed before they created timeline 2, for example on full disks.</summary>
+    [LongFact]
+    public async Task Failed_promotions_do_not_prevent_the_next_one()
+    {
+        (ElectionCluster cluster, int leader, int first, int second) = await Up();
+        await using ElectionCluster _ = cluster;
+        await cluster.Sql(leader, "INSERT INTO kept VALUES (1)");
+        await Crash(cluster[leader]);
+        await cluster.Etcdctl("put /service/orders/promotion 00000002");
+        foreach (int replica in (int[])[first, second])
+            await cluster.Etcdctl($"put /service/orders/unverified/patroni-node{replica} 2");
+        await cluster.Etcdctl($"del /service/orders/members/patroni-node{leader}");
+        await cluster.Etcdctl("del /service/orders/leader");
+
+        await cluster.UntilTrue(await cluster.UntilHealthy(replicas: 1), "SELECT count(*) = 1 FROM kept");
+        await cluster.Start(leader);
+
+        await cluster.UntilHealthy();
+        await Until(cluster.Etcd, "the keys are deleted", "! entrypoint etcdctl get --prefix /service/orders/unverified | grep .");
+    }
+
     /// <summary>Patroni compares only timeline numbers, so it would take that member for a replica of the new leader.</summary>
     [LongFact]
     public async Task A_leader_whose_timeline_no_member_received_does_not_rejoin_on_another_one_with_that_number()

@@ -51,7 +51,11 @@ class Member:
         return self.is_trusted(Record(self.connection.call, self.prefix), witness)
 
     def is_trusted(self, record: Record, witness: Witness) -> bool:
-        return not (witness.unverified or witness.is_forgotten(self.stored(record)) or record.first_doubted_timeline(self.name))
+        return not (witness.unverified or witness.is_forgotten(self.stored(record)) or self.is_doubted(record))
+
+    def is_doubted(self, record: Record) -> bool:
+        """A promotion can fail before it creates its timeline. Data from before the doubted timeline needs no comparison."""
+        return 0 < record.first_doubted_timeline(self.name) <= history.latest_timeline(self.data)
 
     def trust(self, record: Record, witness: Witness) -> None:
         record.delete(UNVERIFIED + self.name)
@@ -115,7 +119,7 @@ class Member:
             self.confirmed_until = 0
             witness.doubt(history.latest_timeline(self.data))
             self.save(witness)
-        elif record.first_doubted_timeline(self.name) and not witness.unverified:
+        elif self.is_doubted(record) and not witness.unverified:
             witness.doubt(history.latest_timeline(self.data))
             self.save(witness)
         if forgotten and record.exists and not self.is_rewritten(record):
