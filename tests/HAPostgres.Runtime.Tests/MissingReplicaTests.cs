@@ -37,6 +37,15 @@ public class MissingReplicaTests
         });
 
     [Fact]
+    public void Without_a_leader_the_error_has_the_response_of_each_member() =>
+        VirtualTime.Run(static async clock =>
+        {
+            using InMemoryCluster cluster = await CommandRun.LeaderlessAsync(clock, InMemoryRun.Quorum);
+
+            await cluster.RefusesAsync(ExitCode.Failed, "patroni-b: it is a replica", ResumeCommand.Definition, "--unreplicated");
+        });
+
+    [Fact]
     public void No_exception_is_stored_while_a_replica_streams() =>
         VirtualTime.Run(static async clock =>
         {

@@ -53,6 +53,10 @@ internal sealed record ServerAccess(string Name)
         return (await job.RunAsync(request, cancel, static r => r.All(static s => s is { Error: null, WrongPasswords: [] }))).Value;
     }
 
+    /// <summary>A response of the leader suffices, so members that are down cause no Swarm job.</summary>
+    public static async Task<ServerAccess[]> FindLeaderAsync(CommandContext context, CancellationToken cancel) =>
+        (await InternalJob.AsSuperuser(context).RunAsync(new Request([], []), cancel, static r => r.Any(static s => s.Primary))).Value;
+
     [AgentJob("access", "postgres.access.read", Reads = true)]
     internal sealed record Request(Dictionary<string, string> Roles, string[] Databases) : IAgentRequest<ServerAccess[]>;
 }

@@ -13,9 +13,10 @@ internal static class UnreplicatedCommits
     /// <param name="confirm">The cluster's name; null to prompt for it.</param>
     public static async Task AcceptAsync(CommandContext context, string? confirm, CancellationToken cancel)
     {
-        ServerAccess[] servers = await ReadAsync(context, cancel);
+        ServerAccess[] servers = await ServerAccess.FindLeaderAsync(context, cancel);
+        string responses = string.Join("; ", servers.Select(static s => $"{s.Name}: {s.Error ?? "it is a replica"}"));
         ServerAccess leader = servers.FirstOrDefault(static s => s.Primary)
-            ?? throw DeployException.Failed("No member responds as a leader that accepts writes.", "Run 'doctor' to find the cause.");
+            ?? throw DeployException.Failed($"Could not find the leader ({responses}).", "Run 'doctor' to find the cause.");
         if (!leader.CommitsWait)
         {
             context.Report.Good("commits", $"commits on {leader.Name} are not waiting for a missing replica, so nothing was changed");
@@ -28,7 +29,8 @@ internal static class UnreplicatedCommits
         );
         string change = new JsonObject { [ClusterRecord.Unreplicated] = true }.ToJsonString();
         (await PatroniApi.AskAnyAsync(context, "PATCH", "/config", change, cancel)).Succeeded("The request to accept unreplicated commits");
-        async Task<bool> ContinueAsync() => (await ReadAsync(context, cancel)).Any(static s => s is { Primary: true, CommitsWait: false });
+        async Task<bool> ContinueAsync() =>
+            (await ServerAccess.FindLeaderAsync(context, cancel)).Any(static s => s is { Primary: true, CommitsWait: false });
         if (!await Wait.UntilAsync(context.Clock, context.Options.Timeout, ContinueAsync, cancel))
             throw new DeployException(
                 ExitCode.TimedOut,
@@ -51,7 +53,4 @@ internal static class UnreplicatedCommits
             context.Report.Warn(finding.Where, $"{finding.What}. {finding.Remedy}");
         }
     }
-
-    private static Task<ServerAccess[]> ReadAsync(CommandContext context, CancellationToken cancel) =>
-        ServerAccess.ReadAsync(context, context.Topology, [], cancel);
 }
