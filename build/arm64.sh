@@ -70,6 +70,6 @@ register_emulator
 start_engine
 load_base_image
 for name; do
-  built=$(bash templates/images/build.sh --platform linux/arm64 --tag arm64 --program src/HAPostgres.Cli/bin/Debug/net11.0 "$name")
+  built=$(bash images/build.sh --platform linux/arm64 --tag arm64 --program src/HAPostgres.Cli/bin/Debug/net11.0 "$name")
   docker run --rm --network none --entrypoint timeout "${built%% *}" 600 bash -c "$(<tests/lab/start-programs.sh)" start "$name"
 done

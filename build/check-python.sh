@@ -22,7 +22,7 @@ mapfile -t files < <(git ls-files '*.py' | grep --invert-match --line-regexp --f
 
 "$environment/bin/ruff" check --no-cache "${files[@]}"
 
-export MYPYPATH=templates/images/agent
+export MYPYPATH=images/agent
 mypy=(/usr/bin/mypy --cache-dir /dev/null --follow-imports silent --disallow-untyped-defs --no-error-summary)
 "${mypy[@]}" --package hapg_agent
 

@@ -50,7 +50,7 @@ up() {
   engine=$(build/engine.sh up)
   eval "$engine"
   build/base-image.sh trixie
-  templates/images/build.sh patroni etcd pgbouncer haproxy
+  images/build.sh patroni etcd pgbouncer haproxy
   wait "$compiling" || die "could not build src/Deploy"
   wait "$preparing" || die "could not prepare the lab"
 

@@ -26,9 +26,9 @@ suite_of() { # MAJOR
 }
 
 # Tests of single images find those that were made last under one tag.
-build() { # ARGUMENT of templates/images/build.sh...
+build() { # ARGUMENT of images/build.sh...
   local built name repository version
-  built=$("$here/../templates/images/build.sh" "$@")
+  built=$("$here/../images/build.sh" "$@")
   echo "$built"
   while read -r name _; do
     version=
@@ -62,7 +62,7 @@ for what in "${@:-17}"; do
     docker build --quiet --tag hapostgres/test-azurite "$here/../tests/lab/azurite"
   elif [[ $what == hand-written ]]; then
     for part in patroni etcd pgbouncer; do
-      tar --create -C "$here/../tests/lab/hand-written" . -C "$here/../templates/images/patroni/patches" fetch-patroni.sh |
+      tar --create -C "$here/../tests/lab/hand-written" . -C "$here/../images/patroni/patches" fetch-patroni.sh |
         docker build --quiet --network host --build-arg "TAG=$latest" --target "$part" \
           --tag "127.0.0.1:1/hapostgres/test-hand-written-$part:1" -
     done

@@ -32,11 +32,11 @@ tool=$(basename "$out"/packages/HAPostgres.Cli.[0-9]*.nupkg .nupkg)
 export HAPG_VERSION=${tool#HAPostgres.Cli.}
 {
   build/images.sh "$@"
-  templates/images/build.sh --program src/HAPostgres.Cli/bin/Release/net11.0/linux-x64/publish cli
+  images/build.sh --program src/HAPostgres.Cli/bin/Release/net11.0/linux-x64/publish cli
 } | awk '$1 ~ "hapostgres[/-]" { print $1 }' | sort --unique >"$out/images.txt"
 
 while read -r image; do
   name=${image##*/}
-  bash templates/images/sbom.sh "$image" >"$out/sbom/${name/:/-}.cdx.json"
+  bash images/sbom.sh "$image" >"$out/sbom/${name/:/-}.cdx.json"
 done <"$out/images.txt"
 echo "HAPostgres $HAPG_VERSION is in $out"

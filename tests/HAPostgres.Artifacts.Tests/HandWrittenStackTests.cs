@@ -54,7 +54,7 @@ public partial class HandWrittenStackTests
     public void D05_the_pool_checks_scram_with_postgresqls_own_verifiers()
     {
         Assert.Contains("auth_type = hba\nauth_hba_file = /run/pgbouncer/hba.conf\n", s_pool, StringComparison.Ordinal);
-        string entrypoint = File.ReadAllText(Path.Combine(Example.Root, "templates/images/pgbouncer/entrypoint.sh"));
+        string entrypoint = File.ReadAllText(Path.Combine(Example.Root, "images/pgbouncer/entrypoint.sh"));
         Assert.Contains("'hostssl all all all scram-sha-256' >/run/pgbouncer/hba.conf", entrypoint, StringComparison.Ordinal);
         Assert.Contains("auth_query = SELECT user_name, verifier FROM pgbouncer.user_lookup($1) ", s_pool, StringComparison.Ordinal);
         Assert.Contains(" FUNCTION pgbouncer.user_lookup(", s_sql, StringComparison.Ordinal);

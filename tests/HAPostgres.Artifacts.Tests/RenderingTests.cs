@@ -94,7 +94,7 @@ public class RenderingTests
     public void Images_are_those_of_the_repository_with_the_version_filled_in() =>
         Assert.All(Example.Artifacts.Where(static a => a.RelativePath.StartsWith("images/", StringComparison.Ordinal)), static a =>
             Assert.Equal(
-                File.ReadAllText(Path.Combine(Example.Root, "templates", a.RelativePath))
+                File.ReadAllText(Path.Combine(Example.Root, a.RelativePath))
                     .Replace("@VERSION@", ProductVersion.Full, StringComparison.Ordinal),
                 a.Text
             )

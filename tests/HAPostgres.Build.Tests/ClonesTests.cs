@@ -44,7 +44,7 @@ public class ClonesTests
     /// <summary>The repository's files as they are now, and a project that uses them as src/Deploy does.</summary>
     private static void Clone(ThrowAwayFolder folder, string clone, string message)
     {
-        string[] sources = ["src", "build", "templates", "docs", "*.props", "*.targets", ".editorconfig", "global.json"];
+        string[] sources = ["src", "build", "templates", "images", "docs", "*.props", "*.targets", ".editorconfig", "global.json"];
         foreach (
             string file in folder.Git(["-C", Repository.Root, "ls-files", .. sources]).Split('\n', StringSplitOptions.RemoveEmptyEntries)
         )

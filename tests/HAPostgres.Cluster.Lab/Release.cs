@@ -53,7 +53,9 @@ internal sealed class Release
         string built = await Bash(
             $"""
             build/base-image.sh {(version == 15 ? "bookworm" : "trixie")}
-            "$0/templates/images/build.sh" --pg {version} etcd patroni pgbouncer haproxy metrics prometheus
+            folder=$0/images
+            [[ -d $folder ]] || folder=$0/templates/images # Up to 0.4
+            "$folder/build.sh" --pg {version} etcd patroni pgbouncer haproxy metrics prometheus
             """
         );
         return _images[version] = [.. built.Split('\n').Select(static l => l.Split(' ')[0]).Where(static n => n.Contains("/hapostgres/"))];

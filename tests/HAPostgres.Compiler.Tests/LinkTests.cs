@@ -14,7 +14,7 @@ public partial class LinkTests
         "docs/rules",
         "benchmarks/results",
         "tests/lab",
-        "templates/images",
+        "images",
     ];
 
     public static TheoryData<string> Pages =>

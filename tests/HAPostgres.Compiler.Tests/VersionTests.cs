@@ -34,7 +34,7 @@ public partial class VersionTests
     [InlineData("haproxy", "")]
     public void An_image_is_named_by_what_it_is_made_of(string kind, string suffix)
     {
-        string folder = Path.Combine(Samples.Root, "templates", "images");
+        string folder = Path.Combine(Samples.Root, "images");
         bool shares = File.ReadAllText(Path.Combine(folder, kind, "Dockerfile")).Contains("COPY shared/", StringComparison.Ordinal);
         string list = string.Concat(
             new[] { kind, shares ? "shared" : kind }

@@ -46,6 +46,7 @@ public partial class WordingTests
     [InlineData("benchmarks/results")]
     [InlineData("build")]
     [InlineData("docs")]
+    [InlineData("images")]
     [InlineData("src")]
     [InlineData("templates")]
     [InlineData("tests/lab")]

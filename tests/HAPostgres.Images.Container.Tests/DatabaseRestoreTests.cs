@@ -29,7 +29,7 @@ public class DatabaseRestoreTests
 
         static IEnumerable<string> Imported(string package) =>
             Directory
-                .GetFiles(Path.Combine(Example.Root, "templates/images/agent/hapg_agent", package), "*.py")
+                .GetFiles(Path.Combine(Example.Root, "images/agent/hapg_agent", package), "*.py")
                 .Select(file => AgentBundle.For($"{package}.{Path.GetFileNameWithoutExtension(file)}.function"))
                 .SelectMany(static bundle => new ZipArchive(new MemoryStream(Convert.FromBase64String(bundle))).Entries)
                 .SelectMany(static entry => entry.FullName.Split('/'))

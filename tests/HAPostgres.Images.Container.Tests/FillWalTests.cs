@@ -7,9 +7,7 @@ public class FillWalTests
 {
     private const long Megabyte = 1 << 20;
 
-    private static readonly string s_fill = File.ReadAllText(
-            Path.Combine(Example.Root, "templates/images/agent/hapg_agent/patroni/switchover.py")
-        )
+    private static readonly string s_fill = File.ReadAllText(Path.Combine(Example.Root, "images/agent/hapg_agent/patroni/switchover.py"))
         .Split("FILL_WAL = '''")[1]
         .Split("'''")[0];
 

@@ -58,7 +58,7 @@ public class ImageFilesTests
             umask 077
             context=$(mktemp -d)
             trap 'rm -rf "$context"' EXIT
-            cp -R templates/images/. "$context"
+            cp -R images/. "$context"
             bash "$context/build.sh" --tag test-umask --program src/HAPostgres.Cli/bin/Debug/net11.0 | cut -d ' ' -f 1
             """;
         (int code, string output) = await ToolImage.Command("bash", ["-e", "-o", "pipefail", "-c", Build]);

@@ -51,12 +51,12 @@ public class ImageUpdateTests
     [Fact]
     public async Task Images_with_newer_packages_need_a_new_tag()
     {
-        (int code, string output) = await ToolImage.Command("bash", ["templates/images/build.sh", "--no-cache", "etcd"]);
+        (int code, string output) = await ToolImage.Command("bash", ["images/build.sh", "--no-cache", "etcd"]);
 
         Assert.Equal(1, code);
         Assert.Contains("--no-cache requires", output, StringComparison.Ordinal);
     }
 
     private static Task<(int Code, string Output)> Updates(string tag, string network) =>
-        ToolImage.Command("bash", ["templates/images/build.sh", "--tag", tag, "--network", network, "--updates", "etcd"]);
+        ToolImage.Command("bash", ["images/build.sh", "--tag", tag, "--network", network, "--updates", "etcd"]);
 }

@@ -53,7 +53,7 @@ public class PatroniPatchTests
 
         Assert.Contains(
             "@SNAPSHOTID@",
-            (await ToolImage.Command("bash", ["-ec", Script, $"{Example.Root}/templates/images"])).Output,
+            (await ToolImage.Command("bash", ["-ec", Script, $"{Example.Root}/images"])).Output,
             StringComparison.Ordinal
         );
     }
@@ -106,7 +106,7 @@ public class PatroniPatchTests
         Assert.Matches(@"(?s)FAILED \(failures=(\d+)\).*\nRan \1 tests", output);
     }
 
-    private static string Folder => Path.Combine(Example.Root, "templates/images/patroni/patches");
+    private static string Folder => Path.Combine(Example.Root, "images/patroni/patches");
 
     private static IEnumerable<string> Names =>
         Directory.GetFiles(Folder, "*.patch").Select(static f => Path.GetFileNameWithoutExtension(f));

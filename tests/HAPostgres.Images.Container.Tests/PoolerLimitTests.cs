@@ -173,7 +173,7 @@ public class PoolerLimitTests
         );
 
     private static string ConnectionsQuery =>
-        File.ReadAllText(Path.Combine(Example.Root, "templates/images/agent/hapg_agent/postgres/activity.py")).Split("'''")[1];
+        File.ReadAllText(Path.Combine(Example.Root, "images/agent/hapg_agent/postgres/activity.py")).Split("'''")[1];
 
     [Fact]
     public Task Shares_are_divided_as_specified() => PoolerScripts.Test("test_connection_shares.py");

@@ -6,7 +6,7 @@ internal static class PoolerScripts
     public static async Task Test(string file)
     {
         Dictionary<string, string> files = Directory
-            .GetFiles(Path.Combine(Example.Root, "templates/images/pgbouncer"), "*.py")
+            .GetFiles(Path.Combine(Example.Root, "images/pgbouncer"), "*.py")
             .ToDictionary(static path => $"/program/{Path.GetFileName(path).Replace('-', '_')}", File.ReadAllText);
         files[$"/tests/{file}"] = await File.ReadAllTextAsync(Path.Combine(Example.Root, "tests/HAPostgres.Images.Container.Tests", file));
         // The PgBouncer image has no unittest module.

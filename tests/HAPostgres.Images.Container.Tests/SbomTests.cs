@@ -46,7 +46,7 @@ public class SbomTests
     [Fact]
     public async Task An_image_that_is_not_here_gives_no_empty_list()
     {
-        (int code, string output) = await ToolImage.Command("bash", ["templates/images/sbom.sh", "hapostgres/etcd:never"]);
+        (int code, string output) = await ToolImage.Command("bash", ["images/sbom.sh", "hapostgres/etcd:never"]);
 
         Assert.Equal(1, code);
         Assert.Contains("hapostgres/etcd:never was not found", output, StringComparison.Ordinal);
@@ -54,7 +54,7 @@ public class SbomTests
 
     private static async Task<JsonElement[]> Components(string image)
     {
-        (int code, string output) = await ToolImage.Command("bash", ["templates/images/sbom.sh", image]);
+        (int code, string output) = await ToolImage.Command("bash", ["images/sbom.sh", image]);
         Assert.True(code == 0, output);
         return [.. JsonElement.Parse(output).GetProperty("components").EnumerateArray()];
     }

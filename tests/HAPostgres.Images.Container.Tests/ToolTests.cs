@@ -354,7 +354,10 @@ public class ToolTests
     [Fact]
     public async Task Shellcheck_finds_nothing()
     {
-        IEnumerable<string> files = Directory.EnumerateFiles($"{Example.Root}/templates", "*.sh", SearchOption.AllDirectories);
+        string[] folders = ["images", "templates"];
+        IEnumerable<string> files = folders.SelectMany(static f =>
+            Directory.EnumerateFiles($"{Example.Root}/{f}", "*.sh", SearchOption.AllDirectories)
+        );
         var scripts = Example.Artifacts.Where(static a => a.Executable && Path.GetExtension(a.RelativePath) == ".sh");
         foreach (Artifact script in scripts.ExceptBy(files.Select(File.ReadAllText), a => a.Text))
         {

@@ -1,4 +1,4 @@
-"""Tests for each patch in templates/images/patroni/patches. Each calls Patroni's own code, and fails on unpatched Patroni."""
+"""Tests for each patch in images/patroni/patches. Each calls Patroni's own code, and fails on unpatched Patroni."""
 import json
 import os
 import socket

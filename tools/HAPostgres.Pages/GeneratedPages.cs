@@ -13,7 +13,7 @@ internal static class GeneratedPages
             new("docs/topology.svg", TopologyPicture.Write()),
             new("docs/commands.md", CommandsPage.Write()),
             new("docs/rules/README.md", RuleIndexPage.Write(root)),
-            new("templates/images/tags", ImageTags.Write()),
+            new("images/tags", ImageTags.Write()),
             new(AnalyzerReleases.Unshipped, AnalyzerReleases.Write(root)),
         ];
 }

@@ -2,7 +2,7 @@ using HAPostgres.Resolving;
 
 namespace HAPostgres.Pages;
 
-/// <summary>The default tags, for runs of templates/images/build.sh in this repository.</summary>
+/// <summary>The default tags, for runs of images/build.sh in this repository.</summary>
 internal static class ImageTags
 {
     public static string Write() =>

@@ -3,7 +3,7 @@ using System.Globalization;
 namespace HAPostgres.Artifacts.Stack;
 
 /// <summary>
-/// The lock that a container takes on its data directory before it reads or writes there (templates/images/shared/hold-directory.sh). A
+/// The lock that a container takes on its data directory before it reads or writes there (images/shared/hold-directory.sh). A
 /// task that cannot have it waits, unhealthy, so that it gets no DNS name while the earlier task still serves under the same one.
 /// </summary>
 internal static class DirectoryLock

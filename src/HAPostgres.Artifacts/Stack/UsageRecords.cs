@@ -2,7 +2,7 @@ using HAPostgres.Compose;
 
 namespace HAPostgres.Artifacts.Stack;
 
-/// <summary>The volume on each host in which health checks record resource usage (templates/images/shared/record-usage.sh).</summary>
+/// <summary>The volume on each host in which health checks record resource usage (images/shared/record-usage.sh).</summary>
 internal static class UsageRecords
 {
     public const string Volume = "usage-records";

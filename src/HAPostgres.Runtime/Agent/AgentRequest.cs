@@ -2,7 +2,7 @@ using System.Reflection;
 
 namespace HAPostgres.Runtime.Agent;
 
-/// <summary>The arguments of a function in templates/images/agent/hapg_agent, which <see cref="AgentJobAttribute"/> names.</summary>
+/// <summary>The arguments of a function in images/agent/hapg_agent, which <see cref="AgentJobAttribute"/> names.</summary>
 /// <typeparam name="TResult">What the function returns.</typeparam>
 internal interface IAgentRequest<TResult>
 {
